@@ -2,9 +2,12 @@
  * Steady loads for the soak test. Each is given at full size, and runs with its counts and rates divided like the fleet's limits. The
  * sizes of single values stay, apart from those of uploads. What each load keeps in a week stays below the share at which anything is dropped.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { assign, createMachine } from 'xstate';
-import { defineTask, type Fleet } from '../../../src/index.ts';
+import { defineActor, defineTask, type Fleet } from '../../../src/index.ts';
+import { sumOf } from '../../../src/lib/sum.ts';
 import { defineMachine } from '../../../src/machines/index.ts';
+import type { Outbound } from '../../../src/sdk/requests/sends.ts';
 import type { SeededRandom } from '../../../src/simulation/index.ts';
 
 export interface Stage {
@@ -14,6 +17,8 @@ export interface Stage {
   readonly divisor: number;
   /** The size of the value stream. */
   readonly streamBytes: number;
+  /** Sends a request as an HTTP server sends that of a page, and resolves with the answer. */
+  readonly fromPage: (request: Outbound) => Promise<unknown>;
 }
 
 /** One kind of traffic. */
@@ -23,9 +28,12 @@ export interface Traffic {
   readonly callsPerSecond: number;
   /** Makes one call, and returns the bytes of data that it changes or adds. */
   call(): Promise<number>;
+  /** Throws if the run has left something wrong. */
+  check?(hours: number): Promise<void>;
 }
 
 const STATE_BYTES = 10_000;
+const [PROFILE_BYTES, CALL_BYTES] = [1_000, 15];
 const [QUESTION_BYTES, ANSWER_BYTES, TURNS] = [200, 1_000, 20];
 /** Above the `payloadBytesMax` of the scaled fleet. */
 const UPLOAD_BYTES = 12_000;
@@ -54,8 +62,18 @@ const cartMachine = createMachine({
 const cart = defineMachine('cart', cartMachine, { defaults: { keepHistory: false } });
 const recordedCart = defineMachine('recorded-cart', cartMachine);
 const conversation = defineTask('conversation', { defaults: { keepMs: 12 * 3_600_000 } });
+const account = defineActor('account', {
+  defaults: { keepHistory: false },
+  state: () => ({ profile: fillerOf(PROFILE_BYTES, 0), paid: 0, views: 0, bills: 0 }),
+  methods: {
+    pay: ({ state }) => (state.paid += 1),
+    view: ({ state }) => (state.views += 1),
+    bill: ({ state }) => void (state.bills += 1),
+  },
+});
 
 export const soakHandlers = [
+  account.handle(),
   cart.handle(),
   recordedCart.handle(),
   conversation.handle(async (_, { receive, step }) => {
@@ -124,6 +142,60 @@ function uploads({ fleet, random, streamBytes }: Stage, keptShare: number, hourl
   };
 }
 
+/**
+ * Actors that live for the whole run, each with a daily reminder. They get calls with their callers' own keys, and calls from pages.
+ * Every tenth keyed call repeats the one that was made two days before, which must not run again.
+ */
+function accounts(
+  { fleet, random, divisor, fromPage }: Stage,
+  all: number,
+  keyedPerSecond: number,
+  pagePerSecond: number,
+): Traffic[] {
+  const actors = Array.from({ length: Math.ceil(all / divisor) }, (_, i) =>
+    fleet.actor(account, `account-${i}`),
+  );
+  const actorOf = (number: number) => actors[number % actors.length] as (typeof actors)[number];
+  const inTwoDays = Math.floor((2 * 86_400 * keyedPerSecond) / divisor);
+  const made = { paid: 0, views: 0 };
+  const pay = (number: number) =>
+    actorOf(number).send('pay', undefined, { idempotencyKey: `invoice-${number}` });
+  const keyed: Traffic = {
+    prepare: async () => {
+      for (const actor of actors)
+        await actor.send('bill', undefined, { everyMs: 86_400_000, reminder: 'daily' });
+    },
+    callsPerSecond: keyedPerSecond / divisor,
+    call: async () => {
+      const number = (made.paid += 1);
+      await actorOf(number).call('pay', undefined, { idempotencyKey: `invoice-${number}` });
+      if (number % 10 === 0 && number > inTwoDays) await pay(number - inTwoDays);
+      return CALL_BYTES;
+    },
+    check: async (hours) => {
+      const states = await Promise.all(actors.map((actor) => actor.state()));
+      const [paid, views, bills] = (['paid', 'views', 'bills'] as const).map((field) =>
+        sumOf(states, (state) => state[field]),
+      );
+      const expected = { ...made, bills: actors.length * Math.floor(hours / 24) };
+      if (!isDeepStrictEqual({ paid, views, bills }, expected))
+        throw new TypeError(
+          `the accounts have ${JSON.stringify({ paid, views, bills })}, and not ${JSON.stringify(expected)}`,
+        );
+    },
+  };
+  const pages: Traffic = {
+    prepare: () => Promise.resolve(),
+    callsPerSecond: pagePerSecond / divisor,
+    call: async () => {
+      const { type, name } = actorOf(random.below(actors.length));
+      await fromPage({ type, name, message: { type: 'view' }, idempotencyKey: `page-${(made.views += 1)}` });
+      return CALL_BYTES;
+    },
+  };
+  return [keyed, pages];
+}
+
 export const soakLoads = {
   even: (stage) => [actors(stage, 64_000, 200)],
   skewed: (stage) => [actors(stage, 64_000, 200, { skew: 4 })],
@@ -136,6 +208,10 @@ export const soakLoads = {
     conversations(stage, 8_000, 2),
     uploads(stage, 0.1, 0.01),
   ],
+  accounts: (stage) => accounts(stage, 8_000, 0.25, 0.5),
 } satisfies Record<string, (stage: Stage) => Traffic[]>;
+
+/** The loads that run for a year by default, and must level off. The others run for a week. */
+export const lastingLoads: ReadonlySet<string> = new Set(['accounts']);
 
 export type SoakLoad = (stage: Stage) => Traffic[];

@@ -6,16 +6,22 @@ import { violations } from '../../../src/domain/checks/invariants.ts';
 import { applyEntry } from '../../../src/domain/fleet/apply.ts';
 import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
 import { ConclaveError, defaultSettings } from '../../../src/index.ts';
-import { SeededRandom, simulateFleet } from '../../../src/simulation/index.ts';
+import { FleetSession } from '../../../src/sdk/fleet/session.ts';
+import { GENERATED_KEY_HEADER } from '../../../src/wire/messages/headers.ts';
+import { SeededRandom, simulateFleet, type Simulation } from '../../../src/simulation/index.ts';
 import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
-import { soakHandlers, type SoakLoad, type Traffic } from './soak-loads.ts';
+import { soakHandlers, type SoakLoad, type Stage, type Traffic } from './soak-loads.ts';
+
+/** The highest shares: of `keptBytesMax`, of `requestKeysMax`, and of the stream with and without garbage. */
+type Peaks = Record<'memory' | 'keys' | 'stream' | 'live', number>;
 
 export interface SoakReport {
   readonly calls: number;
   /** The calls that were still refused after `CALL_MS`, by the text of the refusal without its numbers. */
   readonly refusals: ReadonlyMap<string, number>;
-  /** The highest shares: of `keptBytesMax`, and of the stream with and without garbage. */
-  readonly peaks: { memory: number; stream: number; live: number };
+  readonly peaks: Peaks;
+  /** The same for each quarter of the run. */
+  readonly quarters: readonly Peaks[];
   /** Bytes since the load was prepared. `stream` includes the copies of compaction. */
   readonly bytes: { ledger: number; stream: number; changed: number };
   readonly problems: readonly string[];
@@ -35,6 +41,7 @@ function scaledSettings() {
     'keptBytesMax',
     'warmBytes',
     'tasksMax',
+    'requestKeysMax',
     'endedTasksMax',
     'failedTasksMax',
     'endedRunsMax',
@@ -56,12 +63,15 @@ function scaledSettings() {
   };
 }
 
-export async function soak(load: SoakLoad, hours: number): Promise<SoakReport> {
+/** `skipsIdleTime` leaves out the heartbeats between calls, which take most of the time of a long and thin load. */
+export async function soak(load: SoakLoad, hours: number, skipsIdleTime = false): Promise<SoakReport> {
   const settings = scaledSettings();
-  const simulation = simulateFleet({ seed: SEED, payloadBytesMax: 65_536, skipsIdleTime: false });
+  const simulation = simulateFleet({ seed: SEED, payloadBytesMax: 65_536, skipsIdleTime });
   const { stream, values } = simulation.world.ledger('default');
   const state = emptyState();
-  const peaks = { memory: 0, stream: 0, live: 0 };
+  const noPeaks = (): Peaks => ({ memory: 0, keys: 0, stream: 0, live: 0 });
+  let peaks = noPeaks();
+  const quarters = [peaks];
   const bytes = { ledger: 0, stream: 0, changed: 0 };
   let counted = 0;
   stream.consume(1, {
@@ -69,6 +79,7 @@ export async function soak(load: SoakLoad, hours: number): Promise<SoakReport> {
       applyEntry(state, decodeEntry(data) as Entry, sequence, charts);
       bytes.ledger += data.length;
       peaks.memory = Math.max(peaks.memory, usedBytesOf(state) / settings.keptBytesMax);
+      peaks.keys = Math.max(peaks.keys, state.keys.size / settings.requestKeysMax);
       peaks.live = Math.max(peaks.live, state.liveValueBytes / settings.valueStreamBytesMax);
       const { last = 0, messages } = values.contents ?? {};
       if (last > counted) peaks.stream = Math.max(peaks.stream, values.bytes / settings.valueStreamBytesMax);
@@ -79,7 +90,14 @@ export async function soak(load: SoakLoad, hours: number): Promise<SoakReport> {
   await simulation.joinFleet({ id: 'ada', slots: 16, tasks: soakHandlers, settings });
   const fleet = await simulation.connectFleet({ timeoutMs: CALL_MS });
   const random = new SeededRandom(SEED);
-  const traffic = load({ fleet, random, divisor: DIVISOR, streamBytes: settings.valueStreamBytesMax });
+  const fromPage = pageServerOn(simulation);
+  const traffic = load({
+    fleet,
+    random,
+    divisor: DIVISOR,
+    streamBytes: settings.valueStreamBytesMax,
+    fromPage,
+  });
   for (const each of traffic) await simulation.settled(each.prepare());
   await simulation.pass(2 * defaultSettings.coldAfterMs);
   Object.assign(bytes, { ledger: 0, stream: 0 });
@@ -108,8 +126,38 @@ export async function soak(load: SoakLoad, hours: number): Promise<SoakReport> {
     }
   };
   const running = Promise.all(traffic.map(keepCalling));
-  await simulation.pass(hours * HOUR_MS + 2 * CALL_MS);
+  for (let quarter = 1; quarter <= 4; quarter += 1) {
+    if (quarter > 1) quarters.push((peaks = noPeaks()));
+    await simulation.pass((hours * HOUR_MS) / 4);
+  }
+  await simulation.pass(2 * CALL_MS);
   await running;
+  for (const each of traffic)
+    await simulation
+      .settled(each.check?.(hours) ?? Promise.resolve())
+      .catch((error: unknown) => problems.push(String(error)));
+  const highest = noPeaks();
+  for (const name of Object.keys(highest) as (keyof Peaks)[])
+    highest[name] = Math.max(...quarters.map((each) => each[name]));
   problems.push(...simulation.report().problems, ...violations(state));
-  return { calls, refusals, peaks, bytes, problems };
+  return { calls, refusals, peaks: highest, quarters, bytes, problems };
+}
+
+/** What has not levelled off: its peak in the last quarter is more than a tenth above that of the two quarters before. */
+export function growthIn([, second, third, last]: readonly Peaks[]): string[] {
+  return (['memory', 'keys', 'stream', 'live'] as const)
+    .filter((name) => (last?.[name] ?? 0) > 1.1 * Math.max(second?.[name] ?? 0, third?.[name] ?? 0))
+    .map((name) => `${name} is still growing`);
+}
+
+/** The simulation has no HTTP. This is the request that a server makes of the leader for a page. */
+function pageServerOn({ world }: Simulation): Stage['fromPage'] {
+  const session = new FleetSession(world.host('server').ports('default'), 'default', { timeoutMs: CALL_MS });
+  const { caller, answers, random } = session;
+  const headers = { [GENERATED_KEY_HEADER]: 'true' };
+  return async (request) => {
+    const ticket = random.id();
+    await caller.call('send', { ...request, ticket, ...answers.takeDelivered() }, { headers });
+    return (await answers.until({ ticket })).value;
+  };
 }
