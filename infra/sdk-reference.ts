@@ -139,7 +139,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Handler argument: task', '', 'RunningTask'],
   [
     'Handler argument: context',
-    'Its type is `TaskContext`. See [workflows](../guides/workflows.md) for the steps and waits.',
+    'Its type is `TaskContext`, or `ExactContext` with exact values. See [workflows](../guides/workflows.md) for the steps and waits.',
     'AttemptContext',
     'Tagging',
     'StepFunctions',

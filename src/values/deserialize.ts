@@ -106,6 +106,7 @@ const makers: Readonly<Record<Exclude<Mark[1], 'same'>, (marked: Marked) => unkn
     return placeholderFor({ name, json: marked.json, text, primitive }, refusal(marked, name, remedy));
   },
   number: ({ data }) => Number(data),
+  string: ({ data }) => String(data),
   bigint: ({ json }) => BigInt(json as string | number),
   Date: ({ json }) => new Date((json as string | null) ?? NaN),
   RegExp: ({ json }) => new RegExp(...(json as [string, string])),

@@ -37,7 +37,7 @@ const serializer: Serializer = {
   referenceIn: (value) => (isReference(value) ? { json: null } : undefined),
   losesClass: () => undefined,
   prefersJson: true,
-  keepsBinary: true,
+  isExact: true,
   remedy: 'give a name or plain data',
 };
 
@@ -97,7 +97,7 @@ function isRefusedByJson([path, kind, data]: Mark, whole: unknown): boolean {
   if (kind === 'Date') return json() === null;
   if (kind === 'Map') return Array.isArray(json());
   if (kind === 'instance') return [RESPONSE, HEADERS].includes((data as string[])[0] as string);
-  return kind === 'Error' || kind === 'same';
+  return kind === 'Error' || kind === 'same' || kind === 'string';
 }
 
 function pack({ value: json, marks = [] }: Serialized, field: string): PackedValue {

@@ -6,7 +6,7 @@ export type Path = readonly (string | number)[];
 export type Mark = readonly [
   path: Path,
   kind:
-    | ('undefined' | 'number' | 'bigint' | 'actor' | 'same' | 'instance' | 'primitive')
+    | ('undefined' | 'number' | 'bigint' | 'string' | 'actor' | 'same' | 'instance' | 'primitive')
     | ('Date' | 'Map' | 'Set' | 'Error' | 'RegExp' | 'URL' | 'Buffer' | 'Uint8Array' | 'binary'),
   data?: unknown,
   /** Of an error: `instanceof` cannot give it its class. */

@@ -29,8 +29,8 @@ export interface Serializer {
   readonly prefersJson?: true;
   /** A getter of a plain object is refused. Otherwise it comes back as a field with the value that it had. */
   readonly refusesGetters?: true;
-  /** Every typed array, `ArrayBuffer` and `DataView` comes back as one. Only readers of ledger format 6 know that mark. */
-  readonly keepsBinary?: true;
+  /** Also keeps every typed array, `ArrayBuffer` and `DataView`, and text with a lone surrogate. Only readers of ledger format 6 know those marks. */
+  readonly isExact?: true;
   /** `serializeResult` does not leave out a promise, unless that is inside a part which is left out whole. */
   readonly refusesPromises?: true;
   /** Gets each object that comes back as the JSON that it converts itself to. */
@@ -149,7 +149,11 @@ class Serialization {
       case 'boolean':
         return value;
       case 'string':
-        return hasLoneSurrogate(value) ? asSent(value, this.#where()) : value;
+        if (!hasLoneSurrogate(value)) return value;
+        // `slice` can cut an emoji in two. The JSON has the replacement character there, and the text of the marks an escape.
+        return this.#serializer.isExact
+          ? this.#mark(Buffer.from(value).toString(), 'string', value)
+          : asSent(value, this.#where());
       case 'number':
         if (Object.is(value, -0)) return this.#mark(0, 'number', '-0');
         return Number.isFinite(value) ? value : this.#mark(null, 'number', String(value));
@@ -289,7 +293,7 @@ class Serialization {
         [HEADERS],
       );
     if (tag === 'Response') return this.#response(value as Response);
-    if (this.#serializer.keepsBinary && Object.hasOwn(binaryClasses, tag) && !Buffer.isBuffer(value))
+    if (this.#serializer.isExact && Object.hasOwn(binaryClasses, tag) && !Buffer.isBuffer(value))
       return this.#binary(value, tag);
     if (name !== tag && !Buffer.isBuffer(value)) return this.#instance(value, name, tag);
     switch (name) {

@@ -42,6 +42,7 @@ const expectSame = (actual, expected) => {
 describe.each([
   ['a value that JSON lacks', rich],
   ['undefined', () => undefined],
+  ['text that is cut inside an emoji', () => ({ preview: 'tea 🍵'.slice(0, 5) })],
   ['a large value', rows],
 ])('%s', (_, make) => {
   test('is the payload, the result of a step and the result, also after the task was cold', async () => {

@@ -315,7 +315,7 @@ describe('a stored error', () => {
         },
       });
       expect((await outcome('work', { maxRetries: 0 })).error?.message).toMatch(
-        /step card.*errors: \[Declined\]/,
+        /step card.*errors: \{ Declined \}/,
       );
       expect(ran).toEqual(['wallet']);
     },

@@ -81,7 +81,7 @@ describe('the log warns of a catch block', () => {
       () => new Declined(),
       (error) => error.constructor === Declined,
     );
-    expect(log).toContain('{ errors: [Declined] }');
+    expect(log).toContain('{ errors: { Declined } }');
   });
 
   test.each([

@@ -5,6 +5,7 @@ import { defineActor, defineTask, defineWorkflow } from '../../src/index.ts';
 import { derivedUuid } from '../../src/sdk/steps/uuid.ts';
 import { fakeActor, fakeContext } from '../../src/simulation/index.ts';
 import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+import { logOf } from './support/log.ts';
 
 describe('uuid', () => {
   test('keeps its derivation, on which open tasks depend', () => {
@@ -89,8 +90,10 @@ describe.each([
     const handler = define('work').handle((_, { now, step }) =>
       step('late', async () => ((tries += 1), await null, now())).catch(({ code }) => code),
     );
-    const { outcome } = await stage([handler]);
-    expect([(await outcome('work')).result, tries]).toEqual(['INVALID', 1]);
+    const { outcome, fleet } = await stage([handler]);
+    const { id, result } = await outcome('work');
+    expect([result, tries]).toEqual(['INVALID', 1]);
+    expect(await logOf(fleet.handle(id))).toContain('now() is called inside step late');
   });
 });
 

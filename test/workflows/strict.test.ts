@@ -203,7 +203,7 @@ test('a divergence after a stored error names the class that it has lost', async
     const error = await step('card', () => Promise.reject(new Declined())).catch((thrown) => thrown);
     await act(error.constructor === Declined ? 'mail' : 'alert').then(wait);
   });
-  expect(message).toContain('step card lacks its class, unless the step has { errors: [Declined] }');
+  expect(message).toContain('step card lacks its class, unless the step has { errors: { Declined } }');
 });
 
 test('the length of a plain timer is stored, so that a replay waits for it', async () => {

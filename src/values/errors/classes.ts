@@ -180,7 +180,10 @@ export function guardMethods(
     defineHidden(error, name, (...args: unknown[]): unknown => {
       const method: unknown = Reflect.get(Object.getPrototypeOf(error) as object, name, error);
       if (typeof method !== 'function')
-        throw refuse(name, `give the step { errors: [${error.constructor.name}] }, or test instanceof first`);
+        throw refuse(
+          name,
+          `give the step { errors: { ${error.constructor.name} } }, or test instanceof first`,
+        );
       try {
         return Reflect.apply(method, error, args) as unknown;
       } catch (thrown) {

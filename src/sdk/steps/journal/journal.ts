@@ -218,7 +218,12 @@ export class Journal implements JournalParts {
   /** The later of `start` and the ends that the handler has been given. Throws `INVALID` inside a step. */
   now(start: number): number {
     const scope = this.scopes.current;
-    if (scope !== null) throw nowInStep(scope.step);
+    if (scope !== null) {
+      const error = nowInStep(scope.step);
+      // A `catch` around the step would take this mistake for a failure of its business, and hide it.
+      this.attempt.warn(error.message, { isAboutReplay: true });
+      throw error;
+    }
     // Without that format, a replay would not be told the times of the ends.
     if (this.requireFormat(formatFor.recordedTimes, 'now()') !== null)
       throw misuse(`now() needs ledger format ${formatFor.recordedTimes}`, 'CONFLICT');

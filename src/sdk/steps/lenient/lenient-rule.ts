@@ -149,7 +149,9 @@ function otherPath(
 ): ConclaveError {
   const first = next === undefined ? '' : `, which went on with ${next}`;
   const remedies = [
-    lostClass === null ? [] : `list the error's class in the step's errors, as in { errors: [${lostClass}] }`,
+    lostClass === null
+      ? []
+      : `list the error's class in the step's errors, as in { errors: { ${lostClass} } }`,
     lacks === undefined ? [] : `decide by its name or code, because the stored error lacks ${lacks}`,
     'guard a changed catch block with startVersion',
   ];

@@ -250,7 +250,7 @@ export class StrictRule implements ReplayRule {
     const lacks =
       lostClass === null
         ? (saved.value as FailureRecord).lacks
-        : `its class, unless the step has { errors: [${lostClass}] }`;
+        : `its class, unless the step has { errors: { ${lostClass} } }`;
     return lacks === undefined ? '' : ` (the stored error of step ${step} lacks ${lacks})`;
   }
 
