@@ -74,6 +74,17 @@ describe("a page's key", () => {
     expect([...state.keys.keys()].sort()).toEqual(['other to counter one', 'own to counter one']);
   });
 
+  test('ends one window after its call was dropped', async () => {
+    const { fromPage, fleet, pass } = await keyFleet();
+    const { id } = await fromPage('k', 'slow', DAY);
+    await pass(1.2 * WINDOW);
+    await fleet.retry(id, { skip: true, call: 1 });
+    await pass(0.8 * WINDOW);
+    expect(await fromPage('k', 'slow', DAY)).toMatchObject({ number: 1 });
+    await pass(0.3 * WINDOW);
+    expect(await fromPage('k', 'slow', DAY)).toMatchObject({ number: 2 });
+  });
+
   test('never makes a fleet full or degraded', async () => {
     const { fromPage, steadily, one, reasons, events } = await keyFleet({ requestKeysMax: 20 });
     await steadily(times(100), (key) => fromPage(`${key}`));

@@ -16,7 +16,7 @@ import { removeEnded } from '../base/ended-tasks.ts';
 import type { Entry, EntryContext, EventOf, LedgerEvent } from '../base/events.ts';
 import { FORMAT_BASE } from '../base/format-table.ts';
 import { NewerFormat } from '../formats/format.ts';
-import { expireKeys, remember } from '../keys/key-lifetimes.ts';
+import { expireKeys, remember, reviewMessageKeysOf } from '../keys/key-lifetimes.ts';
 import { applyFeatureEvent } from './features.ts';
 import { attemptKey, noteCompany, TERMS_MAX, type FleetState, isEnded } from '../base/state.ts';
 import type { Charts } from '../base/transitions.ts';
@@ -117,6 +117,7 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       break;
     case 'task.callDropped':
       applyCallDropped(state, event);
+      reviewMessageKeysOf(state, present(state.tasks.get(event.id), 'task ', event.id));
       resumeReminders(state, event.id);
       break;
     case 'task.approved':

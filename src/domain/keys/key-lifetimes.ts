@@ -76,7 +76,7 @@ export function restartMessageWindowsOf(state: FleetState, task: Task): void {
   }
 }
 
-/** Call when a task was retried, which may have dropped messages, or made them unread again. */
+/** Call when a task has had a call dropped, or was retried, which may drop messages or make them unread again. */
 export function reviewMessageKeysOf(state: FleetState, task: Task): void {
   for (const key of sortedKeysOf(state, task)) review(state, task, key);
 }
