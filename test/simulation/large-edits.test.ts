@@ -244,21 +244,24 @@ describe('the edits in memory', () => {
 
   test('are not merged into a state that has changed meanwhile', async () => {
     const { fleet, pass, shelf, events, lobby, say, expectLines } = await crowded();
+    // Its edit is the oldest and the largest, so it is merged first.
+    for (const i of times(3)) await say(textOf(6_000, i));
     for (const name of names.slice(0, 7)) {
       await fleet.actor(room, name).call('look');
       await fleet.actor(room, name).call('say', textOf(5_000, name));
     }
-    for (const i of times(3)) await say(textOf(6_000, i));
+    const { term } = await fleet.status();
     const write = shelf.write.bind(shelf);
     const held: (() => void)[] = [];
     shelf.write = (message, answer) =>
-      message.data.length === 32_768 && held.length === 0
+      Buffer.from(message.data).includes('lobby0') && held.length === 0
         ? void held.push(() => write(message, answer))
         : write(message, answer);
     while (held.length === 0) await pass(100);
     await say('meanwhile');
     held[0]();
     await pass(SECOND);
+    expect((await fleet.status()).term).toBe(term);
     expect(events('edit.merged').map(({ id }) => id)).not.toContain((await lobby.current()).id);
     await expectLines();
   });
