@@ -23,7 +23,7 @@ export const plainActors: readonly Mutant[] = [
     file: 'src/domain/tasks/drop-call.ts',
     find: 'const stops = isInAttempt && isActive(task);',
     replace: 'const stops = isFirst && isActive(task);',
-    tests: of('plain-actors/dropped-calls', 'never runs, although the agent already has it'),
+    tests: of('plain-actors/dropped-calls', 'changes nothing in a batch that is about to take it'),
   },
   {
     rule: dropped,

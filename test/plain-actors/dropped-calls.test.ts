@@ -125,6 +125,16 @@ describe('a waiting call', () => {
     expect(warnings).toEqual(['the agent has both calls, so call 2 (method) is aborted too, and runs again']);
   });
 
+  test('changes nothing in a batch that is about to take it', async () => {
+    const { one, fleet, sleep, pass } = await actorFleet({ brief: () => sleep(40) });
+    await one.call('add', 5);
+    const { id } = await one.current();
+    await Promise.all([one.send('brief'), one.send('add', 100)]);
+    await fleet.retry(id, { skip: true, call: 3, onWarning: () => undefined });
+    await pass(SECOND);
+    expect(await one.call('add')).toBe(6);
+  });
+
   test('of a paused actor goes, also before the actor has ever run', async () => {
     const { one, two, fleet, pass } = await actorFleet();
     await one.call('add', 0);
