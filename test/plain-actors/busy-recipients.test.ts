@@ -77,7 +77,9 @@ describe('the mailbox of an actor in a long call is full', () => {
   });
 
   test('a method waits once the backlog is full too, and a wait that room has ended closes no cycle', async () => {
-    const { one, two, fill, notesOf, pass, state } = await busyFleet();
+    const { one, two, fleet, fill, notesOf, pass, state } = await busyFleet();
+    const startOptions = { group: 'tenant:two' };
+    await fleet.named('counter', 'two').send(noteOf('fill'), { orStart: {}, startOptions });
     const texts = times(BACKLOG + 5);
     await one.send('stall', MINUTE);
     for (const _ of times(15)) await one.send('note', { text: 'fill', bulk });
@@ -88,8 +90,11 @@ describe('the mailbox of an actor in a long call is full', () => {
     await fill(two);
     await pass(40 * SECOND);
     expect(state.backlogs.get('counter one').messages.length).toBeLessThanOrEqual(BACKLOG);
-    expect(await two.state()).toEqual({ count: 0 });
-    await pass(2 * MINUTE);
+    expect((await two.state()).count).toBe(0);
+    await fleet.pause('tenant:two');
+    await pass(30 * SECOND);
+    await fleet.resume('tenant:two');
+    await pass(MINUTE);
     expect([await notesOf(one), await notesOf(two)]).toEqual([texts, ['asked']]);
   });
 });
