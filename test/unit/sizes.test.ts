@@ -17,6 +17,7 @@ import { bytesInEntry, bytesInMessage, bytesInSnapshot } from '../../src/domain/
 import type { FleetState, Remembered, Task } from '../../src/domain/base/state.ts';
 import { snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import type { Proposal, ProposalSpec } from '../../src/domain/base/proposal.ts';
+import { failedHolderText } from '../../src/domain/workflows/names.ts';
 import { emptyWorkflow, type WorkflowState } from '../../src/domain/workflows/workflow-state.ts';
 import type { Headers, Incoming } from '../../src/ports.ts';
 import { assignmentOf } from '../../src/runtime/leader/dispatch/assignments.ts';
@@ -296,6 +297,14 @@ describe('an entry', () => {
     },
     child: (input) =>
       bytesOf(input, { type: 'task.submitted', task: submitted(input, { parent: parentOf(input) }).task }),
+    refusedChild: (input) => {
+      // That of an actor is the longest reason.
+      const { task } = fleetOf(input);
+      const actor = { ...task, durable: { ...emptyWorkflow(), isActor: true as const } };
+      const error = { message: failedHolderText(actor), code: 'CONFLICT' };
+      expect(error.message).toMatch(/^actor /);
+      return bytesOf(input, { type: 'task.failed', id: input.id, end: null, error, lingers: false });
+    },
     field: (input) =>
       bytesOf(input, submitted(input, { traceparent })) -
       bytesOf(input, submitted(input)) -
