@@ -181,6 +181,7 @@ describe('rejections among the failures', () => {
       { message: 5 },
     ];
     const odd = (_, index) => {
+      // oxlint-disable-next-line typescript/only-throw-error -- a method may throw anything
       throw thrown[index];
     };
     const { one, fleet } = await actorFleet({ odd });
