@@ -41,7 +41,7 @@ describe.each(Object.entries(ways))('%s', (_name, generate) => {
     const tools = { pay: toolOf(() => null, { needsApproval }) };
     const { model } = oneTool();
     const { outcome } = await stage([
-      work.handle(async (_, context) => void (await generate(context, { model, tools }))),
+      work.handle((_, context) => generate(context, { model, tools }).then(() => null)),
     ]);
     await outcome('work', { maxRetries: 0 });
     expect(tries).toBe(1);

@@ -28,8 +28,10 @@ describe.each(['type', 'step'])('with the keys on the %s', (place) => {
       const options = { errors: { Declined: classes.Declined, Fraud: classes.Fraud } };
       const type = defineTask('order', place === 'type' ? options : {});
       return type.handle(async (_, { step, receive }) => {
-        const charge = () => Promise.reject(new classes[thrown]());
-        const error = await step('charge', charge, place === 'step' ? options : {}).catch((each) => each);
+        const charge = () => Promise.reject(new classes[thrown]() as Error);
+        const error = await step('charge', charge, place === 'step' ? options : {}).catch(
+          (each: unknown) => each,
+        );
         await receive('card');
         return classesOf(error, classes);
       });
@@ -50,7 +52,7 @@ test("a caller of another build recognises an actor's error", async () => {
   const cardOf = ({ Declined, Fraud }) =>
     defineActor('card', {
       state: () => ({}),
-      methods: { charge: () => Promise.reject(new Declined('no funds')) },
+      methods: { charge: () => Promise.reject(new Declined('no funds') as Error) },
       errors: { Declined, Fraud },
     });
   const [agent, route] = builds();
@@ -58,7 +60,7 @@ test("a caller of another build recognises an actor's error", async () => {
   const error = await fleet
     .actor(cardOf(route), 'a')
     .call('charge')
-    .catch((each) => each);
+    .catch((each: unknown) => each);
   expect(classesOf(error, route)).toEqual(['Base', 'Declined']);
   expect(Object.keys(error)).toEqual([]);
 });
@@ -66,10 +68,10 @@ test("a caller of another build recognises an actor's error", async () => {
 test("a parent of another build recognises its child's error", async () => {
   const [ofChild, ofParent] = builds();
   const childOf = ({ Declined, Fraud }) => defineWorkflow('child', { errors: { Declined, Fraud } });
-  const child = childOf(ofChild).handle(() => Promise.reject(new ofChild.Declined()));
+  const child = childOf(ofChild).handle(() => Promise.reject(new ofChild.Declined() as Error));
   const task = childOf(ofParent).task(null, { maxRetries: 0 });
   const parent = defineWorkflow('parent').handle((_, { call }) =>
-    call('child', task).catch(({ cause }) => classesOf(cause, ofParent)),
+    call('child', task).catch((error: unknown) => classesOf((error as Error).cause, ofParent)),
   );
   const { outcome } = await stage([child, parent]);
   expect(await outcome('parent')).toMatchObject({ result: ['Base', 'Declined'] });

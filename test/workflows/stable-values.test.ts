@@ -7,6 +7,8 @@ import { fakeActor, fakeContext } from '../../src/simulation/index.ts';
 import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 import { logOf } from './support/log.ts';
 
+const codeOf = (error: unknown) => (error as { code: string }).code;
+
 describe('uuid', () => {
   test('keeps its derivation, on which open tasks depend', () => {
     const id = derivedUuid({ task: '0'.repeat(26), freshGeneration: 0, call: 0 }, 'payment');
@@ -88,7 +90,7 @@ describe.each([
   test('throws inside a step, which is not tried again', async () => {
     let tries = 0;
     const handler = define('work').handle((_, { now, step }) =>
-      step('late', async () => ((tries += 1), await null, now())).catch(({ code }) => code),
+      step('late', async () => ((tries += 1), await Promise.resolve(), now())).catch(codeOf),
     );
     const { outcome, fleet } = await stage([handler]);
     const { id, result } = await outcome('work');
@@ -128,7 +130,7 @@ describe('a method', () => {
       wait: async ({ now, uuid, step, sleep }) => {
         const first = { at: now(), id: uuid('a') };
         const stored = await step('keep', () => ({ ...first, inside: uuid('a') }));
-        const inStep = await step('late', now).catch(({ code }) => code);
+        const inStep = await step('late', now).catch(codeOf);
         await sleep('nap', HOUR);
         return { first, stored, inStep, hours: Math.round((now() - first.at) / HOUR) };
       },

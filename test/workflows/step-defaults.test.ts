@@ -93,7 +93,7 @@ describe('the tries of a step', () => {
     const type = defineWorkflow('a', { cleanupMs: HOUR });
     const handler = type.handle(async (_, { step, sleep }) => {
       await step('before', failing('before'), { cancellable: false }).catch(() => null);
-      await sleep('wait', HOUR).catch(async (error) => {
+      await sleep('wait', HOUR).catch(async (error: unknown) => {
         if (error instanceof Cancelled) await step('cleanup', failing('cleanup'), { cancellable: false });
       });
     });

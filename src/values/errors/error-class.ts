@@ -40,7 +40,8 @@ export function classesCheck(value: unknown): string | null {
 
 /** Returns the classes of a checked option, and makes their keys known. */
 export function classesIn(errors: ErrorClasses | undefined, owner: 'type' | 'step'): ErrorClass[] {
-  if (errors === undefined || Array.isArray(errors)) return Object.values(errors ?? []);
+  if (errors === undefined) return [];
+  if (Array.isArray(errors)) return [...(errors as readonly ErrorClass[])];
   for (const [key, each] of Object.entries(errors)) {
     const prototype = each.prototype as object;
     const known = byClass.get(prototype) ?? { keys: new Set(), isOfType: false };

@@ -66,7 +66,7 @@ export class StableValueWatch {
 
   begins(id: string): void {
     const run = this.#run;
-    const [now, uuid] = [Number(this.#context.now()), this.#context.uuid(id)];
+    const [now, uuid] = [this.#context.now(), this.#context.uuid(id)];
     if (now < this.#latest) run.differ('time goes back', `at ${id}`);
     this.#seen.set(id, (this.#latest = now));
     const stored = run.times.get(id) ?? now;
