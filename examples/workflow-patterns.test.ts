@@ -42,6 +42,24 @@ test('a declined card is charged once', async () => {
   expect(await (await fleet.submit(subscription)).result()).toBe('Error: try 1');
 });
 
+test.each([
+  ['23503', 1],
+  ['57P01', 6],
+])('a query that fails with the code %s has %i tries', async (code, tries) => {
+  class DatabaseError extends Error {
+    readonly code: string | undefined = code;
+  }
+  // Codes of class 23 are violated constraints. For other errors, `undefined` keeps the usual pause.
+  const retryAfter = (error: unknown) =>
+    error instanceof DatabaseError && error.code?.startsWith('23') ? false : undefined;
+  const deletion = defineWorkflow('deletion', { steps: { retryAfter } });
+  const handler = deletion.handle((_, { step }) =>
+    step('delete', ({ attempt }) => Promise.reject(new DatabaseError(`try ${attempt}`))).catch(String),
+  );
+  const { fleet } = await fleetOf(handler);
+  expect(await (await fleet.submit(deletion)).result()).toBe(`Error: try ${tries}`);
+});
+
 test('a type moves to defineWorkflow beside its old handler', async () => {
   const run: WorkflowHandler = (_, { receive }) => receive('paid');
   const orderV1 = defineTask('order').handle(run);

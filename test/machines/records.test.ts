@@ -124,6 +124,7 @@ const records: Readonly<Record<'member' | 'task' | 'proposal', Sheet>> = {
       'waiting.suspended': {
         'task.woken': 'waiting.pending',
         'task.retried': 'waiting.pending',
+        'task.completed': 'completed',
         'task.failed': 'failed',
         'task.cancelled': 'cancelled',
       },

@@ -90,7 +90,7 @@ describe.each([
   test('throws inside a step, which is not tried again', async () => {
     let tries = 0;
     const handler = define('work').handle((_, { now, step }) =>
-      step('late', async () => ((tries += 1), await Promise.resolve(), now())).catch(codeOf),
+      step('late', () => Promise.resolve((tries += 1)).then(now)).catch(codeOf),
     );
     const { outcome, fleet } = await stage([handler]);
     const { id, result } = await outcome('work');
