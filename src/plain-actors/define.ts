@@ -37,11 +37,14 @@ const marking: Marking = {
  */
 export function defineActor<
   State extends object,
-  Methods extends ActorMethods<State, Values>,
+  Methods extends object,
   Values extends ValuesOption = undefined,
 >(
   type: string,
-  definition: ActorDefinition<State, Methods, Values>,
+  // As the constraint of `Methods`, this would give them their context before the compiler has inferred `State` from `(name) => …`.
+  definition: ActorDefinition<State, Methods, Values> & {
+    readonly methods: ActorMethods<NoInfer<State>, Values>;
+  },
 ): ActorType<State, [Values] extends ['exact'] ? ExactMethods<Methods> : Methods> {
   const code = codeOf(definition);
   const { version, values } = code;

@@ -153,3 +153,11 @@ test('the fakes of actors and requests still work', async () => {
   });
   expect(await checkingOut.handler(fakeTask({ payload: 'alice' }), context)).toBe(7);
 });
+
+test("a state is inferred from a function of the actor's name", async () => {
+  const greeter = defineActor('greeter', {
+    state: (name) => ({ owner: name }),
+    methods: { greet: ({ state }, greeting: string) => `${greeting}, ${state.owner}` },
+  });
+  expect(await fakeActor(greeter, { name: 'alice' }).call('greet', 'hello')).toBe('hello, alice');
+});
