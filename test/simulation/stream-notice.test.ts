@@ -10,6 +10,8 @@ const room = defineActor('room', {
   state: () => ({ text: '', views: 0 }),
   methods: {
     write: ({ state }, text: string) => void (state.text = text),
+    /** A change of the whole text cannot be stored as an edit. */
+    rewrite: ({ state }) => ((state.text = textOf(200_000, (state.views += 1))), state.views),
     view: ({ state }, _by: string) => (state.views += 1),
   },
 });
@@ -70,8 +72,8 @@ describe('the rate of writing drops nothing:', () => {
     const busy = fleet.actor(room, 'ann@example.com');
     await busy.call('write', textOf(200_000));
     const views = (async () => {
-      for (let i = 1; i < 12; i += 1) await busy.call('view', 'ann', { timeoutMs: HOUR });
-      return busy.call('view', 'ann', { timeoutMs: HOUR });
+      for (let i = 1; i < 12; i += 1) await busy.call('rewrite', undefined, { timeoutMs: HOUR });
+      return busy.call('rewrite', undefined, { timeoutMs: HOUR });
     })();
     await pass(10 * SECOND);
     const id = [...state.tasks.keys()].at(-1);

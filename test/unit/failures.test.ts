@@ -87,9 +87,9 @@ describe('failures', () => {
       { type: 'charge', rootCause: { message: 'declined' } },
     ]);
     const cause = view.groups[0]?.cause ?? '';
-    expect(queries.selected({ cause }, 'retry').count()).toBe(3);
-    expect(queries.selected({ cause, since: firstAt }, 'retry').count()).toBe(2);
-    expect(queries.selected({ code: 'ECONNREFUSED' }, 'retry').count()).toBe(4);
+    expect(queries.selected({ cause }, 'retry').counts().count).toBe(3);
+    expect(queries.selected({ cause, since: firstAt }, 'retry').counts().count).toBe(2);
+    expect(queries.selected({ code: 'ECONNREFUSED' }, 'retry').counts().count).toBe(4);
     expect(queries.failures({ until: '1h' }).total).toBe(1);
     expect(queries.failures({ cause, type: 'mail' }).total).toBe(0);
     expect(queries.failures({ error: 'econnrefused', limit: 1 })).toMatchObject({ total: 4, unlisted: 1 });
