@@ -70,6 +70,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/compat/older-agent-offers.test.ts',
       'test/compat/older-clients.test.ts',
       'test/compat/older-leader-delete.test.ts',
+      'test/compat/older-leader-keys.test.ts',
       'test/compat/older-leader-versions.test.ts',
       'test/compat/older-leader.test.ts',
       'test/compat/output-0-3.test.ts',
