@@ -1,13 +1,13 @@
 /** What the defaults of `defineWorkflow` add to the CPU time of a step with plain data. */
 import type { DurableConclave } from '../contestants/durable-conclave.ts';
-import { callsWithin, checkResult, STEPS } from '../contestants/durable.ts';
+import { callsWithin, checkResult, STEPS, UNDER_WAY } from '../contestants/durable.ts';
 import { plainStepTypesOf } from '../contestants/durable-types.ts';
 import type { DurablePace } from './durable-turns.ts';
 import { inTurns } from './figures.ts';
 import { atMost, findingOf, type Finding } from './finding.ts';
 
-/** The difference is small beside the noise, so this row takes more and shorter turns than the others. */
-const TURNS_PER_ROUND = 4;
+/** The difference is small beside the noise, so this row takes many turns, each of one wave of workflows. */
+const TURNS_PER_ROUND = 60;
 
 /** The fleet must have one agent, which then does all the work of a step. */
 export async function workflowDefaultsOf(ours: DurableConclave, pace: DurablePace): Promise<Finding[]> {
@@ -17,8 +17,8 @@ export async function workflowDefaultsOf(ours: DurableConclave, pace: DurablePac
   const runTask = async (): Promise<void> => checkResult(await (await ours.fleet.submit(task)).result());
   const costOf = async (run: () => Promise<void>): Promise<number> => {
     const before = await ours.costs();
-    const runs = await callsWithin(pace.turnMs / 2, run);
-    return (1_000 * ((await ours.costs()).leader - before.leader)) / (runs * STEPS);
+    await Promise.all(Array.from({ length: UNDER_WAY }, run));
+    return (1_000 * ((await ours.costs()).leader - before.leader)) / (UNDER_WAY * STEPS);
   };
   await callsWithin(pace.warmMs, (i) => (i % 2 === 0 ? runWorkflow() : runTask()));
   const costs = await inTurns(

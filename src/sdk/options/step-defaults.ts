@@ -44,7 +44,7 @@ export function isLibraryStep(options: StepOptions): boolean {
 export function mergedDefaults(lower: StepDefaults, upper: StepDefaults): StepDefaults {
   return {
     retries: upper.retries ?? lower.retries,
-    backoff: { ...lower.backoff, ...given(upper.backoff ?? {}) },
+    backoff: upper.backoff === undefined ? lower.backoff : { ...lower.backoff, ...given(upper.backoff) },
     retryAfter: upper.retryAfter ?? lower.retryAfter,
     timeoutMs: upper.timeoutMs ?? lower.timeoutMs,
   };

@@ -1,4 +1,5 @@
 /** The exemptions from the strict rule that a type or its handler states. */
+import { isRecord } from '../../../domain/base/fields.ts';
 import type { Exemptions } from './strict-rule.ts';
 
 /** `context` is the one that the handler gets. Its `saved` is replaced. */
@@ -25,6 +26,10 @@ function matches(name: string, [first = '', ...rest]: readonly string[]): boolea
 
 /** A wrapper that copies the context gets `saved` too, and must not switch the rule off. So only a look that finds a value counts. */
 function watchSaved(context: object): () => boolean {
+  const own = Reflect.getOwnPropertyDescriptor(context, 'saved');
+  // A first attempt has nothing to find, and replacing a property would make every use of its context slower.
+  if (isRecord(own?.value) && Object.isFrozen(own.value) && Object.keys(own.value).length === 0)
+    return () => false;
   let hasRead = false;
   const note = (saved: object, name: string | symbol): boolean => (hasRead ||= name in saved);
   const traps: ProxyHandler<object> = {
@@ -38,11 +43,11 @@ function watchSaved(context: object): () => boolean {
   // The runtime builds the object at its first use, so this keeps the getter.
   const before = Object.create(
     Reflect.getPrototypeOf(context),
-    Object.getOwnPropertyDescriptors(context),
-  ) as { readonly saved: object };
+    own === undefined ? {} : { saved: own },
+  ) as object;
   let watched: object | undefined;
   Reflect.defineProperty(context, 'saved', {
-    get: () => (watched ??= new Proxy(before.saved, traps)),
+    get: () => (watched ??= new Proxy(Reflect.get(before, 'saved', context) as object, traps)),
     set: (value: object) => {
       watched = value;
     },
