@@ -16,7 +16,7 @@ const server = defineConfig({
     ai: 'src/ai/index.ts',
     command: 'src/cli/main.ts',
     // `index` requires each of these when a program first uses it.
-    actors: 'src/plain-actors/define.ts',
+    actors: 'src/plain-actors/declare.ts',
     charts: 'src/sdk/protocol-charts.ts',
     errors: 'src/values/errors/load-errors.ts',
     exact: 'src/values/load-exact.ts',
@@ -64,7 +64,7 @@ function lazyModules(): Plugin {
     name: 'lazy-modules',
     resolveId: {
       filter: {
-        id: /(^\.\/(sdk\/protocol-charts|plain-actors\/define)\.ts|\/load-pino\.ts|^\.\/load-errors\.ts|^\..*\/load-exact\.ts|^\.\/(actors|charts|errors|exact)\.cjs)$/,
+        id: /(^\.\/(sdk\/protocol-charts|plain-actors\/declare)\.ts|\/load-pino\.ts|^\.\/load-errors\.ts|^\..*\/load-exact\.ts|^\.\/(actors|charts|errors|exact)\.cjs)$/,
       },
       handler: (id) =>
         id.endsWith('.cjs') ? { id, external: true } : join(import.meta.dirname, 'infra/lazy-modules.ts'),

@@ -1,6 +1,7 @@
 /** The examples of the guide to actors. They run in a simulated fleet. */
 import { expect, test } from 'vitest';
-import { defineActor, defineWorkflow } from 'conclave';
+import { z } from 'zod';
+import { declareActor, defineActor, defineWorkflow } from 'conclave';
 import { fakeActor, simulateFleet } from 'conclave/testing';
 
 const DAY = 86_400_000;
@@ -133,4 +134,30 @@ test('methods run without a fleet', async () => {
   const alice = fakeActor(account, { state: { balance: 10 } });
   await expect(alice.call('withdraw', 20)).rejects.toBeInstanceOf(InsufficientFunds);
   expect(await alice.call('withdraw', 4)).toBe(6);
+});
+
+interface Stock {
+  reserve(item: string, key: string): unknown;
+}
+
+const basket = declareActor('basket', {
+  state: () => ({ items: [] as string[] }),
+  methods: { add: { argument: z.string(), result: z.number() }, clear: {} },
+});
+
+const basketHandler = (stock: Stock) =>
+  basket.handle({
+    async add({ state, step }, item) {
+      await step('reserve', ({ key }) => stock.reserve(item, key));
+      return state.items.push(item);
+    },
+    clear: ({ end }) => end(),
+  });
+
+test('an actor is declared apart from its methods', async () => {
+  const reserved: string[] = [];
+  const handler = basketHandler({ reserve: (item) => reserved.push(item) });
+  const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'shop', tasks: [handler] });
+  expect(await fleet.actor(basket, 'alice').call('add', 'tea')).toBe(1);
+  expect(reserved).toEqual(['tea']);
 });

@@ -3,7 +3,7 @@
  * users are synchronous and cannot wait for `import()`. That leaves `require`, which the sources lack because they are ES modules.
  */
 import type Pino from 'pino';
-import type * as Actors from '../src/plain-actors/define.ts';
+import type * as Actors from '../src/plain-actors/declare.ts';
 import type * as Charts from '../src/sdk/protocol-charts.ts';
 import type * as Errors from '../src/values/errors/load-errors.ts';
 import type * as Exact from '../src/values/load-exact.ts';
@@ -28,9 +28,11 @@ export const packed: typeof Exact.packed = (...given) => (exact ??= require('./e
 export const unpacked: typeof Exact.unpacked = (...given) =>
   (exact ??= require('./exact.cjs')).unpacked(...given);
 
-// In place of `src/plain-actors/define.ts`.
+// In place of `src/plain-actors/declare.ts`.
 export const defineActor: typeof Actors.defineActor = (type, definition) =>
   require('./actors.cjs').defineActor(type, definition);
+export const declareActor: typeof Actors.declareActor = (type, declaration) =>
+  require('./actors.cjs').declareActor(type, declaration);
 
 // In place of `src/sdk/protocol-charts.ts`.
 export const agentMachine = lazyChart('agentMachine');

@@ -60,6 +60,8 @@ const sources = [
     (name) => `src/ai/${name}.ts`,
   ),
   'src/plain-actors/define.ts',
+  'src/plain-actors/declare.ts',
+  'src/plain-actors/declaration-types.ts',
   'src/plain-actors/types.ts',
 ];
 
@@ -113,6 +115,11 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Argument of limit', 'See [groups and limits](../guides/groups.md).', 'LimitSpec'],
   ['Options of defineTask', '', 'TaskTypeOptions'],
   ['Options of defineActor', '', 'ActorDefinition'],
+  [
+    'Method of declareActor',
+    '`declareActor` takes the options of `defineActor` except `schemas`. Each of its `methods` is an object with:',
+    'MethodDeclaration',
+  ],
   [
     'Context of a method',
     'From the context of a handler: `step`, `sleep`, `call`, `ask`, `start`, `send`, `request`, `outcome`, `cancel`, `cancelReminder`, `signal`, `write`, `log`, `progress` and `tag`. And:',
@@ -335,6 +342,8 @@ export function sdkReference(): string {
     '### Actors',
     'See [the guide](../guides/actors.md) and [the options](#options-of-defineactor). `actor` is what `fleet.actor` returns. It also has `current` and `output` of a named handle.',
     described('defineActor'),
+    described('declareActor'),
+    ...methodsOf('DeclaredActor', 'declared'),
     ...methodsOf('ActorHandle', 'actor'),
     ...methodsOf('ActorReminders', 'reminders'),
     '### Statecharts',

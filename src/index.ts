@@ -176,7 +176,13 @@ export type { ExactTaskType } from './sdk/tasks/task-type.ts';
 export type { ExactContext } from './sdk/tasks/handler.ts';
 export type { ExactMethodContext } from './plain-actors/types.ts';
 export type { AskBallot } from './wire/messages/workflows.ts';
-export { defineActor } from './plain-actors/define.ts';
+export { declareActor, defineActor } from './plain-actors/declare.ts';
+export type {
+  ActorDeclaration,
+  ActorHandler,
+  DeclaredActor,
+  MethodDeclaration,
+} from './plain-actors/declaration-types.ts';
 export type {
   ActorDefinition,
   ActorHandle,

@@ -34,17 +34,19 @@ interface Definer {
 }
 
 const HANDLER = ['task', 'context'];
+const METHOD = ['context'];
 
 /** The functions that define a type. */
 const definers: readonly Definer[] = [
   ...['defineTask', 'defineWorkflow'].map((name): Definer => ({
     name,
     parameters: HANDLER,
-    handlersOf: (call, file) => file.placesOf(call).flatMap((type) => handlerGivenTo(type) ?? []),
+    handlersOf: handlersGivenTo,
   })),
+  { name: 'declareActor', parameters: METHOD, handlersOf: handlersGivenTo },
   {
     name: 'defineActor',
-    parameters: ['context'],
+    parameters: METHOD,
     handlersOf: ({ arguments: [, definition] }, file) =>
       [definition && propertyOf(file.valueOf(definition), 'methods')].flatMap((methods) => methods ?? []),
   },
@@ -61,10 +63,7 @@ export function entriesOf(file: LintedFile): ContextEntry[] {
   const functions = file.nodes.filter(isFunction);
   return [
     ...file.calls.flatMap((call) => definedBy(call, file)),
-    ...file.nodes
-      .flatMap((node) => likelyHandlersAt(node, file) ?? [])
-      .flatMap((handlers) => functionsIn(handlers, file))
-      .map((fn): ContextEntry => ({ fn, parameters: HANDLER, needs: 'step' })),
+    ...file.nodes.flatMap((node) => likelyEntriesAt(node, file)),
     ...(importsConclave ? functions : []).flatMap((fn) => typedEntry(fn, file) ?? []),
     ...functions.flatMap((fn) => namedEntry(fn, importsConclave && hasUnseenCallers(fn, file)) ?? []),
   ];
@@ -79,6 +78,10 @@ function definedBy(definition: CallExpression, file: LintedFile): ContextEntry[]
     .map((fn) => ({ fn, parameters: definer.parameters, needs: 'nothing', definition }));
 }
 
+function handlersGivenTo(definition: CallExpression, file: LintedFile): Node[] {
+  return file.placesOf(definition).flatMap((type) => handlerGivenTo(type) ?? []);
+}
+
 /** The argument of `type.handle(…)`. */
 function handlerGivenTo(type: Node): Node | undefined {
   const method = memberOn(type);
@@ -86,6 +89,15 @@ function handlerGivenTo(type: Node): Node | undefined {
   const isHandle =
     call?.type === 'CallExpression' && nameOf(method) === 'handle' && is(receiverOf(call), type);
   return isHandle && call.arguments.length === 1 ? call.arguments[0] : undefined;
+}
+
+function likelyEntriesAt(node: Node, file: LintedFile): ContextEntry[] {
+  const handlers = likelyHandlersAt(node, file);
+  if (handlers === undefined) return [];
+  // Only the `handle` of a declared actor takes an object, which has its methods.
+  const areMethods = handlerGivenTo(node) !== undefined && file.valueOf(handlers).type === 'ObjectExpression';
+  const parameters = areMethods ? METHOD : HANDLER;
+  return functionsIn(handlers, file).map((fn) => ({ fn, parameters, needs: 'step' }));
 }
 
 /** A record or list that is named `tasks`, or the handler of an imported type. */

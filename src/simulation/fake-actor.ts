@@ -9,6 +9,7 @@ import {
   storedStateOf,
   type ActorCode,
 } from '../plain-actors/code.ts';
+import type { ActorHandler } from '../plain-actors/declaration-types.ts';
 import { callMessage } from '../plain-actors/handle.ts';
 import { methodContextOf } from '../plain-actors/method-context.ts';
 import type { ActorHandle, ActorType } from '../plain-actors/types.ts';
@@ -43,11 +44,13 @@ export interface FakeActor<State = unknown, Methods = unknown> extends Pick<
  * discards the changes of its call. Steps and waits are those of `fakeContext`, and the options of a call are ignored.
  */
 export function fakeActor<State, Methods>(
-  type: ActorType<State, Methods>,
+  type: ActorType<State, Methods> | ActorHandler<State, Methods>,
   { name = 'test', state: first, ...members }: FakeActorOptions<NoInfer<State>> = {},
 ): FakeActor<State, Methods> {
-  const code = (type as { readonly [actorCodeKey]?: ActorCode } | undefined)?.[actorCodeKey];
-  if (code === undefined) throw invalidField('type', 'must be what defineActor returns');
+  const actor: unknown = (type as Partial<ActorHandler> | undefined)?.actor ?? type;
+  const code = (actor as { readonly [actorCodeKey]?: ActorCode } | undefined)?.[actorCodeKey];
+  if (code === undefined)
+    throw invalidField('type', 'must be what defineActor returns, or the handler of a declared actor');
   // Bad members are refused at once.
   fakeContext(members);
   let stored = storedStateOf(code, first ?? code.state(name));

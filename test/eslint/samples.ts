@@ -48,6 +48,8 @@ const seen = [
   `joinFleet({ tasks: [{ type: 'order', handler: ${handler} }] })`,
   `const order = ${handler}; export const tasks = { order }`,
   `defineActor('cart', { methods: { async pay({ step }) { ${lose()} } } })`,
+  `declareActor('cart', { methods: { pay: {} } }).handle({ async pay(c) { ${lose('c.step')} } })`,
+  `import { cart } from './cart.js'; cart.handle({ pay: (c) => c.step('a', () => { c.state.isPaid = true }) })`,
   `const methods = { pay: async (c) => { ${lose('c.step')} } }; defineActor('cart', { methods })`,
   `defineActor('cart', { methods: { pay: ({ state, step }) => step('a', () => { state.isPaid = true }) } })`,
   `async function pay(order, s) { ${lose('s')} } defineTask('order').handle((task, { step }) => pay(task, step))`,

@@ -1,7 +1,7 @@
 /** The types of plain actors, and their fake. `make types` checks this file. */
 import { expect, expectTypeOf, test } from 'vitest';
 import { z } from 'zod';
-import { defineActor, defineTask } from '../../src/index.ts';
+import { declareActor, defineActor, defineTask, type MethodContext } from '../../src/index.ts';
 import { fakeActor, simulateFleet } from '../../src/simulation/index.ts';
 
 const account = defineActor('account', {
@@ -64,4 +64,101 @@ test('the fake runs calls in order, and converts, validates and discards as a fl
   ]);
   await alice.call('close');
   expect(await alice.state()).toEqual({ balance: 0 });
+});
+
+class SoldOut extends Error {}
+
+const basket = declareActor('basket', {
+  state: () => ({ items: [] as string[] }),
+  methods: {
+    add: { argument: z.string().transform((text) => text.split(',')), result: z.object({ count: z.int() }) },
+    clear: {},
+  },
+  errors: { SoldOut },
+});
+
+class BasketMethods {
+  readonly #stock: ReadonlySet<string>;
+
+  constructor(stock: ReadonlySet<string>) {
+    this.#stock = stock;
+  }
+
+  add({ state }: MethodContext<{ items: string[] }>, items: string[]): { count: number; cost: number } {
+    if (!items.every((item) => this.has(item))) throw new SoldOut();
+    state.items.push(...items);
+    return { count: items.includes('half') ? 0.5 : state.items.length, cost: 3 };
+  }
+
+  clear({ end }: MethodContext): void {
+    end();
+  }
+
+  has(item: string): boolean {
+    return this.#stock.has(item);
+  }
+}
+
+test('a declared actor is typed by its schemas, and runs the methods that its agent gives', async () => {
+  const refill = defineTask('refill');
+  const refilling = refill.handle(async (_, { request }) => {
+    const added = await request('add', { type: basket, name: 'a' }, { type: 'add', argument: 'tea' });
+    expectTypeOf(added).toEqualTypeOf<{ count: number }>();
+    return added;
+  });
+  const handler = basket.handle(new BasketMethods(new Set(['tea', 'jam', 'half'])));
+  const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'shop', tasks: [handler, refilling] });
+  const mine = fleet.actor(basket, 'a');
+  expectTypeOf(await mine.state()).toEqualTypeOf<{ items: string[] }>();
+  // The result's schema removes what it does not list.
+  expect(await mine.call('add', 'tea,jam')).toEqual({ count: 2 });
+  await expect(mine.call('add', 'gin')).rejects.toBeInstanceOf(SoldOut);
+  await expect(mine.call('add', 'half')).rejects.toThrow('result.count');
+  // @ts-expect-error A caller passes the input of the schema.
+  await expect(mine.call('add', ['tea'])).rejects.toThrow('argument');
+  await expect(fleet.named('basket', 'a').request({ type: 'has', argument: 'tea' })).rejects.toThrow('has');
+  expect(await (await fleet.submit(refill)).result()).toEqual({ count: 3 });
+  expect(await fleet.check(basket)).toMatchObject({ checked: 1 });
+  await mine.call('clear');
+  expect(await mine.state()).toEqual({ items: [] });
+});
+
+test('the handler of a declared actor types its methods, and can be faked', async () => {
+  const dated = declareActor('dated', {
+    state: () => ({ count: 0 }),
+    methods: { read: { argument: z.number().default(1), result: z.date() } },
+    values: 'exact',
+  });
+  const fake = fakeActor(
+    dated.handle({
+      async read({ state, step }, ms) {
+        expectTypeOf([state.count, ms]).toEqualTypeOf<number[]>();
+        return await step('read', () => new Date(ms));
+      },
+    }),
+    { state: { count: 2 } },
+  );
+  const read: Date = await fake.call('read');
+  expect(read).toEqual(new Date(1));
+  // @ts-expect-error A fake needs the methods.
+  await expect(fakeActor(dated).call('read')).rejects.toThrow('only declared');
+});
+
+test('a mistake in a declaration or its methods names the field', () => {
+  const state = (): object => ({});
+  // @ts-expect-error A method is missing.
+  expect(() => basket.handle({ clear: () => null })).toThrow('methods.add');
+  // @ts-expect-error The methods are required.
+  expect(() => basket.handle()).toThrow('methods must be');
+  // @ts-expect-error The result has a count.
+  basket.handle({ add: () => 1, clear: () => null });
+  for (const [methods, field] of [
+    [undefined, 'methods must be'],
+    [{ add: () => 1 }, 'methods.add must be'],
+    [{ add: z.string() }, 'methods.add must be'],
+    [{ add: { input: z.string() } }, 'methods.add.input'],
+    [{ add: { result: 'number' } }, 'methods.add.result'],
+  ] as const)
+    expect(() => declareActor('a', { state, methods } as never)).toThrow(field);
+  expect(() => declareActor('a', { state, methods: { valueOf: {} } }).handle({})).toThrow('methods.valueOf');
 });

@@ -29,10 +29,11 @@ export const noImpossibleTest = ruleOf(
 
 /** A type from another file may have exact values, where the test is right and the advice would break it. */
 function returnsJson({ call }: RecordedCall, { reaches, file }: Workflows): boolean {
-  return reaches.some(({ calls, entry: { definition, fn, needs } }) => {
+  return reaches.some(({ calls, entry: { definition, fn, needs, parameters } }) => {
     if (!calls.some((each) => each.call === call)) return false;
-    // A handler in the record `tasks` has no type.
-    if (definition === undefined) return needs === 'step' && parentOf(fn)?.type === 'Property';
+    // A handler in the record `tasks` has no type. A method, whose first parameter is its context, has one.
+    if (definition === undefined)
+      return needs === 'step' && parameters[0] !== 'context' && parentOf(fn)?.type === 'Property';
     const [, options] = definition.arguments;
     const hasOption = options !== undefined && propertyOf(file.valueOf(options), 'values') !== undefined;
     return !hasOption && file.exportedNameOf(definition.callee) !== 'defineWorkflow';

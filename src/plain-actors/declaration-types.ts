@@ -1,0 +1,65 @@
+/** The public types of an actor that is declared apart from its methods. */
+import type { TaskHandler } from '../sdk/tasks/task-type.ts';
+import type { StandardSchema } from '../values/standard-schema.ts';
+import type { ValuesOption } from '../values/typed-values.ts';
+import type { ActorDefinition, ActorMethods, ActorType, ExactMethods } from './types.ts';
+
+export interface MethodDeclaration {
+  /** Schema of the argument. Callers pass its input, and the method gets its output. Default: any value, typed `unknown`. */
+  readonly argument?: StandardSchema | undefined;
+  /** Schema of the result. The method returns its input, and callers get its output. A mismatch rejects the call, as a throw does. Default: any value, typed `unknown`. */
+  readonly result?: StandardSchema | undefined;
+}
+
+export type MethodDeclarations = Readonly<Record<string, MethodDeclaration>>;
+
+export interface ActorDeclaration<State, Declared, Values extends ValuesOption = ValuesOption> extends Omit<
+  ActorDefinition<State, unknown, Values>,
+  'methods' | 'schemas'
+> {
+  /** The schemas of each method, such as `{ add: { argument: z.string(), result: z.number() }, clear: {} }`. */
+  readonly methods: Declared;
+}
+
+type SidesOf<Method, Part extends keyof MethodDeclaration> =
+  Method extends Readonly<Record<Part, StandardSchema<infer Input, infer Output>>>
+    ? { input: Input; output: Output }
+    : { input: unknown; output: unknown };
+
+type CalledMethods<Declared> = {
+  readonly [Name in keyof Declared]: (
+    context: never,
+    argument: SidesOf<Declared[Name], 'argument'>['input'],
+  ) => SidesOf<Declared[Name], 'result'>['output'];
+};
+
+/** The methods as their callers see them. */
+export type DeclaredMethods<Declared, Values> = [Values] extends ['exact']
+  ? ExactMethods<CalledMethods<Declared>>
+  : CalledMethods<Declared>;
+
+/** The methods as an agent gives them. */
+export type ImplementedMethods<State, Declared, Values> = {
+  readonly [Name in keyof Declared]: (
+    context: Parameters<ActorMethods<State, Values>[string]>[0],
+    argument: SidesOf<Declared[Name], 'argument'>['output'],
+  ) => SidesOf<Declared[Name], 'result'>['input'] | Promise<SidesOf<Declared[Name], 'result'>['input']>;
+};
+
+/** What `declareActor` returns. */
+export interface DeclaredActor<State = unknown, Methods = unknown, Implemented = never> extends Omit<
+  ActorType<State, Methods>,
+  'handle'
+> {
+  /**
+   * Builds the handler that runs the actors, for the `tasks` option of `joinFleet` or for `fakeActor`. `methods` is an object, or an instance
+   * of a class, with a function for each declared method. Its other members cannot be called. Throws `INVALID`.
+   */
+  handle(methods: Implemented): ActorHandler<State, Methods>;
+}
+
+/** The handler of a declared actor. */
+export interface ActorHandler<State = unknown, Methods = unknown> extends TaskHandler {
+  /** The declaration together with these methods, as `defineActor` would return it. */
+  readonly actor: ActorType<State, Methods>;
+}
