@@ -9,6 +9,7 @@ import { currentAttempt, type Task } from '../base/state.ts';
 import { ledgerForm, type DecidedValue, type LedgerValue, type RequestValue } from '../base/stored-value.ts';
 import { decideChart } from '../statecharts/decide-statecharts.ts';
 import type { TaskRequest } from '../tasks/create-task.ts';
+import { withPackedTimes } from '../workflows/step-times.ts';
 import type { NamedValue } from '../workflows/workflows-model.ts';
 import { openProposal } from '../votes/decide-proposals.ts';
 import {
@@ -70,11 +71,9 @@ export function emitChanges(
     commit,
     values: unlessEmpty(
       loggedValues(
-        changes.values.map((each) =>
-          storeSaved(context, withKeptErrors(context, withKeptTime(context, each))),
-        ),
+        changes.values.map((each) => storeSaved(context, withKeptErrors(context, each))),
         changes.edits,
-      ),
+      ).map((each) => withPackedTimes(context.state, task, each)),
     ),
     read: unlessEmpty(read.map(({ number }) => number)),
     cancel: unlessEmpty(cancelled.map(({ key }) => key)),
@@ -142,13 +141,6 @@ function hasOnlyTags({ tags: _, ...others }: TaskChanges): boolean {
 function keptMoves(context: DecisionContext, { spec }: Task, { moves }: TaskChanges): TaskChanges['moves'] {
   if (moves === undefined || spec.options?.keepHistory === false) return undefined;
   return requireFormat(context, formatFor.history, 'a history') === null ? moves : undefined;
-}
-
-/** Nor for the time of a step's end. */
-function withKeptTime({ state }: DecisionContext, saved: NamedValue<RequestValue>): NamedValue<RequestValue> {
-  if (saved.at === undefined || state.format >= formatFor.recordedTimes) return saved;
-  const { at: _, ...others } = saved;
-  return others;
 }
 
 /** Nor is anything refused for the errors of a step's tries. */

@@ -27,6 +27,7 @@ import {
 } from './workflow-state.ts';
 import { areSameStates } from './runs.ts';
 import { edited, type TextEdit } from '../../lib/text-edit.ts';
+import { withUnpackedTimes } from './step-times.ts';
 import type { LoggedValue, NamedValue } from './workflows-model.ts';
 import { measureWorkflow, workflowGrowth } from '../base/bytes.ts';
 import {
@@ -67,7 +68,8 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
   if (event.moves !== undefined) appendMoves(state, task, event.moves);
   changeWorkflow(state, task, (durable) => {
     if (event.moves !== undefined) noteVisits(durable, event.moves);
-    for (const value of values) {
+    for (const logged of values) {
+      const value = withUnpackedTimes(task, logged);
       // A new step is progress, so steps do not share one count of retries.
       if (
         state.format >= formatFor.retriesPerStep &&

@@ -34,18 +34,27 @@ export interface NamedValue<Value> {
   readonly journal?: JournalEntry;
 }
 
+/** What an event has in place of a step's `tookMs` and `at`: see `step-times.ts`. Format 6. */
+interface StepTimes {
+  /** The duration. */
+  readonly ms?: number;
+  /** The end, in milliseconds since the assignment of the attempt. */
+  readonly to?: number;
+}
+
 /**
  * A value in an event. With `copies`, it and `value` are a `TextEdit` of the text that it replaces. Format 4.
  * If that text is in a base, `bytes` is the size of the new one. Format 5.
  * If it is a large value, the edit counts bytes, and `large` describes the new one. Format 6.
  */
 export type LoggedValue<Value = LedgerValue> =
-  | (NamedValue<Value> & { readonly copies?: undefined })
-  | (NamedValue<string> & {
-      readonly copies: readonly number[];
-      readonly bytes?: number;
-      readonly large?: EditOutcome;
-    });
+  | (NamedValue<Value> & StepTimes & { readonly copies?: undefined })
+  | (NamedValue<string> &
+      StepTimes & {
+        readonly copies: readonly number[];
+        readonly bytes?: number;
+        readonly large?: EditOutcome;
+      });
 
 /** A saved value's place in the history of its workflow, which replay and repair follow. */
 export interface JournalEntry {

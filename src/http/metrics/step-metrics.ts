@@ -5,6 +5,7 @@ import type { FleetState } from '../../domain/base/state.ts';
 import { typeOf } from '../../domain/fleet/task-table.ts';
 import { followsFailedTry, recordKinds } from '../../domain/workflows/step-kinds.ts';
 import { foldedName } from '../../domain/workflows/step-names.ts';
+import { tookMsOf } from '../../domain/workflows/step-times.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { fromJsonText } from '../../wire/encoding/json-text.ts';
 import { OTHER, type Meter } from './metric-values.ts';
@@ -38,7 +39,9 @@ export class StepMetrics {
   }
 
   #saved({ id, values = [] }: EventOf<'task.saved'>): void {
-    for (const { name, kind, value, tookMs, journal } of values) {
+    for (const logged of values) {
+      const { name, kind, value, journal } = logged;
+      const tookMs = tookMsOf(logged);
       if (kind === 'step' && tookMs !== undefined && journal?.mark === undefined)
         this.#meter.observe('conclave_step_seconds', this.#labelsOf(id, name), tookMs / 1_000);
       else if (kind === recordKinds.failure && journal?.mark !== 'cancelled')
