@@ -36,8 +36,11 @@ export interface RequestFields {
   readonly ticket: string;
   /** Its key in `FleetState.keys`, if it has an idempotency key. */
   readonly key?: string;
-  /** The task that waits for the answer, and its key for the request. It gets the answer as a message. */
-  readonly caller?: { readonly id: TaskId; readonly key: string };
+  /**
+   * The task that waits for the answer, and its key for the request. It gets the answer as a message.
+   * `isTold`: it has been told that the callee failed, and may have gone on since. Format 6.
+   */
+  readonly caller?: { readonly id: TaskId; readonly key: string; readonly isTold?: true };
 }
 
 /** The `number` of a request for a task's outcome. It has no message, and the end of the task answers it. */
@@ -93,6 +96,11 @@ export interface AnswersEvents {
 /** The ticket of a task's request is no secret. It has a space, so no client can name it. */
 export function requestFrom(id: TaskId, key: string): RequestFields {
   return { ticket: `${id} ${key}`, caller: { id, key } };
+}
+
+/** The ticket of a request whose caller was told of a failure in message `end`. By then, the caller may use its key for another request. */
+export function toldTicketOf(caller: TaskId, end: number): string {
+  return `told ${caller} ${end}`;
 }
 
 export function recordBytes(record: OpenRequest | StoredAnswer): number {

@@ -138,6 +138,7 @@ export const formatTable = [
       recordedTimes: 'when a workflow began or began afresh, and when its first steps ended',
       repeatingReminders: 'reminders that repeat',
       idleActors: 'an actor that ends when it has been idle',
+      lateAnswers: "a retried task's answer to a caller that has not gone on without it",
       callKeys: "a message's key that outlasts a failure, and gives way in a shortage",
     },
   },

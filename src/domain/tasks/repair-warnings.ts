@@ -13,9 +13,27 @@ type Saved = WorkflowState['saved'];
 export function repairWarningsOf(task: Task, discards: Discards): string[] {
   const saved = task.durable?.saved;
   if (saved === undefined) return [];
-  if (discards.fresh === true) return warningsOfMessages(task, [...saved.values()]);
+  if (discards.fresh === true) {
+    const all = [...saved.values()];
+    return [...warningsOfMessages(task, all), ...warningsOfRequests(task, all)];
+  }
   if (discards.only !== undefined) return warningsOfOnly(task, saved, discards.only);
   return discards.from === undefined ? [] : warningsOfFrom(task, saved, discards);
+}
+
+/** Nothing withdraws a request. One whose answer the task has not read looks undone, but may have taken effect, or may still. */
+function warningsOfRequests({ durable }: Task, forgotten: readonly DurableValue[]): string[] {
+  const sent = forgotten.filter(({ name, kind }) => {
+    const listed = kind === 'request' ? durable?.children.get(name) : undefined;
+    const end = durable?.mailbox.get(listed?.message ?? 0);
+    const answer = end?.kind === 'child' ? end.answer : undefined;
+    return listed?.status === 'open' || answer === 'failed' || answer === 'replied';
+  });
+  return sent.length === 0
+    ? []
+    : [
+        `these requests have reached their recipients, and take effect twice if they are sent again: ${listOf(sent)}; a retry that does not forget them sends none`,
+      ];
 }
 
 /** A message may stand for a payment that the run has refunded. A step would charge again, but the message is simply read again. */
@@ -65,10 +83,8 @@ function warningsOfFrom(task: Task, saved: Saved, discards: Discards): string[] 
   const plain = kept.filter(({ kind }) => kind === undefined);
   // The end of a vote is recorded only with the next step's, so its decision may have come long ago.
   const votes = kept.filter((value) => value.kind === 'ask' && isOpenWait(value));
-  const warnings = warningsOfMessages(
-    task,
-    [...saved.values()].filter(({ name }) => forgotten.has(name)),
-  );
+  const repeated = [...saved.values()].filter(({ name }) => forgotten.has(name));
+  const warnings = [...warningsOfMessages(task, repeated), ...warningsOfRequests(task, repeated)];
   if (votes.length > 0)
     warnings.push(
       `these votes began before ${discards.from} ended, so they are not repeated, and keep any decision that has come: ${listOf(votes)}; to forget one, retry from its name`,

@@ -1,6 +1,6 @@
 /** What stands in the way of a plain retry of a failed task, and which of its descendants can be retried with it. */
 import type { ChildMessage } from '../workflows/workflow-state.ts';
-import { unreadFailuresOf, whyUnwanted } from '../workflows/failed-children.ts';
+import { failedCalleesOf, unreadFailuresOf, whyUnwanted } from '../workflows/failed-children.ts';
 import { forgottenBy, isForgottenKey } from '../workflows/forgetting.ts';
 import { lacksItsName } from '../workflows/names.ts';
 import { CHILD_FAILED, type Blame, type Discards } from '../base/events.ts';
@@ -137,6 +137,11 @@ export function descendantsOf(
 export function warningsOf(state: FleetState, task: Task, stuck: readonly string[]): string[] {
   const unwanted = task.status === 'failed' ? whyUnwanted(state, task) : null;
   const warnings = unwanted === null ? [] : [`the result of task ${task.spec.id} may go unused: ${unwanted}`];
+  const [callee] = failedCalleesOf(state, task);
+  if (callee !== undefined)
+    warnings.push(
+      `task ${callee} has failed, and keeps a request of task ${task.spec.id}; retry it first, and this task then gets the answer`,
+    );
   const [first] = stuck;
   if (first === undefined) return warnings;
   const count = stuck.length === 1 ? 'a child' : `${stuck.length} children`;

@@ -3,16 +3,26 @@
  * an agent that knows nothing of requests still answers those that it reads.
  */
 import { present, assert } from '../../lib/assert.ts';
-import { addAnswer, removeRequest, requestsTo, addRequest } from '../answers/answer-tables.ts';
-import { type AnswerStatus, type OpenRequest, OUTCOME, requestFrom } from '../answers/answers-model.ts';
+import { addAnswer, dropAnswer, removeRequest, requestsTo, addRequest } from '../answers/answer-tables.ts';
+import {
+  type AnswerStatus,
+  type OpenRequest,
+  OUTCOME,
+  requestFrom,
+  type StoredAnswer,
+  toldTicketOf,
+} from '../answers/answers-model.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { EventOf } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { type FleetState, type Task, isEnded, type EndStatus } from '../base/state.ts';
 import { type LedgerValue, isStub } from '../base/stored-value.ts';
 import { nameRecordOf } from './names.ts';
-import { tellOwner, listRequest } from './apply-workflow.ts';
+import { changeWorkflow, tellOwner, listRequest } from './apply-workflow.ts';
+import { mayBeRunning } from './failed-children.ts';
+import { reopenChild, type Child } from './workflow-state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
-import { IN_MEMORY_BYTES_MAX } from '../base/workflow-bounds.ts';
+import { IN_MEMORY_BYTES_MAX, OPEN_CHILDREN_MAX } from '../base/workflow-bounds.ts';
 
 /**
  * A request that is read, and neither answered nor accepted, is answered with null. Call it before the messages are removed, since an
@@ -34,19 +44,58 @@ export function settleAnswered(state: FleetState, event: EventOf<'task.saved'>):
   }
 }
 
-/** Call when the task has ended, and a task that waited for its name has got that. A failed task keeps the requests of clients for a retry. */
+/** Call when the task has ended, and a task that waited for its name has got that. A failed task keeps its requests for a retry. */
 export function settleUnanswered(state: FleetState, task: Task): void {
   const { spec, status, durable } = task;
   const open = requestsTo(state, spec.id);
   if (open === undefined) return;
   for (const request of open.values())
     if (request.number === OUTCOME && durable?.successor === undefined) settleOutcome(state, request, task);
-  if (status === 'failed')
-    for (const request of open.values()) if (request.caller !== undefined) settle(state, request, status);
+  if (status === 'failed') for (const request of Array.from(open.values())) tellFailure(state, request);
   if (status !== 'completed' && status !== 'cancelled') return;
   for (const request of open.values())
     if (request.number !== OUTCOME && !isPassedOn(state, task, request))
       settle(state, request, durable?.successor === undefined ? status : 'continued');
+}
+
+function tellFailure(state: FleetState, request: OpenRequest): void {
+  const { caller } = request;
+  if (caller === undefined || caller.isTold === true) return;
+  settle(state, request, 'failed');
+  if (state.format < formatFor.lateAnswers) return;
+  const end = present(state.tasks.get(caller.id)?.durable?.numbered, 'task ', caller.id);
+  addRequest(state, {
+    ...request,
+    ticket: toldTicketOf(caller.id, end),
+    caller: { ...caller, isTold: true },
+  });
+}
+
+/**
+ * Until a caller goes on with the failure of its callee, that end stays unread in its mailbox. This takes it back if the callee has been
+ * retried: the caller gets the answer if there is one, and otherwise waits for it again. Call it only while no handler of the caller runs.
+ */
+export function renewAnswer(state: FleetState, caller: Task, listed: Child): void {
+  const { spec, durable, status } = caller;
+  const end = durable?.mailbox.get(listed.message ?? 0);
+  if (end?.kind !== 'child' || end.answer !== 'failed' || (isEnded(caller) && status !== 'failed')) return;
+  const ticket = toldTicketOf(spec.id, end.number);
+  const answer = state.dueAnswers.byTicket.get(ticket);
+  const request = state.openRequests.byTicket.get(ticket);
+  const reopen = (): void => changeWorkflow(state, caller, (each) => reopenChild(each, listed, end));
+  if (answer !== undefined) {
+    reopen();
+    tellCaller(state, { id: spec.id, key: listed.key }, answer);
+    dropAnswer(state, state.dueAnswers, ticket);
+  } else if (
+    request !== undefined &&
+    state.tasks.head(request.id)?.status !== 'failed' &&
+    (durable?.open ?? 0) < OPEN_CHILDREN_MAX
+  ) {
+    reopen();
+    removeRequest(state, request);
+    addRequest(state, { ...request, ...requestFrom(spec.id, listed.key) });
+  }
 }
 
 /** Call after the rest of the event, which may free the key. A task that has ended answers at once. */
@@ -101,10 +150,24 @@ function settle(
 ): void {
   removeRequest(state, request);
   const { caller, id } = request;
-  if (caller === undefined) {
+  if (caller === undefined) addAnswer(state, request, status, value);
+  else if (caller.isTold !== true) tellCaller(state, caller, { id, status, value });
+  else {
+    const task = state.tasks.get(caller.id);
+    const listed = task?.durable?.children.get(caller.key);
+    if (task === undefined || listed === undefined) return;
+    if (toldTicketOf(caller.id, listed.message ?? 0) !== request.ticket) return;
+    // What a running handler was shown must not change, so the answer waits for the end of its attempt.
     addAnswer(state, request, status, value);
-    return;
+    if (!mayBeRunning(task)) renewAnswer(state, task, listed);
   }
+}
+
+function tellCaller(
+  state: FleetState,
+  caller: NonNullable<OpenRequest['caller']>,
+  { id, status, value }: Pick<StoredAnswer, 'id' | 'status' | 'value'>,
+): void {
   // The caller lists the request under the task that got it first.
   const listed = present(
     state.tasks.get(caller.id)?.durable?.children.get(caller.key),

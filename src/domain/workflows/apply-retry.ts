@@ -7,6 +7,7 @@ import { CHILD_FAILED, type Discards, type EventOf, type TaskError } from '../ba
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { changeWorkflow, giveUp, endCall } from './apply-workflow.ts';
+import { renewAnswer } from './apply-requests.ts';
 import { tellParent } from './apply-relations.ts';
 import { OPEN_CHILDREN_MAX } from '../base/workflow-bounds.ts';
 import {
@@ -81,7 +82,7 @@ function forget(state: FleetState, durable: WorkflowState, discards: Discards): 
 }
 
 /**
- * Call after an event of the task. Takes back the unread failures of children that have been retried since, in this task and in its
+ * Call after an event of the task. Takes back the unread failures of children and callees that have been retried since, in this task and in its
  * parent. What a running handler was shown must not change, so its task catches up when the attempt has ended.
  */
 export function followRetries(state: FleetState, task: Task): void {
@@ -96,7 +97,9 @@ export function followRetries(state: FleetState, task: Task): void {
 export function renewEnds(state: FleetState, task: Task): void {
   const { durable } = task;
   if (durable === undefined || durable.children.size === durable.open) return;
-  for (const child of durable.children.values()) renewEnd(state, task, child);
+  for (const child of durable.children.values())
+    if (child.kind === 'request') renewAnswer(state, task, child);
+    else renewEnd(state, task, child);
 }
 
 /** Reopens a child that has been retried. If it has ended again, the owner gets the new end. */

@@ -2,6 +2,8 @@
  * How a failed child stands to its parent. Until the parent goes on with the failure, the child's end stays unread in its mailbox,
  * and a retry of the child can still take that end back.
  */
+import { toldTicketOf } from '../answers/answers-model.ts';
+import type { TaskId } from '../base/ids.ts';
 import { latestOf } from './chains.ts';
 import { currentAttempt, isEnded, type FleetState, type Task } from '../base/state.ts';
 import type { ChildMessage } from './workflow-state.ts';
@@ -13,6 +15,14 @@ export function unreadFailuresOf(state: FleetState, { durable }: Task): ChildMes
     (each): each is ChildMessage =>
       each.kind === 'child' && each.status !== 'completed' && !isOutdated(state, each),
   );
+}
+
+/** The failed tasks that keep a request whose answer this task can still get: see `renewAnswer`. */
+export function failedCalleesOf({ openRequests, tasks }: FleetState, { spec, durable }: Task): TaskId[] {
+  return [...(durable?.children.values() ?? [])].flatMap(({ message }) => {
+    const id = openRequests.byTicket.get(toldTicketOf(spec.id, message ?? 0))?.id;
+    return id !== undefined && tasks.head(id)?.status === 'failed' ? id : [];
+  });
 }
 
 /** Whether the child has been retried since this end. */
