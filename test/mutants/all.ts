@@ -43,6 +43,7 @@ import { cold } from './cold.ts';
 import { steadyLoad } from './steady-load.ts';
 import { streams } from './streams.ts';
 import { requests } from './requests.ts';
+import { requestsInFlight } from './requests-in-flight.ts';
 import { actorLifetimes } from './actor-lifetimes.ts';
 import { plainActors } from './plain-actors.ts';
 
@@ -89,4 +90,5 @@ export const mutants: readonly Mutant[] = [
   ...actorLifetimes,
   ...callCounts,
   ...requests,
+  ...requestsInFlight,
 ];

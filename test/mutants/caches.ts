@@ -36,7 +36,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'the assignment of an evicted instance counts as acknowledged',
     file: 'src/runtime/leader/dispatch/work-items.ts',
-    find: ' && box.evicted?.has(id) !== true',
+    find: ' && !refused.has(id)',
     replace: '',
     tests: of('machines/residents', 'an agent whose cache is %s is sent the whole assignment'),
   },

@@ -401,8 +401,8 @@ export const liveness: readonly Mutant[] = [
     rule: '6, reports',
     breaks: 'a report that was not answered is not sent again',
     file: 'src/runtime/agent/reports/report-outbox.ts',
-    find: 'this.#waiting = [...again, ...this.#waiting];',
-    replace: 'if (again.length < 0) this.#waiting = [...again];',
+    find: 'this.#reports.sendAgain(failed, reports);',
+    replace: 'this.#reports.sendAgain(failed, reports.slice(0, 0));',
     tests: of('simulation/stale-messages', 'a report is resent until it is answered'),
   },
   {

@@ -77,6 +77,7 @@ export const sentences: Readonly<Record<string, string>> = {
   '6, effects':
     'Effects follow from the state and are repeated until answered, also after a fail-over; twice is harmless.',
   '6, reconciliation': 'What an agent runs and what the ledger says are compared, both ways.',
+  '6, in flight': 'A task is in at most one unanswered request, and requests in flight are bounded.',
   '6, reports': 'Finished work whose report was not answered is reported again; old leaders stop nothing.',
   'tasks, bounds': 'Every path back to `pending` is bounded, except a hand-back by a leaving agent.',
   'tasks, late results': 'A result counts until a later attempt is assigned, unless its handler was aborted.',

@@ -69,16 +69,24 @@ const tables = [
 test.each(tables)(
   'the costs under $heading are those of the simulation',
   async ({ heading, atOnce, kinds }) => {
-    const table = await tableOf(kinds, { atOnce });
-    if (process.env['UPDATE_DOCS'] !== undefined) {
-      const block = new RegExp('(^## ' + heading + '\\n[\\s\\S]*?^```text\\n)[\\s\\S]*?(^```$)', 'm');
-      writeFileSync(join(root, path), textOf(path).replace(block, `$1${table}$2`));
-    }
-    expect(table, `a cost has changed: if that is intended, \`make docs\` updates ${path}`).toBe(
-      tableUnder(heading),
-    );
+    expectTable(heading, await tableOf(kinds, { atOnce }));
   },
 );
+
+test('the costs under At random are those of the simulation', async () => {
+  const atRandom = { atOnce: 100, perSecond: 200, crossingMs: 1 };
+  const lineOf = (name: string, kind: string, cells: readonly string[]): string =>
+    `${name.padEnd(19)}${kind.padEnd(6)}${cells.map((cell) => cell.padStart(11)).join('')}\n`;
+  let table = lineOf('operation', 'fleet', ['alone', 'at random', 'messages', 'entries']);
+  for (const { name, operation } of rows.filter((row) => /^(task|workflow.*|request)$/.test(row.name)))
+    for (const kind of ['young', 'single'] as const) {
+      const alone = await costOf(operation, { kind, atOnce: 1 });
+      const { crossings, messages, entries } = await costOf(operation, { ...atRandom, kind });
+      const each = [messages, entries].map((count) => (count / atRandom.atOnce).toFixed(2));
+      table += lineOf(name, kind, [String(alone.crossings), crossings.toFixed(1), ...each]);
+    }
+  expectTable('At random', table);
+});
 
 // A timer on an operation's path would count as a different number of crossings here.
 test('the costs of lone operations depend neither on the seed nor on the time of a crossing', async () => {
@@ -98,6 +106,16 @@ test.each(tables[0].kinds)(
 test.each(tables[0].kinds)('a %s fleet that is given nothing to do costs nothing', async (kind) => {
   expect(await costOf(() => Promise.resolve(), { kind, atOnce: 1 })).toEqual({ ...noCounts, crossings: 0 });
 });
+
+function expectTable(heading: string, table: string): void {
+  if (process.env['UPDATE_DOCS'] !== undefined) {
+    const block = new RegExp('(^## ' + heading + '\\n[\\s\\S]*?^```text\\n)[\\s\\S]*?(^```$)', 'm');
+    writeFileSync(join(root, path), textOf(path).replace(block, `$1${table}$2`));
+  }
+  expect(table, `a cost has changed: if that is intended, \`make docs\` updates ${path}`).toBe(
+    tableUnder(heading),
+  );
+}
 
 function tableUnder(heading: string): string | undefined {
   return blocksByHeading(textOf(path), 'text').get(heading)?.[0];

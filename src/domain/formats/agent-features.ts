@@ -27,6 +27,7 @@ const descriptions = {
   snapshotStarts: 'instances that start from a persisted snapshot',
   exactValues: 'values with marks for what JSON lacks',
   divergence: 'offers of diverged tasks, and declines them with a report of that kind',
+  pipelining: 'a work message before it has answered the previous one',
 } as const;
 
 export type AgentFeature = keyof typeof descriptions;

@@ -106,7 +106,8 @@ export class AssignedWork {
       report: (report, type) => {
         if (report.kind === 'completed' || report.kind === 'failed') options.ended[report.kind] += 1;
         const sent = reportFor(this.#reachableFormat, report);
-        this.#reportOutbox.add(isOutcome(sent) ? this.#output.reported(sent) : sent, type);
+        const instance = this.attempts.actors.instanceOf(sent);
+        this.#reportOutbox.add(isOutcome(sent) ? this.#output.reported(sent) : sent, type, instance);
       },
       // On the leader, record the start first: if a handler crashes this process, only the ledger shows that it ran.
       recordMs: () => (standing().isLeading ? RESEND_MS : null),
@@ -115,6 +116,7 @@ export class AssignedWork {
       ...options,
       shortage,
       subject: subjects.agent('report', id),
+      requestsPerSecondMax: settings.agentRequestsPerSecondMax,
       inlineBytesMax: settings.payloadBytesMax,
       savedBytesMax,
       reachableFormat: () => this.#reachableFormat,
@@ -228,7 +230,9 @@ export class AssignedWork {
   /** An attempt that is not running is reported as returned at once, because the leader is waiting for it to end. */
   #abort(id: TaskId, attempt: number, reason: string): void {
     if (this.attempts.has(id, attempt)) this.attempts.abort(id, attempt, reason);
-    else if (!this.#reportOutbox.carries(attemptKey(id, attempt)))
+    else if (!this.#reportOutbox.carries(attemptKey(id, attempt))) {
+      this.attempts.neverStart(id, attempt);
       this.#reportOutbox.add({ kind: 'returned', id, attempt });
+    }
   }
 }

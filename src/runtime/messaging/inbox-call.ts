@@ -39,6 +39,8 @@ export function askInbox(
     readonly onLateReply?: (reply: InboxReply) => void;
     /** As in `BusRequest`. Never for a probe, which tests the path through the broker. */
     readonly mayStayLocal?: boolean;
+    /** Whether an earlier request is still unanswered. The broker is then asked for that one alone. */
+    readonly isBehindAnother?: () => boolean;
   },
   done: (outcome: InboxOutcome) => void,
 ): void {
@@ -50,7 +52,7 @@ export function askInbox(
   let forgetQuestion = (): void => undefined;
   const doubt = clock.setTimeout(() => {
     const serverId = serverOf(id);
-    if (serverId === null) return;
+    if (serverId === null || message.isBehindAnother?.() === true) return;
     const question = { subject, serverId, timeoutMs: timeoutMs - doubtMs };
     forgetQuestion = bus.findSubscriber(question, (presence) => {
       if (presence !== 'gone') return;

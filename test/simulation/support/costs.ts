@@ -9,7 +9,7 @@ import {
   type JoinOptions,
 } from '../../../src/index.ts';
 import { defineMachine } from '../../../src/machines/index.ts';
-import { simulateFleet } from '../../../src/simulation/index.ts';
+import { SeededRandom, simulateFleet } from '../../../src/simulation/index.ts';
 import { meter, noCounts, type Counts } from './cost-meter.ts';
 
 const FLEET = 'costs';
@@ -117,19 +117,21 @@ export type FleetKind = keyof typeof fleets;
 
 export interface Conditions {
   readonly kind: FleetKind;
-  /** The number of operations that start together. */
+  /** The number of operations, which start together. */
   readonly atOnce: number;
+  /** The operations start at random instead, this many in a second on average. */
+  readonly perSecond?: number;
   readonly seed?: number;
   /** The time of one crossing. Nothing else takes time. */
   readonly crossingMs?: number;
 }
 
-/** Of all operations together. `crossings` is of the slowest. */
+/** Of all operations together. `crossings` is their mean. */
 export type Cost = Counts & { crossings: number };
 
 export async function costOf(operation: Operation, conditions: Conditions): Promise<Cost> {
-  const { kind, atOnce, seed = 1, crossingMs = 0.25 } = conditions;
-  const { world, joinFleet, connectFleet, pass, settled } = simulateFleet({
+  const { kind, atOnce, perSecond, seed = 1, crossingMs = 0.25 } = conditions;
+  const { world, joinFleet, connectFleet, pass, settled, sleep } = simulateFleet({
     seed,
     latencyMs: { min: crossingMs, max: crossingMs },
     commitMs: { min: 0, max: 0 },
@@ -140,14 +142,20 @@ export async function costOf(operation: Operation, conditions: Conditions): Prom
   for (const agent of agents) await joinFleet({ ...agent, fleet: FLEET, settings, slots: atOnce });
   const fleet = await connectFleet({ fleet: FLEET });
 
+  const arrivals = new SeededRandom(String(seed));
   const run = async (round: number): Promise<Cost> => {
     const startedAt = world.now;
-    await settled(
-      Promise.all(Array.from({ length: atOnce }, (_, index) => operation(fleet, { index, round }))),
-    );
-    const tookMs = world.now - startedAt;
-    await pass(WINDOW_MS - tookMs);
-    return { ...takeCounts(), crossings: tookMs / crossingMs };
+    let [arrivalMs, waitedMs] = [0, 0];
+    const arrive = async (index: number): Promise<void> => {
+      if (perSecond !== undefined && round > 1)
+        await sleep((arrivalMs -= (Math.log(1 - arrivals.next()) * 1_000) / perSecond));
+      const arrivedAt = world.now;
+      await operation(fleet, { index, round });
+      waitedMs += world.now - arrivedAt;
+    };
+    await settled(Promise.all(Array.from({ length: atOnce }, (_, index) => arrive(index))));
+    await pass(WINDOW_MS - (world.now - startedAt));
+    return { ...takeCounts(), crossings: waitedMs / atOnce / crossingMs };
   };
   // The first round starts the instances, and pays for what a fleet does only once, such as creating the value stream.
   await run(1);

@@ -1,6 +1,7 @@
 /** The attempts on this agent that run promises and listeners of statecharts. */
 import { slotlessOf } from '../../../domain/base/actor-tasks.ts';
-import type { RunningAttempt } from './running-attempt.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import { keyOf, type RunningAttempt } from './running-attempt.ts';
 import type { Listener } from '../workflows/workflow-attempt.ts';
 import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
 
@@ -8,6 +9,8 @@ export class ActorAttempts {
   readonly #listeners = new Map<string, RunningAttempt>();
   /** Promises, and instances that have given up their slot. */
   readonly #waits = new Set<string>();
+  /** The instance of each promise and listener. */
+  readonly #instances = new Map<string, TaskId>();
   /** That of the latest assignment. */
   #format: number = FORMAT_UNKNOWN;
 
@@ -21,8 +24,15 @@ export class ActorAttempts {
 
   started(key: string, running: RunningAttempt): void {
     this.#format = running.formats.format ?? FORMAT_UNKNOWN;
-    if (running.assignment.actor === 'listener') this.#listeners.set(key, running);
-    else if (running.assignment.actor === 'promise') this.#waits.add(key);
+    const { actor, parent } = running.assignment;
+    if (actor === 'listener') this.#listeners.set(key, running);
+    else if (actor === 'promise') this.#waits.add(key);
+    if (actor !== undefined && parent !== undefined) this.#instances.set(key, parent as TaskId);
+  }
+
+  /** Undefined unless the attempt runs a promise or listener. */
+  instanceOf({ id, attempt }: { readonly id: TaskId; readonly attempt: number }): TaskId | undefined {
+    return this.#instances.size === 0 ? undefined : this.#instances.get(keyOf(id, attempt));
   }
 
   freedSlot(key: string): void {
@@ -33,6 +43,7 @@ export class ActorAttempts {
     if (this.#listeners.size + this.#waits.size === 0) return;
     this.#listeners.delete(key);
     this.#waits.delete(key);
+    this.#instances.delete(key);
   }
 
   /** Listeners never finish by themselves, so a leaving agent does not wait for them. */

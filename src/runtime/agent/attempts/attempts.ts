@@ -192,6 +192,11 @@ export class Attempts {
       });
   }
 
+  /** Call for an aborted attempt that is not running. An assignment that the leader has given up on may still arrive. */
+  neverStart(id: TaskId, attempt: number): void {
+    this.#ended.add(keyOf(id, attempt));
+  }
+
   abort(id: string, attempt: number, reason: string): void {
     const running = this.#running.get(keyOf(id, attempt));
     if (running === undefined) return;
@@ -340,10 +345,11 @@ export class Attempts {
     const key = keyOf(report.id, report.attempt);
     const running = this.#running.get(key);
     storeOutput(this.#options, running);
-    this.actors.ended(key);
     this.#running.delete(key);
     this.#ended.add(key);
     this.#options.report(report, running?.assignment.type);
+    // Only now, because the last report of a promise or callback is ordered by its instance too.
+    this.actors.ended(key);
     this.#options.onChanged(this.count);
   }
 

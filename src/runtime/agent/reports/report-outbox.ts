@@ -1,8 +1,9 @@
 /**
- * Delivers an agent's reports to the leader in batches, one request at a time, retrying until answered. A `started` report is
- * dropped if the attempt's outcome is queued too, since the outcome implies the start.
+ * Delivers an agent's reports to the leader in batches, retrying until answered, and acts on the answers. `report-queue.ts` chooses
+ * the reports of each request.
  */
 import { errorKinds, problem as problemWith, type Problem } from '../../../domain/base/errors.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
 import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { attemptKey } from '../../../domain/base/state.ts';
@@ -17,14 +18,15 @@ import { answered, type Answered } from '../../messaging/answered.ts';
 import type { Attempts } from '../attempts/attempts.ts';
 import type { HeldResults } from '../workflows/held-results.ts';
 import { withoutEdits } from './edited-changes.ts';
-import { changesBytesOf } from './stored-changes.ts';
+import { ReportQueue, type Batch, type ReportQueueOptions } from './report-queue.ts';
 import { explainOlderLeader, failureFor, isOutcome, type AgentReport } from './reports.ts';
 import type { Shortage } from './shortage.ts';
 import type { AgentDependencies } from '../../messaging/dependencies.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { ReportUploads, type ReportUploadsOptions, type UploadPlan } from './report-uploads.ts';
 
-export interface ReportOutboxOptions extends ReportUploadsOptions, Pick<AgentDependencies, 'log'> {
+export interface ReportOutboxOptions
+  extends ReportUploadsOptions, Pick<AgentDependencies, 'log'>, Omit<ReportQueueOptions, 'clock'> {
   readonly shortage: Shortage;
   /** Notified of attempts that are no longer ours, of starts that have been recorded, and of answers to commits. */
   readonly attempts: Pick<Attempts, 'stale' | 'recorded' | 'answered'>;
@@ -49,9 +51,7 @@ const headers = { 'Content-Type': contentTypes.columns };
 
 export class ReportOutbox {
   readonly #options: ReportOutboxOptions;
-  #waiting: AgentReport[] = [];
-  #inFlight: readonly AgentReport[] = [];
-  #forget: (() => void) | null = null;
+  readonly #reports: ReportQueue;
   readonly #next: Timeout;
   readonly #uploads: ReportUploads;
   /** The task's type for each result or suspension that has not been answered, in case it must be held. */
@@ -62,26 +62,25 @@ export class ReportOutbox {
 
   constructor(options: ReportOutboxOptions) {
     this.#options = options;
+    this.#reports = new ReportQueue(options);
     this.#next = new Timeout(options.clock);
     this.#uploads = new ReportUploads(options);
   }
 
   get pending(): number {
-    return this.#waiting.length + this.#inFlight.length + this.#uploads.reports.size;
+    return this.#reports.size + this.#uploads.reports.size;
   }
 
   /** Whether an outcome of this attempt is queued or in flight. */
   carries(key: string): boolean {
     const isIt = (report: AgentReport): boolean =>
       isOutcome(report) && attemptKey(report.id, report.attempt) === key;
-    return (
-      this.pending > 0 &&
-      (this.#waiting.some(isIt) || this.#inFlight.some(isIt) || [...this.#uploads.reports].some(isIt))
-    );
+    return this.#reports.has(isIt) || [...this.#uploads.reports].some(isIt);
   }
 
-  /** `type` is that of the task, and comes with the report that ends an attempt. */
-  add(report: AgentReport, type?: string): void {
+  /** `type` is that of the task, and comes with the report that ends an attempt. `instance` is that of a promise or callback. */
+  add(report: AgentReport, type?: string, instance?: TaskId): void {
+    if (instance !== undefined) this.#reports.group(report.id, instance);
     const plan = this.#uploads.planFor(report);
     const mayBeUploaded = plan !== null || 'changes' in report || 'mayUpload' in report;
     if (type !== undefined && mayBeUploaded) this.#types.set(report.id, type);
@@ -90,8 +89,8 @@ export class ReportOutbox {
   }
 
   #queue(report: AgentReport): void {
-    this.#waiting.push(report);
-    this.#schedule(0);
+    this.#reports.add(report);
+    this.#sendSoon();
   }
 
   #upload(plan: UploadPlan): void {
@@ -101,18 +100,15 @@ export class ReportOutbox {
     });
   }
 
-  /** Resends the batch in flight after a leader change: the previous leader will not answer it. */
+  /** Resends the batches in flight after a leader change: the previous leader will not answer them. */
   askAgain(): void {
-    this.#forget?.();
-    this.#forget = null;
-    this.#waiting = [...this.#inFlight, ...this.#waiting];
-    this.#inFlight = [];
+    this.#reports.recall();
     this.#send();
   }
 
   /** Call before asking to join again: results must reach the leader before it can assign their tasks to this agent again. */
   sendResults(): void {
-    if (this.#waiting.some(({ kind }) => kind === 'completed')) this.askAgain();
+    if (this.#reports.hasUnsent(({ kind }) => kind === 'completed')) this.askAgain();
   }
 
   stop(): void {
@@ -120,56 +116,51 @@ export class ReportOutbox {
     this.#uploads.stop();
   }
 
-  /** A delay of 0 batches the reports of the current event-loop turn. */
-  #schedule(ms: number): void {
-    if (this.#next.isSet || this.#inFlight.length > 0) return;
-    this.#next.set(ms, () => this.#send());
+  /** The reports of the current turn of the event loop share a request. */
+  #sendSoon(): void {
+    if (!this.#next.isSet && this.#reports.isReady) this.#next.set(0, () => this.#send());
   }
 
   #send(): void {
-    if (this.#isStopped || this.#inFlight.length > 0 || this.#waiting.length === 0) return;
-    this.#waiting = withoutKnownStarts(this.#waiting);
-    const bytesMax = Math.min(BATCH_BYTES_MAX, this.#options.bus.payloadBytesMax / 2);
-    const count = fitting(this.#waiting.slice(0, this.#batchMax), bytesMax);
-    const batch = this.#waiting.slice(0, count);
-    this.#waiting = this.#waiting.slice(count);
+    if (this.#isStopped) return;
     const { bus, subject, incarnation } = this.#options;
-    const data = encode({ incarnation, reports: batch } satisfies ReportMessage, 'columns');
+    const batch = this.#reports.take(this.#batchMax, Math.min(BATCH_BYTES_MAX, bus.payloadBytesMax / 2));
+    if (batch === null) return;
+    const data = encode({ incarnation, reports: batch.reports } satisfies ReportMessage, 'columns');
     // The bus would only say that it did not send, and resending for ever would block every later report.
     if (data.length + bytesInMessage.headers > bus.payloadBytesMax && bus.isOnline) {
       const what = `the report has ${data.length} bytes, too many for one NATS message; ${LARGE_VALUE_HINT}`;
       this.#notRecorded(batch, problemWith('TOO_LARGE', what));
       return;
     }
-    this.#inFlight = batch;
+    const flight = this.#reports.sent(batch, data.length);
     // The timeout covers a commit: longer than the leader's append retry, shorter than its limit for giving up.
     const request = { subject, data, headers, timeoutMs: 4 * RESEND_MS, mayStayLocal: true };
-    this.#forget = bus.request(request, (outcome) => {
-      this.#forget = null;
-      this.#inFlight = [];
+    batch.abandon = bus.request(request, (outcome) => {
+      this.#reports.ended(flight);
       this.#answered(batch, outcome);
     });
   }
 
-  #answered(batch: readonly AgentReport[], outcome: RequestOutcome): void {
+  #answered(batch: Batch, outcome: RequestOutcome): void {
     if (this.#isStopped) return;
-    const heard = this.#heard(batch, outcome);
+    const heard = this.#heard(batch.reports, outcome);
     if (heard.kind !== 'answer') {
       this.#notRecorded(batch, heard.kind === 'refused' ? heard.problem : null);
       return;
     }
     this.#batchMax = BATCH_MAX;
-    if (this.#waiting.length > 0) this.#schedule(0);
+    this.#sendSoon();
     const sequence = outcome.kind === 'reply' ? Number(outcome.headers[answerHeaders.sequence]) : 0;
     this.#options.onTerm(heard.value.term, sequence || 0);
-    this.#recorded(batch, heard.value);
+    this.#recorded(batch.reports, heard.value);
   }
 
   #recorded(batch: readonly AgentReport[], { answers, refusals = [] }: ReportReply): void {
     const { attempts, onAnswered } = this.#options;
     batch.forEach((report, i) => {
       const { kind, id, attempt } = report;
-      if (answers[i] !== 'refused' && isOutcome(report)) this.#types.delete(id);
+      if (answers[i] !== 'refused' && isOutcome(report)) this.#forget(id);
       if (answers[i] === 'stale') attempts.stale(id, attempt);
       else if (answers[i] === 'refused') {
         const refusal = refusals.find(({ index }) => index === i) ?? noReason;
@@ -179,6 +170,11 @@ export class ReportOutbox {
       else if (kind === 'completed' || kind === 'suspended') this.#options.held.answered(id, attempt, null);
     });
     onAnswered();
+  }
+
+  #forget(id: TaskId): void {
+    this.#types.delete(id);
+    this.#reports.ungroup(id);
   }
 
   /** What to send in place of a refused report. Nothing yet if uploads can help. */
@@ -225,7 +221,12 @@ export class ReportOutbox {
   }
 
   /** `problem` is null if there was no usable reply. */
-  #notRecorded(batch: readonly AgentReport[], problem: Problem | null): void {
+  #notRecorded(failed: Batch, problem: Problem | null): void {
+    const { reports: batch } = failed;
+    const sendAgain = (reports: readonly AgentReport[], afterMs = 0): void => {
+      this.#reports.sendAgain(failed, reports);
+      this.#next.set(afterMs, () => this.#send());
+    };
     // A 0.2.0 leader does not know the field, nor a 0.3.0 leader its `unsaved`. Readers still get the output from this agent.
     const unknown = problem?.fields?.find(({ field }) => /^reports\.\d+\.output(\.unsaved)?$/.test(field));
     const known =
@@ -233,8 +234,7 @@ export class ReportOutbox {
         ? batch
         : batch.map(unknown.field.endsWith('output') ? withoutOutput : withoutUnsaved);
     if (known.some((report, i) => report !== batch[i])) {
-      this.#waiting = [...known, ...this.#waiting];
-      this.#schedule(0);
+      sendAgain(known);
       return;
     }
     if (problem?.code === 'INVALID' && batch.some((report) => 'retryLater' in report)) {
@@ -242,18 +242,16 @@ export class ReportOutbox {
         { reason: problem.message },
         'the leader runs an older release, so RetryLater uses a retry',
       );
-      this.#waiting = [...batch.map(withoutRetryLater), ...this.#waiting];
-      this.#schedule(0);
+      sendAgain(batch.map(withoutRetryLater));
       return;
     }
     const isForGood =
       problem !== null && problem.code !== 'NOT_A_MEMBER' && !errorKinds[problem.code].isRetryable;
     const again =
       isForGood && batch.length === 1 ? batch.flatMap((each) => this.#afterRefusal(each, problem)) : batch;
-    this.#waiting = [...again, ...this.#waiting];
+    sendAgain(again, isForGood ? 0 : RESEND_MS / 2);
     if (isForGood) this.#batchMax = Math.max(1, Math.ceil(batch.length / 2));
     if (problem?.code === 'NOT_A_MEMBER') this.#options.onUnknown();
-    this.#schedule(isForGood ? 0 : RESEND_MS / 2);
   }
 }
 
@@ -272,28 +270,4 @@ function withoutRetryLater(report: AgentReport): AgentReport {
   if (report.kind !== 'failed') return report;
   const { retryLater: _, ...failure } = report;
   return failure;
-}
-
-function withoutKnownStarts(reports: AgentReport[]): AgentReport[] {
-  if (!reports.some(({ kind }) => kind === 'started')) return reports;
-  const ended = new Map(reports.filter(isOutcome).map(({ id, attempt }) => [id, attempt]));
-  return reports.filter(({ kind, id, attempt }) => kind !== 'started' || ended.get(id) !== attempt);
-}
-
-/** Number of leading reports that fit into one message. */
-function fitting(reports: readonly AgentReport[], bytesMax: number): number {
-  let bytes = 0;
-  let count = 0;
-  for (const report of reports) {
-    bytes += bytesInMessage.report;
-    if ('output' in report) bytes += encode(report.output, 'msgpack').length;
-    if (report.kind === 'completed') bytes += Buffer.byteLength(report.result as string | Uint8Array);
-    if (report.kind === 'failed')
-      bytes += encode([report.error, report.retryLater, report.thrown], 'msgpack').length;
-    if (report.kind === 'wrote') bytes += Buffer.byteLength(report.text);
-    if ('changes' in report) bytes += changesBytesOf(report.changes);
-    if (count > 0 && bytes > bytesMax) break;
-    count += 1;
-  }
-  return count;
 }

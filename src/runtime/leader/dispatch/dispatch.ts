@@ -1,7 +1,7 @@
 /**
  * Sends the leader's messages to agents: assignments, aborts, notices of cleanups, vote requests and probes. Work is derived from committed state and
  * resent until acknowledged, so a new leader only has to derive it again. Duplicates are harmless, because every item names its
- * attempt and every message its target incarnation.
+ * attempt and every message its target incarnation. An agent with the feature `pipelining` may have several messages unanswered.
  */
 import { ACTOR_MESSAGE } from '../../../domain/base/actor-tasks.ts';
 import type { AttemptEnd, EventOf, LedgerEvent } from '../../../domain/base/events.ts';
@@ -23,6 +23,7 @@ import { acknowledge, needsNotice, type Outbox } from './work-items.ts';
 import { composeWork, type ComposeOptions } from './work-message.ts';
 import { ActorOrder } from './actor-order.ts';
 import { MailWatch } from './mail-watch.ts';
+import { RequestWindow } from '../../messaging/request-window.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
 
@@ -276,7 +277,8 @@ export class Dispatch {
         cleanup: new Map(),
         mail: new Map(),
         vote: new Map(),
-        isBusy: false,
+        window: new RequestWindow(),
+        evicted: new Set(),
       };
       this.#boxes.set(id, box);
     }
@@ -285,18 +287,19 @@ export class Dispatch {
 
   #send(id: AgentId): void {
     const box = this.#boxes.get(id);
-    if (box === undefined || box.isBusy || this.#isStopped) return;
-    const { state } = this.#options;
+    if (box === undefined || !box.window.hasRoom || this.#isStopped) return;
+    const { state, featuresOf } = this.#options;
     const member = state.members.get(id);
     if (member === undefined || !isPresent(member)) return;
+    if (!box.window.isEmpty && featuresOf?.(member)?.includes('pipelining') !== true) return;
     if (waitingAloneOn(state, member) !== null) this.#emptied.add(id);
     const composed = composeWork(this.#options, member, box, this.#actorOrder);
     if (this.#actorOrder.waiting.has(id) && !this.#turnTimer.isSet)
       this.#turnTimer.set(RESEND_MS, () => this.flush());
     if (composed === null) return;
-    box.isBusy = true;
     const { clock } = this.#options;
     const { message, data, format } = composed;
+    const flight = box.window.sent(message, data.length);
     for (const each of message.mail ?? [])
       box.mail.set(each.id as TaskId, { attempt: each.attempt, isSent: true });
     const sentAt = clock.now();
@@ -304,15 +307,17 @@ export class Dispatch {
       if (this.#boxes.get(id) === box) this.#settled(id, box, message, { kind: 'reply', reply });
     };
     const mayStayLocal = message.to === this.#options.incarnation;
-    const request = { id, data, format, timeoutMs: RESEND_MS, onLateReply, mayStayLocal };
+    const isBehindAnother = (): boolean => box.window.flights[0] !== flight;
+    const request = { id, data, format, timeoutMs: RESEND_MS, onLateReply, mayStayLocal, isBehindAnother };
     askInbox(this.#options, request, (outcome) => {
       if (this.#isStopped || this.#boxes.get(id) !== box) return;
-      box.isBusy = false;
+      box.window.ended(flight);
       if (outcome.kind === 'timeout') this.#options.liveness.unanswered(id, sentAt);
       if (this.#settled(id, box, message, outcome)) {
         this.#send(id);
         return;
       }
+      box.window.failed();
       clock.setTimeout(() => {
         this.#send(id);
       }, RESEND_MS / 4);
@@ -331,10 +336,10 @@ export class Dispatch {
     const { reply } = outcome;
     if (reply.term > this.#options.term) this.#options.onHigherTerm();
     if (reply.incarnation !== message.to) return false;
-    box.evicted = reply.evicted && new Set(reply.evicted);
     if (reply.hasPayloads !== undefined) box.payloadHolder = reply.hasPayloads ? message.to : null;
     if (reply.hasPayloads !== false || !message.assign.some((each) => each.isPayloadOmitted))
-      acknowledge(box, message);
+      acknowledge(box, message, reply.evicted);
+    else box.window.failed();
     this.#options.liveness.answered(id);
     return true;
   }

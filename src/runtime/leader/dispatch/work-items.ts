@@ -1,4 +1,5 @@
 /** An agent's outbox: chooses the items of one message, and removes them once they are acknowledged. */
+import { runningRoleOf } from '../../../domain/base/actor-tasks.ts';
 import { bytesToRead } from '../../../domain/base/stored-value.ts';
 import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { bytesInMessage } from '../../../domain/base/sizes.ts';
@@ -6,6 +7,7 @@ import { RECEIVABLE_BYTES } from '../../../domain/placement/message-size.ts';
 import { attemptKey, type FleetState, type Task } from '../../../domain/base/state.ts';
 import type { VoteRequest, WorkMessage } from '../../../wire/messages/work.ts';
 import { featuresFor } from '../../../domain/formats/agent-features.ts';
+import type { RequestWindow } from '../../messaging/request-window.ts';
 import { cancellationOf } from './assignments.ts';
 import { largeIn } from '../../../wire/encoding/json-text.ts';
 
@@ -20,11 +22,33 @@ export interface Outbox {
   /** The attempt to tell, by task, of a new message. A later message resets `isSent`, so the acknowledgement leaves the item. */
   readonly mail: Map<TaskId, { attempt: number; isSent: boolean }>;
   readonly vote: Map<ProposalId, null>;
-  isBusy: boolean;
+  readonly window: RequestWindow<WorkMessage>;
   /** The incarnation that last replied `hasPayloads: true`. */
   payloadHolder?: string | null;
-  /** The instances that the latest reply has named as not resident. It did not acknowledge their assignments. */
-  evicted?: ReadonlySet<string> | undefined;
+  /** The instances that the agent has named as not resident, until it acknowledges their whole assignments. */
+  readonly evicted: Set<string>;
+}
+
+/** Whether the items about this task or proposal must wait for the answer to a message. */
+export type IsBusy = (id: string) => boolean;
+
+/**
+ * A task is in at most one unanswered message, and an instance and its promises and callbacks count as one task. So whichever message is
+ * lost, the agent gets a task's items in their order, and no abort or notice overtakes its assignment.
+ */
+export function busyIn(state: FleetState, { window }: Outbox): IsBusy {
+  if (window.isEmpty) return () => false;
+  const groupOf = (id: string): string => {
+    const spec = state.tasks.peek(id as TaskId)?.spec;
+    return spec?.parent !== undefined && runningRoleOf(spec) !== undefined ? spec.parent.id : id;
+  };
+  const busy = new Set<string>();
+  for (const { content } of window.flights) {
+    const { assign, abort, vote, cleanup = [], mail = [] } = content;
+    for (const items of [assign, abort, vote, cleanup, mail])
+      for (const { id } of items) busy.add(groupOf(id));
+  }
+  return (id) => busy.has(groupOf(id));
 }
 
 /** Maximum items per message. */
@@ -35,10 +59,12 @@ export function likelyToFit(
   state: FleetState,
   assigned: ReadonlyMap<TaskId, unknown>,
   bytesMax: number,
+  isBusy: IsBusy,
 ): number {
   let count = 0;
   let bytes = 0;
   for (const id of assigned.keys()) {
+    if (isBusy(id)) continue;
     const task = state.tasks.get(id);
     bytes += bytesInMessage.assignment + (task?.valueBytes ?? 0) + bytesToRead(task?.spec.payload);
     if (bytes > bytesMax) return Math.max(1, count);
@@ -48,15 +74,22 @@ export function likelyToFit(
   return ITEMS_MAX;
 }
 
-/** Composes up to `itemsMax` items. Entries that compose to null are deleted; those that compose to `later` are skipped. */
-export function take<K, V, T>(
+/** Which of an outbox's items may go into one message. */
+export interface ItemChoice {
+  readonly itemsMax: number;
+  readonly isBusy: IsBusy;
+}
+
+/** Composes up to `itemsMax` items. Entries that compose to null are deleted; those that are busy or compose to `later` are skipped. */
+export function take<K extends string, V, T>(
   box: Map<K, V>,
-  itemsMax: number,
+  { itemsMax, isBusy }: ItemChoice,
   compose: (entry: readonly [K, V]) => T | 'later' | null,
 ): T[] {
   const items: T[] = [];
   for (const entry of box) {
     if (items.length >= itemsMax) break;
+    if (isBusy(entry[0])) continue;
     const item = compose(entry);
     if (item === null) box.delete(entry[0]);
     else if (item !== 'later') items.push(item);
@@ -64,16 +97,20 @@ export function take<K, V, T>(
   return items;
 }
 
+/** `evicted` is from the reply: the agent has not taken the assignments of these instances. */
 export function acknowledge(
   box: Outbox,
   { assign, abort, vote, cleanup = [], mail = [] }: WorkMessage,
+  evicted: readonly string[] = [],
 ): void {
+  const refused = new Set(evicted);
   for (const { id } of mail) if (box.mail.get(id as TaskId)?.isSent === true) box.mail.delete(id as TaskId);
   for (const { id, attempt } of cleanup)
     if (box.cleanup.get(id as TaskId) === attempt) box.cleanup.delete(id as TaskId);
   for (const { id, attempt } of assign)
-    if (box.assign.get(id as TaskId) === attempt && box.evicted?.has(id) !== true)
-      box.assign.delete(id as TaskId);
+    if (box.assign.get(id as TaskId) === attempt && !refused.has(id)) box.assign.delete(id as TaskId);
+  for (const id of evicted) box.evicted.add(id);
+  for (const id of box.evicted) if (!box.assign.has(id as TaskId)) box.evicted.delete(id);
   for (const { id, attempt } of abort) box.abort.delete(attemptKey(id, attempt));
   for (const { id } of vote) box.vote.delete(id as ProposalId);
 }
@@ -88,9 +125,9 @@ export function takeNotices(
   state: FleetState,
   box: Outbox,
   assign: WorkMessage['assign'],
-  itemsMax: number,
+  choice: ItemChoice,
 ): NonNullable<WorkMessage['cleanup']> {
-  return take(box.cleanup, itemsMax, ([id, attempt]) => {
+  return take(box.cleanup, choice, ([id, attempt]) => {
     const durable = state.tasks.get(id)?.durable;
     const cancellation = durable === undefined ? undefined : cancellationOf(durable);
     if (cancellation === undefined) return null;
@@ -103,9 +140,9 @@ export function takeNotices(
 export function takeMail(
   box: Outbox,
   assign: WorkMessage['assign'],
-  itemsMax: number,
+  choice: ItemChoice,
 ): NonNullable<WorkMessage['mail']> {
-  return take(box.mail, itemsMax, ([id, item]) =>
+  return take(box.mail, choice, ([id, item]) =>
     box.assign.has(id) && !assign.some((each) => each.id === id) ? 'later' : { id, attempt: item.attempt },
   );
 }

@@ -20,6 +20,7 @@ import { withResumptions } from '../../../wire/messages/residents.ts';
 import type { InboxCaller } from '../../messaging/inbox-call.ts';
 import { assignmentOf, type Draft } from './assignments.ts';
 import {
+  busyIn,
   ITEMS_MAX,
   likelyToFit,
   needsNotice,
@@ -29,6 +30,7 @@ import {
   takeNotices,
   voteRequest,
   type Outbox,
+  type ItemChoice,
 } from './work-items.ts';
 import type { ActorOrder } from './actor-order.ts';
 import type { VersionsOf } from '../../../domain/versions/versions.ts';
@@ -76,9 +78,10 @@ export function composeWork(
   const features = options.featuresOf?.(member) ?? [];
   const hasCache = features.includes('cache');
   const hasResidents = format === 'columns' && features.includes('residents');
-  const mayBeResident = (id: string): boolean => hasResidents && box.evicted?.has(id) !== true;
+  const mayBeResident = (id: string): boolean => hasResidents && !box.evicted.has(id);
   const versions = options.versionsOf?.(member) ?? null;
-  const likely = omitsPayloads ? ITEMS_MAX : likelyToFit(state, box.assign, bytesGoal);
+  const isBusy = busyIn(state, box);
+  const likely = omitsPayloads ? ITEMS_MAX : likelyToFit(state, box.assign, bytesGoal, isBusy);
   for (let itemsMax = likely; ; itemsMax = Math.ceil(itemsMax / 4)) {
     const draft: Draft = {
       format,
@@ -92,7 +95,7 @@ export function composeWork(
       bytesMax: bytesMax / 4,
       bytes: 0,
     };
-    const message = compose(options, member, box, { itemsMax, draft, order });
+    const message = compose(options, member, box, { itemsMax, isBusy, draft, order });
     if (message === null) return null;
     const sent = withResumptions(message, draft.residents);
     if (itemsMax === 1) return { message, ...encodeWithin(sent, format, bytesMax) };
@@ -106,14 +109,11 @@ function compose(
   options: ComposeOptions,
   member: Member,
   box: Outbox,
-  {
-    itemsMax,
-    draft,
-    order,
-  }: { readonly itemsMax: number; readonly draft: Draft; readonly order: ActorOrder },
+  { draft, order, ...choice }: ItemChoice & { readonly draft: Draft; readonly order: ActorOrder },
 ): WorkMessage | null {
   const { state, term, maxPayloadOf = unlimited, featuresOf = () => agentFeatures } = options;
   const { id } = member;
+  const { itemsMax, isBusy } = choice;
   const later = waitingAloneOn(state, member)?.spec.id;
   const maxPayload = maxPayloadOf(member);
   const mustWait = (taskId: TaskId): boolean => {
@@ -129,18 +129,21 @@ function compose(
       maxPayloadFor(task?.spec ?? {}, task?.addedTags) > (maxPayload ?? RECEIVABLE_BYTES)
     );
   };
-  const vote = take(box.vote, itemsMax, ([each]) =>
+  const vote = take(box.vote, choice, ([each]) =>
     receivableVote(voteRequest(state, id, each), maxPayload, featuresOf(member)),
   );
   const hasTurn = order.turnsIn(id, box, draft.now);
-  const assign = take(box.assign, itemsMax - vote.length, ([task, attempt]) => {
+  const assign = take(box.assign, { itemsMax: itemsMax - vote.length, isBusy }, ([task, attempt]) => {
     const assignment = currentAssignment(id, task, attempt, draft, options);
     if (assignment === null || assignment === 'later') return assignment;
     return mustWait(task) || !hasTurn(task) ? 'later' : assignment;
   });
-  const abort = [...box.abort].slice(0, itemsMax).map(([key, reason]) => ({ ...partsOfKey(key), reason }));
-  const cleanup = takeNotices(state, box, assign, itemsMax);
-  const mail = takeMail(box, assign, itemsMax);
+  const abort = [...box.abort]
+    .map(([key, reason]) => ({ ...partsOfKey(key), reason }))
+    .filter((each) => !isBusy(each.id))
+    .slice(0, itemsMax);
+  const cleanup = takeNotices(state, box, assign, choice);
+  const mail = takeMail(box, assign, choice);
   if (assign.length + abort.length + vote.length + cleanup.length + mail.length === 0) return null;
   const message: WorkMessage = {
     kind: 'work',

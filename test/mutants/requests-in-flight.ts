@@ -1,0 +1,97 @@
+/** Rules for several reports and work messages in flight. */
+import { of, type Mutant } from './mutant.ts';
+
+const inFlight = (name: string) => of('simulation/requests-in-flight', name);
+const window = 'src/runtime/messaging/request-window.ts';
+const queue = 'src/runtime/agent/reports/report-queue.ts';
+const dispatch = 'src/runtime/leader/dispatch/dispatch.ts';
+const resent = inFlight('after %s, reports are sent again in their first order, and alone until an answer');
+
+const mutants: readonly Omit<Mutant, 'rule'>[] = [
+  {
+    breaks: 'any number of requests are in flight',
+    file: window,
+    find: ' && this.flights.length < FLIGHTS_MAX',
+    replace: '',
+    tests: inFlight('eight requests are in flight at most'),
+  },
+  {
+    breaks: 'the requests in flight have any size',
+    file: window,
+    find: ' && this.#bytes < BYTES_MAX',
+    replace: '',
+    tests: inFlight('no request follows those that have 256 KB together'),
+  },
+  {
+    breaks: 'the answer to a request from before a failure opens the window',
+    file: window,
+    find: '||= flight.isTrial',
+    replace: '= true',
+    tests: resent,
+  },
+  {
+    breaks: 'overlapping reports exceed the rate limit',
+    file: queue,
+    find: ' && this.#clock.now() >= this.#overlapsAt',
+    replace: '',
+    tests: inFlight('requests overlap only below half of the rate limit'),
+  },
+  {
+    breaks: 'a report overtakes an earlier one of its task',
+    file: queue,
+    find: ' || busy.has(this.#groupOf(report))',
+    replace: '',
+    tests: inFlight("a task's report waits for its earlier one, and others pass it"),
+  },
+  {
+    breaks: "the reports of an instance's promises overtake each other",
+    file: queue,
+    find: 'this.#instances.get(id) ?? id',
+    replace: 'id',
+    tests: inFlight("the ends of an instance's promises keep their order when the first report is lost"),
+  },
+  {
+    breaks: 'reports are sent again in the order of their refusals',
+    file: queue,
+    find: '.sort((a, b) => a.number - b.number)',
+    replace: '',
+    tests: resent,
+  },
+  {
+    breaks: 'an assignment is put into a second message',
+    file: 'src/runtime/leader/dispatch/work-items.ts',
+    find: 'if (isBusy(entry[0])) continue;',
+    replace: '',
+    tests: inFlight('eight messages are in flight at most, and no assignment is in two of them'),
+  },
+  {
+    breaks: 'an abort overtakes its assignment',
+    file: 'src/runtime/leader/dispatch/work-message.ts',
+    find: '!isBusy(each.id)',
+    replace: 'true',
+    tests: inFlight('an abort waits for the answer to its assignment'),
+  },
+  {
+    breaks: 'an agent of an earlier release gets several messages at a time',
+    file: dispatch,
+    find: "?.includes('pipelining') !== true",
+    replace: ' === null',
+    tests: inFlight('an agent that has not announced pipelining gets one message at a time'),
+  },
+  {
+    breaks: 'an agent that does not answer gets several messages at a time',
+    file: dispatch,
+    find: '      box.window.failed();\n      clock',
+    replace: '      clock',
+    tests: inFlight('after a timeout, work is sent again in its first order, and alone until an answer'),
+  },
+  {
+    breaks: 'an assignment that arrives after its abort runs',
+    file: 'src/runtime/agent/assigned-work.ts',
+    find: 'this.attempts.neverStart(id, attempt);',
+    replace: '',
+    tests: inFlight('an assignment that arrives after its abort does not run'),
+  },
+];
+
+export const requestsInFlight: readonly Mutant[] = mutants.map((each) => ({ rule: '6, in flight', ...each }));
