@@ -1,4 +1,4 @@
-/** A follower that may lag pulls a busy ledger in batches, and loses no entry when it changes its consumer. */
+/** A follower that may lag pulls a busy ledger in batches, loses no entry when it changes its consumer, and takes a backlog in slices. */
 import { connect } from 'nats';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { NatsBus } from '../../src/nats/bus/bus.ts';
@@ -15,12 +15,21 @@ const server = withServer();
 const patiently = { timeout: 30_000 };
 const BUSY = 200;
 
-async function following({ mayLag = true, mayPull = true, consumersMax = -1 } = {}) {
+async function following({
+  mayLag = true,
+  mayPull = true,
+  consumersMax = -1,
+  backlog = 0,
+  onEntry = (): number => 0,
+} = {}) {
   const stream = realRandom.id();
   const writer = await connect({ servers: server().url });
   const manager = await writer.jetstreamManager(patiently);
   const config = { name: stream, subjects: [stream], storage: 'memory', max_consumers: consumersMax };
   await writer.request(`$JS.API.STREAM.CREATE.${stream}`, JSON.stringify(config), patiently);
+  await Promise.all(
+    Array.from({ length: backlog }, () => writer.request(stream, new Uint8Array(10), patiently)),
+  );
   const bus = new NatsBus(await connectPromptly({ servers: server().url }), { log: silentLog });
   const seen = { sequences: [] as number[], consumers: [] as string[], pulls: 0, isBegun: false };
   const request: SendRequest = (message, done) => {
@@ -29,8 +38,9 @@ async function following({ mayLag = true, mayPull = true, consumersMax = -1 } = 
     queueMicrotask(() => done({ kind: 'timeout' }));
     return () => undefined;
   };
-  // Time stands still, so the entries count as frequent however slow this machine is.
-  const clock = { ...realClock, now: () => 0 };
+  // Time passes only as `onEntry` says, so the entries count as frequent however slow this machine is.
+  let now = 0;
+  const clock = { ...realClock, now: () => now };
   const follower = new Follower(
     {
       bus,
@@ -53,7 +63,10 @@ async function following({ mayLag = true, mayPull = true, consumersMax = -1 } = 
     1,
     {
       mayLag,
-      entry: (sequence) => seen.sequences.push(sequence),
+      entry: (sequence) => {
+        seen.sequences.push(sequence);
+        now += onEntry();
+      },
       begun: () => (seen.isBegun = true),
       stopped: () => undefined,
     },
@@ -63,7 +76,7 @@ async function following({ mayLag = true, mayPull = true, consumersMax = -1 } = 
     await Promise.all([bus.close(), writer.close()]);
   });
   await expect.poll(() => seen.isBegun).toBe(true);
-  let written = 0;
+  let written = backlog;
   /** Resolves when the follower has delivered every entry, once and in order. */
   const write = async (count: number, bytes = 10): Promise<void> => {
     for (let i = 0; i < count; i += 1) writer.publish(stream, new Uint8Array(bytes));
@@ -116,4 +129,16 @@ describe('on a busy ledger', () => {
     expect(seen.pulls).toBe(0);
     expect(seen.consumers.length).toBeLessThanOrEqual(2);
   });
+});
+
+test('a backlog of slow entries leaves room for other work, and later entries stay behind it', async () => {
+  const entriesByTurn = [0];
+  const onEntry = (): number => {
+    if (entriesByTurn[entriesByTurn.length - 1]++ === 0) setImmediate(() => entriesByTurn.push(0));
+    return 10;
+  };
+  const { write } = await following({ backlog: 100, onEntry });
+  await write(1);
+  // The last entries have none behind them, so they need not wait.
+  expect(Math.max(...entriesByTurn)).toBeLessThanOrEqual(3);
 });

@@ -92,6 +92,16 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     replace: '',
     tests: inFlight('an assignment that arrives after its abort does not run'),
   },
+  {
+    breaks: 'assignments wait until a standby has applied its whole backlog',
+    file: 'src/nats/ledger/follower.ts',
+    find: 'entry.backlog > 0;',
+    replace: 'entry.backlog < 0;',
+    tests: of(
+      'integration/pull-batches',
+      'a backlog of slow entries leaves room for other work, and later entries stay behind it',
+    ),
+  },
 ];
 
 export const requestsInFlight: readonly Mutant[] = mutants.map((each) => ({ rule: '6, in flight', ...each }));

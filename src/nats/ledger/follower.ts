@@ -2,7 +2,7 @@
  * Follows the ledger with an ephemeral push consumer. The library's ordered consumer monitors heartbeats by the wall clock and
  * retries indefinitely; this one uses the Bus port and a monotonic clock, and reports when it gives up.
  *
- * A reader that may lag gets a pull consumer while the ledger is busy (`pull-batches.ts`).
+ * A reader that may lag gets a pull consumer while the ledger is busy (`pull-batches.ts`), and a backlog in slices (`replay-pacer.ts`).
  *
  * Invariants:
  * - Entries are delivered in order and at most once: a sequence at or below the last delivered one is dropped.
@@ -41,6 +41,7 @@ import {
   pullRequest,
   pullSubject,
 } from './pull-batches.ts';
+import { ReplayPacer } from './replay-pacer.ts';
 import { boundsOf } from '../streams/stream-bounds.ts';
 
 const heartbeatMs = 1_000;
@@ -83,10 +84,18 @@ interface Consumer {
   pull?: { readonly heard: number; readonly empty: number };
 }
 
+interface Position {
+  readonly sequence: number;
+  readonly delivery: number;
+  /** Number of entries that followed it in the stream when it was sent. */
+  readonly backlog: number;
+}
+
 export class Follower {
   readonly #host: FollowerHost;
   readonly #reader: LedgerFollower;
   readonly #status: Subscription;
+  readonly #pacer: ReplayPacer;
   #next: number;
   #consumer: Consumer | null = null;
   #attempts = 0;
@@ -104,6 +113,7 @@ export class Follower {
   constructor(host: FollowerHost, from: number, reader: LedgerFollower) {
     this.#host = host;
     this.#reader = reader;
+    this.#pacer = new ReplayPacer(host.clock);
     this.#next = Math.max(1, from);
     this.#busy = reader.mayLag === true ? new BusyDetector(host.clock) : null;
     this.#heardAt = this.#watchedAt = host.clock.now();
@@ -138,7 +148,12 @@ export class Follower {
   }
 
   #listen(name: string, inbox: string): Consumer {
-    const delivery = this.#host.bus.subscribe(inbox, (message) => this.#heard(consumer, message));
+    const delivery = this.#host.bus.subscribe(inbox, (message) => {
+      if (this.#consumer !== consumer) return;
+      const entry = positionOf(message.replyTo);
+      const isBacklog = this.#reader.mayLag === true && entry !== null && entry.backlog > 0;
+      this.#pacer.add(() => this.#heard(consumer, message, entry), isBacklog);
+    });
     const consumer: Consumer = { name, inbox, delivery, heard: 0 };
     this.#consumer = consumer;
     this.#heardAt = this.#host.clock.now();
@@ -236,12 +251,10 @@ export class Follower {
     });
   }
 
-  #heard(consumer: Consumer, message: Incoming): void {
-    if (this.#consumer !== consumer) return;
+  #heard(consumer: Consumer, message: Incoming, entry: Position | null): void {
     this.#heardAt = this.#host.clock.now();
     this.#attempts = 0;
     this.#host.onFault(null);
-    const entry = positionOf(message.replyTo);
     if (entry === null && consumer.pull !== undefined)
       this.#pullEnded(consumer, consumer.pull, statusOf(message));
     else if (entry === null) this.#heardControl(consumer, message);
@@ -312,6 +325,7 @@ export class Follower {
   #abandon(): void {
     this.#consumer?.delivery.close();
     this.#consumer = null;
+    this.#pacer.clear();
     if (this.#retry !== null) this.#host.clock.clearTimeout(this.#retry);
     this.#retry = null;
   }
@@ -350,7 +364,7 @@ function isFlowControl(subject: string): boolean {
  * `$JS.ACK.<stream>.<consumer>.<deliveries>.<stream sequence>.<consumer sequence>.<time>.<pending>`. The longer form has a
  * domain and an account hash after `ACK`, and possibly one more token at the end.
  */
-function positionOf(reply: string | null): { sequence: number; delivery: number; backlog: number } | null {
+function positionOf(reply: string | null): Position | null {
   if (reply?.startsWith('$JS.ACK.') !== true) return null;
   const tokens = reply.split('.');
   const at = tokens.length === 9 ? 5 : 7;
