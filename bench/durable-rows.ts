@@ -147,7 +147,7 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
   'workflow-defaults': (run, request) =>
     run.withSides({ agents: 1 }, ({ ours }) => workflowDefaultsOf(ours, request)),
   actors: async (run, request) => {
-    await run.withSides({ restate: {} }, (sides) => actorCallsOf(sides, request));
+    await run.withSides(besideBoth(request), (sides) => actorCallsOf(sides, request));
     await run.withSides({ agents: 1 }, ({ ours }) => lateCallOf(ours, request));
   },
   statecharts: (run, request) =>

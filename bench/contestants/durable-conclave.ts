@@ -1,6 +1,8 @@
 /** Conclave with workflows, statecharts and actors, in its default settings. */
+import { randomUUID } from 'node:crypto';
+import { present } from '../../src/lib/assert.ts';
 import { startConclave, type Conclave, type ConclaveOptions } from './conclave.ts';
-import { counterActorOf, durableTypesOf } from './durable-types.ts';
+import { durableTypesOf } from './durable-types.ts';
 import { checkResult, EventCounts, type Actors, type ActorSize, type DurableContestant } from './durable.ts';
 
 export type DurableConclave = Conclave &
@@ -24,17 +26,21 @@ export async function startDurableConclave(options: ConclaveOptions): Promise<Du
       check: () => counts.check(size, async (number) => (await instanceOf(number).snapshot()).context),
     };
   };
-  const counter = counterActorOf();
   const calls = new EventCounts();
-  const actorOf = (number: number) => fleet.actor(counter, `counter-${number}`);
+  const actorOf = (number: number) => fleet.actor(present(types.actor, 'actor type'), `counter-${number}`);
   const methods: Actors = {
     request: (number) => calls.add(number, () => actorOf(number).call('add')),
     check: () => calls.check('small', (number) => actorOf(number).state()),
+  };
+  const keyed: Actors = {
+    ...methods,
+    request: (number) =>
+      calls.add(number, () => actorOf(number).call('add', undefined, { idempotencyKey: randomUUID() })),
   };
   return {
     ...conclave,
     types,
     workflow: async () => checkResult(await (await fleet.submit(steps)).result()),
-    actors: { small: actorsOf('small'), large: actorsOf('large'), methods },
+    actors: { small: actorsOf('small'), large: actorsOf('large'), methods, 'keyed methods': keyed },
   };
 }

@@ -11,9 +11,11 @@ interface Question {
   readonly bytes?: number;
 }
 
-/** Only for the working tree: the earlier releases have no `defineActor`. */
-export function counterActorOf() {
-  return moduleOf('conclave', undefined).defineActor('counter', {
+/** Null for a release before 0.5.0, which has no actors. */
+function counterActorOf(library: string | undefined) {
+  const conclave = moduleOf('conclave', library);
+  if (!Object.hasOwn(conclave, 'defineActor')) return null;
+  return conclave.defineActor('counter', {
     state: () => ({ text: randomText(CONTEXT_BYTES.small), count: 0 }),
     methods: { add: ({ state }) => (state.count += 1) },
   });
@@ -65,6 +67,7 @@ export function durableTypesOf(library?: string) {
     );
 
   const counters = { small: counterOf('small'), large: counterOf('large') };
+  const actor = counterActorOf(library);
 
   /** Holds 1 KB of context and a timer. */
   const reminder = defineMachine(
@@ -102,7 +105,8 @@ export function durableTypesOf(library?: string) {
     counters.small.handle(),
     counters.large.handle(),
     reminder.handle(),
-    ...(library === undefined ? [counterActorOf().handle(), ...plainStepTypesOf().handlers] : []),
+    ...(actor === null ? [] : [actor.handle()]),
+    ...(library === undefined ? plainStepTypesOf().handlers : []),
   ];
-  return { steps, sleeper, conversation, counters, reminder, handlers };
+  return { steps, sleeper, conversation, counters, actor, reminder, handlers };
 }

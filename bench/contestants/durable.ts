@@ -8,8 +8,8 @@ export const INSTANCES = 1_000;
 /** The state of each kind of actor, apart from its counter. */
 export const CONTEXT_BYTES = { small: 200, large: 20_000 } as const;
 export type ActorSize = keyof typeof CONTEXT_BYTES;
-/** In Conclave, a statechart of either size, or a small actor with methods. */
-export type ActorKind = ActorSize | 'methods';
+/** In Conclave, a statechart of either size, or a small actor with methods. Each call of the last kind has an idempotency key. */
+export type ActorKind = ActorSize | 'methods' | 'keyed methods';
 export const ANSWER_BYTES = 5_000;
 
 /** Actors of one kind, by number. No statechart gets an event while it has another under way. */
@@ -80,6 +80,14 @@ export async function callsWithin(ms: number, run: (instance: number) => Promise
   };
   await Promise.all(Array.from({ length: UNDER_WAY }, (_, first) => loop(first)));
   return calls;
+}
+
+/** Calls `run` once for each of the `INSTANCES` instances, from `UNDER_WAY` loops. */
+export async function callEach(run: (instance: number) => Promise<unknown>): Promise<void> {
+  const loop = async (first: number): Promise<void> => {
+    for (let instance = first; instance < INSTANCES; instance += UNDER_WAY) await run(instance);
+  };
+  await Promise.all(Array.from({ length: UNDER_WAY }, (_, first) => loop(first)));
 }
 
 /** Each step adds one, so a workflow that skipped a step is noticed. */

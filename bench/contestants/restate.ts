@@ -2,6 +2,7 @@
  * Restate with one partition, and one process for its services. Workflows are handlers of a plain service, the cheapest form that
  * journals its steps; actors are virtual objects. This file has both the client and the service's process.
  */
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type ClientHttp2Session, type IncomingHttpStatusHeader } from 'node:http2';
 import { text } from 'node:stream/consumers';
@@ -71,7 +72,12 @@ export async function startRestate({ nodes = 1, proxy }: RestateOptions = {}): P
   return {
     name: `Restate ${server.version}${nodes === 1 ? '' : ` on ${nodes} nodes`}`,
     workflow: async () => checkResult(await post(session, '/steps/run')),
-    actors: { small, methods: small, large: actorsOf(session, 'large') },
+    actors: {
+      small,
+      methods: small,
+      'keyed methods': { ...small, request: small.keyedRequest },
+      large: actorsOf(session, 'large'),
+    },
     close: async () => {
       session.destroy();
       await endProcess(services);
@@ -80,11 +86,19 @@ export async function startRestate({ nodes = 1, proxy }: RestateOptions = {}): P
   };
 }
 
-function actorsOf(session: ClientHttp2Session, size: ActorSize): Actors {
+function actorsOf(
+  session: ClientHttp2Session,
+  size: ActorSize,
+): Actors & { keyedRequest: Actors['request'] } {
   const counts = new EventCounts();
-  const request = (instance: number) => counts.add(instance, () => post(session, `/${size}/${instance}/add`));
+  const add = (instance: number, headers = {}) =>
+    counts.add(instance, () => post(session, `/${size}/${instance}/add`, headers));
   const read = (instance: number) => post(session, `/${size}/${instance}/read`) as Promise<ActorState>;
-  return { request, check: () => counts.check(size, read) };
+  return {
+    request: (instance) => add(instance),
+    keyedRequest: (instance) => add(instance, { 'idempotency-key': randomUUID() }),
+    check: () => counts.check(size, read),
+  };
 }
 
 /** The admin API refuses requests until the server has provisioned itself. */
@@ -108,8 +122,8 @@ async function register({
   throw new Error('Restate did not accept the services');
 }
 
-async function post(session: ClientHttp2Session, path: string): Promise<unknown> {
-  const stream = session.request({ ':method': 'POST', ':path': path }, { endStream: true });
+async function post(session: ClientHttp2Session, path: string, more = {}): Promise<unknown> {
+  const stream = session.request({ ':method': 'POST', ':path': path, ...more }, { endStream: true });
   stream.setTimeout(PATIENCE_MS, () => stream.destroy(new Error(`Restate did not answer ${path}`)));
   const [headers] = (await once(stream, 'response')) as [IncomingHttpStatusHeader];
   const body = await text(stream);

@@ -1,15 +1,15 @@
 /** Calls to actors: how many per second, how long one takes alone, and whether they cost more as an actor grows old. */
 import type { DurableConclave } from '../contestants/durable-conclave.ts';
-import { callsWithin, INSTANCES, UNDER_WAY, type DurableContestant } from '../contestants/durable.ts';
 import {
-  actorsOf,
-  allOf,
-  compare,
-  rateOf,
-  type DurableLoad,
-  type DurablePace,
-  type DurableSides,
-} from './durable-turns.ts';
+  callsWithin,
+  INSTANCES,
+  UNDER_WAY,
+  type ActorKind,
+  type DurableContestant,
+} from '../contestants/durable.ts';
+import { besideReleases } from '../contestants/release.ts';
+import { cpuBesideReleases } from './cpu-time.ts';
+import { actorsOf, allOf, compare, rateOf, type DurablePace, type DurableSides } from './durable-turns.ts';
 import { inTurns } from './figures.ts';
 import { atLeast, atMost, findingOf, type Finding, type Target } from './finding.ts';
 import { loneRequest } from './workflows.ts';
@@ -19,22 +19,34 @@ const EARLY_CALL = 100;
 const WINDOW = 2 * EARLY_CALL;
 
 export async function actorCallsOf(sides: DurableSides, pace: DurablePace): Promise<Finding[]> {
-  const callsTo = (actors: number): DurableLoad => ({
-    measure: `calls to ${actors === 1 ? 'one actor' : `${actors} actors`}, ${UNDER_WAY} under way`,
-    unit: 'calls/s',
-    turn: (side) => rateOf((i) => callOf(side)(i % actors), { ms: pace.turnMs, each: 1 }),
-  });
-  const loads: readonly (readonly [DurableLoad, Target])[] = [
-    [callsTo(INSTANCES), atLeast(3)],
-    [callsTo(1), atLeast(10)],
-    [{ ...loneRequest(pace, 'methods'), measure: 'one call alone, median' }, atMost(0.7)],
-  ];
-  for (const side of allOf(sides)) await callsWithin(pace.warmMs, callOf(side));
+  const { ours, releases, restate } = sides;
   const findings: Finding[] = [];
-  for (const [load, target] of loads)
-    findings.push(
-      ...(await compare(sides.ours, pace, { ...load, beside: [{ rival: sides.restate, target }] })),
-    );
+  const addRate = async (calls: string, actors: number, kind: ActorKind, target?: Target): Promise<void> => {
+    const found = await compare(ours, pace, {
+      measure: `${calls} to ${actors === 1 ? 'one actor' : `${actors} actors`}, ${UNDER_WAY} under way`,
+      unit: 'calls/s',
+      turn: (side) => rateOf((i) => callOf(side, kind)(i % actors), { ms: pace.turnMs, each: 1 }),
+      beside: [{ rival: restate, ...(target && { target }) }, ...besideReleases(releases)],
+    });
+    findings.push(...found);
+  };
+  const addCost = async (call: string, kind: ActorKind): Promise<void> => {
+    const measure = `${call} to one of ${INSTANCES} actors, CPU time of all processes`;
+    findings.push(...(await cpuBesideReleases(sides, pace, measure, (side) => callOf(side, kind))));
+  };
+  for (const side of allOf(sides)) await callsWithin(pace.warmMs, callOf(side));
+  await addRate('calls', INSTANCES, 'methods', atLeast(3));
+  await addCost('a call', 'methods');
+  await addRate('calls', 1, 'methods', atLeast(10));
+  const alone = await compare(ours, pace, {
+    ...loneRequest(pace, 'methods'),
+    measure: 'one call alone, median',
+    beside: [{ rival: restate, target: atMost(0.7) }, ...releases.map((rival) => ({ rival }))],
+  });
+  findings.push(...alone);
+  // These come last, because their keys stay in the fleet's state.
+  await addRate('keyed calls', INSTANCES, 'keyed methods');
+  await addCost('a keyed call', 'keyed methods');
   for (const side of allOf(sides)) await actorsOf(side, 'methods').check();
   return findings;
 }
@@ -76,6 +88,6 @@ export async function lateCallOf(
   ];
 }
 
-function callOf(side: DurableContestant): (actor: number) => Promise<void> {
-  return actorsOf(side, 'methods').request;
+function callOf(side: DurableContestant, kind: ActorKind = 'methods'): (actor: number) => Promise<void> {
+  return actorsOf(side, kind).request;
 }

@@ -34,7 +34,7 @@ export function summaryOf(report: Report): string {
 export function actorTableOf(report: Report): string {
   const withoutLimit = (cells: readonly string[]) => cells.filter((_, i) => headings[i] !== 'limit');
   return [
-    tableOf(withoutLimit(headings), report.findings.map(rowOf).map(withoutLimit)),
+    tableOf(withoutLimit(headings), published(report.findings).map(rowOf).map(withoutLimit)),
     originOf(report),
   ].join('\n\n');
 }
