@@ -1,6 +1,8 @@
 /** Decoders skip the checked copy only where it would change and refuse nothing. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { messageOf } from '../../src/sdk/requests/request-body.ts';
+import { decode } from '../../src/wire/encoding/codec.ts';
 import { fromJsonText } from '../../src/wire/encoding/json-text.ts';
 import { decodeChecked, decodeLossless, encodeMsgpack } from '../../src/wire/encoding/msgpack.ts';
 import { hasOnlyUtf8, hasPossibleLengths, isPlainMsgpack } from '../../src/wire/encoding/msgpack-scan.ts';
@@ -16,13 +18,16 @@ test('MessagePack that passes the scan decodes as on the checked path, also afte
   let accepted = 0;
   const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
   fc.assert(
-    fc.property(fc.oneof(anything, fc.jsonValue()), damage, (value, changes) => {
-      const data = encodeMsgpack([value]);
+    fc.property(fc.oneof(anything, fc.jsonValue()), fc.boolean(), damage, (value, isMap, changes) => {
+      const data = encodeMsgpack(isMap ? { first: undefined, value, last: undefined } : [value]);
       for (const [at, byte] of changes) data[at % data.length] = byte;
       if (!isPlainMsgpack(data, 3)) return;
       accepted += 1;
       expect(hasPossibleLengths(data) && hasOnlyUtf8(data)).toBe(true);
-      expect(decodeChecked(data)).toEqual(plain(decodeLossless(data), { depthMax: 3, isDecoded: true }));
+      const checked = plain(decodeLossless(data), { depthMax: 3, isDecoded: true });
+      expect(decodeChecked(data)).toEqual(checked);
+      // `toEqual` ignores a field that is undefined.
+      expect(Object.keys(decodeChecked(data) ?? {})).toEqual(Object.keys(checked ?? {}));
     }),
     { numRuns: 3_000 },
   );
@@ -38,6 +43,10 @@ test.each([
   ['91919190', 'four levels'],
   ['ddffffffff01', 'a length beyond the message'],
   ['91a1ff', 'invalid UTF-8'],
+  ['91d40000', 'undefined in a list'],
+  ['81a16181a162d40000', 'undefined in an inner map'],
+  ['81a161d47200', 'another extension'],
+  ['81a161d400', 'a cut undefined'],
   ['9001', 'a second value'],
   ['9201', 'a missing item'],
 ])('the scan leaves %s to the checked path: %s', (hex) => {
@@ -52,6 +61,12 @@ test('an ordinary message passes the scan', () => {
     none: {},
   };
   expect(isPlainMsgpack(encodeMsgpack(message), 3)).toBe(true);
+});
+
+test('a request of the SDK passes the scan, and loses its guard against release 0.1.0', () => {
+  const data = messageOf('status', { terms: true }, 1_000);
+  expect(isPlainMsgpack(data, 3)).toBe(true);
+  expect(decode(data)).toStrictEqual({ terms: true });
 });
 
 test.each(['[1e999]', '{"a":"\\ud800"}', '["\ud800"]', `${'['.repeat(36)}${']'.repeat(36)}`])(

@@ -1,5 +1,6 @@
 /** A literal that no longer matches its rows would silently stop applying. */
 import { expect, test } from 'vitest';
+import { defineActor } from '../../src/plain-actors/define.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { decodeShown } from '../../src/wire/encoding/codec.ts';
 import { rowShapes } from '../../src/wire/encoding/row-shapes.ts';
@@ -10,7 +11,12 @@ function addShapes(value: unknown, shapes: Set<string>): void {
   for (const each of Object.values(value)) addShapes(each, shapes);
 }
 
-test('each object literal matches the rows that a fleet sends for plain tasks', async () => {
+const counter = defineActor('counter', {
+  state: () => ({ count: 0 }),
+  methods: { add: ({ state }) => (state.count += 1) },
+});
+
+test('each object literal matches the rows that a fleet sends for plain tasks and calls', async () => {
   const simulation = simulateFleet({ seed: 1 });
   await simulation.joinFleet({ id: 'ada' });
   const fleet = await simulation.connectFleet();
@@ -27,6 +33,10 @@ test('each object literal matches the rows that a fleet sends for plain tasks', 
   // The client waits before the tasks run, and they run on an agent that the leader reaches through the broker.
   await simulation.joinFleet({ id: 'bob', slots: 10, tasks: { work: () => 1 } });
   await simulation.settled(outcomes);
+  await simulation.joinFleet({ id: 'cyd', slots: 10, tasks: [counter.handle()] });
+  // The first calls create the actors.
+  for (let i = 0; i < 2; i += 1)
+    await simulation.settled(Promise.all([...'abcd'].map((name) => fleet.actor(counter, name).call('add'))));
   await simulation.pass(100);
   expect(rowShapes.map(({ names }) => names.join()).filter((shape) => !shapes.has(shape))).toEqual([]);
 });

@@ -442,6 +442,8 @@ function refusalOfGrowth(
 ): Refusal | null {
   const { children, votes, sends, starts = [] } = changes;
   const tasks = children.length + starts.length + sends.filter(({ start }) => start !== null).length;
+  const lack = shortfallOf(context, tasks > 0);
+  if (lack === null) return null;
   let growth = savedGrowthOf(task, changes, removals, valueBytes);
   // The edit of a base brings no whole text into memory, so the task grows only as its text does.
   for (const { before } of changes.edits?.values() ?? []) growth -= storedBytes(before) - valueBytes(before);
@@ -449,7 +451,6 @@ function refusalOfGrowth(
   for (const { value } of changes.answers ?? []) growth += valueBytes(value);
   if (changes.endsCall === true) growth -= callBytesOf(task);
   if (growth <= 0 && tasks + votes.length + sends.length === 0) return null;
-  const lack = shortfallOf(context, tasks > 0);
-  if (lack === null || context.roomQueue?.admits(task, lack, tasks > 0, context.at) === true) return null;
+  if (context.roomQueue?.admits(task, lack, tasks > 0, context.at) === true) return null;
   return refused('LIMIT_REACHED', shortfallText(context, lack));
 }

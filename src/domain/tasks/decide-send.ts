@@ -138,7 +138,16 @@ function refusalOfNewMessages(
   messages: readonly AddressedMessage[],
   keyed: number,
 ): Refusal | null {
-  const gone = refusalOfUploads(context.state, messages.flatMap(valuesOfMessage));
+  // One loop, because each `flatMap` over a batch of calls shows in the leader's profile.
+  const values: (RequestValue | undefined)[] = [];
+  const tickets: string[] = [];
+  const startRequests: TaskRequest[] = [];
+  for (const outgoing of messages) {
+    values.push(...valuesOfMessage(outgoing));
+    if (outgoing.request !== undefined) tickets.push(outgoing.request.ticket);
+    if (outgoing.start !== null) startRequests.push(outgoing.start);
+  }
+  const gone = refusalOfUploads(context.state, values);
   if (gone !== null) return gone;
   const found = deliveriesOf(context.state, messages);
   if (found.kind === 'refused') return found;
@@ -160,16 +169,9 @@ function refusalOfNewMessages(
       ? requireFormat(context, formatFor.exactValues, 'a message with exact values')
       : null) ??
     requireFormatOfReminders(context, messages) ??
-    refusalOfTickets(
-      context,
-      messages.flatMap((each) => each.request?.ticket ?? []),
-    ) ??
+    refusalOfTickets(context, tickets) ??
     refusalOfVersions(context, versionFieldsOf(messages)) ??
-    requireFormatOfOptions(
-      context,
-      messages.flatMap(({ start }) => start ?? []),
-      formatFor.workflows,
-    ) ??
+    requireFormatOfOptions(context, startRequests, formatFor.workflows) ??
     (messages.some(({ type }) => isXStateType(type))
       ? requireFormat(context, formatFor.actorTrees, ROUTE_EVENT)
       : requireFormat(context, formatFor.workflows, 'a message to a task'))
@@ -210,8 +212,8 @@ export function requireFormatOfReminders(
 }
 
 /** The versions that the messages ask for, for themselves and for the tasks that they may start. */
-export function versionFieldsOf(messages: readonly OutgoingMessage[]): (VersionFields | undefined)[] {
-  return messages.flatMap((outgoing) => [outgoing, outgoing.start?.options]);
+export function* versionFieldsOf(messages: readonly OutgoingMessage[]): Iterable<VersionFields | undefined> {
+  for (const outgoing of messages) yield* [outgoing, outgoing.start?.options];
 }
 
 /** What a list of messages adds to one mailbox. `task` is null if it is yet to start. */
@@ -290,7 +292,7 @@ export function taskAt(
   const { type, name } = to;
   if (once === true) return addressedByName(state, type, name);
   const holder = holderOf(state, { type, options: { name } });
-  if (holder === undefined) return undefined;
+  if (holder === undefined || !isStopping(holder)) return holder;
   const task = addressedByName(state, type, name);
   // The holder passes its messages with `orStart` on when it ends, and a further one must not overtake those.
   const mayFollow = task !== holder && (start ?? null) !== null && delayMs === undefined;

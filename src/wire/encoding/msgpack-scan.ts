@@ -109,6 +109,8 @@ export function hasPossibleLengths(data: Uint8Array): boolean {
 }
 
 const [FLOAT_64, NIL, FALSE, TRUE] = [0xcb, 0xc0, 0xc2, 0xc3];
+/** msgpackr writes `undefined` as this byte and two zeros. */
+const FIXEXT_1 = 0xd4;
 /** First bytes of the integers of up to 32 bits, which are safe whatever their value. */
 const narrowIntegers = [0xcc, 0xcd, 0xce, 0xd0, 0xd1, 0xd2];
 const isPlainScalar = new Uint8Array(256).fill(1, 0, 0x80).fill(1, 0xe0);
@@ -119,6 +121,8 @@ const protoName = Buffer.from('__proto__');
  * Whether the bytes are one well-formed value that decodes to plain data as it is: at most `depthMax` levels of lists and maps with string
  * keys, valid UTF-8, and finite numbers. Nearly every message is, and then needs no checked copy. `data` may be malformed. False means
  * only that the slower path must decide.
+ *
+ * A field of the outermost map may also be `undefined`, which `decodeChecked` drops. Every request of the SDK has such a field.
  */
 export function isPlainMsgpack(data: Uint8Array, depthMax: number): boolean {
   // For each open container, the number of values that it still lacks. That of a map is negative, and even before a key.
@@ -128,6 +132,7 @@ export function isPlainMsgpack(data: Uint8Array, depthMax: number): boolean {
   while (at < data.length) {
     const first = data[at] ?? 0;
     const isKey = lacking < 0 && (lacking & 1) === 0;
+    const isInOutermostMap = lacking < 0 && outer.length === 1;
     lacking -= Math.sign(lacking);
     at += 1;
     const isText = (first >= 0xa0 && first < 0xc0) || (first >= STR_8 && first <= STR_8 + 2);
@@ -147,6 +152,7 @@ export function isPlainMsgpack(data: Uint8Array, depthMax: number): boolean {
       }
     } else if (first === FLOAT_64 ? isOrdinaryFloat(data, at) : isPlainScalar[first] === 1)
       at += otherBytes[first] ?? 0;
+    else if (isInOutermostMap && first === FIXEXT_1 && data[at] === 0 && data[at + 1] === 0) at += 2;
     else return false;
     while (lacking === 0 && outer.length > 0) lacking = outer.pop() ?? 0;
     if (lacking === 0) return at === data.length;

@@ -98,9 +98,13 @@ export function decodeLossless(data: Uint8Array): unknown {
   return lossless.unpack(data);
 }
 
-/** For bytes that `isPlainMsgpack` has accepted. */
+/** For bytes that `isPlainMsgpack` has accepted. Drops the `undefined` fields of the outermost map. */
 export function decodeChecked(data: Uint8Array): unknown {
-  return packr.unpack(data);
+  const value: unknown = packr.unpack(data);
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  const fields = value as Record<string, unknown>;
+  for (const name in fields) if (fields[name] === undefined) Reflect.deleteProperty(fields, name);
+  return fields;
 }
 
 /** Decodes without validation. Use it only for data that Conclave wrote and already checked, or that is only displayed. */

@@ -1,6 +1,6 @@
 /**
  * Builds decoded rows. V8 creates an object from a literal several times faster than field by field, and smaller, so the rows of a
- * plain task's life each have one. Any other row is built field by field. `test/unit/row-shapes.test.ts` fails if a literal no longer
+ * plain task's life and of a call each have one. Any other row is built field by field. `test/unit/row-shapes.test.ts` fails if a literal no longer
  * matches what a fleet sends.
  */
 
@@ -41,6 +41,38 @@ const literals: readonly RowBuilder[] = [
   (v) => ({ kind: v[0], id: v[1], attempt: v[2], result: v[3] }),
   (v) => ({ type: v[0], id: v[1], attempt: v[2], result: v[3] }),
   (v) => ({ id: v[0], status: v[1], result: v[2], agent: v[3], attempt: v[4] }),
+  // A call as a client sends it, then `task.messaged`, and the task that it would start.
+  (v) => ({ ticket: v[0], type: v[1], name: v[2], message: v[3], orStart: v[4] }),
+  (v) => ({ type: v[0], id: v[1], number: v[2], messageType: v[3], data: v[4], start: v[5], request: v[6] }),
+  (v) => ({
+    digest: v[0],
+    type: v[1],
+    payload: v[2],
+    priority: v[3],
+    requiredCapabilities: v[4],
+    target: v[5],
+    maxRetries: v[6],
+    runTimeoutMs: v[7],
+    delayMs: v[8],
+    idempotencyKey: v[9],
+    approval: v[10],
+    options: v[11],
+  }),
+  // `task.woken`, `task.saved` with its value, and `task.suspended`.
+  (v) => ({ type: v[0], id: v[1], cause: v[2] }),
+  (v) => ({
+    type: v[0],
+    id: v[1],
+    attempt: v[2],
+    values: v[3],
+    read: v[4],
+    answers: v[5],
+    calls: v[6],
+    states: v[7],
+    moves: v[8],
+  }),
+  (v) => ({ name: v[0], kind: v[1], value: v[2] }),
+  (v) => ({ type: v[0], id: v[1], attempt: v[2], wake: v[3], note: v[4] }),
 ];
 
 export const rowShapes = literals.map((build) => ({ build, names: Object.keys(build([])) }));
