@@ -54,7 +54,7 @@ export const actorLifetimes: readonly Mutant[] = [
   {
     rule: stored,
     breaks: 'a failed actor stores a call whose caller waits',
-    file: 'src/domain/tasks/decide-send.ts',
+    file: 'src/domain/tasks/recipients.ts',
     find: ' && outgoing.request === undefined',
     replace: '',
     tests: busy('stores one-way calls and reminders, and refuses those that wait for an answer'),

@@ -2,7 +2,7 @@
 import { present } from '../../lib/assert.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { sumOf } from '../../lib/sum.ts';
-import { taskAt } from '../tasks/decide-send.ts';
+import { taskAt } from '../tasks/recipients.ts';
 import type { Feature, InvariantCheck, TimerSource } from '../base/feature.ts';
 import type { Entry, EventOf } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';

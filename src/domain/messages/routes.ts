@@ -1,6 +1,7 @@
 /** Where a message that may be delayed can go now: into a mailbox, into its recipient's backlog, or nowhere. */
 import { HOLDER_WAIT_MS } from '../base/workflow-bounds.ts';
-import { hasRoomFor, taskAt } from '../tasks/decide-send.ts';
+import { hasRoomFor } from '../tasks/decide-send.ts';
+import { taskAt } from '../tasks/recipients.ts';
 import { lacksItsName } from '../workflows/names.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';

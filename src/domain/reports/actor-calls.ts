@@ -4,7 +4,8 @@ import { refused, type Refusal } from '../base/decision.ts';
 import { invalid } from '../base/errors.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
-import { taskAt, type AddressedMessage } from '../tasks/decide-send.ts';
+import type { AddressedMessage } from '../tasks/decide-send.ts';
+import { taskAt } from '../tasks/recipients.ts';
 import { CYCLE_TEXT, cycleThrough, isInCall } from '../workflows/call-cycles.ts';
 import { recordKinds } from '../workflows/step-kinds.ts';
 

@@ -8,7 +8,7 @@ import type { Address } from '../base/request-fields.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { isStub, type JsonText } from '../base/stored-value.ts';
 import { cancelOpen } from '../tasks/cancel-task.ts';
-import { taskAt } from '../tasks/decide-send.ts';
+import { taskAt } from '../tasks/recipients.ts';
 import { noTask } from '../tasks/missing-task.ts';
 import { cycleThrough } from '../workflows/call-cycles.ts';
 import { noNamedTask } from '../workflows/names.ts';

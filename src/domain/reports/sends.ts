@@ -9,13 +9,8 @@ import { kindOf } from '../base/task-kind.ts';
 import { fullBacklogOf } from '../messages/decide-messages.ts';
 import { routeOf } from '../messages/routes.ts';
 import { backlogAt, backlogKeyOf } from '../tasks/backlogs.ts';
-import {
-  deliveriesOf,
-  isReminder,
-  mailboxLimitOf,
-  taskAt,
-  type AddressedMessage,
-} from '../tasks/decide-send.ts';
+import { deliveriesOf, isReminder, mailboxLimitOf, type AddressedMessage } from '../tasks/decide-send.ts';
+import { taskAt } from '../tasks/recipients.ts';
 import { refusalOfReminders } from '../tasks/reminders.ts';
 import { cycleThrough, isInCall } from '../workflows/call-cycles.ts';
 import { refusalOfCycles } from './actor-calls.ts';

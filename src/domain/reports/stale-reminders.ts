@@ -4,7 +4,7 @@
  * already been shown the reminder skips it.
  */
 import type { FleetState, Task } from '../base/state.ts';
-import { taskAt } from '../tasks/decide-send.ts';
+import { taskAt } from '../tasks/recipients.ts';
 import type { Removals, TaskChanges } from './changes.ts';
 
 /** Adds to the messages that a task has `read` the due reminders that its report replaces or cancels. */

@@ -21,22 +21,14 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { tasksLimitOf, type TaskRequest } from './create-task.ts';
 import { createReplacing } from './decide-names.ts';
-import { noTask } from './missing-task.ts';
+import { recipientOf, taskAt } from './recipients.ts';
 import { UNREAD_BYTES_MAX, UNREAD_MAX } from '../base/workflow-bounds.ts';
 import { ledgerForm, type DecidedValue, type RequestValue } from '../base/stored-value.ts';
 import { requireFormatOfOptions, decideOnce } from './decide-tasks.ts';
 import { wakingLimitOf } from '../capacity/waking-limits.ts';
 import { messageLimitOf, newWorkLimitOf } from '../capacity/capacity.ts';
-import { isStopping, messagesToPassOn, wakesFor } from '../workflows/workflow-state.ts';
-import {
-  addressedByName,
-  failedHolderText,
-  holderOf,
-  lacksItsName,
-  nameKeyOf,
-  nextNamed,
-  noNamedTask,
-} from '../workflows/names.ts';
+import { wakesFor } from '../workflows/workflow-state.ts';
+import { lacksItsName, nameKeyOf } from '../workflows/names.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { latestOf } from '../workflows/chains.ts';
 import { hasChildTasks } from '../capacity/reserve.ts';
@@ -44,7 +36,6 @@ import { refusalOfUploads, storeMessage, valuesOfMessage, storeValue } from '../
 import type { Start } from '../workflows/workflows-model.ts';
 import { refusalOfTickets } from '../answers/decide-answers.ts';
 import type { RequestFields } from '../answers/answers-model.ts';
-import { isFailedActor } from '../base/ended-tasks.ts';
 import { kindOf } from '../base/task-kind.ts';
 import { backlogAt } from './backlogs.ts';
 import { cancelReminder, hasReminder, refusalOfReminders, remindersKeyOf } from './reminders.ts';
@@ -258,50 +249,6 @@ export function deliveriesOf(state: FleetState, messages: readonly AddressedMess
       valueBytes(outgoing.start && { ...outgoing.start, payload: ledgerForm(outgoing.start.payload) });
   }
   return accepted([...deliveries.values()]);
-}
-
-/** The task that takes the message, or null if the message starts it. A failed actor takes what nobody waits for. */
-function recipientOf(state: FleetState, outgoing: AddressedMessage): Verdict<Task | null> {
-  const { to, start, once } = outgoing;
-  const task = taskAt(state, outgoing);
-  if (task === undefined) return start === null ? noRecipient(state, to) : accepted(null);
-  if (!isEnded(task)) return accepted(startsBehind(state, task, outgoing) ? null : task);
-  if (isFailedActor(task) && outgoing.request === undefined) return accepted(task);
-  const keepsName =
-    task.status === 'failed' && task.spec.options?.name !== undefined && !lacksItsName(state, task);
-  if (keepsName && once !== true) return refused('CONFLICT', failedHolderText(task));
-  return refused('ALREADY_ENDED', `task ${task.spec.id} is ${task.status}`);
-}
-
-/** A task passes no reminder on. So one with `orStart` starts a task that waits behind a cancelled holder. */
-function startsBehind(state: FleetState, holder: Task, outgoing: AddressedMessage): boolean {
-  const mayStart = isReminder(outgoing) && outgoing.start !== null && outgoing.once !== true;
-  return mayStart && isStopping(holder) && nextNamed(state, holder.spec) === undefined;
-}
-
-export function taskAt(
-  state: FleetState,
-  {
-    to,
-    once,
-    start,
-    delayMs,
-  }: Pick<AddressedMessage, 'to' | 'once' | 'delayMs'> & { readonly start?: object | null },
-): Task | undefined {
-  if ('id' in to) return latestOf(state, to.id);
-  const { type, name } = to;
-  if (once === true) return addressedByName(state, type, name);
-  const holder = holderOf(state, { type, options: { name } });
-  if (holder === undefined || !isStopping(holder)) return holder;
-  const task = addressedByName(state, type, name);
-  // The holder passes its messages with `orStart` on when it ends, and a further one must not overtake those.
-  const mayFollow = task !== holder && (start ?? null) !== null && delayMs === undefined;
-  return mayFollow && messagesToPassOn(holder.durable).length > 0 ? holder : task;
-}
-
-function noRecipient(state: FleetState, to: Address): Refusal {
-  if ('id' in to) return refused('NOT_FOUND', noTask(to.id, state));
-  return refused('NOT_FOUND', `${noNamedTask(to.type, to.name)} and open; send with orStart to start one`);
 }
 
 /** Longer than a call waits by default. */

@@ -1,0 +1,61 @@
+/** Finds the task that a message's address means. */
+import { accepted, refused, type Refusal, type Verdict } from '../base/decision.ts';
+import { isFailedActor } from '../base/ended-tasks.ts';
+import type { Address } from '../base/request-fields.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { latestOf } from '../workflows/chains.ts';
+import {
+  addressedByName,
+  failedHolderText,
+  holderOf,
+  lacksItsName,
+  nextNamed,
+  noNamedTask,
+} from '../workflows/names.ts';
+import { isStopping, messagesToPassOn } from '../workflows/workflow-state.ts';
+import type { AddressedMessage } from './decide-send.ts';
+import { noTask } from './missing-task.ts';
+
+/** The task that takes the message, or null if the message starts it. A failed actor takes what nobody waits for. */
+export function recipientOf(state: FleetState, outgoing: AddressedMessage): Verdict<Task | null> {
+  const { to, start, once } = outgoing;
+  const task = taskAt(state, outgoing);
+  if (task === undefined) return start === null ? noRecipient(state, to) : accepted(null);
+  if (!isEnded(task)) return accepted(startsBehind(state, task, outgoing) ? null : task);
+  if (isFailedActor(task) && outgoing.request === undefined) return accepted(task);
+  const keepsName =
+    task.status === 'failed' && task.spec.options?.name !== undefined && !lacksItsName(state, task);
+  if (keepsName && once !== true) return refused('CONFLICT', failedHolderText(task));
+  return refused('ALREADY_ENDED', `task ${task.spec.id} is ${task.status}`);
+}
+
+/** A task passes no reminder on. So one with `orStart` starts a task that waits behind a cancelled holder. */
+function startsBehind(state: FleetState, holder: Task, outgoing: AddressedMessage): boolean {
+  const mayStart = outgoing.delayMs !== undefined && outgoing.start !== null && outgoing.once !== true;
+  return mayStart && isStopping(holder) && nextNamed(state, holder.spec) === undefined;
+}
+
+export function taskAt(
+  state: FleetState,
+  {
+    to,
+    once,
+    start,
+    delayMs,
+  }: Pick<AddressedMessage, 'to' | 'once' | 'delayMs'> & { readonly start?: object | null },
+): Task | undefined {
+  if ('id' in to) return latestOf(state, to.id);
+  const { type, name } = to;
+  if (once === true) return addressedByName(state, type, name);
+  const holder = holderOf(state, { type, options: { name } });
+  if (holder === undefined) return undefined;
+  const task = addressedByName(state, type, name);
+  // The holder passes its messages with `orStart` on when it ends, and a further one must not overtake those.
+  const mayFollow = task !== holder && (start ?? null) !== null && delayMs === undefined;
+  return mayFollow && messagesToPassOn(holder.durable).length > 0 ? holder : task;
+}
+
+function noRecipient(state: FleetState, to: Address): Refusal {
+  if ('id' in to) return refused('NOT_FOUND', noTask(to.id, state));
+  return refused('NOT_FOUND', `${noNamedTask(to.type, to.name)} and open; send with orStart to start one`);
+}
