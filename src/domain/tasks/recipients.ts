@@ -5,10 +5,11 @@ import type { Address } from '../base/request-fields.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { latestOf } from '../workflows/chains.ts';
 import {
-  addressedByName,
+  addressedThrough,
   failedHolderText,
-  holderOf,
+  hasReleasedName,
   lacksItsName,
+  latestNamed,
   nextNamed,
   noNamedTask,
 } from '../workflows/names.ts';
@@ -45,11 +46,10 @@ export function taskAt(
   }: Pick<AddressedMessage, 'to' | 'once' | 'delayMs'> & { readonly start?: object | null },
 ): Task | undefined {
   if ('id' in to) return latestOf(state, to.id);
-  const { type, name } = to;
-  if (once === true) return addressedByName(state, type, name);
-  const holder = holderOf(state, { type, options: { name } });
-  if (holder === undefined) return undefined;
-  const task = addressedByName(state, type, name);
+  const holder = latestNamed(state, to.type, to.name);
+  if (holder === undefined || (once !== true && hasReleasedName(holder))) return undefined;
+  const task = addressedThrough(state, holder);
+  if (once === true) return task;
   // The holder passes its messages with `orStart` on when it ends, and a further one must not overtake those.
   const mayFollow = task !== holder && (start ?? null) !== null && delayMs === undefined;
   return mayFollow && messagesToPassOn(holder.durable).length > 0 ? holder : task;

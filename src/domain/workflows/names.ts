@@ -35,14 +35,23 @@ export function nextNamed(state: NameState, named: Named): Task | undefined {
  */
 export function addressedByName(state: NameState, type: string, name: string): Task | undefined {
   const latest = latestNamed(state, type, name);
-  const next = latest !== undefined && isStopping(latest) ? nextNamed(state, latest.spec) : undefined;
+  return latest && addressedThrough(state, latest);
+}
+
+/** `addressedByName` for a caller that has the result of `latestNamed`. */
+export function addressedThrough(state: NameState, latest: Task): Task {
+  const next = isStopping(latest) ? nextNamed(state, latest.spec) : undefined;
   return next === undefined || next.spec.options?.replaces === true ? latest : next;
 }
 
 /** The task that holds the name of this task or request, if it has a name. */
 export function holderOf(state: NameState, { type, options }: Named): Task | undefined {
   const task = options?.name === undefined ? undefined : latestNamed(state, type, options.name);
-  return task?.status === 'completed' || task?.status === 'cancelled' ? undefined : task;
+  return task === undefined || hasReleasedName(task) ? undefined : task;
+}
+
+export function hasReleasedName({ status }: Task): boolean {
+  return status === 'completed' || status === 'cancelled';
 }
 
 /** Whether the task has a name that it does not hold: it waits for the holder's end, or it was replaced. */
