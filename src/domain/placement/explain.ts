@@ -20,9 +20,9 @@ import {
 } from './ability.ts';
 import { codesToAvoid } from './other-code.ts';
 import { codeIn } from '../versions/versions.ts';
+import { explanationText, type StreamWait } from './explain-text.ts';
 import {
   capabilityText,
-  explanationText,
   handlerText,
   heldResultsText,
   obstacleText,
@@ -31,8 +31,7 @@ import {
   fullRoleText,
   otherCodeText,
   versionText,
-  type StreamWait,
-} from './explain-text.ts';
+} from './obstacle-text.ts';
 import type { People } from '../base/events.ts';
 import type {
   Ahead,
