@@ -43,6 +43,13 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     tests: edits('of busy states stay within their share'),
   },
   {
+    breaks: 'a merge is recorded for a state that has changed since it was read',
+    file: 'src/domain/cold/merged-edits.ts',
+    find: '?.hash !== written.hash',
+    replace: ' === undefined',
+    tests: edits('are not merged into a state that has changed meanwhile'),
+  },
+  {
     breaks: 'a merged state is stored under a hash that only its agent has claimed',
     file: 'src/runtime/leader/values/edit-merger.ts',
     find: "digest.digest('base64url') === hash ? text : null",

@@ -260,7 +260,8 @@ describe('the edits in memory', () => {
     while (held.length === 0) await pass(100);
     await say('meanwhile');
     held[0]();
-    await pass(SECOND);
+    // Merges run one at a time, so the next one shows that the leader has decided on this one, and still leads.
+    while (events('edit.merged').length === 0) await pass(100);
     expect((await fleet.status()).term).toBe(term);
     expect(events('edit.merged').map(({ id }) => id)).not.toContain((await lobby.current()).id);
     await expectLines();
