@@ -432,6 +432,12 @@ test('fleet.cancelReminder', async () => {
   expect(await fleet.cancelReminder(id, 'nudge')).toBe(true);
 });
 
+test('fleet.reminders', async () => {
+  const { id } = await fleet.submit(scan, { path: '/etc' }, { delayMs: 60_000 });
+  await fleet.send(id, { type: 'hurry' }, { delayMs: 30_000, reminder: 'nudge' });
+  expect(await fleet.reminders(id)).toMatchObject({ total: 1, first: [{ name: 'nudge', type: 'hurry' }] });
+});
+
 test('fleet.request', async () => {
   const greeter = defineTask('greeter');
   const handler = greeter.handle(async (_, { accept }) => {

@@ -48,6 +48,7 @@ import { addWatch } from './commands/watch.ts';
 import { exampleText } from './examples.ts';
 import { exitCodeMeanings, exitCodes, type ExitCode } from './exit-codes.ts';
 import { reportFailure, reportUsage } from './output/failure.ts';
+import { withFlags } from './output/flag-names.ts';
 import { addProgramOptions, addSharedOptions, configure, sharedOptionsOf } from './input/shared-options.ts';
 import { addStatecharts } from './commands/statecharts.ts';
 import { addRunSchedule, addSchedule, addSchedules, addUnschedule } from './commands/schedules.ts';
@@ -120,15 +121,17 @@ export async function runCommandLine(words: readonly string[]): Promise<ExitCode
   const isJson = words.includes('--json');
   const program = programOf(isJson);
   let fleet: string | undefined;
+  let running = program;
   program.hook('preAction', (_program, command) => {
     ({ fleet } = sharedOptionsOf(command));
+    running = command;
   });
   process.exitCode = exitCodes.ok;
   try {
     await program.parseAsync(unhelped(program, words), { from: 'user' });
     return chosenCode();
   } catch (error) {
-    return reportFailure(error, isJson, fleet);
+    return reportFailure(error, isJson, fleet, (problem) => withFlags(problem, running, words));
   }
 }
 

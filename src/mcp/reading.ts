@@ -87,7 +87,7 @@ export const listFailures = toolOf({
     type: 'task type',
     name: 'name of a task or actor',
     since: 'such as 1h',
-    limit: `most groups; default ${PAGE_ITEMS}`,
+    limit: `most groups, or actors of a single group; default ${PAGE_ITEMS}`,
   },
   gives: shapes.failures,
   run: async ({ ask }, { limit: most = PAGE_ITEMS, ...filter }) => {

@@ -14,7 +14,7 @@ import {
   StatusViewSchema,
   TaskViewSchema,
 } from '../wire/views/views.ts';
-import { FailureGroupSchema, FailuresViewSchema } from '../wire/views/failures.ts';
+import { FailureGroupSchema, FailuresViewSchema, RejectedActorSchema } from '../wire/views/failures.ts';
 import { TasksPageSchema } from '../wire/views/list-pages.ts';
 import { pick } from './tool.ts';
 import { isUntrusted } from './untrusted.ts';
@@ -172,6 +172,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [OutcomeViewSchema, untrustedFields('result', 'error')],
   [GroupSchema, untrustedFields('rootCause')],
   [group.rejected, untrustedFields('reminder')],
+  [RejectedActorSchema, untrustedFields('name', 'reminder')],
   [ExampleSchema, untrustedFields('name')],
   [ProposalSchema, untrustedFields('description', 'data')],
   [proposal.ballots.items, ballots],

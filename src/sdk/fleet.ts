@@ -55,7 +55,7 @@ import { setLimit } from './fleet/limits.ts';
 import type { ScheduleView } from '../wire/messages/schedules.ts';
 import * as scheduleCalls from './fleet/schedules.ts';
 import type { ScheduleFilter, ScheduleSpec } from './fleet/schedules.ts';
-import { namedHandle, readWorkflow, actorHandle } from './fleet/named.ts';
+import { namedHandle, readReminders, readWorkflow, actorHandle } from './fleet/named.ts';
 import type { NamedTaskHandle, NamingType, Workflow, WorkflowOptions, CallableType } from './tasks/named.ts';
 import { check } from './fleet/check.ts';
 import type { CheckedHandlers, HandlerCheckOptions, HandlerCheckReport } from './check/types.ts';
@@ -197,6 +197,11 @@ export class Fleet {
     return readWorkflow(this.#session, { id }, options);
   }
 
+  /** Returns how many reminders a task has, and the 20 that are due first. Throws `NOT_FOUND`. */
+  reminders(id: string): Promise<NonNullable<Workflow['reminders']>> {
+    return readReminders(this.#session, id);
+  }
+
   /** Lists the tries of a task's steps, or the attempts of a plain task, each with its error and log lines. Throws `NOT_FOUND`. */
   tries(id: string, options: TriesOptions = {}): Promise<TaskTries> {
     return readTries(this.#session, id, options);
@@ -260,7 +265,7 @@ export class Fleet {
 
   /**
    * Cancels the selected tasks in batches of 1,000. If it throws, call it again to continue. A selection with a `status` and no `type`,
-   * `tag` or `group` leaves out the actors that have a state, and counts them in `skippedActors`.
+   * `tag` or `group` leaves out the actors that have a state or calls, and counts them in `skippedActors`.
    */
   cancelMany(tasks: TaskSelection, options: BulkOptions = {}): Promise<BulkResult> {
     return taskCalls.changeTasks(this.#session, 'cancel', tasks, options);

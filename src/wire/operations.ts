@@ -110,11 +110,17 @@ const BulkAnswerSchema = Type.Object({
   before: Count,
   isDone: Type.Boolean(),
   skipped: Type.Optional(Count),
-  /** The part of `skipped` that is actors with a state. */
+  /** The part of `skipped` that is actors with a state or calls. */
   skippedActors: Type.Optional(Count),
   /** Only after a dry run, like `types`: the part of `count` that is actors which would lose their state. */
   actors: Type.Optional(Count),
-  types: Type.Optional(Type.Array(Type.Object({ type: Type.String(), count: Count, actors: Count }))),
+  /** The part of `count` that would lose unread calls or messages. */
+  withUnread: Type.Optional(Count),
+  types: Type.Optional(
+    Type.Array(
+      Type.Object({ type: Type.String(), count: Count, actors: Count, withUnread: Type.Optional(Count) }),
+    ),
+  ),
 });
 export type BulkAnswer = Shown<typeof BulkAnswerSchema>;
 

@@ -92,6 +92,11 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
     await regionOf(page, 'Waiting calls').getByRole('button', { name: 'Show more' }).click();
     await callsIn(page, 'Waiting calls').toEqual(Array.from({ length: 12 }, (_, i) => `deposit ${i + 1}`));
     expect(await faultsOn(page)).toEqual([]);
+
+    await page.evaluate("location.hash = '#/failures'");
+    await page.getByText('account.withdraw').first().click();
+    await callsIn(page, 'Actors').toEqual(['alice']);
+    expect(await faultsOn(page)).toEqual([]);
   });
 
   test('calls a method, and shows its result or its error', async () => {

@@ -11,6 +11,10 @@ const account = defineActor('account', {
   state: () => ({ balance: 0 }),
   methods: {
     deposit: ({ state }, amount) => (state.balance += amount),
+    refuse() {
+      throw new Error('no template');
+    },
+    spoil: ({ step }) => step('pay', () => 1).then(Symbol),
     async verify({ step, sleep }) {
       await step('reserve', () => 1);
       await sleep('hold', 86_400_000);
@@ -31,7 +35,8 @@ async function start() {
   const address = ['--servers', here.servers, '--fleet', here.fleet];
   const command = async (...words) => (await conclave([...words, ...address])).stdout.trim();
   const post = (path, json) => here.call(`${root}/tasks/${path}`, { json });
-  return { alice, id, address, command, post };
+  const refusal = async (...words) => (await conclave([...words, ...address])).stderr.trim();
+  return { here, alice, id, address, command, refusal, post };
 }
 
 test('over HTTP', async () => {
@@ -49,11 +54,46 @@ test('over HTTP', async () => {
   expect(await alice.call('deposit', 7)).toBe(57);
 });
 
+test('the command shows reminders, calls and rejected actors, and names actors and flags', async () => {
+  const { here, alice, id, command, refusal } = await start();
+  await alice.send('deposit', 3, { everyMs: 3_600_000, reminder: 'interest' });
+  const [task, explanation, dryRun, hint, ended, option] = await Promise.all([
+    command('task', 'alice'),
+    command('explain', 'alice'),
+    command('cancel', 'alice', '--dry-run'),
+    refusal('retry', 'alice'),
+    refusal('retry', 'alice', '--skip', '--call', '1'),
+    refusal('send', '--type', 'account', '--name', 'bob', '--message', '{}'),
+  ]);
+  for (const text of [task, explanation]) expect(text).toMatch(/\ninterest +deposit +in .* 1 ?h +3/);
+  expect(explanation).not.toContain('restart');
+  expect(dryRun).toMatch(
+    /1 actor would be discarded; 1 task would lose unread calls or messages \(1 account\)$/,
+  );
+  expect(hint).toContain('give that number as --call, with --skip');
+  expect(ended).toContain(`call 1 of actor account alice (${id}) has ended`);
+  expect(option).toContain('send with --or-start');
+
+  await command('retry', id, '--skip', '--call', '2');
+  await expect(alice.call('refuse', { invoice: 7 })).rejects.toThrow('no template');
+  const [history, failures] = await Promise.all([command('history', '--task', id), command('failures')]);
+  expect(history).toMatch(
+    /\n1 .* deposit +returned +50\n2 .* verify +dropped.*\n3 .* refuse +rejected +\{"invoice":7\}/,
+  );
+  expect(failures).toMatch(new RegExp(`\\n${id} +1 +0 .* 3 .* alice\\n1 actor\\n`));
+  const { groups } = (await here.call(`${root}/failures`)).body;
+  expect(groups[0].rejected.latest).toMatchObject([{ task_id: id, name: 'alice', call: 3 }]);
+
+  await expect(alice.call('spoil')).rejects.toThrow('has failed');
+  expect(await command('cancel', id, '--dry-run')).toContain('the state of this actor is discarded');
+  expect(await alice.state()).toEqual({ balance: 50 });
+});
+
 test('with the command and through MCP', async () => {
   const { alice, id, address, command } = await start();
   expect(await command('cancel', '--status', 'suspended', '--yes')).toContain('1 actor left out');
   expect(await command('cancel', '--all', '--dry-run')).toMatch(
-    /^1 task, as of entry \d+ \(1 account\); the state of 1 actor would be discarded$/,
+    /^1 task, as of entry \d+ \(1 account\); the state of 1 actor would be discarded/,
   );
   expect(await command('task', id)).toMatch(
     /\nin call +2 \(verify\) for .*--skip --call 2.*\nstate +\{"balance":50\}/,

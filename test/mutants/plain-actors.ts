@@ -8,9 +8,20 @@ const dropped = 'A dropped call never changes the state, and costs no other call
 export const plainActors: readonly Mutant[] = [
   {
     rule: 'Only an explicit act destroys state',
+    breaks: 'a cancellation by status discards the first call of a new actor',
+    file: 'src/runtime/reads/indexes/selection.ts',
+    find: '() => isTypeOfActors(catalog, type)',
+    replace: '() => false',
+    tests: of(
+      'plain-actors/operating',
+      'by status leaves out a new actor, whose first call or reminder waits',
+    ),
+  },
+  {
+    rule: 'Only an explicit act destroys state',
     breaks: 'a cancellation by status ends actors',
     file: 'src/runtime/reads/indexes/selection.ts',
-    find: 'if (spares && isActorWithState(task)) continue;',
+    find: 'if (isSpared(task)) continue;',
     replace: '',
     tests: of(
       'plain-actors/operating',

@@ -52,6 +52,52 @@ describe('a bulk change', () => {
     expect(await one.call('add')).toBe(2);
   });
 
+  test('by status leaves out a new actor, whose first call or reminder waits', async () => {
+    const { fleet, counter, two } = await backlog();
+    await two.send('add', 3);
+    await fleet.actor(counter, 'later').send('add', 1, { delayMs: MINUTE });
+    await fleet.submit({ type: 'counter', name: 'never called' });
+    expect(await fleet.cancelMany({ status: 'pending' })).toMatchObject({ count: 2, skippedActors: 3 });
+    await fleet.resume('type:counter');
+    expect(await two.call('add')).toBe(4);
+  });
+
+  test('by status clears other tasks with unread messages, and its dry run counts those that lose one', async () => {
+    const { fleet, one } = await actorFleet();
+    await fleet.pause('type:counter');
+    await one.send('add');
+    await fleet.named('order', 'a').send({ type: 'pay' }, { orStart: null });
+    await fleet.submit({ type: 'order', name: 'b' });
+    await fleet.named('order', 'b').send({ type: 'passed on' }, { orStart: null });
+    // No actor of the type has run, so the fleet cannot know that it is one.
+    expect(await fleet.cancelMany({ status: 'pending' }, { dryRun: true })).toMatchObject({
+      count: 3,
+      withUnread: 2,
+      types: [
+        { type: 'order', count: 2, withUnread: 1 },
+        { type: 'counter', count: 1, withUnread: 1 },
+      ],
+    });
+    expect(await fleet.cancelMany({ status: 'pending' })).toEqual({ count: 3, before: expect.any(Number) });
+  });
+
+  test('counts the unread messages of compressed workflows', async () => {
+    const wait = (_, { receive }) => receive('next', { type: 'next' });
+    const { fleet, pass, state } = await actorFleet(
+      {},
+      { tasks: { wait }, settings: { coldAfterMs: SECOND, warmBytes: 1 } },
+    );
+    const [, { id }] = [await fleet.submit({ type: 'wait' }), await fleet.submit({ type: 'wait' })];
+    await fleet.send(id, { type: 'other' });
+    await pass(MINUTE);
+    state.tasks.compress();
+    expect(state.tasks.heads((each) => each instanceof CompressedTask)).toHaveLength(2);
+    expect(await fleet.cancelMany({ all: true }, { dryRun: true })).toMatchObject({
+      count: 2,
+      withUnread: 1,
+    });
+  });
+
   test('tells compressed actors from compressed workflows', async () => {
     const wait = (_, { receive }) => receive('next');
     const { fleet, one, two, pass, state } = await actorFleet(
@@ -96,6 +142,47 @@ test('a cancellation passes on the calls that have begun no step, also the one t
   expect(await answers).toEqual([0, 1]);
 });
 
+test('the actors of a group of rejections are listed, until they are deleted', async () => {
+  const bill = ({ name }) => {
+    if (name.startsWith('bad')) throw new Error('no template');
+  };
+  const { fleet, counter, pass } = await actorFleet({ bill });
+  for (const name of ['bad0', 'good', 'bad1', 'bad2']) {
+    await fleet.actor(counter, name).send('bill', undefined, { delayMs: SECOND, reminder: 'monthly' });
+    await pass(2 * SECOND);
+  }
+  const listed = async (filter) => (await fleet.failures(filter)).groups[0].rejected;
+  const { latest } = await listed();
+  expect(latest).toMatchObject(
+    ['bad2', 'bad1', 'bad0'].map((name) => ({ name, count: 1, unawaited: 1, call: 1, reminder: 'monthly' })),
+  );
+  expect(await listed({ limit: 2 })).toMatchObject({ actors: 3, latest: latest.slice(0, 2) });
+  await fleet.cancel(latest[1].id);
+  await fleet.delete(latest[1].id);
+  expect((await listed()).latest).toEqual([latest[0], latest[2]]);
+  const [{ cause }] = (await fleet.failures()).groups;
+  await outcomesOf([fleet.named('counter', 'good').request({ type: 'unknown' })]);
+  expect([(await listed()).latest, (await listed({ cause })).latest.length]).toEqual([undefined, 2]);
+});
+
+test('the history has the number of each call, which the ends of children make differ from its own', async () => {
+  const ask = ({ call }) => call('child', { type: 'child' });
+  const { one } = await actorFleet({ ask }, { tasks: { child: () => 1 } });
+  await one.call('ask');
+  const { number } = await one.send('add');
+  await one.call('add');
+  const { entries } = await one.history({ order: 'oldest' });
+  expect([number, entries.map(({ call }) => call)]).toEqual([3, [undefined, 1, 3, 4]]);
+});
+
+test('a failed actor is named only to a sender that has given its name', async () => {
+  const { fleet, one } = await actorFleet({ spoil });
+  await outcomesOf([one.call('spoil')]);
+  const { id } = await one.current();
+  await expect(one.call('add')).rejects.toThrow(`actor counter one (${id}) has failed`);
+  await expect(fleet.request(id, { type: 'add' })).rejects.toThrow(`actor ${id} has failed`);
+});
+
 describe('an explanation', () => {
   const asker = ({ payload }, { request }) => request('ask', payload, { type: 'add' });
 
@@ -111,7 +198,7 @@ describe('an explanation', () => {
       { id: actor.id, name: 'one', key: expect.stringContaining('ask'), status: 'running' },
     ]);
     expect(blockers[1].text).toContain(
-      `it has been in call 1 (hang) for 3 min, with 1 call behind it; \`conclave retry ${actor.id} --skip --call 1\``,
+      `it has been in call 1 (hang) for 3 min, with 1 call behind it; if it hangs, first restart agent ada, and the call goes on after its saved steps; if it can never end, \`conclave retry ${actor.id} --skip --call 1\``,
     );
   });
 

@@ -1,4 +1,5 @@
 /** `conclave call`, `request` and `state`: asking an actor, a workflow or a machine. */
+import { actorLabel } from '../../domain/workflows/names.ts';
 import { Option, type Command } from 'commander';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import type { AnswerView } from '../../wire/messages/waits.ts';
@@ -6,7 +7,7 @@ import { exitCodes } from '../exit-codes.ts';
 import { jsonOption, type JsonOption } from '../input/json-input.ts';
 import { milliseconds, name, text } from '../input/values.ts';
 import { printAnswer, printDiagnostic } from '../output/terminal.ts';
-import { keyOption, sendOptionsOf, withFlagName, withMessage, type MessageOptions } from './send.ts';
+import { keyOption, sendOptionsOf, withMessage, type MessageOptions } from './send.ts';
 import { addressOf, withInstances } from './snapshot.ts';
 import { jsonBlock } from '../output/styled.ts';
 
@@ -72,7 +73,9 @@ async function call(this: Command): Promise<void> {
   const message = messageOfCall(method, argument?.value);
   const sending = { idempotencyKey, orStart: null, startOptions: actorDefaults };
   await withInstances(this, async (client, isJson) =>
-    print(await client.answer({ type, name: actorName }, message, sending, waitFor), isJson),
+    print(await client.answer({ type, name: actorName }, message, sending, waitFor), isJson, (id) =>
+      actorLabel(type, actorName, id),
+    ),
   );
 }
 
@@ -84,20 +87,21 @@ async function request(
   const sending = sendOptionsOf(id, options);
   const to = await addressOf(command, id, options);
   await withInstances(command, async (client, isJson) =>
-    print(
-      await client.answer(to, options.message.value, sending, options.waitFor).catch(withFlagName),
-      isJson,
-    ),
+    print(await client.answer(to, options.message.value, sending, options.waitFor), isJson),
   );
 }
 
-async function print({ id, status, value }: AnswerView, isJson: boolean): Promise<void> {
+async function print(
+  { id, status, value }: AnswerView,
+  isJson: boolean,
+  labelOf?: (id: string) => string,
+): Promise<void> {
   if (status === 'replied') {
     printAnswer(isJson, { id, answer: value }, () => jsonBlock(value));
     return;
   }
   const { Unanswered } = await import('../../sdk/client.ts');
-  if (status !== 'rejected') throw new Unanswered(id, status);
+  if (status !== 'rejected') throw new Unanswered(id, status, labelOf?.(id));
   const { invalidRequestIn, rejectionView } = await import('../../wire/messages/calls.ts');
   const invalid = invalidRequestIn(value);
   if (invalid !== null) throw invalid;

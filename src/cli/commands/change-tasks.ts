@@ -12,7 +12,7 @@ import { withTaskFilters } from '../input/task-filter-options.ts';
 import { integer, oneOf } from '../input/values.ts';
 import type { TaskView } from '../../wire/views/views.ts';
 import { namesAndRest, countsByType } from '../../lib/name-list.ts';
-import { onTask, taskArgument } from '../input/task-argument.ts';
+import { actorLabelOf, onTask, taskArgument } from '../input/task-argument.ts';
 import { counted } from '../../lib/counted.ts';
 import { callLabel } from '../../domain/workflows/current-call.ts';
 
@@ -75,12 +75,13 @@ export function addRetry(program: Command): void {
     "retry one failed or diverged task, or all that match a filter; or drop an actor's call",
     async ({ fleet, print, shared }, id, { fresh, from, only, skip, call, dryRun }) => {
       const request = { fresh, from, only, skip, call };
+      const actor = (skip === true ? await actorLabelOf(fleet, id) : null) ?? `actor ${id}`;
       const { retryWarnings } = await import('../output/retry-warnings.ts');
       const warnings = call !== undefined ? [] : await retryWarnings(fleet, id, request, dryRun === true);
       if (dryRun === true) {
         const plan = await fleet.planRetry(id, request);
         printWarnings(shared.isJson, [...plan.warnings, ...warnings]);
-        print({ id, ...plan }, () => planText(id, plan));
+        print({ id, ...plan }, () => planText(id, actor, plan));
         return;
       }
       const onWarning = (warning: string): void => printWarnings(shared.isJson, [warning]);
@@ -89,7 +90,7 @@ export function addRetry(program: Command): void {
       await fleet.retry(id, { ...request, onWarning });
       printWarnings(shared.isJson, warnings);
       print({ id, ...given({ drops }) }, () =>
-        drops === undefined ? `task ${id} is queued for retry` : `dropped ${dropText(id, drops)}`,
+        drops === undefined ? `task ${id} is queued for retry` : `dropped ${dropText(actor, drops)}`,
       );
     },
   )
@@ -107,16 +108,16 @@ export function addRetry(program: Command): void {
     );
 }
 
-function dropText(id: string, { call, method, steps, total }: NonNullable<RetryPlan['drops']>): string {
+function dropText(actor: string, { call, method, steps, total }: NonNullable<RetryPlan['drops']>): string {
   const effects =
     total === 0
       ? 'it has begun no step'
       : `these steps have run or begun, and their effects stay: ${namesAndRest(steps, total, steps.length)}`;
-  return `${callLabel({ number: call, type: method })} of actor ${id}, which keeps its state; ${effects}`;
+  return `${callLabel({ number: call, type: method })} of ${actor}, which keeps its state; ${effects}`;
 }
 
-function planText(id: string, { repeats, total, descendants, drops }: RetryPlan): string {
-  if (drops !== undefined) return `this would drop ${dropText(id, drops)}; nothing was changed`;
+function planText(id: string, actor: string, { repeats, total, descendants, drops }: RetryPlan): string {
+  if (drops !== undefined) return `this would drop ${dropText(actor, drops)}; nothing was changed`;
   const steps = total === 0 ? 'no saved step' : namesAndRest(repeats, total, repeats.length);
   const below = descendants === 0 ? '' : `, and retry ${tasksOf(descendants)} below it`;
   return `this retry of task ${id} would repeat ${steps}${below}; nothing was changed`;
@@ -152,24 +153,26 @@ function addChange(
     )
     .option(
       '--dry-run',
-      `only count the matching tasks${change === 'retry' ? '; with an id: list the steps that would be repeated' : ''}`,
+      `only count the matching tasks${change === 'retry' ? '; with an id: list the steps that would be repeated' : ', and what they would lose'}`,
     )
     .option('--yes', 'do not ask for confirmation')
     .action(async (id: string | undefined, options: Options, command: Command) => {
-      checkChoice(change, id, options);
+      checkChoice(id, options);
+      const countOne: typeof changeOne = (connected, one) => changeMany(connected, change, options, [one]);
+      const act = options.dryRun === true && change !== 'retry' ? countOne : changeOne;
       await withFleet(command, (connected) =>
-        id === undefined ? changeMany(connected, change, options) : onTask(changeOne)(connected, id, options),
+        id === undefined ? changeMany(connected, change, options) : onTask(act)(connected, id, options),
       );
     });
 }
 
 /** Requires either a task id or a filter, before connecting. Throws `INVALID`. */
-function checkChoice(change: BulkChange, id: string | undefined, options: object): void {
-  const first = [...filters, 'before', ...(change === 'retry' ? [] : ['dryRun'])].find(
-    (key) => key in options,
-  );
+function checkChoice(id: string | undefined, options: object): void {
+  const first = [...filters, 'before'].find((key) => key in options);
   if (id !== undefined && first !== undefined)
     throw invalidField(first, 'selects many tasks and cannot be combined with a task id');
+  if ('force' in options && 'dryRun' in options)
+    throw invalidField('force', 'must not be given with --dry-run');
   const single = ['force', 'fresh', 'from', 'only', 'skip', 'call'].find((key) => key in options);
   if (id === undefined && single !== undefined)
     throw invalidField(single, 'applies to one task: pass its id instead of a filter');
@@ -181,44 +184,77 @@ async function changeMany(
   { fleet, print, warnOfUnknown }: Connected,
   change: BulkChange,
   options: Options,
+  ids?: readonly [string],
 ): Promise<void> {
   const { yes, dryRun, before: since, ...rest } = options;
-  const selection: TaskSelection = given(
-    Object.fromEntries(filters.map((filter) => [filter, rest[filter]])) as TaskSelection,
-  );
+  const selection: TaskSelection = given({
+    ids,
+    ...Object.fromEntries(filters.map((filter) => [filter, rest[filter]])),
+  } as TaskSelection);
   const act = (how: BulkOptions): Promise<BulkResult> => fleet[`${change}Many`](selection, how);
   const found = await act({ dryRun: true, ...given({ before: since }) });
+  if (found.count === 0 && ids !== undefined) {
+    const task = await fleet.task(ids[0], { previews: true });
+    const [answer, text] = unselected(change, task, found);
+    print(answer, () => text);
+    return;
+  }
   if (found.count === 0 && found.skipped === undefined) await warnOfUnknown(selection);
   const types = selection.type === undefined ? typesText(found) : '';
   if (dryRun === true) {
     const text = `${tasksOf(found.count)}, as of entry ${found.before}${types}`;
-    print(found, () => `${text}${lossText(found, 'would be')}${skippedText(change, found)}`);
+    print(found, () => `${text}${lossText(found, 'would')}${skippedText(change, found)}`);
     return;
   }
-  const question = `${tasksOf(found.count)}${types}${lossText(found, 'will be')}: ${change}?`;
+  const question = `${tasksOf(found.count)}${types}${lossText(found, 'will')}: ${change}?`;
   if (found.count > 0 && yes !== true && !(await isConfirmed(question))) {
     remark('nothing was changed');
     return;
   }
   const done = found.count === 0 ? found : await act({ before: found.before });
-  // Only a dry run counts the actors, and some of its tasks may have changed since.
-  const loss = lossText(found, 'was', done.count < found.count ? 'up to ' : '');
+  // Only a dry run counts the losses, and some of its tasks may have changed since.
+  const loss = lossText(found, 'did', done.count < found.count ? 'up to ' : '');
   print(done, () => `${tasksOf(done.count)} ${past[change]}${loss}${skippedText(change, done)}`);
+}
+
+/** The dry run for one task that a bulk change would not select. Only the cancellation of a single task applies to a failed one. */
+function unselected(
+  change: BulkChange,
+  { id, status, waiting }: TaskView,
+  none: BulkResult,
+): [BulkResult, string] {
+  if (change !== 'cancel' || status !== 'failed')
+    return [none, `nothing to ${change}: task ${id} is ${status}`];
+  if (waiting?.actor === undefined)
+    return [none, `task ${id} has failed; only the descendants that it left running would be cancelled`];
+  return [
+    { ...none, count: 1, actors: 1 },
+    `failed actor ${id} would be cancelled${ENDED_ACTOR}; nothing was changed`,
+  ];
 }
 
 function typesText({ count, types }: BulkResult): string {
   return types === undefined ? '' : ` (${countsByType(types, count)})`;
 }
 
-function lossText({ actors }: BulkResult, verb: string, bound = ''): string {
-  return actors === undefined ? '' : `; the state of ${bound}${counted(actors, 'actor')} ${verb} discarded`;
+function lossText(
+  { actors, withUnread, types = [] }: BulkResult,
+  tense: 'would' | 'will' | 'did',
+  bound = '',
+): string {
+  const [be, lose] = tense === 'did' ? ['was', 'lost'] : [`${tense} be`, `${tense} lose`];
+  const states =
+    actors === undefined ? '' : `; the state of ${bound}${counted(actors, 'actor')} ${be} discarded`;
+  if (withUnread === undefined) return states;
+  const byType = types.flatMap(({ type, withUnread: count }) => (count === undefined ? [] : { type, count }));
+  return `${states}; ${bound}${tasksOf(withUnread)} ${lose} unread calls or messages (${countsByType(byType, withUnread)})`;
 }
 
 function skippedText(change: BulkChange, { skipped = 0, skippedActors = 0 }: BulkResult): string {
   const why = change === 'delete' ? 'whose successor is still open' : 'and `conclave task` tells why';
   const others = skipped === skippedActors ? '' : `; ${tasksOf(skipped - skippedActors)} skipped, ${why}`;
   if (skippedActors === 0) return others;
-  return `${others}; ${counted(skippedActors, 'actor')} left out, because that would discard state: to include actors, add --type, --tag or --group`;
+  return `${others}; ${counted(skippedActors, 'actor')} left out, because that would discard state or calls: to include actors, add --type, --tag or --group`;
 }
 
 function tasksOf(count: number): string {

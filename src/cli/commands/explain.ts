@@ -21,7 +21,14 @@ async function explain({ fleet, shared, print }: Connected, id: string): Promise
   const unplaced = last?.status === 'pending' && !shared.isJson ? await fleet.explain(last.id) : explanation;
   const { blockerFacts } = await import('../output/workflow-text.ts');
   const blockers = blockerFacts(explanation.blockers ?? []);
-  print(explanation, () => textOf(explanation, blockers, unplaced, shared.fleet));
+  const { remindersOf, remindersText } = await import('../output/reminder-text.ts');
+  const reminders = shared.isJson ? undefined : await remindersOf(fleet, explanation);
+  print(explanation, () =>
+    paragraphs([
+      textOf(explanation, blockers, unplaced, shared.fleet),
+      ...remindersText(reminders, Date.now()),
+    ]),
+  );
 }
 
 /** The second explanation is that of the task for which the agents are listed. */

@@ -17,9 +17,13 @@ import { describeError, taskText, thrownIn } from './tasks.ts';
 export function addFailures(program: Command): void {
   withTaskFilters(program.command('failures'))
     .description(
-      'group failed tasks and rejected calls by type and root cause; of a single group, also show an example',
+      'group failed tasks and rejected calls by type and root cause; of a single group, also show an example and the actors',
     )
-    .option('--limit <n>', 'most groups to list (default: 50)', integer('limit', { min: 1, max: 500 }))
+    .option(
+      '--limit <n>',
+      'most groups to list, or actors of a single group (default: 50)',
+      integer('limit', { min: 1, max: 500 }),
+    )
     .action(onFleet(failures));
 }
 
@@ -44,16 +48,24 @@ function failuresText(view: FailuresView, choice: object, fleet: string): Printa
   ];
   const [largest] = tasks;
   const commands: Fact[] = [];
-  if (second !== undefined) commands.push(['example of the first', suggest('failures', largest ?? first)]);
+  if (second !== undefined)
+    commands.push([
+      largest === undefined ? 'example and actors of the first' : 'example of the first',
+      suggest('failures', largest ?? first),
+    ]);
+  if (second !== undefined && calls[0] !== undefined && largest !== undefined)
+    commands.push(['actors of the first calls', suggest('failures', calls[0])]);
   if (largest !== undefined)
     commands.push([second === undefined ? 'retry them' : 'retry the first', suggest('retry', largest)]);
   const example = second === undefined ? [[colors.bold('example'), exampleText(first)]] : [];
   const advice = commands.length === 0 ? [] : [factsOf(commands, Infinity)];
-  return paragraphs([...tables, ...example, [summaryOf(view), ...advice]]);
+  const actors = second === undefined ? actorsText(first) : [];
+  return paragraphs([...tables, ...example, ...actors, [summaryOf(view), ...advice]]);
 }
 
 const taskTitles = ['cause', 'tasks', 'type', 'first', 'last', 'root cause'];
 const callTitles = ['cause', 'calls', 'not awaited', 'type', 'method', 'first', 'last', 'root cause'];
+const actorTitles = ['task', 'calls', 'not awaited', 'last', 'last call', 'reminder', 'actor'];
 
 function taskRow({ cause, count, type, firstAt, lastAt, rootCause }: FailureGroup): Cell[] {
   return [cause, count, type, ago(firstAt), ago(lastAt), describeError(rootCause)];
@@ -76,6 +88,27 @@ function exampleText({ example, rejected }: FailureGroup): Printable {
     ['error', errorText(example.error)],
   ];
   return paragraphs([factsOf(facts), ...thrownIn(example)]);
+}
+
+function actorsText({ rejected }: FailureGroup): Printable[] {
+  if (rejected?.latest === undefined) return [];
+  const { latest, actors, isPartial } = rejected;
+  const rows = latest.map(({ id, name, count, unawaited, lastAt, call, reminder }) => [
+    id,
+    count,
+    unawaited,
+    ago(lastAt),
+    call,
+    reminder,
+    name,
+  ]);
+  const summary = [
+    latest.length === actors
+      ? counted(actors, 'actor')
+      : `the latest ${latest.length} of ${actors} actors: raise --limit, or add --until`,
+    ...(isPartial === true ? ['actors that were rejected earlier are no longer kept'] : []),
+  ];
+  return [[tableOf(actorTitles, rows), summary.join('; ')]];
 }
 
 function summaryOf(view: FailuresView): Printable {

@@ -1,6 +1,8 @@
-/** `conclave history` for one instance of a statechart. */
+/** `conclave history` for one instance of a statechart, or one actor. */
 import type { Command } from 'commander';
 import { invalidField, renamed } from '../../domain/base/errors.ts';
+import { argumentText } from '../../domain/workflows/workflow-outline.ts';
+import { CALL_DROPPED } from '../../domain/workflows/workflows-model.ts';
 import { localTimeText, systemZone, zoneText } from '../../lib/parse/local-time.ts';
 import type { InstanceAddress } from '../../runtime/reads/index.ts';
 import {
@@ -55,9 +57,43 @@ async function addressIn(command: Command, options: InstanceOptions): Promise<In
   }
 }
 
-function historyText({ id, total, first, entries, next }: InstanceHistory, zone: string): Printable {
+function historyText({ id, isActor, total, first, entries, next }: InstanceHistory, zone: string): Printable {
   const last = entries.at(-1);
   if (last === undefined) return total === 0 ? `task ${id} has no history` : 'no earlier events are kept';
+  const [table, gone, times] =
+    isActor === true
+      ? [
+          callsTable(entries, zone),
+          `the first ${first - 1} events are no longer kept`,
+          `times are in ${zoneText(last.at, zone)}, and tell when a call arrived, not when it ran`,
+        ]
+      : [
+          eventsTable(entries, zone),
+          `the events before number ${first} are no longer kept`,
+          `times are in ${zoneText(last.at, zone)}`,
+        ];
+  const earlier =
+    next === null
+      ? first > 1
+        ? [gone]
+        : []
+      : [`${entries.length} of ${total} events; use --before ${next} for earlier ones`];
+  return paragraphs([table, [...earlier, colors.dim(times)]]);
+}
+
+/** It leaves out the numbers of the entries, which could be taken for those of the calls. */
+function callsTable(entries: readonly HistoryEntry[], zone: string): Printable {
+  const rows = entries.map(({ call, at, kind, type, data, preview, error }) => {
+    const time = localTimeText(at, zone);
+    if (kind !== 'event') return [null, time, null, colors.dim(type), null];
+    const outcome =
+      error === undefined ? 'returned' : colors.red(error.message === CALL_DROPPED ? 'dropped' : 'rejected');
+    return [call, time, type, outcome, argumentText({ value: data, preview })];
+  });
+  return tableOf(['call', 'arrived', 'method', 'outcome', 'argument'], rows);
+}
+
+function eventsTable(entries: readonly HistoryEntry[], zone: string): Printable {
   const rows = entries.map((entry) => [
     entry.number,
     localTimeText(entry.at, zone),
@@ -65,16 +101,7 @@ function historyText({ id, total, first, entries, next }: InstanceHistory, zone:
     effectOf(entry),
     detailOf(entry),
   ]);
-  const gone = first > 1 ? [`the events before number ${first} are no longer kept`] : [];
-  return paragraphs([
-    tableOf(['#', 'time', 'event', 'state', 'data'], rows),
-    [
-      ...(next === null
-        ? gone
-        : [`${entries.length} of ${total} events; use --before ${next} for earlier ones`]),
-      colors.dim(`times are in ${zoneText(last.at, zone)}`),
-    ],
-  ]);
+  return tableOf(['#', 'time', 'event', 'state', 'data'], rows);
 }
 
 function effectOf({ from, to, isIgnored }: HistoryEntry): Cell {

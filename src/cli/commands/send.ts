@@ -1,7 +1,7 @@
 /** `conclave send` and `cancel-reminder`: a message to a task, addressed by its id or by its type and name. */
 import { Option, type Command } from 'commander';
 import { NAME_LENGTH_MAX, WAIT_MS_MAX } from '../../domain/base/workflow-bounds.ts';
-import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import { withFleet } from '../fleet-connection.ts';
 import { jsonOption, type JsonOption } from '../input/json-input.ts';
 import { milliseconds, text } from '../input/values.ts';
@@ -102,7 +102,7 @@ async function send(id: string | undefined, options: Options, command: Command):
   const to = await addressOf(command, id, options);
   if (options.wait === true) {
     await withInstances(command, async (client, isJson) => {
-      const view = await client.request(to, message.value, sending).catch(withFlagName);
+      const view = await client.request(to, message.value, sending);
       printAnswer(isJson, view, () => snapshotLine(view));
     });
     return;
@@ -110,7 +110,7 @@ async function send(id: string | undefined, options: Options, command: Command):
   await withFleet(command, async ({ fleet, print }) => {
     const receipt = await ('id' in to
       ? fleet.send(to.id, message.value, { idempotencyKey, delayMs, everyMs, reminder })
-      : fleet.named(to.type, to.name).send(message.value, sending).catch(withFlagName));
+      : fleet.named(to.type, to.name).send(message.value, sending));
     const started = receipt.isStarted ? ', which it started' : '';
     const what = delayMs === undefined ? `message ${receipt.number}` : 'the reminder';
     print(receipt, () => `${what} is stored for task ${receipt.id}${started}`);
@@ -133,9 +133,4 @@ async function cancelReminder(
     );
     if (!isCancelled) process.exitCode = exitCodes.failed;
   });
-}
-
-export function withFlagName(error: unknown): never {
-  if (!(error instanceof ConclaveError) || error.code !== 'NOT_FOUND') throw error;
-  throw new ConclaveError(error.code, error.message.replace('with orStart', 'with --or-start'));
 }

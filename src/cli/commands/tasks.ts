@@ -234,7 +234,9 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
   const state = isInstance
     ? (await fleet.workflow(task.id, { value: recordKinds.machine })).saved[0]?.value
     : null;
-  print({ ...task, workflow }, () => {
+  const { remindersOf, remindersText } = await import('../output/reminder-text.ts');
+  const reminders = await remindersOf(fleet, task);
+  print({ ...task, workflow: { ...workflow, ...(reminders && { reminders }) } }, () => {
     const now = Date.now();
     const [text = '', call] = why?.text.split('; it has been in call ') ?? [];
     // The status, the note and the unread messages have lines of their own.
@@ -249,7 +251,11 @@ async function show({ fleet, shared, print }: Connected, id: string): Promise<vo
     facts.push(...blockerFacts(why?.blockers ?? []), ...instanceFacts(state, task, now));
     return taskText(task, now, {
       facts,
-      blocks: [...remediesOf(task, shared.fleet), ...workflowText(task, { workflow, descendants }, now)],
+      blocks: [
+        ...remediesOf(task, shared.fleet),
+        ...workflowText(task, { workflow, descendants }, now),
+        ...remindersText(reminders, now),
+      ],
     });
   });
 }

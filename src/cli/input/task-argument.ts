@@ -2,6 +2,7 @@
 import { Argument, type Command } from 'commander';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
+import { actorLabel } from '../../domain/workflows/names.ts';
 import type { TaskView } from '../../index.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
 import { isRecordId, normalizeId } from '../../lib/parse/id.ts';
@@ -11,6 +12,7 @@ import { text, type Parser } from './values.ts';
 const CANDIDATES_NAMED_MAX = 5;
 /** The longest id that a request takes. */
 const ID_LENGTH_MAX = 63;
+const refusals: ReadonlySet<string> = new Set(['CONFLICT', 'INVALID', 'ALREADY_ENDED']);
 
 export function idOrName(field: string): Parser<string> {
   return (given) => text(field, { min: 1, max: NAME_LENGTH_MAX })(given.trim());
@@ -20,11 +22,39 @@ export function taskArgument(syntax = '<id>'): Argument {
   return new Argument(syntax, 'task id, or the name of a task').argParser(idOrName('id'));
 }
 
-/** Calls `action` with the id of the task that the argument means. */
+/** Calls `action` with the id of the task that the argument means. If that is an actor, a refusal names it. */
 export function onTask<Rest extends readonly unknown[]>(
   action: (connected: Connected, id: string, ...rest: Rest) => Promise<void>,
 ): (connected: Connected, given: string, ...rest: Rest) => Promise<void> {
-  return async (connected, given, ...rest) => action(connected, await idOf(connected, given), ...rest);
+  return async (connected, given, ...rest) => {
+    const id = await idOf(connected, given);
+    try {
+      await action(connected, id, ...rest);
+    } catch (error) {
+      throw await withActorName(connected.fleet, id, error);
+    }
+  };
+}
+
+/** The fleet's refusals have only the id, because a client that may change a task need not be allowed to read its name. */
+async function withActorName(fleet: Connected['fleet'], id: string, error: unknown): Promise<unknown> {
+  if (!(error instanceof ConclaveError) || !refusals.has(error.code) || !isRecordId(id)) return error;
+  const mention = new RegExp(`(?:actor|task) ${id}`);
+  const label = mention.test(error.message) ? await actorLabelOf(fleet, id) : null;
+  if (label === null) return error;
+  return new ConclaveError(
+    error.code,
+    error.message.replace(mention, () => label),
+    { fields: error.fields, cause: error },
+  );
+}
+
+/** `actor account alice (ID)`. Null unless the task is an actor with a name that this client can read. */
+export async function actorLabelOf(fleet: Connected['fleet'], id: string): Promise<string | null> {
+  const task = await fleet.task(id, { previews: true }).catch(() => null);
+  return task?.waiting?.actor === undefined || task.name === undefined
+    ? null
+    : actorLabel(task.type, task.name, id);
 }
 
 /** Like `idOf`, for a command that has no `Fleet`. It connects only for a name. */

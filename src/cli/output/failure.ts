@@ -7,12 +7,17 @@ import { exitCodeOf, exitCodes, type ExitCode } from '../exit-codes.ts';
 import { withFleetOption } from '../../lib/suggestions.ts';
 import { printDiagnostic } from './terminal.ts';
 
-/** Prints the failure and returns its exit code. */
-export function reportFailure(error: unknown, isJson: boolean, fleet = DEFAULT_FLEET): ExitCode {
+/** Prints the failure and returns its exit code. `wordingOf` applies only to text, since programs read the JSON. */
+export function reportFailure(
+  error: unknown,
+  isJson: boolean,
+  fleet = DEFAULT_FLEET,
+  wordingOf = ({ message }: Problem): string => message,
+): ExitCode {
   // Commander also throws for --help and --version, and has already printed its output or error.
   if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.ok : exitCodes.badInput;
   const problem = withoutLogins(problemOf(error));
-  printDiagnostic(isJson, { error: problem }, `conclave: ${withFleetOption(problem.message, fleet)}`);
+  printDiagnostic(isJson, { error: problem }, `conclave: ${withFleetOption(wordingOf(problem), fleet)}`);
   return exitCodeOf[problem.code];
 }
 

@@ -3,7 +3,7 @@
  * `src/http/schemas/schemas.ts` applies the same mapping to the values.
  */
 import type { ExplanationView } from '../../wire/views/explanation.ts';
-import type { FailuresView } from '../../wire/views/failures.ts';
+import type { FailuresView, RejectedActor } from '../../wire/views/failures.ts';
 import type { TypesView, TypeView } from '../../wire/views/task-types.ts';
 import type { LimitsView } from '../../wire/messages/limits.ts';
 import type { MachineView } from '../../wire/views/protocol-charts.ts';
@@ -58,11 +58,15 @@ export type Limits = Json<LimitsView>;
 export type Limit = Limits['limits'][number];
 export type Schedule = Renamed<Omit<Json<ScheduleView>, 'task'>, { type: 'task_type' }>;
 export type FailureGroup = Renamed<
-  Omit<Json<FailuresView>['groups'][number], 'example'>,
+  Omit<Json<FailuresView>['groups'][number], 'example' | 'rejected'>,
   { type: 'task_type' }
 > & {
   readonly example: Task;
+  readonly rejected?: Omit<RejectedCalls, 'latest'> & {
+    readonly latest?: readonly Renamed<Json<RejectedActor>, { id: 'task_id' }>[];
+  };
 };
+type RejectedCalls = NonNullable<Json<FailuresView>['groups'][number]['rejected']>;
 export type Failures = Omit<Json<FailuresView>, 'groups'> & { readonly groups: readonly FailureGroup[] };
 export type TaskType = Renamed<Json<TypeView>, { type: 'task_type' }>;
 export type TaskTypes = Omit<Json<TypesView>, 'types'> & { readonly types: readonly TaskType[] };

@@ -72,7 +72,7 @@ export class TaskCompressor {
     const flags = { isRun: isRun(task), hasOrigin, isVersioned: neededVersion(task) > FIRST_VERSION, timer };
     const { type, status, agent, states, capabilities } = traits;
     const lists = states.length + capabilities.length === 0 ? '' : JSON.stringify([states, capabilities]);
-    const key = `${type} ${status} ${agent ?? ''} ${flags.isRun} ${hasOrigin} ${flags.isVersioned} ${timer} ${isWhole} ${kindOf(task)} ${lists}`;
+    const key = `${type} ${status} ${agent ?? ''} ${flags.isRun} ${hasOrigin} ${flags.isVersioned} ${timer} ${isWhole} ${kindOf(task)} ${hasUnread(task)} ${lists}`;
     return getOrMake(this.#shapes, key, () => ({
       ...traits,
       ...flags,
@@ -93,16 +93,26 @@ function timerOf(task: Task): [TaskShape['timer'], number | null] {
     : ['task.due', task.dueAt];
 }
 
-const kindsByShape = new WeakMap<TaskShape, TaskKind>();
+function hasUnread({ durable }: Task): boolean {
+  return (durable?.sent ?? 0) > 0;
+}
+
+interface SharedFacts {
+  readonly kind: TaskKind;
+  readonly hasUnread: boolean;
+}
+
+const factsByShape = new WeakMap<TaskShape, SharedFacts>();
 
 /**
- * Tasks of one shape are of one kind, so only the first of them is decompressed. A snapshot of release 0.5.0 may mix the kinds of a type
- * whose handler has changed its kind. So use this to count tasks or to leave them alone, and `kindOf` to decide on a change.
+ * Tasks of one shape agree in these facts, so only the first of them is decompressed. A snapshot of release 0.5.0 may mix them in a
+ * shape. So use this to count tasks or to leave them alone, and the task itself to decide on a change.
  */
-export function kindOfCompressed(compressed: CompressedTask): TaskKind {
-  const kind = kindsByShape.get(compressed.shape) ?? kindOf(decompressTask(compressed));
-  kindsByShape.set(compressed.shape, kind);
-  return kind;
+export function factsOfCompressed(compressed: CompressedTask): SharedFacts {
+  return getOrMake(factsByShape, compressed.shape, () => {
+    const task = decompressTask(compressed);
+    return { kind: kindOf(task), hasUnread: hasUnread(task) };
+  });
 }
 
 /** A new object each time. */

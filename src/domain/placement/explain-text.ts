@@ -60,13 +60,18 @@ export function explanationText(facts: Facts): string {
 }
 
 /** The clause for the call that an actor is in, or an empty string. */
-function callText({ task, now }: Facts): string {
+function callText({ task, run, now }: Facts): string {
   const current = task.status === 'cancelling' ? null : currentCallOf(task);
   if (current === null) return '';
   const { call, since, waiting } = current;
   const behind = waiting === 0 ? '' : `, with ${counted(waiting, 'call')} behind it`;
   const drop = `\`conclave retry ${task.spec.id} --skip --call ${call.number}\``;
-  return `; it has been in ${callLabel(call)} for ${span(now - since)}${behind}; ${drop} drops that call and keeps the state`;
+  // A restart cannot end a wait of the call, which occupies no agent.
+  const restart =
+    task.status === 'running' && run !== null
+      ? `if it hangs, first restart agent ${run.agent}, and the call goes on after its saved steps; if it can never end, `
+      : '';
+  return `; it has been in ${callLabel(call)} for ${span(now - since)}${behind}; ${restart}${drop} drops that call and keeps the state`;
 }
 
 function divergedText(facts: Facts): string {

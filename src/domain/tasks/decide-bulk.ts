@@ -9,12 +9,14 @@ import { decideCancel } from './decide-tasks.ts';
 import { idsIn, runsOf } from '../base/id-runs.ts';
 import type { TaskId } from '../base/ids.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
-import type { FleetState, Task, TaskStatus } from '../base/state.ts';
+import { savedCountOf, type FleetState, type Task, type TaskStatus } from '../base/state.ts';
 import { endStatuses } from '../base/statuses.ts';
 import { decideDeletions } from '../retention/erasure-feature.ts';
 import type { TaskKind } from '../base/task-kind.ts';
 import type { TaskChoice } from './filters.ts';
 import { keptSuccessorOf } from '../workflows/chains.ts';
+import { messagesToPassOn } from '../workflows/workflow-state.ts';
+import { remindersKeyOf } from './reminders.ts';
 
 /** Maximum number of tasks per step. Together with their proposals, they fit in one entry. */
 export const BULK_STEP_MAX = 1_000;
@@ -33,8 +35,30 @@ export function holdsActorState(kind: TaskKind, status: TaskStatus): boolean {
   return kind === 'actor' && status !== 'completed' && status !== 'cancelled';
 }
 
+/** Whether the task holds messages or reminders, and has stored nothing. In a type of actors, that is a new actor with accepted calls. */
+export function awaitsFirstCall(state: FleetState, task: Task): boolean {
+  if (savedCountOf(task) > 0 || task.status === 'completed' || task.status === 'cancelled') return false;
+  return (task.durable?.sent ?? 0) > 0 || state.backlogs.has(remindersKeyOf(state, task.spec.id));
+}
+
 /**
- * Whether the change leaves out the actors that have a state. An actor's status says only what its calls are doing at the moment, so
+ * Whether the change discards a message that the task has not read. A cancellation passes on those that were sent with `orStart`, except
+ * the one that started the task. A task that has completed or was cancelled would never have read its messages.
+ */
+export function losesMessages({ status, durable }: Task, change: BulkChange): boolean {
+  const unread = durable?.sent ?? 0;
+  switch (change) {
+    case 'cancel':
+      return unread > 0 && unread > messagesToPassOn(durable).length;
+    case 'delete':
+      return unread > 0 && status === 'failed';
+    case 'retry':
+      return false;
+  }
+}
+
+/**
+ * Whether the change leaves out the actors that have a state or calls. An actor's status says only what its calls are doing at the moment, so
  * whoever selects by status means work, unless the selection also says whose.
  */
 export function sparesActors(

@@ -49,7 +49,7 @@ export function refusalOfName(state: FleetState, request: TaskRequest<DecidedVal
   if (holder?.status !== 'failed') return null;
   // A replaced task cannot be retried, so an actor's state would be lost.
   const isReplaced = request.options?.replaces === true && !isFailedActor(holder);
-  return isReplaced ? null : refused('CONFLICT', failedHolderText(holder));
+  return isReplaced ? null : refused('CONFLICT', failedHolderText(holder, holder.spec.options?.name));
 }
 
 /** Creates the task. An open holder of its name is cancelled if it has not begun, and otherwise awaited. */

@@ -26,7 +26,8 @@ export function recipientOf(state: FleetState, outgoing: AddressedMessage): Verd
   if (isFailedActor(task) && outgoing.request === undefined) return accepted(task);
   const keepsName =
     task.status === 'failed' && task.spec.options?.name !== undefined && !lacksItsName(state, task);
-  if (keepsName && once !== true) return refused('CONFLICT', failedHolderText(task));
+  if (keepsName && once !== true)
+    return refused('CONFLICT', failedHolderText(task, 'id' in to ? undefined : to.name));
   return refused('ALREADY_ENDED', `task ${task.spec.id} is ${task.status}`);
 }
 

@@ -47,16 +47,16 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
     return refused('LIMIT_REACHED', `task ${spec.id} has just moved to the value stream; retry later`);
   if (call !== undefined) {
     if ((from ?? only) !== undefined || fresh === true)
-      return wrongField('call', 'must not be given with from, only or fresh');
-    return skip === true ? null : wrongField('call', 'needs skip, since the call is dropped');
+      return wrongField('call', 'must not be given with `from`, `only` or `fresh`');
+    return skip === true ? null : wrongField('call', 'needs `skip`, since the call is dropped');
   }
   if (only !== undefined && (from !== undefined || fresh === true || skip === true))
-    return wrongField('only', 'must not be given with from, fresh or skip');
-  if (from !== undefined && fresh === true) return wrongField('from', 'must not be given with fresh');
+    return wrongField('only', 'must not be given with `from`, `fresh` or `skip`');
+  if (from !== undefined && fresh === true) return wrongField('from', 'must not be given with `fresh`');
   if (fresh === true && kindOf(task) === 'actor')
     return wrongField(
       'fresh',
-      'would discard the state of this actor; use from to repeat steps of its call, or skip to drop that call',
+      'would discard the state of this actor; use `from` to repeat steps of its call, or `skip` to drop that call',
     );
   if (isDiverged(task) && (status === 'assigned' || status === 'running'))
     return refused('LIMIT_REACHED', `an agent is just trying diverged task ${spec.id}; retry later`);
@@ -114,7 +114,7 @@ function refusalOfOnly(task: Task, only: string): Refusal | null {
       : `these have failed: ${namesAndRest(failed, failed.length, STEPS_LISTED)}`;
   return wrongField(
     'only',
-    `must name a failed step of task ${task.spec.id}, not ${only} (a wait or a completed step needs from); ${known}`,
+    `must name a failed step of task ${task.spec.id}, not ${only} (a wait or a completed step needs \`from\`); ${known}`,
   );
 }
 

@@ -1,4 +1,5 @@
 /** How events change a task's saved values, mailbox and children. */
+import { kindOf } from '../base/task-kind.ts';
 import { assert, present } from '../../lib/assert.ts';
 import type { EventOf } from '../base/events.ts';
 import { formatFor } from '../base/format-table.ts';
@@ -65,7 +66,8 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
   const { id, values = [], read = [], cancel = [], votes = [], started = [] } = event;
   const task = present(state.tasks.get(id), 'task ', id);
   assert(!isEnded(task) && task.attempt === event.attempt, 'only the latest attempt of an open task saves');
-  if (event.moves !== undefined) appendMoves(state, task, event.moves);
+  if (event.moves !== undefined)
+    appendMoves(state, task, event.moves, event.isActor ?? kindOf(task) === 'actor');
   changeWorkflow(state, task, (durable) => {
     if (event.moves !== undefined) noteVisits(durable, event.moves);
     for (const logged of values) {

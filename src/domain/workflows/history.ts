@@ -1,6 +1,7 @@
 /** The history of an instance of a statechart: one item of the task's `history` log for each move. Format 4. */
 import type { ErrorCause } from '../base/events.ts';
 import { given } from '../base/fields.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import {
   isLargeValue,
@@ -18,6 +19,8 @@ const VISITED_MAX = 1_000;
 
 interface Details extends Pick<InstanceMove, 'isIgnored' | 'bytes' | 'isWrapped'> {
   readonly error?: ErrorCause;
+  /** Only of an actor: the number of the call. Format 6. */
+  readonly call?: number;
 }
 
 /** `to` is null if it equals `from`. */
@@ -37,14 +40,21 @@ export function partsOfItem(item: string): { readonly head: Head; readonly data:
 }
 
 /** Call before the messages are removed and the states are replaced. */
-export function appendMoves(state: FleetState, task: Task, moves: readonly InstanceMove[]): void {
+export function appendMoves(
+  state: FleetState,
+  task: Task,
+  moves: readonly InstanceMove[],
+  isActor: boolean,
+): void {
+  const hasCalls = isActor && state.format >= formatFor.callCounts;
   let states = task.durable?.states ?? [];
   for (const move of moves) {
     const message = task.durable?.mailbox.get(move.message ?? 0);
     const { kind = 'event', at = message?.at ?? state.at, from = states, to = null } = move;
     const type = move.type ?? (message?.kind === 'sent' ? message.type : null) ?? '';
     const stored = message === undefined ? move.data : dataOf(message);
-    const details = detailsOf(move, message, fullSizeOf(stored) ?? move.bytes);
+    const call = hasCalls && message?.kind === 'sent' ? message.number : undefined;
+    const details = detailsOf(move, message, fullSizeOf(stored) ?? move.bytes, call);
     const head: Head = details === null ? [at, kind, type, from, to] : [at, kind, type, from, to, details];
     appendToLog(state, task, 'history', `${JSON.stringify(head)}\n${keptTextOf(stored)}`);
     states = to ?? from;
@@ -76,14 +86,15 @@ function detailsOf(
   move: InstanceMove,
   message: StoredMessage | undefined,
   bytes: number | undefined,
+  call: number | undefined,
 ): Details | null {
   const { isIgnored, isWrapped } = move;
   const cause: ErrorCause | undefined = message?.kind === 'child' ? message.error : undefined;
-  if ((isIgnored ?? isWrapped ?? bytes ?? cause ?? move.error) === undefined) return null;
+  if ((isIgnored ?? isWrapped ?? bytes ?? cause ?? move.error ?? call) === undefined) return null;
   const text = move.error ?? cause?.message;
   const error =
     text === undefined ? undefined : { message: text, ...given({ name: cause?.name, code: cause?.code }) };
-  return given({ isIgnored, isWrapped, bytes, error });
+  return given({ isIgnored, isWrapped, bytes, error, call });
 }
 
 export function noteVisits(durable: WorkflowState, moves: readonly InstanceMove[]): void {

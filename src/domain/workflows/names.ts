@@ -63,11 +63,17 @@ export function noNamedTask(type: string, name: string): string {
   return `no task of type ${type} is named ${name}`;
 }
 
-/** Why a failed task's name cannot be used, and the remedies. */
-export function failedHolderText(task: Task): string {
+/** `actor account alice (ID)` */
+export function actorLabel(type: string, name: string, id: string): string {
+  return `actor ${type} ${name} (${id})`;
+}
+
+/** Why a failed task's name cannot be used, and the remedies. A sender that has not given the `name` may not be allowed to read it. */
+export function failedHolderText(task: Task, name: string | undefined): string {
   const { spec } = task;
-  // A sender that addresses the task by its id may not be allowed to read the name.
-  if (kindOf(task) === 'actor')
-    return `actor ${spec.id} has failed and keeps its state: fix the cause in its error and retry it, or retry it with skip to drop only the failed call`;
+  if (kindOf(task) === 'actor') {
+    const actor = name === undefined ? `actor ${spec.id}` : actorLabel(spec.type, name, spec.id);
+    return `${actor} has failed and keeps its state: fix the cause in its error and retry it, or drop only the failed call with \`conclave retry ${spec.id} --skip\``;
+  }
   return `task ${spec.id} has failed and keeps its name: retry it, or submit a task with that name and replaces`;
 }

@@ -333,3 +333,17 @@ export function messageLabel(message: {
   if (kind === 'sent') return type === ACTOR_MESSAGE ? 'from an actor' : (type ?? 'no type');
   return `${kind === 'vote' ? 'decision on' : 'end of'} ${childLabel({ key: key ?? '', type: 'an actor' })}`;
 }
+
+/** The argument in a call's message, on one line. A message of any other form, which the actor rejects, is shown whole. */
+export function argumentText({
+  value,
+  preview,
+}: {
+  readonly value?: unknown;
+  readonly preview?: { readonly text: string } | undefined;
+}): string {
+  if (preview !== undefined) return `${preview.text.replace(/^\{"type":"[^"]*","argument":/, '')}…`;
+  const isCall = isRecord(value) && Object.keys(value).every((key) => key === 'type' || key === 'argument');
+  const shown = isCall ? value['argument'] : value;
+  return shown === undefined ? '' : JSON.stringify(shown);
+}

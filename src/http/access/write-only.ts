@@ -20,8 +20,8 @@ const idsAndStatuses: ReadonlySet<string> = new Set([
   ...['task_id', 'task_ids', 'proposal_id', 'agent_id', 'status'],
   // Of a message, a bulk change and an election.
   ...['number', 'is_started', 'is_cancelled', 'count', 'before', 'has_leader', 'leader_id', 'term'],
-  // A bulk change must tell whose state it discards or keeps.
-  ...['actors', 'skipped_actors'],
+  // A bulk change must tell whose state and messages it discards or keeps.
+  ...['actors', 'skipped_actors', 'with_unread'],
   // Whoever may send a request gets its answer.
   'answer',
 ]);

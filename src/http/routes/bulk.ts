@@ -30,12 +30,17 @@ const changed = {
       type: 'integer',
       minimum: 1,
       description:
-        'those of them that are actors, which keep their state because the selection has a status and no task_type, tag or group',
+        'those of them that are actors, which keep their state and calls because the selection has a status and no task_type, tag or group',
     },
     actors: {
       type: 'integer',
       minimum: 1,
       description: 'only after a dry run: how many of the tasks are actors whose state would be discarded',
+    },
+    with_unread: {
+      type: 'integer',
+      minimum: 1,
+      description: 'only after a dry run: how many of the tasks would lose unread calls or messages',
     },
     types: {
       type: 'array',
@@ -47,6 +52,7 @@ const changed = {
           task_type: { type: 'string' },
           count: { type: 'integer', minimum: 1 },
           actors: { type: 'integer', minimum: 0 },
+          with_unread: { type: 'integer', minimum: 1 },
         },
       },
     },
@@ -76,7 +82,7 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
           TaskSelection;
         checkMaySearch(request, selection);
         const fieldOf = (field: string): string => fieldPath(shapes.bulkInput, field);
-        const { skippedActors, types, ...result } = await inSteps(
+        const { skippedActors, withUnread, types, ...result } = await inSteps(
           ({ operation, body }) =>
             writes.write({ request, reply }, operation, { ...body, key: freshKey() }, fieldOf),
           change,
@@ -87,7 +93,13 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
           ...result,
           ...given({
             skipped_actors: skippedActors,
-            types: types?.map(({ type, ...counts }) => ({ task_type: type, ...counts })),
+            with_unread: withUnread,
+            types: types?.map(({ type, count, actors, withUnread: unread }) => ({
+              task_type: type,
+              count,
+              actors,
+              ...given({ with_unread: unread }),
+            })),
           }),
           ...(result.count === 0 ? await reads.warningsFor(selection) : {}),
         });

@@ -15,7 +15,7 @@ import {
 import { BulkSchema } from '../../wire/messages/tasks.ts';
 import { ProposeSchema, VoteSchema } from '../../wire/messages/votes.ts';
 import { TaskSchema } from '../../wire/messages/submit.ts';
-import { FailureGroupSchema, FailuresViewSchema } from '../../wire/views/failures.ts';
+import { FailureGroupSchema, FailuresViewSchema, RejectedActorSchema } from '../../wire/views/failures.ts';
 import { TypesViewSchema, TypeViewSchema } from '../../wire/views/task-types.ts';
 import { MachineSchema } from '../../wire/views/protocol-charts.ts';
 import { StatechartViewSchema } from '../../wire/views/statecharts.ts';
@@ -202,6 +202,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   ],
   [TaskTokenSchema.properties.start, { payload: says('input for the handler: any JSON') }],
   [InstanceViewSchema, { id: { name: 'task_id' }, error: says('why it failed; only of a failed instance') }],
+  [RejectedActorSchema, { id: { name: 'task_id' } }],
   [ReceiptSchema, { id: { name: 'task_id' } }],
   [ExplanationViewSchema, { id: { name: 'task_id' } }],
   [BlockerSchema, { id: { name: 'task_id' }, type: { name: 'task_type' } }],

@@ -33,12 +33,19 @@ export interface BulkResult {
   readonly before: number;
   /** Number of matching tasks that were left out: by a retry, such as children whose parent has gone on; by a deletion, since an open task continues them; and `skippedActors`. Absent if there are none. */
   readonly skipped?: number;
-  /** Number of actors that keep their state, because the selection has a `status` and no `type`, `tag` or `group`. Absent if there are none. */
+  /** Number of actors that keep their state and calls, because the selection has a `status` and no `type`, `tag` or `group`. Absent if there are none. */
   readonly skippedActors?: number;
   /** Only from a dry run: how many of the tasks are actors whose state would be discarded. Absent if there are none. */
   readonly actors?: number;
-  /** Only from a dry run that finds tasks: `count` and `actors` for up to 100 types, those with actors first and then the largest. */
-  readonly types?: readonly { readonly type: string; readonly count: number; readonly actors: number }[];
+  /** Only from a dry run: how many of the tasks would lose calls or messages that they have not read. Absent if there are none. */
+  readonly withUnread?: number;
+  /** Only from a dry run that finds tasks: these counts for up to 100 types, first those with actors or unread messages, and then the largest. */
+  readonly types?: readonly {
+    readonly type: string;
+    readonly count: number;
+    readonly actors: number;
+    readonly withUnread?: number;
+  }[];
 }
 
 /** The operation and the request for one batch. */
@@ -80,7 +87,7 @@ export async function inSteps(
     });
     count += answer.count;
     before = answer.before;
-    const { isDone, skipped, skippedActors, actors, types } = answer;
-    if (isDone) return { count, before, ...given({ skipped, skippedActors, actors, types }) };
+    const { isDone, skipped, skippedActors, actors, withUnread, types } = answer;
+    if (isDone) return { count, before, ...given({ skipped, skippedActors, actors, withUnread, types }) };
   }
 }

@@ -177,3 +177,11 @@ export async function readWorkflow(
   }
   return whole;
 }
+
+export async function readReminders(
+  { caller }: FleetSession,
+  id: string,
+): Promise<NonNullable<Workflow['reminders']>> {
+  const { reminders } = await caller.call('workflow', { id, message: NO_MESSAGE, details: true });
+  return reminders ?? { total: 0, first: [] };
+}

@@ -17,8 +17,8 @@ export class Unanswered extends ConclaveError {
   /** Only after `failed` can the request still take effect, if the task is retried. */
   readonly reason: UnansweredReason;
 
-  constructor(task: string, reason: UnansweredReason) {
-    super('ALREADY_ENDED', `task ${task} ${texts[reason]}`);
+  constructor(task: string, reason: UnansweredReason, label = `task ${task}`) {
+    super('ALREADY_ENDED', `${label} ${texts[reason]}`);
     this.task = task;
     this.reason = reason;
   }

@@ -36,6 +36,9 @@ export type InstanceHistoryQuery = Omit<Static<typeof InstanceHistoryQuerySchema
 
 export const HistoryEntrySchema = Closed({
   number: Count('counts from 1 within the instance'),
+  call: Type.Optional(
+    Count("only of an actor's call, from ledger format 6: its number, as `retry` takes it"),
+  ),
   at: Time('when the event was stored, or the timer was due'),
   kind: words(moveKinds, '`actor`: the end of an actor, or an event or snapshot from one'),
   type: Text('type of the event, or the label of a timer'),
@@ -53,6 +56,7 @@ export type HistoryEntry = Shown<typeof HistoryEntrySchema>;
 
 export const InstanceHistorySchema = Described('a page of the events that an instance has taken', {
   id: Text("id of the instance's task"),
+  isActor: Type.Optional(Flag('present if it is an actor, whose events are calls')),
   total: Count('entries that were ever recorded, which is the number of the latest'),
   first: Count('number of the oldest entry that is still kept; `total` + 1 if there is none'),
   visited: Texts('leaf states that it was ever in, as dotted paths'),

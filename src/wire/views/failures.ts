@@ -20,6 +20,18 @@ import {
 export const FailuresSchema = Closed({ ...taskChoice, limit: page.limit });
 export type FailuresQuery = Static<typeof FailuresSchema>;
 
+export const RejectedActorSchema = Closed({
+  id: Text("id of the actor's task"),
+  name: Nullable(Type.String(), 'its name'),
+  count: Count('its rejections in this group'),
+  unawaited: Count('how many of them no caller awaited'),
+  lastAt: Time('when the latest of them was rejected'),
+  call: Count('number of that call'),
+  reminder: Type.Optional(Text('the name of the reminder, if that call was one')),
+});
+
+export type RejectedActor = Shown<typeof RejectedActorSchema>;
+
 const RejectedCallsSchema = Described('only in a group of rejected calls, which cannot be retried', {
   method: Text(`the method; ${UNKNOWN_METHOD} for all calls that name none`),
   unawaited: Count(
@@ -29,6 +41,15 @@ const RejectedCallsSchema = Described('only in a group of rejected calls, which 
   call: Count("number of the example's latest rejected call"),
   version: Count('the version that rejected it'),
   reminder: Type.Optional(Text('the name of the reminder, if that call was one')),
+  latest: Type.Optional(
+    Type.Array(
+      RejectedActorSchema,
+      described('only if no other group matches: up to `limit` of the `actors`, the latest rejection first'),
+    ),
+  ),
+  isPartial: Type.Optional(
+    Flag('present if the group had no room for further actors, which `actors` does not count'),
+  ),
 });
 
 export const FailureGroupSchema = Closed({

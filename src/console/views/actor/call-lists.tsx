@@ -8,8 +8,9 @@ import { clock, count, duration } from '../../parts/wording.ts';
 import { shownAt, time } from '../../state/shown.ts';
 import { useHistory } from '../machines/history-pages.ts';
 import type { RunTree } from '../run/run.ts';
-import { argumentText, waitingCallsOf, type Call } from './calls.ts';
+import { waitingCallsOf, type Call } from './calls.ts';
 import { DropCall } from '../run/repairs.tsx';
+import { argumentText } from '../../../domain/workflows/workflow-outline.ts';
 import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
 
 /** The rows that a list shows at first, and those that each "Show more" adds. */
@@ -164,8 +165,14 @@ export function CallHistory({ id }: { readonly id: string }) {
   );
 }
 
-function lineOfEntry(id: string, { number, at, kind, type, data, preview, error }: InstanceEvent): Line {
-  const line = { key: number, when: clock(at, shownAt.value) };
+function lineOfEntry(
+  id: string,
+  { number, call, at, kind, type, data, preview, error }: InstanceEvent,
+): Line {
+  const line = {
+    key: number,
+    when: `${call === undefined ? '' : `call ${call}, `}${clock(at, shownAt.value)}`,
+  };
   if (kind !== 'event')
     return {
       ...line,

@@ -1,5 +1,4 @@
 /** An actor's calls, as its page shows them. A call stays among the unread messages until its method has ended. */
-import { isRecord } from '../../../domain/base/fields.ts';
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { Task, Workflow } from '../../api/shapes.ts';
 import type { RunTree } from '../run/run.ts';
@@ -37,15 +36,4 @@ export function runOfCall(run: RunTree, call: Call): RunTree {
       children: workflow.children.filter(({ details }) => (details?.started_at ?? 0) >= since),
     },
   };
-}
-
-/** The argument in a call's message, on one line. A message of any other form, which the actor rejects, is shown whole. */
-export function argumentText({
-  value,
-  preview,
-}: Pick<Call, 'value'> & { readonly preview?: Call['preview'] }): string {
-  if (preview !== undefined) return `${preview.text.replace(/^\{"type":"[^"]*","argument":/, '')}…`;
-  const isCall = isRecord(value) && Object.keys(value).every((key) => key === 'type' || key === 'argument');
-  const shown = isCall ? value['argument'] : value;
-  return shown === undefined ? '' : JSON.stringify(shown);
 }

@@ -1,5 +1,4 @@
 /** The failures view: failed tasks and rejected calls, grouped by type and root cause, with one group's example beside the list. */
-import { mapTaskFilters } from '../../../domain/tasks/filters.ts';
 import type { FailureGroup, Failures as Found } from '../../api/shapes.ts';
 import { CodeFilter, LinkedFilters, SelectFilter, TimeFilter } from '../../parts/filter-fields.tsx';
 import { Search } from '../../parts/filters.tsx';
@@ -12,10 +11,9 @@ import { hrefOf, route } from '../../state/route.ts';
 import { overview, shownAt } from '../../state/shown.ts';
 import { nameOf } from '../tasks/failure.tsx';
 import { isNarrow, type Filter } from '../tasks/filter.ts';
-import { GroupPanel, rejectedText, RetryGroup, titleOf } from './group-panel.tsx';
+import { GroupPanel, queryOf, rejectedText, RetryGroup, titleOf } from './group-panel.tsx';
 import { RetryButton } from './retry-button.tsx';
 import { sumOf } from '../../../lib/sum.ts';
-import { renameKeys, snakeCase } from '../../../lib/snake-case.ts';
 
 const GROUPS_MAX = 100;
 const SHARED_CODES_MAX = 3;
@@ -38,14 +36,7 @@ const linked = {
 
 export function Failures() {
   const { id, filter } = route.value;
-  const query = {
-    ...renameKeys(
-      mapTaskFilters((_, name) => filter[name]),
-      snakeCase,
-    ),
-    limit: GROUPS_MAX,
-  };
-  const { data: found, problem } = useFetched<Found>('failures', query);
+  const { data: found, problem } = useFetched<Found>('failures', { ...queryOf(filter), limit: GROUPS_MAX });
   const groups = found?.groups ?? [];
   const open = groups.find(({ cause }) => cause === id);
   // A retry must not move with the clock between its dry run and its confirmation.

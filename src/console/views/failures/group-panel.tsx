@@ -1,15 +1,22 @@
 /** The panel of a failure group: its latest task as an example, with stack and log. */
-import type { FailureGroup } from '../../api/shapes.ts';
+import { mapTaskFilters } from '../../../domain/tasks/filters.ts';
+import { renameKeys, snakeCase } from '../../../lib/snake-case.ts';
+import type { Query } from '../../api/request.ts';
+import type { FailureGroup, Failures } from '../../api/shapes.ts';
+import { Icon } from '../../parts/icon.tsx';
 import { Json } from '../../parts/json.tsx';
 import { Panel } from '../../parts/panel.tsx';
 import { PauseButton } from '../../parts/pausing.tsx';
 import { clock, count, plural } from '../../parts/wording.ts';
-import { hrefOf } from '../../state/route.ts';
+import { useFetched } from '../../state/fetched.ts';
+import { hrefOf, route } from '../../state/route.ts';
 import { overview, shownAt } from '../../state/shown.ts';
 import { Failure } from '../tasks/failure.tsx';
 import type { Filter } from '../tasks/filter.ts';
 import { StoredLogs } from '../tasks/output.tsx';
 import { RetryButton } from './retry-button.tsx';
+
+const ACTORS_LISTED = 500;
 
 interface Props {
   readonly group: FailureGroup;
@@ -65,7 +72,54 @@ export function GroupPanel(props: Props) {
       ]}
     >
       <Failure error={example.error} isExpanded />
+      <RejectedActors cause={group.cause} />
     </Panel>
+  );
+}
+
+function RejectedActors({ cause }: { readonly cause: string }) {
+  const { filter } = route.value;
+  const { data, problem } = useFetched<Failures>('failures', {
+    ...queryOf(filter),
+    cause,
+    limit: ACTORS_LISTED,
+  });
+  const { latest = [], actors = 0, is_partial: isPartial } = data?.groups[0]?.rejected ?? {};
+  const share =
+    latest.length < actors ? `the latest ${count(latest.length)} of ${count(actors)}` : count(actors);
+  return (
+    <section class="region" aria-label="Actors">
+      <header>
+        <h2>Actors</h2>
+        <span>
+          {problem ?? (data && `${share}${isPartial === true ? '; earlier ones are no longer kept' : ''}`)}
+        </span>
+      </header>
+      <ol class="calls">
+        {latest.map(({ task_id: id, name, call, count: calls, last_at: lastAt }) => (
+          <li key={id}>
+            <Icon of="failed" tone="bad" />
+            <span>
+              <a class="accent" href={hrefOf({ view: 'tasks', id })}>
+                {name ?? id}
+              </a>{' '}
+              {calls > 1 && <span class="dim">{count(calls)} times</span>}
+            </span>
+            <span class="dim">
+              call {call}, {clock(lastAt, shownAt.value)}
+            </span>
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
+
+/** The filters of the view, as the route for failures takes them. */
+export function queryOf(filter: Filter): Query {
+  return renameKeys(
+    mapTaskFilters((_, name) => filter[name]),
+    snakeCase,
   );
 }
 

@@ -36,7 +36,11 @@ export function DropCall({ task, call: { number, type } }: { readonly task: Task
       request={{ skip: true, call: number }}
       name={`Drop ${callLabel({ number, type })}`}
       yes="Drop it"
-      detail={SKIP_DETAIL}
+      detail={
+        task.status === 'running'
+          ? `If it hangs, first restart its agent instead. ${SKIP_DETAIL}`
+          : SKIP_DETAIL
+      }
     />
   );
 }

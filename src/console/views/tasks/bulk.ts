@@ -35,7 +35,12 @@ export interface Found {
   readonly skipped?: number;
   readonly skipped_actors?: number;
   readonly actors?: number;
-  readonly types?: readonly { readonly task_type: string; readonly count: number }[];
+  readonly with_unread?: number;
+  readonly types?: readonly {
+    readonly task_type: string;
+    readonly count: number;
+    readonly with_unread?: number;
+  }[];
 }
 
 export function skippedText(skipped: number): string {
@@ -52,7 +57,7 @@ export interface Impact {
 }
 
 export function sparedText(actors: number): string {
-  return `${plural(actors, 'actor')} ${actors === 1 ? 'is left out, and keeps its' : 'are left out, and keep their'} state. To include actors, filter by type, tag or group.`;
+  return `${plural(actors, 'actor')} ${actors === 1 ? 'is left out, and keeps its' : 'are left out, and keep their'} state and calls. To include actors, filter by type, tag or group.`;
 }
 
 interface Asked {
@@ -83,7 +88,7 @@ export function questionOf(change: Change, { impact, selected, command, found = 
     return {
       ...shared,
       title: `Cancel ${tasks}?`,
-      points: [...stateLoss(actors), ...losses(impact)],
+      points: [...stateLoss(actors), ...messageLoss(found), ...losses(impact)],
       yes: `Cancel ${tasks}`,
       no: isOne ? 'Keep the task' : 'Keep the tasks',
       isGrave: true,
@@ -94,6 +99,7 @@ export function questionOf(change: Change, { impact, selected, command, found = 
       title: `Delete ${tasks}?`,
       points: [
         ...stateLoss(actors),
+        ...messageLoss(found),
         {
           glyph: 'attention',
           text: 'This cannot be undone',
@@ -125,6 +131,15 @@ function stateLoss(actors: number): readonly Point[] {
   if (actors === 0) return [];
   const text = `The state of ${plural(actors, 'actor')} will be discarded`;
   return [{ glyph: 'attention', tone: 'bad', text, more: 'a later call starts from the initial state' }];
+}
+
+function messageLoss({ with_unread: total, types = [] }: NonNullable<Asked['found']>): readonly Point[] {
+  if (total === undefined) return [];
+  const byType = types.flatMap(({ task_type: type, with_unread: tasks }) =>
+    tasks === undefined ? [] : { type, count: tasks },
+  );
+  const text = `Unread calls or messages of ${plural(total, 'task')} will be discarded`;
+  return [{ glyph: 'attention', tone: 'bad', text, more: countsByType(byType, total) }];
 }
 
 function losses({ total, running, lostMs }: Impact): readonly Point[] {

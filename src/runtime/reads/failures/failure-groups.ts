@@ -8,7 +8,12 @@ import {
 } from '../../../domain/tasks/filters.ts';
 import { rootCauseOf } from '../../../domain/tasks/root-cause.ts';
 import { truncated } from '../../../lib/cut-text.ts';
-import type { FailureGroup, FailuresQuery, FailuresView } from '../../../wire/views/failures.ts';
+import type {
+  FailureGroup,
+  FailuresQuery,
+  FailuresView,
+  RejectedActor,
+} from '../../../wire/views/failures.ts';
 import { PAGE_ITEMS } from '../../../wire/views/views.ts';
 import type { Cut } from '../paging/cursor.ts';
 import { SEARCHED_CHARACTERS_MAX } from '../paging/page.ts';
@@ -19,6 +24,7 @@ import type { Catalog } from '../indexes/catalog.ts';
 import type { TaskError } from '../../../domain/base/events.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
+import type { ActorRejections } from '../../../domain/calls/calls-model.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { needsRead } from '../../../domain/base/stored-value.ts';
 
@@ -50,9 +56,14 @@ export function failuresView(catalog: Catalog, query: FailuresQuery, now: number
   const choice = withTimes(query, now);
   const tasks = tally(catalog.failures, choice);
   const { calls, isComplete } = rejectedCalls(catalog.state, choice, now);
-  const listed = [...tasks.tallies, ...calls].sort(byWeight).slice(0, query.limit ?? PAGE_ITEMS);
+  const { limit = PAGE_ITEMS } = query;
+  const all = [...tasks.tallies, ...calls].sort(byWeight);
+  const listed = all.slice(0, limit);
+  const actorsListed = all.length === 1 ? limit : 0;
   const groups = cut(
-    listed.map((each) => ('group' in each ? callsView(catalog.state, each) : groupView(each))),
+    listed.map((each) =>
+      'group' in each ? callsView(catalog.state, each, actorsListed, cut) : groupView(each),
+    ),
   );
   const [count, unawaited] = [sumOf(calls, (each) => each.count), sumOf(calls, (each) => each.unawaited)];
   const listedCalls = sumOf(groups, (each) => (each.rejected === undefined ? 0 : each.count));
@@ -129,10 +140,28 @@ function groupView({ count, first, last }: Tally): FailureGroup {
   };
 }
 
-function callsView({ tasks }: FleetState, calls: RejectedCalls): FailureGroup {
+function callsView(
+  { tasks }: FleetState,
+  calls: RejectedCalls,
+  actorsListed: number,
+  cut: Cut,
+): FailureGroup {
   const { group, count, firstAt, lastAt, unawaited, actors, latest } = calls;
   const { id, call, version, reminder, error } = latest;
-  const rejected = { method: group.method, unawaited, actors, call, version, ...given({ reminder }) };
+  const listed = actors
+    .toReversed()
+    .slice(0, actorsListed)
+    .map((each) => actorView(tasks.peek(each.id) as Task, each));
+  const rejected = {
+    method: group.method,
+    unawaited,
+    actors: actors.length,
+    call,
+    version,
+    ...given({ reminder }),
+    ...(listed.length > 0 && { latest: cut(listed) }),
+    ...(group.isPartial && { isPartial: true }),
+  };
   return {
     cause: group.cause,
     count,
@@ -141,6 +170,13 @@ function callsView({ tasks }: FleetState, calls: RejectedCalls): FailureGroup {
     ...exampleOf(tasks.peek(id) as Task, error),
     rejected,
   };
+}
+
+function actorView(
+  { spec }: Task,
+  { id, count, unawaited, lastAt, call, reminder }: ActorRejections,
+): RejectedActor {
+  return { id, name: spec.options?.name ?? null, count, unawaited, lastAt, call, ...given({ reminder }) };
 }
 
 function exampleOf(task: Task, error: TaskError): Pick<FailureGroup, 'type' | 'rootCause' | 'example'> {

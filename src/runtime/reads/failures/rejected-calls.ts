@@ -7,8 +7,9 @@ import { matcherOf, taskFilterNames, type ResolvedChoice } from '../../../domain
 /** The rejections of one group that a filter selects. */
 export interface RejectedCalls extends RejectionSpan {
   readonly group: RejectionGroup;
-  /** The number of actors that are kept and match, and the one among them that was rejected last. */
-  readonly actors: number;
+  /** The actors that are kept and match, in the order of their latest rejections. */
+  readonly actors: readonly ActorRejections[];
+  /** The example. */
   readonly latest: ActorRejections;
 }
 
@@ -44,7 +45,7 @@ export function rejectedCalls(
     const latest = actors.at(-1) ?? matching.at(-1);
     if (latest === undefined || spans.length === 0) return [];
     const { firstAt, lastAt, count, unawaited } = spans.reduce(joined);
-    return { group, firstAt, lastAt, count, unawaited, actors: actors.length, latest };
+    return { group, firstAt, lastAt, count, unawaited, actors, latest };
   });
   return { calls, isComplete };
 }

@@ -1,9 +1,11 @@
 /** Selects the tasks of a bulk request: those that match its filter, allow the change, and are unchanged since it was made. */
 import {
+  awaitsFirstCall,
   BULK_STEP_MAX,
   canBeChanged,
   changeable,
   holdsActorState,
+  losesMessages,
   sparesActors,
   type BulkChange,
 } from '../../../domain/tasks/decide-bulk.ts';
@@ -15,12 +17,13 @@ import { needsRead } from '../../../domain/base/stored-value.ts';
 import type { BulkMessage } from '../../../wire/messages/tasks.ts';
 import { searchCostOf, type Resolved, type TaskChoice } from '../../../domain/tasks/filters.ts';
 import type { BulkAnswer } from '../../../wire/operations.ts';
+import { isTypeOfActors } from './actor-types.ts';
 import type { Catalog } from './catalog.ts';
 import { SEARCHED_CHARACTERS_MAX, SEARCHED_IN_VAIN_MAX } from '../paging/page.ts';
 import { keptOrLatest, keptSuccessorOf, latestIdOf } from '../../../domain/workflows/chains.ts';
 import { kindOf } from '../../../domain/base/task-kind.ts';
 import { CompressedTask } from '../../../domain/base/task-store.ts';
-import { kindOfCompressed } from '../../../domain/fleet/compressed-tasks.ts';
+import { factsOfCompressed } from '../../../domain/fleet/compressed-tasks.ts';
 import { typeOf, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { sumOf } from '../../../lib/sum.ts';
@@ -46,8 +49,15 @@ export function wrongSelection(message: BulkMessage, change: BulkChange): Proble
   return invalid([{ field: 'status', message: `must be one of ${words}, to ${change} what stands there` }]);
 }
 
-type SelectedCounts = Pick<BulkAnswer, 'count' | 'types' | 'actors'>;
+type SelectedCounts = Pick<BulkAnswer, 'count' | 'types' | 'actors' | 'withUnread'>;
 type LeftOutCounts = Pick<BulkAnswer, 'skipped' | 'skippedActors'>;
+
+interface TypeCounts {
+  readonly type: string;
+  count: number;
+  actors: number;
+  withUnread?: number;
+}
 
 /** Each member reads the current state. */
 export interface SelectedTasks {
@@ -94,35 +104,53 @@ function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkCha
 }
 
 function countSelected(catalog: Catalog, selection: Selection, change: BulkChange): SelectedCounts {
-  const byType = new Map<string, { type: string; count: number; actors: number }>();
-  const add = (type: string, isActor: boolean): void => {
-    const counts = getOrMake(byType, type, () => ({ type, count: 0, actors: 0 }));
+  const byType = new Map<string, TypeCounts>();
+  const add = (stored: StoredTask): void => {
+    const type = typeOf(stored);
+    const counts = getOrMake(byType, type, (): TypeCounts => ({ type, count: 0, actors: 0 }));
     counts.count += 1;
-    if (isActor && change !== 'retry') counts.actors += 1;
+    if (change !== 'retry' && isActorWithState(stored)) counts.actors += 1;
+    if (!(stored instanceof CompressedTask) && losesMessages(stored, change))
+      counts.withUnread = (counts.withUnread ?? 0) + 1;
   };
   // The id and shape of a compressed task tell whether it can be changed, and decompressing a million would take seconds.
   const isAnyTime = (selection.before ?? Infinity) >= catalog.state.sequence;
   const takesCompressed = (id: TaskId): boolean => {
-    if (isAnyTime) {
-      const stored = catalog.state.tasks.head(id) as StoredTask;
-      add(typeOf(stored), isActorWithState(stored));
-    }
-    return isAnyTime;
+    const stored = catalog.state.tasks.head(id) as StoredTask;
+    const needsMailbox =
+      change === 'cancel' && stored instanceof CompressedTask && factsOfCompressed(stored).hasUnread;
+    if (!isAnyTime || needsMailbox) return false;
+    add(stored);
+    return true;
   };
-  for (const task of selected(catalog, selection, change, takesCompressed))
-    add(task.spec.type, isActorWithState(task));
-  const types = [...byType.values()].sort((a, b) => b.actors - a.actors || b.count - a.count);
+  for (const task of selected(catalog, selection, change, takesCompressed)) add(task);
+  const types = [...byType.values()].sort(
+    (a, b) => b.actors - a.actors || (b.withUnread ?? 0) - (a.withUnread ?? 0) || b.count - a.count,
+  );
   const actors = sumOf(types, (each) => each.actors);
+  const withUnread = sumOf(types, (each) => each.withUnread ?? 0);
   return {
     count: sumOf(types, ({ count }) => count),
     ...(types.length > 0 && { types: types.slice(0, BULK_TYPES_LISTED) }),
     ...(actors > 0 && { actors }),
+    ...(withUnread > 0 && { withUnread }),
   };
 }
 
 function isActorWithState(stored: StoredTask): boolean {
-  const kind = stored instanceof CompressedTask ? kindOfCompressed(stored) : kindOf(stored);
+  const kind = stored instanceof CompressedTask ? factsOfCompressed(stored).kind : kindOf(stored);
   return holdsActorState(kind, stored.status);
+}
+
+/** Returns a test for the actors that a change by status leaves out. A compressed task has run, so it is not a new actor. */
+function sparedActorTest(catalog: Catalog): (stored: StoredTask) => boolean {
+  const types = new Map<string, boolean>();
+  return (stored) => {
+    if (isActorWithState(stored)) return true;
+    if (stored instanceof CompressedTask || !awaitsFirstCall(catalog.state, stored)) return false;
+    const { type } = stored.spec;
+    return getOrMake(types, type, () => isTypeOfActors(catalog, type));
+  };
 }
 
 function countLeftOut(catalog: Catalog, selection: Selection, change: BulkChange): LeftOutCounts {
@@ -132,12 +160,13 @@ function countLeftOut(catalog: Catalog, selection: Selection, change: BulkChange
 }
 
 function countActors(catalog: Catalog, selection: Selection, change: BulkChange): number {
+  const isSpared = sparedActorTest(catalog);
   let count = 0;
   const take = (id: TaskId): true => {
-    if (isActorWithState(catalog.state.tasks.head(id) as StoredTask)) count += 1;
+    if (isSpared(catalog.state.tasks.head(id) as StoredTask)) count += 1;
     return true;
   };
-  for (const task of candidates(catalog, selection, change, take)) if (isActorWithState(task)) count += 1;
+  for (const task of candidates(catalog, selection, change, take)) if (isSpared(task)) count += 1;
   return count;
 }
 
@@ -182,13 +211,13 @@ function* selected(
   takesCompressed?: (id: TaskId) => boolean,
 ): Iterable<Task> {
   const { before = Infinity } = selection;
-  const spares = sparesActors(selection, change);
+  const isSpared = sparesActors(selection, change) ? sparedActorTest(catalog) : () => false;
   const passesCompressed = (id: TaskId): boolean =>
     isContinued(catalog, id) ||
-    (spares && isActorWithState(catalog.state.tasks.head(id) as StoredTask)) ||
+    isSpared(catalog.state.tasks.head(id) as StoredTask) ||
     takesCompressed?.(id) === true;
   for (const task of candidates(catalog, selection, change, passesCompressed)) {
-    if (spares && isActorWithState(task)) continue;
+    if (isSpared(task)) continue;
     if (changedAt(task) <= before && canBeChanged(catalog.state, task, change)) yield task;
   }
 }

@@ -3,6 +3,7 @@ import { invalidField } from '../../../domain/base/errors.ts';
 import { given, isRecord } from '../../../domain/base/fields.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import type { StoredValue } from '../../../domain/base/stored-value.ts';
+import { kindOf } from '../../../domain/base/task-kind.ts';
 import { logRangeOf } from '../../../domain/values/logs.ts';
 import { partsOfItem } from '../../../domain/workflows/history.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
@@ -52,6 +53,7 @@ export function historyPage(
   const hasMore = low < high || entries.length < items.length;
   return {
     id: task.spec.id,
+    ...(kindOf(task) === 'actor' && { isActor: true }),
     total: end,
     first: first + 1,
     visited: task.durable?.visited ?? [],
@@ -67,8 +69,8 @@ function entryOf(
   length = Infinity,
 ): HistoryEntry {
   const { head, data } = partsOfItem(item);
-  const [at, kind, type, from, to, { isIgnored = false, isWrapped, bytes, error } = {}] = head;
-  const entry = { number, at, kind, type, from, to: to ?? from, isIgnored, ...given({ error }) };
+  const [at, kind, type, from, to, { isIgnored = false, isWrapped, bytes, error, call } = {}] = head;
+  const entry = { number, at, kind, type, from, to: to ?? from, isIgnored, ...given({ error, call }) };
   if (bytes !== undefined)
     return { ...entry, data: null, preview: { text: firstCharacters(data, length), bytes } };
   const stored =

@@ -14,6 +14,7 @@ import { RUN_TYPES_SHOWN, type OverviewView } from '../../../wire/views/overview
 import type { StatusView } from '../../../wire/views/views.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import { oldestIn, type Lane } from '../indexes/run-index.ts';
+import { hasActors } from '../indexes/actor-types.ts';
 import { failureRows, rejectionRows } from './failure-rows.ts';
 import { kindOf } from '../../../domain/base/task-kind.ts';
 import { blockingCalls } from './blocking-calls.ts';
@@ -187,12 +188,6 @@ export function runRows({ state, catalog }: Pick<Sources, 'state' | 'catalog'>):
         runs: runs.size,
       })),
     }));
-}
-
-function hasActors(catalog: Catalog, type: string): boolean {
-  return [...catalog.runs.lanesOf(type)].some(
-    (lane) => lane.states.length === 0 && kindOf(catalog.taskAt(oldestIn(lane).ordinal)) === 'actor',
-  );
 }
 
 function busiestSteps({ details }: Catalog, type: string): Pick<RunRow, 'steps'> {
