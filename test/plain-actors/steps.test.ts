@@ -157,7 +157,7 @@ test('a failed actor keeps its name and its state, and starts afresh only when i
   await outcomesOf([one.call('add'), one.call('spoil')]);
   await pass(MINUTE);
   expect([await outcomesOf([one.call('add')]), await one.state()]).toEqual([['CONFLICT'], { count: 1 }]);
-  await expect(one.call('add')).rejects.toThrow(/keeps its state.* skip/);
+  await expect(one.call('add')).rejects.toThrow(/keeps its state.* --skip/);
   await expect(fleet.submit({ type: 'counter', name: 'one', replaces: true })).rejects.toThrow(
     'keeps its state',
   );

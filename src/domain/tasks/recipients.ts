@@ -14,14 +14,22 @@ import {
   noNamedTask,
 } from '../workflows/names.ts';
 import { isStopping, messagesToPassOn } from '../workflows/workflow-state.ts';
-import type { AddressedMessage } from './decide-send.ts';
 import { noTask } from './missing-task.ts';
 
+/** The fields of a message that choose its recipient. */
+interface Addressing {
+  readonly to: Address;
+  readonly start?: object | null;
+  readonly once?: true;
+  readonly delayMs?: number;
+  readonly request?: object;
+}
+
 /** The task that takes the message, or null if the message starts it. A failed actor takes what nobody waits for. */
-export function recipientOf(state: FleetState, outgoing: AddressedMessage): Verdict<Task | null> {
+export function recipientOf(state: FleetState, outgoing: Addressing): Verdict<Task | null> {
   const { to, start, once } = outgoing;
   const task = taskAt(state, outgoing);
-  if (task === undefined) return start === null ? noRecipient(state, to) : accepted(null);
+  if (task === undefined) return (start ?? null) === null ? noRecipient(state, to) : accepted(null);
   if (!isEnded(task)) return accepted(startsBehind(state, task, outgoing) ? null : task);
   if (isFailedActor(task) && outgoing.request === undefined) return accepted(task);
   const keepsName =
@@ -32,20 +40,13 @@ export function recipientOf(state: FleetState, outgoing: AddressedMessage): Verd
 }
 
 /** A task passes no reminder on. So one with `orStart` starts a task that waits behind a cancelled holder. */
-function startsBehind(state: FleetState, holder: Task, outgoing: AddressedMessage): boolean {
-  const mayStart = outgoing.delayMs !== undefined && outgoing.start !== null && outgoing.once !== true;
+function startsBehind(state: FleetState, holder: Task, outgoing: Addressing): boolean {
+  const mayStart =
+    outgoing.delayMs !== undefined && (outgoing.start ?? null) !== null && outgoing.once !== true;
   return mayStart && isStopping(holder) && nextNamed(state, holder.spec) === undefined;
 }
 
-export function taskAt(
-  state: FleetState,
-  {
-    to,
-    once,
-    start,
-    delayMs,
-  }: Pick<AddressedMessage, 'to' | 'once' | 'delayMs'> & { readonly start?: object | null },
-): Task | undefined {
+export function taskAt(state: FleetState, { to, once, start, delayMs }: Addressing): Task | undefined {
   if ('id' in to) return latestOf(state, to.id);
   const holder = latestNamed(state, to.type, to.name);
   if (holder === undefined || (once !== true && hasReleasedName(holder))) return undefined;
