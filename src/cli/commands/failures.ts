@@ -105,7 +105,7 @@ function actorsText({ rejected }: FailureGroup): Printable[] {
   const summary = [
     latest.length === actors
       ? counted(actors, 'actor')
-      : `the latest ${latest.length} of ${actors} actors: raise --limit, or add --until`,
+      : `the latest ${latest.length} of ${actors} actors: raise --limit, or add a filter`,
     ...(isPartial === true ? ['actors that were rejected earlier are no longer kept'] : []),
   ];
   return [[tableOf(actorTitles, rows), summary.join('; ')]];

@@ -58,8 +58,8 @@ export function losesMessages({ status, durable }: Task, change: BulkChange): bo
 }
 
 /**
- * Whether the change leaves out the actors that have a state or calls. An actor's status says only what its calls are doing at the moment, so
- * whoever selects by status means work, unless the selection also says whose.
+ * Whether the change leaves out the actors that have a state or calls. An actor's status says only what its calls are doing at the
+ * moment, so whoever selects by status means work, unless the selection also says whose.
  */
 export function sparesActors(
   { status, type, tag, group }: TaskChoice & { readonly status?: TaskStatus | undefined },

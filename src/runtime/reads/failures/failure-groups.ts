@@ -148,10 +148,6 @@ function callsView(
 ): FailureGroup {
   const { group, count, firstAt, lastAt, unawaited, actors, latest } = calls;
   const { id, call, version, reminder, error } = latest;
-  const listed = actors
-    .toReversed()
-    .slice(0, actorsListed)
-    .map((each) => actorView(tasks.peek(each.id) as Task, each));
   const rejected = {
     method: group.method,
     unawaited,
@@ -159,10 +155,9 @@ function callsView(
     call,
     version,
     ...given({ reminder }),
-    ...(listed.length > 0 && { latest: cut(listed) }),
     ...(group.isPartial && { isPartial: true }),
   };
-  return {
+  const view = {
     cause: group.cause,
     count,
     firstAt,
@@ -170,6 +165,14 @@ function callsView(
     ...exampleOf(tasks.peek(id) as Task, error),
     rejected,
   };
+  if (actorsListed === 0) return view;
+  const listed = actors
+    .toReversed()
+    .slice(0, actorsListed)
+    .map((each) => actorView(tasks.peek(each.id) as Task, each));
+  // The actors get the room that the rest of the group leaves in the reply.
+  const fitting = cut([view, ...listed]).length - 1;
+  return { ...view, rejected: { ...rejected, latest: listed.slice(0, Math.max(0, fitting)) } };
 }
 
 function actorView(
