@@ -190,7 +190,7 @@ async function changeMany(
   const selection: TaskSelection = given({
     ids,
     ...Object.fromEntries(filters.map((filter) => [filter, rest[filter]])),
-  } as TaskSelection);
+  });
   const act = (how: BulkOptions): Promise<BulkResult> => fleet[`${change}Many`](selection, how);
   const found = await act({ dryRun: true, ...given({ before: since }) });
   if (found.count === 0 && ids !== undefined) {
