@@ -240,7 +240,7 @@ const ofWorkflows: readonly Excess[] = [
     exceed: primitive((attempt, times) => attempt.commit({ cleanupMs: times * YEAR_MS })),
   },
   {
-    limit: 'open children and votes',
+    limit: 'open children, votes and requests',
     by: 'of a report',
     ...large,
     names: /1000|entryBytesMax|bytes/,
@@ -249,7 +249,7 @@ const ofWorkflows: readonly Excess[] = [
     ),
   },
   {
-    limit: 'open children and votes',
+    limit: 'open children, votes and requests',
     by: 'of a machine',
     ...large,
     names: /1000 open children/,

@@ -32,7 +32,7 @@ async function outputOf(program: string): Promise<string[]> {
   onTestFinished(() => server.stop());
   const own = JSON.stringify({ servers: server.url, settings: patientSettings, timeoutMs: PATIENCE_MS });
   const head = `
-    import { defineActor, defineTask, joinFleet as join } from 'conclave';
+    import { defineActor, defineWorkflow, joinFleet as join } from 'conclave';
     const joinFleet: typeof join = (options) => join({ ...options, ...${own} });`;
   writeFileSync(join(cwd, 'main.mts'), `${head}\n${program}\nprocess.exit(0);`);
   const compilerOptions = {
