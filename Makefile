@@ -14,8 +14,10 @@ tsc := node_modules/typescript-native/bin/tsc
 build := node infra/scripts/build.mjs
 comma := ,
 vitest = $(bin)/vitest run $(VITEST_FLAGS)
+venv := .cache/python
+pytest = PYTHONPYCACHEPREFIX=$(CURDIR)/.cache/pycache $(venv)/bin/pytest test/python -q
 # Includes folders, because deleting a file changes only its folder's timestamp.
-sources := $(shell find src actors examples bench test/simulation test/chaos test/support -mindepth 1 \( -name '*.ts' -o -path 'examples/*' -o -type d \) 2>/dev/null)
+sources := $(shell find src actors examples bench test/simulation test/chaos test/support -mindepth 1 -name python -prune -o \( -name '*.ts' -o -path 'examples/*' -o -type d \) -print 2>/dev/null)
 
 # Variables, as in `make simulate SEEDS=500`. The help of each target names those that it reads.
 SEEDS ?= 50
@@ -26,7 +28,7 @@ MINUTES ?= 5
 # For `bench`: ROWS selects rows (batches,single), WITH selects contestants (0.3.0, bullmq, graphile-worker, jetstream, etcd,
 # limit), and ROUNDS is the number of turns of each contestant (default: 7). For `bench-memory`, ROWS selects payloads, or `machines` and `conversations`.
 
-.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-console pictures graph release-notes release-image
+.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-python python-release test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-console pictures graph release-notes release-image
 
 help:
 	@awk 'BEGIN { FS = ":.*## " } /^##@ / { printf "\n%s\n", substr($$0, 5) } /^[a-z0-9-]+:.*## / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -91,14 +93,23 @@ test-long: build dist/lib/index.d.cts ## run the other tests of CI: chaos, long 
 	TESTS=long $(vitest)
 
 test-release: build ## run what CI leaves to a release: the package, commands, browsers, other versions, limits, deployment files, schemathesis and bench-short
-	$(MAKE) -j1 --keep-going release-tests schemathesis bench-short
+	$(MAKE) -j1 --keep-going release-tests python-release schemathesis bench-short
 
 # The tools come first, because on two cores a build beside the tests starves them. A test whose tool cannot be had prints SKIPPED.
 release-tests: build dist/lib/index.d.cts
 	@infra/scripts/setup-nats-command.sh & infra/scripts/setup-http-tools.sh; infra/scripts/setup-chromium.sh; wait
 	TESTS=release $(vitest)
 
-test-all: test test-long test-release ## run test, test-long and test-release
+test-python: build $(venv)/.conclave-stamp ## check the Python package with ruff and mypy, and test it on real fleets (needs Python 3.11; PYTEST_FLAGS)
+	$(venv)/bin/ruff format --check
+	$(venv)/bin/ruff check
+	$(venv)/bin/mypy --strict --cache-dir .cache/mypy src/python/conclave
+	$(pytest) -m 'not release' $(PYTEST_FLAGS)
+
+python-release: build $(venv)/.conclave-stamp
+	$(pytest) -m release
+
+test-all: test test-long test-python test-release ## run test, test-long, test-python and test-release
 
 test-times: build dist/lib/index.d.cts ## run all tests, or FILES, and record the times that decide which are quick (needs Linux)
 	TESTS=timed $(vitest) --reporter=default --reporter=./test/support/times-reporter.ts $(FILES)
@@ -210,6 +221,11 @@ comebacks: simulate-restarts
 # Runs no install scripts, including our own `prepare`. The stamp is in node_modules, so removing that folder forces a reinstall.
 node_modules/.conclave-stamp: package-lock.json .npmrc
 	npm ci --ignore-scripts
+	@touch $@
+
+$(venv)/.conclave-stamp: test/python/requirements.txt
+	python3 -m venv --clear $(venv)
+	$(venv)/bin/pip install --quiet --disable-pip-version-check --no-compile --requirement $<
 	@touch $@
 
 dist/console/index.html: $(shell find src/console -mindepth 1 2>/dev/null) $(sources) vite.config.ts infra/scripts/build.mjs package.json node_modules/.conclave-stamp

@@ -26,13 +26,21 @@ interface Terminal {
 
 type Values = Record<string, string>;
 
-const cwd = mkdtempSync(join(tmpdir(), 'conclave-start-pages-'));
+/** The folder and the environment of a reader's commands. */
+interface Reader {
+  readonly cwd: string;
+  readonly env: Values;
+}
+
+const folder = mkdtempSync(join(tmpdir(), 'conclave-start-pages-'));
 const pages = pagesAfter('README.md');
 
-afterAll(() => rmSync(cwd, { recursive: true, force: true }));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test('the links from the README lead through every start page, in the order of the index', () => {
-  expect([...pages, 'install.md'].toSorted()).toEqual(readdirSync(join(root, 'docs/start')).toSorted());
+  expect([...pages, 'install.md', 'python.md'].toSorted()).toEqual(
+    readdirSync(join(root, 'docs/start')).toSorted(),
+  );
   expect(textOf('docs/README.md').match(/(?<=^\d\. .*\(start\/)[\w.-]+/gm)).toEqual(pages);
 });
 
@@ -60,16 +68,29 @@ test('the README and the start pages work as printed, in order', { timeout: 8 * 
       1,
     ),
   );
-  await follow(steps, await environment());
-  await checkTypes();
+  const reader = await newReader();
+  await follow(steps, reader);
+  await checkTypes(reader.cwd);
 });
+
+test(
+  'the start page for Python works as printed, in a folder of its own',
+  { timeout: 8 * PATIENCE_MS },
+  async () => {
+    const text = textOf('docs/start/python.md')
+      .replaceAll('git+file:///path/to/conclave', await packedArchive())
+      .replaceAll('/path/to/conclave', root);
+    await follow(stepsOf(text), await newReader());
+  },
+);
 
 function pagesAfter(path: string): string[] {
   const [, next] = /^\**Next\b.*?([\w-]+\.md)\)/m.exec(textOf(path)) ?? [];
   return next === undefined ? [] : [next, ...pagesAfter(`docs/start/${next}`)];
 }
 
-async function follow(steps: readonly TutorialStep[], env: Values): Promise<void> {
+async function follow(steps: readonly TutorialStep[], reader: Reader): Promise<void> {
+  const { cwd, env } = reader;
   const values: Values = {};
   const terminals: Terminal[] = [];
   onTestFinished(async () => {
@@ -90,15 +111,15 @@ async function follow(steps: readonly TutorialStep[], env: Values): Promise<void
       // The commands before the last one end by themselves. An installation among them must not use up the time for the last one's output.
       const lastLine = step.script.trimEnd().lastIndexOf('\n') + 1;
       await execa('bash', ['-ec', step.script.slice(0, lastLine)], { cwd, env, input: '' });
-      const terminal = openTerminal(step.script.slice(lastLine), env);
+      const terminal = openTerminal(step.script.slice(lastLine), reader);
       terminals.push(terminal);
       const ready = startsFleet(step.script) ? '…\nPress Ctrl-C to stop everything.\n' : '…\n';
       Object.assign(values, await terminal.read(step.output ?? ready));
-    } else Object.assign(values, await run(withValues(step.script, values), step.output ?? '…\n', env));
+    } else Object.assign(values, await run(withValues(step.script, values), step.output ?? '…\n', reader));
   }
 }
 
-async function run(script: string, output: string, env: Values): Promise<Values> {
+async function run(script: string, output: string, { cwd, env }: Reader): Promise<Values> {
   const pattern = outputPattern(output);
   const message = `${script}should print:\n${output}`;
   let printed = '';
@@ -111,7 +132,7 @@ async function run(script: string, output: string, env: Values): Promise<Values>
   return { ...pattern.exec(printed)?.groups };
 }
 
-function openTerminal(script: string, env: Values): Terminal {
+function openTerminal(script: string, { cwd, env }: Reader): Terminal {
   const running = execa('bash', ['-ec', script], {
     cwd,
     env,
@@ -144,9 +165,10 @@ function openTerminal(script: string, env: Values): Terminal {
 }
 
 /** Only the ports and the server's binary differ from a reader's machine. */
-async function environment(): Promise<Values> {
+async function newReader(): Promise<Reader> {
+  const cwd = mkdtempSync(join(folder, 'reader-'));
   const port = await freePort();
-  return {
+  const env = {
     npm_config_prefer_offline: 'true',
     npm_config_audit: 'false',
     XDG_CONFIG_HOME: join(cwd, 'no-such-folder'),
@@ -156,10 +178,11 @@ async function environment(): Promise<Values> {
     CONCLAVE_HTTP_PORT: String(await freePort()),
     CONCLAVE_NATS_SERVER: (await findNatsServer({ binary })).path,
   };
+  return { cwd, env };
 }
 
 /** tsx runs a file without checking its types. */
-async function checkTypes(): Promise<void> {
+async function checkTypes(cwd: string): Promise<void> {
   const files = readdirSync(cwd).filter((name) => name.endsWith('.mts'));
   const compilerOptions = {
     strict: true,

@@ -3,11 +3,15 @@
  * other cannot follow it.
  *
  * A task has begun with the `values` that it was submitted with, unless a record says otherwise. So a task of a typed client needs none.
+ * For the same reason, no handler follows the records of another language.
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { isStepKind, recordKinds, VALUES_RECORD } from '../../../domain/workflows/step-kinds.ts';
 import { markDivergence, type NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import type { JournalParts } from './sequencer.ts';
+
+/** The part that an SDK in another language saves with its first record. */
+const LANGUAGE_RECORD = '(language)';
 
 interface ValuesRecord {
   readonly isExact: boolean;
@@ -32,6 +36,11 @@ export class ValueMode {
 
   /** Call before an operation claims its name. Returns the error that ends the attempt if the task has begun with other values. */
   follow(isExact: boolean, operation: NamedOperation): Error | null {
+    if (this.#parts.attempt.saved.get(LANGUAGE_RECORD)?.kind === recordKinds.part)
+      return markDivergence(new ConclaveError('CONFLICT', OTHER_LANGUAGE), {
+        expected: null,
+        instead: operation,
+      });
     if (isExact === this.#record.isExact || this.#record.outside.includes(operation.name)) return null;
     const { names, records } = this.#parts;
     const outside = [...names.used];
@@ -62,6 +71,9 @@ export class ValueMode {
     );
   }
 }
+
+const OTHER_LANGUAGE =
+  'another language has written the records of the task; keep that handler until the task has ended, or retry it with fresh';
 
 function changeText(isExact: boolean): string {
   const change = isExact

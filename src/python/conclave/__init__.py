@@ -1,0 +1,35 @@
+"""Clients, tasks and durable workflows of Conclave."""
+
+from . import blocking
+from ._reader import Piece
+from .app import App, Handler
+from .client import Actor, Fleet, Recipient, Run, connect
+from .context import Accepted, Context, step_key
+from .errors import ChildFailed, ConclaveError, DoNotRetry, RemoteError, RetryLater, TaskFailed, Unanswered
+from .tasks import TaskType, named
+from .worker import Worker
+
+__all__ = [
+    "Accepted",
+    "Actor",
+    "App",
+    "ChildFailed",
+    "ConclaveError",
+    "Context",
+    "DoNotRetry",
+    "Fleet",
+    "Handler",
+    "Piece",
+    "Recipient",
+    "RemoteError",
+    "RetryLater",
+    "Run",
+    "TaskFailed",
+    "TaskType",
+    "Unanswered",
+    "Worker",
+    "blocking",
+    "connect",
+    "named",
+    "step_key",
+]

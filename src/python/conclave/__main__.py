@@ -1,0 +1,62 @@
+"""`python -m conclave MODULE:NAME` runs a worker."""
+
+import argparse
+import importlib
+import logging
+import os
+import sys
+
+from .app import App
+from .errors import ConclaveError
+from .worker import Worker
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(
+        prog="python -m conclave",
+        description="Runs the tasks and workflows of a conclave.App, until SIGTERM or Ctrl-C.",
+        epilog="Credentials and TLS come from the variables that the conclave command reads, such as NATS_CREDS.",
+    )
+    add, variable = parser.add_argument, os.environ.get
+    add("app", metavar="MODULE:NAME", help="the app, such as orders:app")
+    add("--servers", metavar="URLS", help="NATS servers, comma-separated (default: NATS_URL, or this machine)")
+    add("--fleet", metavar="NAME", help="fleet name (default: CONCLAVE_FLEET, or default)")
+    add("--id", help="agent id, unique in the fleet (default: CONCLAVE_AGENT_ID, or a new one)")
+    add("--slots", type=int, default=variable("CONCLAVE_AGENT_SLOTS", "10"), help="handlers at once (default: 10)")
+    add("--capability", action="append", default=[], help="a capability that tasks can require; may be repeated")
+    add("--drain", type=float, default=30, metavar="SECONDS", help="time for running tasks at the end (default: 30)")
+    add("--log-level", choices=["debug", "info", "warning", "error"], default="info", help="default: info")
+    return parser
+
+
+def main() -> None:
+    parser = _parser()
+    arguments = parser.parse_args()
+    module, _, name = arguments.app.partition(":")
+    try:
+        app = getattr(importlib.import_module(module), name or "app", None)
+    except ModuleNotFoundError as error:
+        if error.name is None or not f"{module}.".startswith(f"{error.name}."):
+            raise
+        parser.error(f"there is no module {module}; for app in orders.py, write orders:app")
+    if not isinstance(app, App):
+        parser.error(f"{module} has no conclave.App named {name or 'app'}")
+    # This does nothing if the application has set up its own logging.
+    logging.basicConfig(format="%(asctime)s %(levelname)s %(name)s: %(message)s")
+    logging.getLogger("conclave").setLevel(arguments.log_level.upper())
+    try:
+        Worker(
+            app,
+            arguments.servers,
+            fleet=arguments.fleet,
+            id=arguments.id,
+            slots=arguments.slots,
+            capabilities=arguments.capability,
+            drain=arguments.drain,
+        ).run()
+    except ConclaveError as error:
+        sys.exit(f"{error.code}: {error}")
+
+
+if __name__ == "__main__":
+    main()

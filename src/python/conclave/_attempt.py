@@ -1,0 +1,223 @@
+"""One assignment: what it brings, and the requests that it makes to the leader. Lives on the loop of the handlers."""
+
+import asyncio
+import math
+import time
+from collections.abc import Awaitable, Callable
+from typing import Any, Protocol
+
+from ._connection import INLINE_BYTES_MAX, download, is_upload_gone, with_message_uploads, with_upload
+from ._output import Output, Try
+from ._reports import Reports
+from ._stored_errors import reported_error, stored_error
+from ._values import Json, encode
+from .errors import ConclaveError, DoNotRetry, RetryLater, field_of
+
+_THROWN_BYTES_MAX = 65_536
+_LARGE_FIELDS = {"sent": "data", "child": "result"}
+_CROCKFORD = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+
+
+class Stale(Exception):
+    """The attempt is no longer this agent's."""
+
+
+class Link(Protocol):
+    """What an attempt needs of its agent."""
+
+    reports: Reports
+    is_draining: bool
+
+    def ask_leader(self, request: Json, headers: dict[str, str] | None = None) -> Awaitable[Json]: ...
+    def has_output(self, attempt: "Attempt") -> None: ...
+
+
+class Attempt:
+    def __init__(self, link: Link, incarnation: str, work: Json, assignment: Json, is_workflow: bool) -> None:
+        self.link = link
+        self.assignment = assignment
+        self.id: str = assignment["id"]
+        self.number: int = assignment["attempt"]
+        self.name = {"id": self.id, "attempt": self.number}
+        self.durable: Json = assignment.get("durable", {"saved": [], "messages": [], "open": []})
+        self.format: int = work.get("reachableFormat") or work.get("format", 0)
+        #: Ledger time up to which the assignment has every message.
+        self.assigned_at: float = self.durable.get("at", work.get("at", 0))
+        is_stored = assignment.get("keepOutput", is_workflow or "name" in assignment) and self.format >= 4
+        self.output = Output(is_stored, lambda: link.has_output(self))
+        self.progress: tuple[Json, float] | None = None
+        self.running_steps: dict[str, Try] = {}
+        self.is_aborted = False
+        #: The runner replaces these. Its agent calls them when the attempt is aborted, or may have new messages.
+        self.on_abort: Callable[[], object] = lambda: None
+        self.on_news: Callable[[], object] = lambda: None
+        self._incarnation = incarnation
+        self._clock_offset: float = self.durable.get("now", work.get("at", 0)) - time.monotonic() * 1000
+        self._commits = 0
+
+    def now(self) -> int:
+        """Ledger time. The machine's own clock may differ from it by any amount."""
+        return math.ceil(time.monotonic() * 1000 + self._clock_offset)
+
+    def heard_time(self, now: float) -> None:
+        self._clock_offset = max(self._clock_offset, now - time.monotonic() * 1000)
+
+    @property
+    def start_time(self) -> float:
+        """Unless the assignment says otherwise, a task has begun at the time in its id."""
+        if "startAt" in self.assignment:
+            return float(self.assignment["startAt"])
+        return sum(_CROCKFORD.find(digit) << 5 * place for place, digit in enumerate(reversed(self.id[:10])))
+
+    def abort(self) -> None:
+        if not self.is_aborted:
+            self.is_aborted = True
+            self.output.close()
+            self.on_abort()
+
+    async def load(self) -> None:
+        """Completes the assignment with its large payload, and the pages of saved values and messages."""
+        if "largePayload" in self.assignment:
+            self.assignment["payload"] = await self._read("payload", self.assignment["largePayload"])
+        await self._complete(self.durable)
+
+    async def fetch_messages(self, after: int) -> Json:
+        """The leader's reply, whose `page` has all later messages."""
+        reply = await self._fetch(f"after-{after}")
+        await self._complete(reply["page"])
+        return reply
+
+    async def _fetch(self, cursor: str) -> Json:
+        reply = await self.link.ask_leader({"incarnation": self._incarnation, "fetch": self.name | {"cursor": cursor}})
+        if reply["page"] is None:
+            raise Stale
+        return reply
+
+    async def _complete(self, first: Json) -> None:
+        page = first
+        while "next" in page:
+            page = (await self._fetch(page["next"]))["page"]
+            for field in ("saved", "messages", "open"):
+                first[field] += page[field]
+        for each in first["saved"]:
+            if "large" in each:
+                each["value"] = await self._read("workflow", each["large"])
+        for each in first["messages"]:
+            if "large" in each:
+                each[_LARGE_FIELDS[each["kind"]]] = await self._read("workflow", each["large"])
+
+    async def _read(self, field: str, large: Json) -> Any:
+        return await download(lambda request: self._transfer("read", request), self.id, field, large)
+
+    async def _upload(self, request: Json) -> Json:
+        return await self._transfer("upload", request)
+
+    async def _transfer(self, verb: str, request: Json) -> Json:
+        attempt = self.name | {"incarnation": self._incarnation}
+        try:
+            return await self.link.ask_leader(request | {"attempt": attempt}, {"Conclave-Value": verb})
+        except ConclaveError as error:
+            if error.code == "CONFLICT":
+                raise Stale from error
+            raise
+
+    async def report(self, report: Json, *, may_be_large: bool = True) -> None:
+        """Returns when the report is in the ledger. Raises `Stale`, or the refusal."""
+        report = self.name | report
+        if self.output.count > 0:
+            report["output"] = self.output.reported(report["kind"])
+        chunks = [self.name | each for each in self.output.take_unstored()]
+        while len(chunks) > 1:
+            await self.link.reports.send(chunks.pop(0))
+        bytes_max = INLINE_BYTES_MAX
+        while True:
+            try:
+                sent = await self._with_uploads(report, bytes_max) if may_be_large else report
+                if report["kind"] == "saved":
+                    self._commits += 1
+                    sent = sent | {"commit": self._commits}
+                if await self.link.reports.send(*chunks, sent) == "stale":
+                    raise Stale
+                return
+            except ConclaveError as error:
+                # The task has too much in the leader's memory, which the value stream can take instead.
+                if error.code == "TOO_LARGE" and field_of(error) == "valueUpload" and bytes_max > 0:
+                    bytes_max, may_be_large = 0, True
+                elif not is_upload_gone(error):
+                    raise
+
+    async def _with_uploads(self, report: Json, value_bytes_max: int) -> Json:
+        upload = self._upload
+        if "result" in report:
+            report = await with_upload(upload, report, "result")
+        if "changes" not in report:
+            return report
+        changes = dict(report["changes"])
+        for field, bytes_max in (("values", value_bytes_max), ("answers", INLINE_BYTES_MAX)):
+            if field in changes:
+                changes[field] = [await with_upload(upload, each, "value", bytes_max) for each in changes[field]]
+        if "children" in changes:
+            changes["children"] = [
+                each | {"task": await with_upload(upload, each["task"], "payload")} for each in changes["children"]
+            ]
+        if "sends" in changes:
+            changes["sends"] = [await with_message_uploads(upload, each) for each in changes["sends"]]
+        if "successor" in changes:
+            changes["successor"] = {"payload": None} | await with_upload(upload, changes["successor"], "payload")
+        return report | {"changes": changes}
+
+    def failure(self, error: Exception, blame: Json | None = None) -> Json:
+        """The report of an error that has left the handler."""
+        is_final = any(isinstance(each, DoNotRetry) for each in leaves_of(error)) or "isStored" in (blame or {})
+        report = {"kind": "failed", "error": reported_error(error), "isFinal": is_final}
+        if isinstance(error, RetryLater):
+            return report | {"isFinal": False, "retryLater": {"afterMs": error.after_ms}}
+        if blame:
+            report["blame"] = blame
+        if "parent" in self.assignment and self.format >= 5:
+            thrown = encode(stored_error(error))
+            if len(thrown) <= _THROWN_BYTES_MAX:
+                report["thrown"] = thrown.decode()
+        return report
+
+    async def end(self, report: Json) -> None:
+        """Sends the last report. If the leader refuses it, the attempt fails instead."""
+        self.output.close()
+        while True:
+            try:
+                await self.report(report)
+                return
+            except Stale:
+                return
+            except ConclaveError as error:
+                # A suspension holds no work, and the room that it lacks comes from tasks that may need this slot.
+                if is_passing(error) and report["kind"] != "suspended":
+                    await asyncio.sleep(1)
+                elif report["kind"] in ("failed", "returned"):
+                    raise
+                else:
+                    report = self.failure(refusal_as_failure(error))
+
+
+def is_passing(error: ConclaveError) -> bool:
+    """Whether a refusal is the fleet's own trouble, such as a lack of room. That makes work wait, and never fail."""
+    return error.code not in ("INVALID", "TOO_LARGE", "CONFLICT", "NOT_FOUND", "ALREADY_ENDED")
+
+
+def refusal_as_failure(error: ConclaveError) -> Exception:
+    if is_passing(error):
+        return RetryLater(5, str(error))
+    return final(error) if error.code in ("INVALID", "TOO_LARGE") else error
+
+
+def final(error: Exception, prefix: str = "") -> DoNotRetry:
+    failure = DoNotRetry(f"{prefix}{error}")
+    vars(failure)["code"] = vars(error).get("code")
+    return failure
+
+
+def leaves_of(error: BaseException) -> list[BaseException]:
+    """The error itself, or the members of an exception group, such as that of a `TaskGroup`."""
+    if isinstance(error, BaseExceptionGroup):
+        return [leaf for each in error.exceptions for leaf in leaves_of(each)]
+    return [error]

@@ -1,0 +1,259 @@
+"""The connection to NATS, requests to the leader, and the transfer of large values."""
+
+import asyncio
+import base64
+import contextlib
+import hashlib
+import json
+import logging
+import os
+import re
+import secrets
+import ssl
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from typing import Any, TypedDict
+
+import nats.errors
+from nats.aio.client import Client
+
+from ._values import Json, encode
+from .errors import ConclaveError, field_of, invalid, refusal_in
+
+log = logging.getLogger("conclave")
+
+#: The default of the fleet's `payloadBytesMax`. A larger value is uploaded.
+INLINE_BYTES_MAX = 262_144
+RETRYABLE = frozenset({"HOLDER_SILENT", "LIMIT_REACHED", "NO_LEADER", "NO_NATS", "TIMEOUT"})
+RETRY_PAUSE = 0.25
+_REPLY_TIMEOUT = 2.0
+
+#: Sends a request with the header `Conclave-Value`, until it is answered.
+Transfer = Callable[[Json], Awaitable[Json]]
+
+
+class ConnectOptions(TypedDict, total=False):
+    """Each defaults to the environment variable that the `conclave` command reads for it."""
+
+    fleet: str
+    user: str
+    password: str
+    token: str
+    creds: str
+    nkey: str
+    tls_ca: str
+    tls_cert: str
+    tls_key: str
+    tls_first: bool
+    inbox_prefix: str
+
+
+_VARIABLES = {
+    "servers": ("CONCLAVE_SERVERS", "NATS_URL"),
+    "fleet": ("CONCLAVE_FLEET",),
+    "user": ("CONCLAVE_NATS_USER", "NATS_USER"),
+    "password": ("CONCLAVE_NATS_PASSWORD", "NATS_PASSWORD"),
+    "token": ("CONCLAVE_NATS_TOKEN", "NATS_TOKEN"),
+    "creds": ("CONCLAVE_NATS_CREDS", "NATS_CREDS"),
+    "nkey": ("CONCLAVE_NATS_NKEY", "NATS_NKEY"),
+    "tls_ca": ("CONCLAVE_NATS_TLS_CA", "NATS_CA"),
+    "tls_cert": ("CONCLAVE_NATS_TLS_CERT", "NATS_CERT"),
+    "tls_key": ("CONCLAVE_NATS_TLS_KEY", "NATS_KEY"),
+    "tls_first": ("CONCLAVE_NATS_TLS_FIRST",),
+    "inbox_prefix": ("CONCLAVE_NATS_INBOX_PREFIX",),
+}
+
+
+def checked_id(value: object, field: str) -> str:
+    """An id becomes part of a subject, where a dot or a wildcard would change its meaning."""
+    if isinstance(value, str) and re.fullmatch(r"[A-Za-z0-9_-]{1,63}", value):
+        return value
+    raise invalid(field, "must be 1 to 63 characters of A-Z a-z 0-9 _ -")
+
+
+def random_id() -> str:
+    return secrets.token_hex(16)
+
+
+def settings_of(servers: str | Sequence[str] | None, options: Mapping[str, object]) -> Json:
+    """Merges the options over the environment and the defaults. Raises `INVALID`."""
+    for key in options.keys() - _VARIABLES.keys():
+        raise invalid(key, f"is not an option; the options are {', '.join(_VARIABLES)}")
+    settings: Json = {"servers": "nats://127.0.0.1:4222", "fleet": "default"}
+    for key, names in _VARIABLES.items():
+        if value := next(filter(None, map(os.environ.get, names)), None):
+            settings[key] = value
+    settings |= {key: value for key, value in {**options, "servers": servers}.items() if value is not None}
+    if isinstance(settings["servers"], str):
+        settings["servers"] = [each.strip() for each in settings["servers"].split(",")]
+    checked_id(settings["fleet"], "fleet")
+    return settings
+
+
+def _nats_options(settings: Json) -> Json:
+    names = {"user": "user", "password": "password", "token": "token", "inbox_prefix": "inbox_prefix"}
+    names |= {"creds": "user_credentials", "nkey": "nkeys_seed"}
+    options = {theirs: settings[ours] for ours, theirs in names.items() if ours in settings}
+    if "user" in options and "password" not in options:
+        options["token"] = options.pop("user")
+    for key in ("creds", "nkey", "tls_ca", "tls_cert", "tls_key"):
+        if key in settings and not os.path.isfile(settings[key]):
+            raise invalid(key, f"names no file: {settings[key]}")
+    is_first = settings.get("tls_first") in (True, "true")
+    if is_first or "tls_ca" in settings or "tls_cert" in settings:
+        context = ssl.create_default_context(cafile=settings.get("tls_ca"))
+        if "tls_cert" in settings:
+            context.load_cert_chain(settings["tls_cert"], settings.get("tls_key"))
+        options |= {"tls": context, "tls_handshake_first": is_first}
+    return options
+
+
+class Connection:
+    """Reconnects for as long as it is open. Use it only on the event loop that has opened it."""
+
+    def __init__(self, settings: Json) -> None:
+        self.fleet: str = settings["fleet"]
+        self.nats = Client()
+        self._settings = settings
+        self._trouble: Exception | None = None
+        self._first_trouble: asyncio.Future[None] | None = None
+
+    async def open(self, timeout: float | None) -> None:
+        """Raises `FORBIDDEN` for refused credentials, and `NO_NATS` if no server answers within `timeout`."""
+        refused = self._first_trouble = asyncio.get_running_loop().create_future()
+        connecting = asyncio.ensure_future(
+            self.nats.connect(
+                list(self._settings["servers"]),
+                max_reconnect_attempts=-1,
+                reconnect_time_wait=0.5,  # type: ignore[arg-type]
+                ping_interval=5,
+                error_cb=self._on_error,
+                **_nats_options(self._settings),
+            )
+        )
+        try:
+            await asyncio.wait([connecting, refused], timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            is_done = connecting.done()
+            connecting.cancel()
+            self._first_trouble = None
+        if not is_done:
+            servers = re.sub(r"[^/,\s]*@", "", ", ".join(self._settings["servers"]))
+            code = "FORBIDDEN" if refused.done() else "NO_NATS"
+            raise ConclaveError(code, f"cannot connect to NATS at {servers}: {self._trouble!r}")
+        try:
+            connecting.result()
+        except ImportError as error:
+            raise invalid("creds", "and nkey need the package nkeys: install it beside this one") from error
+        self._trouble = None
+
+    async def _on_error(self, error: Exception) -> None:
+        if repr(error) != repr(self._trouble):
+            log.warning("NATS: %r", error)
+        self._trouble = error
+        is_refusal = isinstance(error, ssl.SSLError) or "authorization violation" in str(error).lower()
+        if is_refusal and self._first_trouble is not None and not self._first_trouble.done():
+            self._first_trouble.set_result(None)
+
+    async def close(self) -> None:
+        await self.nats.close()
+
+    async def publish(self, subject: str, data: bytes) -> None:
+        """At most once. What is published during an outage would only arrive too late, so it is dropped."""
+        if self.nats.is_connected and len(data) <= self.nats.max_payload:
+            with contextlib.suppress(nats.errors.Error, OSError):
+                await self.nats.publish(subject, data)
+
+    async def request(
+        self, subject: str, data: bytes, headers: dict[str, str] | None = None, timeout: float = _REPLY_TIMEOUT
+    ) -> Json:
+        """One try. Raises the refusal, or a retryable error if there is no answer."""
+        if self.nats.is_closed:
+            raise ConclaveError("CLOSED", "the connection to the fleet is closed")
+        if not self.nats.is_connected:
+            raise ConclaveError("NO_NATS", "the connection to NATS is down")
+        if len(data) + 256 > self.nats.max_payload:
+            raise ConclaveError("TOO_LARGE", f"a message of {len(data)} bytes exceeds the max_payload of NATS")
+        try:
+            # A slow link gets a second more for each 100 kB.
+            message = await self.nats.request(subject, data, timeout + len(data) / 100_000, headers=headers)
+        except nats.errors.NoRespondersError:
+            raise ConclaveError("NO_LEADER", f"the fleet {self.fleet} has no leader") from None
+        except (nats.errors.Error, OSError) as error:
+            if "permissions violation" in (trouble := str(self._trouble).lower()) and subject.lower() in trouble:
+                raise ConclaveError("FORBIDDEN", str(self._trouble)) from None
+            raise ConclaveError("TIMEOUT", f"no answer on {subject}: {error}") from None
+        reply: Json = json.loads(message.data)
+        if isinstance(reply.get("code"), str) and "message" in reply:
+            raise _Lasting(reply["code"], reply["message"]) if reply.get("isLasting") else refusal_in(reply)
+        return reply
+
+
+class _Lasting(ConclaveError):
+    """Its code is retryable, but a retry within the time of one call cannot succeed."""
+
+
+async def retried(attempt: Callable[[], Awaitable[Json]], timeout: float | None) -> Json:
+    """Repeats a request while its error is retryable. Without a `timeout`, that goes on indefinitely."""
+    clock = asyncio.get_running_loop().time
+    deadline = None if timeout is None else clock() + timeout
+    while True:
+        try:
+            return await attempt()
+        except ConclaveError as error:
+            is_late = deadline is not None and (clock() >= deadline or isinstance(error, _Lasting))
+            if error.code not in RETRYABLE or is_late:
+                raise
+        await asyncio.sleep(RETRY_PAUSE)
+
+
+def is_upload_gone(error: ConclaveError) -> bool:
+    """A new leader does not have the uploads of the previous one."""
+    return error.code == "NOT_FOUND" and field_of(error) == "upload"
+
+
+async def upload(transfer: Transfer, text: bytes) -> str:
+    """Returns the id by which a request names the value."""
+    head = {"upload": random_id(), "bytes": len(text)}
+    part: Json = {}
+    while True:
+        try:
+            reply = await transfer(head | part)
+        except ConclaveError as error:
+            if not (part and is_upload_gone(error)):
+                raise
+            part = {}
+            continue
+        offset = reply["received"]
+        if offset >= len(text):
+            return str(head["upload"])
+        part = {"offset": offset, "data": base64.b64encode(text[offset : offset + reply["partBytes"]]).decode()}
+
+
+async def download(transfer: Transfer, task: str, field: str, large: Json) -> Any:
+    text = bytearray()
+    while len(text) < large["bytes"]:
+        reply = await transfer({"task": task, "field": field, "hash": large["hash"], "offset": len(text)})
+        if not reply["data"]:
+            break
+        text += base64.b64decode(reply["data"])
+    if base64.urlsafe_b64encode(hashlib.sha256(text).digest()).rstrip(b"=").decode() != large["hash"]:
+        raise ConclaveError("INTERNAL", f"the {field} of {task} does not match its hash")
+    return json.loads(text)
+
+
+async def with_upload(transfer: Transfer, holder: Json, field: str, bytes_max: int = INLINE_BYTES_MAX) -> Json:
+    """A copy of `holder` in which this field, if it is large, is replaced by its upload."""
+    text = encode(holder.get(field))
+    if len(text) <= bytes_max:
+        return holder
+    copy = holder | {field: None, f"{field}Upload": await upload(transfer, text)}
+    if field == "payload":
+        del copy[field]
+    if field == "message" and isinstance(holder[field], dict) and isinstance(holder[field].get("type"), str):
+        copy["messageType"] = holder[field]["type"]
+    return copy
+
+
+async def with_message_uploads(transfer: Transfer, send: Json) -> Json:
+    send = await with_upload(transfer, send, "message")
+    return send | {"orStart": await with_upload(transfer, send["orStart"], "payload")} if "orStart" in send else send

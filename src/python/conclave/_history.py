@@ -1,0 +1,152 @@
+"""
+The records of earlier attempts, and the strict rule: recorded ends are delivered in their recorded order. Until the
+handler has begun every recorded operation, nothing new begins, no new end is delivered, and the handler may not end.
+"""
+
+import heapq
+import math
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from ._values import Json
+
+if TYPE_CHECKING:
+    from ._operations import Operation
+
+#: The part that says which language has written a task's records. Those of TypeScript have none.
+LANGUAGE = {"name": "(language)", "kind": "part", "value": "python"}
+#: The part with the order of the last end after which the handler's own output is kept.
+OUTPUT_POSITION = "(output)"
+#: Begins the name of the part that outlasts a stored failure, and so shows that `retry --only` has forgotten it.
+FAILURE_NOTE = "(failure at "
+
+
+@dataclass(eq=False, slots=True)
+class Recorded:
+    """The latest record of one operation."""
+
+    name: str
+    record: Json
+    after: int
+    #: Infinite while the operation is open.
+    order: float
+    is_unprompted: bool
+    #: It need not be begun, or may be begun at another place.
+    is_unordered: bool = False
+    is_begun: bool = False
+
+    @property
+    def kind(self) -> str:
+        return "step" if self.record["kind"] in ("try", "failure") else str(self.record["kind"])
+
+    @property
+    def is_given_up(self) -> bool:
+        """The handler had cancelled it. A replay is expected to do so again."""
+        return self.record["journal"].get("mark") in ("withdrawn", "dropped")
+
+
+def patterns_of(changed: tuple[str, ...]) -> Callable[[str], bool]:
+    pattern = re.compile("|".join(".*".join(map(re.escape, each.split("*"))) for each in changed), re.DOTALL)
+    return lambda name: bool(changed) and pattern.fullmatch(name) is not None
+
+
+class History:
+    def __init__(self, saved: list[Json], is_changed: Callable[[str], bool]) -> None:
+        self.is_changed = is_changed
+        parts = {each["name"]: each["value"] for each in saved if each.get("kind") == "part"}
+        self.has_language = parts.get(LANGUAGE["name"]) == LANGUAGE["value"]
+        self.output_position: int = parts.get(OUTPUT_POSITION, -1) if self.has_language else -1
+        self.recorded: dict[str, Recorded] = {}
+        for record in saved if self.has_language else ():
+            if record["kind"] == "part":
+                continue
+            journal = record["journal"]
+            name = journal["of"] if record["kind"] == "failure" else record["name"]
+            # The record of a step's tries stays beside that of its failure.
+            if record["kind"] == "failure" or name not in self.recorded:
+                order = journal.get("order", math.inf)
+                self.recorded[name] = Recorded(name, record, journal["after"], order, "isUnprompted" in journal)
+        notes = [value for name, value in parts.items() if name.startswith(FAILURE_NOTE) and self.has_language]
+        orders = [each.order for each in self.recorded.values() if each.order < math.inf]
+        self.last_order = int(max([0, *orders, *(note["order"] for note in notes)]))
+        self._required = self._required_among(notes)
+        self._claims: list[tuple[float, Recorded, Operation]] = []
+        self._has_unordered = any(each.is_unordered for each in self.recorded.values())
+        #: A branch has work that the recorded run did not have at this place.
+        self.has_new_work = False
+
+    def _required_among(self, notes: list[Json]) -> list[Recorded]:
+        """What the handler must begin, the earliest last."""
+        # After a repair, the code may go another way between the forgotten failure and the step's new end.
+        repairs = [
+            (note["order"], self.recorded[note["name"]].order if note["name"] in self.recorded else math.inf)
+            for note in notes
+        ]
+        repairs = [(start, end) for start, end in repairs if start != end]
+        required = []
+        for each in self.recorded.values():
+            is_exempt = self.is_changed(each.name) or any(start <= each.after < end for start, end in repairs)
+            each.is_unordered = is_exempt or "isAdded" in each.record["journal"]
+            # A try that has thrown does not count, so that a fix can lead around a failing step.
+            if not is_exempt and each.record["kind"] != "try":
+                required.append(each)
+        return sorted(required, key=lambda each: (each.after, each.order), reverse=True)
+
+    @property
+    def missing(self) -> Recorded | None:
+        """The first record that the handler has yet to begin."""
+        while self._required and self._required[-1].is_begun:
+            self._required.pop()
+        return self._required[-1] if self._required else None
+
+    def claim(self, recorded: Recorded, operation: "Operation") -> None:
+        heapq.heappush(self._claims, (recorded.order, recorded, operation))
+
+    def take_claim(self) -> "tuple[Recorded, Operation] | None":
+        """The next recorded end that may be delivered."""
+        while self._claims and self._claims[0][2].is_closed:
+            heapq.heappop(self._claims)
+        if not self._claims:
+            return None
+        order, recorded, operation = self._claims[0]
+        if self._blocker_of(operation, order) is None:
+            heapq.heappop(self._claims)
+            return recorded, operation
+        early = (each for each in self._claims if each[1].is_unordered and not each[2].is_closed)
+        claims = [each for each in early if self.may_go_early(each[2], each[0])] if self._has_unordered else []
+        if not claims:
+            return None
+        claim = min(claims, key=lambda each: each[0])
+        self._claims.remove(claim)
+        heapq.heapify(self._claims)
+        return claim[1], claim[2]
+
+    def may_go_early(self, operation: "Operation", order: float = math.inf) -> bool:
+        """Exempt work may end before its turn, since it may lead to what is missing. It must not beat plain I/O."""
+        blocker = self._blocker_of(operation, order)
+        return operation.is_added or blocker is None or not blocker.is_unprompted
+
+    def _blocker_of(self, operation: "Operation", order: float) -> Recorded | None:
+        """
+        The missing record for which an end with this order must wait. That is any with an earlier end. Work that had
+        only begun by then counts too where a race could get another winner: if plain I/O has led to either, or if new
+        work may have made a branch longer.
+        """
+        if self.missing is None:
+            return None
+        for index in range(len(self._required) - 1, -1, -1):
+            each = self._required[index]
+            if each.after >= order:
+                break
+            if each.is_begun:
+                del self._required[index]
+            elif not each.is_unordered and (
+                each.order < order
+                or each.is_unprompted
+                or operation.is_unprompted
+                or (self.has_new_work and each.after > operation.after)
+            ):
+                return each
+        return None

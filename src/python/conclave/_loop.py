@@ -1,0 +1,107 @@
+"""
+The event loop of the handlers. A workflow gets its next end only when its code has come to rest, and asyncio has no
+way to ask for that. So this loop notes what each handler schedules, by the context in which that will run.
+"""
+
+import asyncio
+import contextvars
+import inspect
+import threading
+from collections.abc import Callable
+from typing import Any
+
+
+class Activity:
+    """What the code of one handler has scheduled, outside its steps."""
+
+    def __init__(self) -> None:
+        #: It has scheduled a callback since this was last cleared.
+        self.is_stirred = False
+        self._timers: list[asyncio.TimerHandle] = []
+        self._threads: set[asyncio.Future[Any]] = set()
+
+    def has_plain_work(self, now: float) -> bool:
+        """Whether one of asyncio's own timers, or a thread, may still continue the handler."""
+        self._prune(now)
+        return bool(self._timers or self._threads)
+
+    def _prune(self, now: float) -> None:
+        self._timers = [each for each in self._timers if not each.cancelled() and each.when() > now]
+
+    def add_timer(self, timer: asyncio.TimerHandle, now: float) -> None:
+        if len(self._timers) % 1024 == 1023:
+            self._prune(now)
+        self._timers.append(timer)
+
+    def add_thread(self, work: asyncio.Future[Any]) -> None:
+        self._threads.add(work)
+        work.add_done_callback(self._threads.discard)
+
+
+#: Set in the tasks of a workflow's handler, and None in its steps.
+activity: contextvars.ContextVar[Activity | None] = contextvars.ContextVar("conclave.activity", default=None)
+
+
+class HandlerLoop(asyncio.SelectorEventLoop):
+    def call_soon(self, callback: Any, *args: Any, context: contextvars.Context | None = None) -> asyncio.Handle:  # type: ignore[override]
+        if (owner := activity.get() if context is None else context.get(activity)) is not None:
+            owner.is_stirred = True
+        return super().call_soon(callback, *args, context=context)
+
+    def call_at(  # type: ignore[override]
+        self, when: float, callback: Any, *args: Any, context: contextvars.Context | None = None
+    ) -> asyncio.TimerHandle:
+        timer = super().call_at(when, callback, *args, context=context)
+        if (owner := activity.get() if context is None else context.get(activity)) is not None:
+            owner.add_timer(timer, self.time())
+        return timer
+
+    def run_in_executor(self, executor: Any, func: Any, *args: Any) -> asyncio.Future[Any]:  # type: ignore[override]
+        work = super().run_in_executor(executor, func, *args)
+        if (owner := activity.get()) is not None:
+            owner.add_thread(work)
+        return work
+
+
+async def call(function: Callable[..., Any], *arguments: object) -> Any:
+    """Calls an `async def` on the loop, and any other function in a thread. An awaitable result is awaited."""
+    is_async = inspect.iscoroutinefunction(function)
+    result = function(*arguments) if is_async else await _in_thread(function, arguments)
+    return await result if inspect.isawaitable(result) else result
+
+
+async def _in_thread(function: Callable[..., Any], arguments: tuple[object, ...]) -> Any:
+    """
+    Each call has its own thread, so the slots are the only limit, and one that hangs does not keep the process from
+    exiting. A thread cannot be interrupted, so a cancellation takes effect when the function has returned.
+    """
+    loop, context = asyncio.get_running_loop(), contextvars.copy_context()
+    ended: asyncio.Future[tuple[Any, BaseException | None]] = loop.create_future()
+
+    def run() -> None:
+        try:
+            outcome = (context.run(function, *arguments), None)
+        except BaseException as error:
+            outcome = (None, error)  # type: ignore[assignment]
+        if not loop.is_closed():
+            loop.call_soon_threadsafe(ended.set_result, outcome)
+
+    threading.Thread(target=run, name="conclave handler", daemon=True).start()
+    try:
+        result, error = await asyncio.shield(ended)
+    except asyncio.CancelledError:
+        await asyncio.wait([ended])
+        if inspect.iscoroutine(result := ended.result()[0]):
+            result.close()
+        raise
+    if error is not None:
+        raise error
+    return result
+
+
+def as_failure(error: BaseException) -> Exception:
+    """`SystemExit`, or a `CancelledError` that Conclave has not caused, must fail one task and not the process."""
+    if isinstance(error, Exception):
+        return error
+    failure = RuntimeError(f"{type(error).__name__} was raised: {error}".removesuffix(": "))
+    return failure.with_traceback(error.__traceback__)

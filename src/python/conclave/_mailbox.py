@@ -1,0 +1,73 @@
+"""The unread messages that an attempt knows of: those of its assignment, and those that it has fetched since."""
+
+import asyncio
+import contextvars
+from collections.abc import Callable
+
+from ._attempt import Attempt, Stale
+from ._values import Json
+from .errors import ConclaveError
+
+
+class Mailbox:
+    def __init__(self, attempt: Attempt, on_fetched: Callable[[], object], on_error: Callable[[Exception], object]):
+        self._attempt = attempt
+        self._on_fetched = on_fetched
+        self._on_error = on_error
+        #: Ledger time up to which it has every message.
+        self.complete_until = attempt.assigned_at
+        #: The number of the latest message, once the attempt has fetched any.
+        self.shown: int | None = None
+        #: The leader will tell of the next message, and has told of none since the last fetch.
+        self.is_current = False
+        #: The keys of the open children and requests, and the unread ends of the others.
+        self.open: set[str] = set(attempt.durable["open"])
+        self.ends: dict[str, Json] = {}
+        self._sent: dict[int, Json] = {}
+        self._fetching: asyncio.Task[None] | None = None
+        self._add(attempt.durable["messages"])
+
+    def _add(self, messages: list[Json]) -> None:
+        for each in messages:
+            if each["kind"] == "sent":
+                self._sent[each["number"]] = each
+            elif each["kind"] == "child":
+                self.open.discard(each["key"])
+                self.ends[each["key"]] = each
+
+    def oldest(self, types: list[str] | None) -> Json | None:
+        return next((each for each in self._sent.values() if types is None or each["type"] in types), None)
+
+    def take(self, message: Json) -> None:
+        del self._sent[message["number"]]
+
+    def forget(self, key: str) -> None:
+        self.open.discard(key)
+        self.ends.pop(key, None)
+
+    def fetch(self) -> None:
+        if self._fetching is None:
+            self._fetching = asyncio.create_task(self._fetch(), context=contextvars.Context())
+
+    def close(self) -> None:
+        if self._fetching is not None:
+            self._fetching.cancel()
+
+    async def _fetch(self) -> None:
+        attempt = self._attempt
+        asked_at = attempt.now()
+        # News that comes during the fetch clears this again.
+        self.is_current = True
+        try:
+            reply = await attempt.fetch_messages(self.shown or attempt.durable.get("shown", 0))
+        except (Stale, ConclaveError) as error:
+            self._on_error(error)
+            return
+        messages = reply["page"]["messages"]
+        self._add(messages)
+        self.shown = messages[-1]["number"] if messages else self.shown
+        self.is_current &= reply.get("isWatched", False) or not messages
+        self.complete_until = max(self.complete_until, reply.get("now", 0), asked_at)
+        attempt.heard_time(self.complete_until)
+        self._fetching = None
+        self._on_fetched()

@@ -1,0 +1,148 @@
+"""
+The changes of a workflow that the leader does not have yet. They are committed in order, one commit at a time, so the
+ledger always holds a prefix of what the handler has seen.
+"""
+
+import asyncio
+import collections
+import contextvars
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from ._attempt import Attempt, Stale, is_passing
+from ._output import Try
+from ._values import Json, encode
+from .errors import ConclaveError
+
+#: Leaves room for one value of the largest inline size in the same entry of the ledger.
+_COMMIT_BYTES_MAX = 100_000
+_CHILD_BYTES = 350
+
+
+@dataclass(slots=True)
+class Change:
+    """Lists for the fields of `changes`, which are stored together."""
+
+    fields: dict[str, list[object]]
+    on_stored: Callable[[], object] | None = None
+    #: With this, the change gets its own commit, and a refusal concerns only its operation.
+    on_refused: Callable[[ConclaveError], object] | None = None
+    #: The try whose end this is.
+    writer: Try | None = None
+    size: int = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.size = len(encode(self.fields)) + _CHILD_BYTES * len(self.fields.get("children", ())) if self.fields else 0
+
+
+class Outbox:
+    def __init__(
+        self, attempt: Attempt, completed: Callable[[Json], Json], on_error: Callable[[Exception], object]
+    ) -> None:
+        """`completed` adds what every commit carries. After `on_error`, nothing more is committed."""
+        self._attempt = attempt
+        self._completed = completed
+        self._on_error = on_error
+        self._changes: collections.deque[Change] = collections.deque()
+        #: How many of the first changes are to be committed now. The others wait for a reason.
+        self._due = 0
+        self._sender: asyncio.Task[None] | None = None
+        self.error: Exception | None = None
+
+    @property
+    def is_stored(self) -> bool:
+        return not self._changes and self._sender is None
+
+    def add(self, change: Change) -> None:
+        self._changes.append(change)
+
+    def flush(self) -> None:
+        self._due = len(self._changes)
+        if self._sender is None and self._due > 0 and self.error is None:
+            self._sender = asyncio.create_task(self._send(), context=contextvars.Context())
+
+    def after_stored(self, action: Callable[[], object]) -> None:
+        """Does this when all that was added is in the ledger."""
+        if self.is_stored:
+            action()
+        else:
+            self.add(Change({}, action))
+            self.flush()
+
+    def discard_undue(self) -> None:
+        while len(self._changes) > self._due:
+            self._changes.pop()
+
+    async def settled(self) -> None:
+        while self._sender is not None:
+            await asyncio.wait([self._sender])
+
+    async def take_last(self) -> Json:
+        """The changes for the last report. What would not fit into it is committed first."""
+        await self.settled()
+        if self._first_commit_length(len(self._changes)) < len(self._changes) or self._is_large(self._changes):
+            self.flush()
+            await self.settled()
+        return self._merged(list(self._changes)) if self._changes else self._completed({})
+
+    @staticmethod
+    def _is_large(changes: "collections.deque[Change] | list[Change]") -> bool:
+        return sum(each.size for each in changes) > _COMMIT_BYTES_MAX
+
+    def _first_commit_length(self, count: int) -> int:
+        size, keys = 0, set[object]()
+        for index, change in zip(range(count), self._changes, strict=False):
+            size += change.size
+            # The leader cancels before it starts, so it would miss a child that the same commit starts.
+            is_apart = change.on_refused is not None or not keys.isdisjoint(change.fields.get("cancel", ()))
+            if index > 0 and (is_apart or size > _COMMIT_BYTES_MAX):
+                return index
+            if change.on_refused is not None:
+                return 1
+            keys.update(each["key"] for each in change.fields.get("children", ()))  # type: ignore[index]
+        return count
+
+    def _merged(self, changes: list[Change]) -> Json:
+        merged: Json = {}
+        for change in changes:
+            for name, items in change.fields.items():
+                merged.setdefault(name, []).extend(items)
+            if change.writer is not None:
+                self._attempt.output.save(change.writer)
+        if len(merged.get("values", ())) > 1:
+            merged["values"] = list({each["name"]: each for each in merged["values"]}.values())
+        return self._completed(merged)
+
+    async def _send(self) -> None:
+        try:
+            while self._due > 0:
+                batch = [self._changes.popleft() for _ in range(self._first_commit_length(self._due))]
+                self._due -= len(batch)
+                await self._commit(batch)
+        except (Stale, ConclaveError) as error:
+            self.error = error
+            self._on_error(error)
+        finally:
+            self._sender = None
+
+    async def _commit(self, batch: list[Change]) -> None:
+        changes = self._merged(batch) if any(each.fields for each in batch) else None
+        while changes is not None:
+            try:
+                await self._attempt.report({"kind": "saved", "changes": changes}, may_be_large=self._is_large(batch))
+                break
+            except ConclaveError as error:
+                if not is_passing(error) and batch[0].on_refused is not None:
+                    batch[0].on_refused(error)
+                    return
+                if not is_passing(error) or not self._holds_work(batch):
+                    raise
+            await asyncio.sleep(1)
+        for each in batch:
+            if each.on_stored is not None:
+                each.on_stored()
+
+    def _holds_work(self, batch: list[Change]) -> bool:
+        """Whether giving the slot back for lack of room would repeat a step. The attempt then waits in its slot."""
+        has_result = any(each.writer is not None for each in (*batch, *self._changes))
+        return not self._attempt.is_aborted and (has_result or bool(self._attempt.running_steps))

@@ -1,0 +1,144 @@
+"""The client for code without an event loop. It has the methods of `conclave.Fleet`, and any thread may use it."""
+
+import asyncio
+import threading
+from collections.abc import Callable, Coroutine, Iterator, Sequence
+from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, Unpack, overload
+
+from . import client
+from ._connection import ConnectOptions
+from ._reader import Piece
+from .errors import ConclaveError
+from .tasks import _NO_START, Duration, TaskOptions, TaskType
+
+P = TypeVar("P")
+R = TypeVar("R")
+Arguments = ParamSpec("Arguments")
+
+
+def connect(
+    servers: str | Sequence[str] | None = None, *, timeout: Duration = 30, **options: Unpack[ConnectOptions]
+) -> "Fleet":
+    """Starts a thread for the connection. After a `fork`, connect again."""
+    thread = _LoopThread()
+    try:
+        return Fleet(thread, thread.wait(client.connect(servers, timeout=timeout, **options)))
+    except BaseException:
+        thread.stop()
+        raise
+
+
+class _LoopThread:
+    def __init__(self) -> None:
+        self._loop = asyncio.new_event_loop()
+        self._stopped: asyncio.Future[None] = self._loop.create_future()
+        self._thread = threading.Thread(target=self._run, name="conclave client", daemon=True)
+        self._thread.start()
+
+    def _run(self) -> None:
+        with asyncio.Runner(loop_factory=lambda: self._loop) as runner:
+            runner.run(asyncio.wait([self._stopped]))
+
+    @property
+    def is_running(self) -> bool:
+        return self._thread.is_alive()
+
+    def wait(self, work: Coroutine[Any, Any, R]) -> R:
+        if not self.is_running:
+            work.close()
+            raise ConclaveError("CLOSED", "the connection to the fleet is closed, or belongs to the parent process")
+        future = asyncio.run_coroutine_threadsafe(work, self._loop)
+        try:
+            return future.result()
+        finally:
+            future.cancel()
+
+    def stop(self) -> None:
+        self._loop.call_soon_threadsafe(self._stopped.set_result, None)
+        self._thread.join()
+
+
+class _Twin:
+    def __init__(self, thread: _LoopThread, twin: Any) -> None:
+        self._thread = thread
+        self._twin = twin
+
+
+def _blocking(
+    method: Callable[Concatenate[Any, Arguments], Coroutine[Any, Any, R]],
+) -> Callable[Concatenate[_Twin, Arguments], R]:
+    def call(self: _Twin, /, *arguments: Arguments.args, **options: Arguments.kwargs) -> R:
+        return self._thread.wait(method(self._twin, *arguments, **options))
+
+    call.__doc__ = method.__doc__
+    return call
+
+
+class Recipient(_Twin):
+    send = _blocking(client.Recipient.send)
+    request = _blocking(client.Recipient.request)
+
+
+class Actor(_Twin):
+    call = _blocking(client.Actor.call)
+    send = _blocking(client.Actor.send)
+    state = _blocking(client.Actor.state)
+
+
+class Run(Recipient, Generic[R]):
+    _twin: client.Run[R]
+    cancel = _blocking(client.Run.cancel)
+    info = _blocking(client.Run.info)
+
+    @property
+    def id(self) -> str:
+        return self._twin.id
+
+    def result(self, *, timeout: Duration | None = None) -> R:
+        return self._thread.wait(self._twin.result(timeout=timeout))
+
+    def output(self) -> Iterator[Piece]:
+        pieces = self._twin.output()
+
+        async def following() -> Piece | None:
+            return await anext(pieces, None)
+
+        # If the caller stops early, the event loop closes the generator when it is collected.
+        while (piece := self._thread.wait(following())) is not None:
+            yield piece
+
+
+class Fleet(_Twin):
+    _twin: client.Fleet
+
+    @overload
+    def submit(self, type: TaskType[P, R], payload: P, /, **options: Unpack[TaskOptions]) -> Run[R]: ...
+    @overload
+    def submit(self, type: TaskType[None, R], /, **options: Unpack[TaskOptions]) -> Run[R]: ...
+    @overload
+    def submit(self, type: str, payload: object = None, /, **options: Unpack[TaskOptions]) -> Run[Any]: ...
+    def submit(self, type: Any, payload: object = None, /, **options: Unpack[TaskOptions]) -> Run[Any]:
+        return Run(self._thread, self._thread.wait(self._twin.submit(type, payload, **options)))
+
+    def run(self, id: str, type: TaskType[Any, R] | None = None) -> Run[R]:
+        return Run(self._thread, self._twin.run(id, type))
+
+    def find(self, type: TaskType[Any, R] | str, name: str) -> Run[R]:
+        return Run(self._thread, self._thread.wait(self._twin.find(type, name)))
+
+    def named(self, type: TaskType[Any, Any] | str, name: str, *, or_start: object = _NO_START) -> Recipient:
+        return Recipient(self._thread, self._twin.named(type, name, or_start=or_start))
+
+    def actor(self, type: str, name: str) -> Actor:
+        return Actor(self._thread, self._twin.actor(type, name))
+
+    def close(self) -> None:
+        if self._thread.is_running:
+            self._thread.wait(self._twin.close())
+            self._thread.stop()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()

@@ -1,0 +1,295 @@
+"""The client of a fleet."""
+
+import asyncio
+from collections.abc import AsyncGenerator, Sequence
+from typing import Any, Generic, Self, TypeVar, Unpack, cast, overload
+
+from ._connection import (
+    Connection,
+    ConnectOptions,
+    Transfer,
+    checked_id,
+    download,
+    is_upload_gone,
+    random_id,
+    retried,
+    settings_of,
+    with_message_uploads,
+    with_upload,
+)
+from ._reader import OutputReader, Piece
+from ._sessions import Session
+from ._stored_errors import ErrorClasses, failure_of, reply_in
+from ._values import Codec, Json, codec_for, encode, plain
+from .errors import ConclaveError, TaskFailed, milliseconds
+from .tasks import (
+    _NO_START,
+    Address,
+    Duration,
+    TaskOptions,
+    TaskType,
+    actor_address,
+    call_message,
+    named,
+    task_fields,
+    type_of,
+)
+
+P = TypeVar("P")
+R = TypeVar("R")
+
+_ACCEPT = {"Conclave-Value": "accept"}
+#: The leader holds a request of a wait session for 1.5 s.
+_HELD_TIMEOUT = 3.5
+_CONFIRMED_MAX = 250
+
+
+async def connect(
+    servers: str | Sequence[str] | None = None, *, timeout: Duration = 30, **options: Unpack[ConnectOptions]
+) -> "Fleet":
+    """`timeout` limits the wait for NATS, and how long each call retries while the fleet has no leader."""
+    seconds = milliseconds(timeout, "timeout") / 1000
+    connection = Connection(settings_of(servers, options))
+    await connection.open(seconds)
+    return Fleet(_Api(connection, seconds))
+
+
+class _Api:
+    """Requests to the leader. Each has a key or changes nothing, so it can be repeated through an election."""
+
+    def __init__(self, connection: Connection, timeout: float) -> None:
+        self.connection = connection
+        self._timeout = timeout
+        self.outcomes = self._session("outcomes")
+        self.answers = self._session("send")
+        #: The tickets of answers that have arrived. The next message confirms them, which frees them.
+        self.delivered: list[str] = []
+
+    def _subject(self, operation: str) -> str:
+        return f"conclave.{self.connection.fleet}.api.{operation}"
+
+    def _session(self, operation: str) -> Session:
+        async def ask(request: Json) -> Json:
+            subject, data = self._subject(operation), encode(request)
+            return await retried(lambda: self.connection.request(subject, data, None, _HELD_TIMEOUT), None)
+
+        return Session(ask)
+
+    async def call(
+        self, operation: str, request: Json, headers: dict[str, str] | None = None, *, is_patient: bool = False
+    ) -> Json:
+        subject, data = self._subject(operation), encode(request)
+        timeout = None if is_patient else self._timeout
+        return await retried(lambda: self.connection.request(subject, data, headers), timeout)
+
+    def uploads(self, operation: str) -> Transfer:
+        return lambda request: self.call(operation, request, {"Conclave-Value": "upload"})
+
+    def reads(self, operation: str) -> Transfer:
+        return lambda request: self.call(operation, request, {"Conclave-Value": "read"}, is_patient=True)
+
+    async def submit(self, task: Json) -> str:
+        key = random_id()
+        while True:
+            try:
+                uploaded = await with_upload(self.uploads("submit"), task, "payload")
+                return str((await self.call("submit", {"key": key, "tasks": [uploaded]}))["ids"][0])
+            except ConclaveError as error:
+                if not is_upload_gone(error):
+                    raise
+
+    async def send(self, address: Address, message: object, key: str | None, ticket: str | None = None) -> Json:
+        request = address.to | address.fields | {"message": plain.dump(message, "message"), "key": random_id()}
+        optional = {"idempotencyKey": key, "ticket": ticket, "delivered": self.delivered[:_CONFIRMED_MAX] or None}
+        del self.delivered[:_CONFIRMED_MAX]
+        request |= {name: value for name, value in optional.items() if value is not None}
+        while True:
+            try:
+                return await self.call("send", await with_message_uploads(self.uploads("send"), request))
+            except ConclaveError as error:
+                if not is_upload_gone(error):
+                    raise
+
+    async def request(self, address: Address, message: object, key: str | None) -> Json:
+        ticket = random_id()
+        # After a repeated idempotency key, the receipt has the ticket of the first request.
+        ticket = (await self.send(address, message, key, ticket)).get("ticket", ticket)
+        answer = await self.answers.wait({"ticket": ticket})
+        if "large" in answer:
+            answer["value"] = await download(self.reads("send"), ticket, "answer", answer["large"])
+        if answer["status"] != "failed":
+            self.delivered.append(ticket)
+        return answer
+
+
+def _limit(timeout: Duration | None) -> asyncio.Timeout:
+    return asyncio.timeout(None if timeout is None else milliseconds(timeout, "timeout") / 1000)
+
+
+class Recipient:
+    """A task that takes messages."""
+
+    def __init__(self, api: _Api, address: Address) -> None:
+        self._api = api
+        self._address = address
+
+    async def send(self, message: object, *, idempotency_key: str | None = None) -> str:
+        """Returns the id of the task when the message is stored. A message's type is its field `type`."""
+        return str((await self._api.send(self._address, message, idempotency_key))["id"])
+
+    async def request(
+        self,
+        message: object,
+        *,
+        returns: Any = Any,
+        errors: ErrorClasses = (),
+        timeout: Duration | None = None,
+        idempotency_key: str | None = None,
+    ) -> Any:
+        """Returns the reply. Raises the rejection, `Unanswered`, or `TimeoutError`, which withdraws nothing."""
+        codec = codec_for(returns, "returns")
+        async with _limit(timeout):
+            answer = await self._api.request(self._address, message, idempotency_key)
+        return codec.load(reply_in(answer, errors), "answer")
+
+
+class Run(Recipient, Generic[R]):
+    """One task, and its successors."""
+
+    def __init__(self, api: _Api, id: str, result: Codec) -> None:
+        super().__init__(api, Address({"id": checked_id(id, "id")}, {}))
+        self.id = id
+        self._result = result
+
+    async def result(self, *, timeout: Duration | None = None) -> R:
+        """Waits through elections and outages. Raises `TaskFailed`, or `TimeoutError`, which cancels nothing."""
+        async with _limit(timeout):
+            outcome = await self._api.outcomes.wait({"id": self.id})
+            if outcome["status"] != "completed":
+                raise failure_of(TaskFailed, f"task {self.id}", outcome)
+            if "resultPreview" in outcome:
+                large = outcome["resultPreview"]
+                outcome["result"] = await download(self._api.reads("task"), self.id, "result", large)
+        return cast(R, self._result.load(outcome.get("result"), "result"))
+
+    async def cancel(self, *, force: bool = False) -> str:
+        """Returns the task's status: `cancelled`, or `cancelling` while its handler still runs."""
+        return str((await self._api.call("cancel", {"id": self.id, "force": force, "key": random_id()}))["status"])
+
+    async def info(self) -> dict[str, Any]:
+        """The task as the wire protocol describes it, with `status`, `attempts` and `progress`."""
+        return await self._api.call("task", {"id": self.id})
+
+    def output(self) -> AsyncGenerator[Piece, None]:
+        """What the handler writes and logs, from its start until the task ends."""
+
+        async def ask(operation: str, request: Json) -> Json:
+            return await self._api.call(operation, request, is_patient=True)
+
+        return OutputReader(self._api.connection, ask, self.id).pieces()
+
+
+class Actor:
+    """An actor that a TypeScript agent defines. Its first call creates it."""
+
+    def __init__(self, api: _Api, type: str, name: str) -> None:
+        self._api = api
+        self._address = actor_address(type, name)
+        self._recipient = Recipient(api, self._address)
+
+    async def call(
+        self,
+        method: str,
+        argument: object = None,
+        *,
+        returns: Any = Any,
+        errors: ErrorClasses = (),
+        timeout: Duration | None = None,
+        idempotency_key: str | None = None,
+    ) -> Any:
+        """Returns what the method returns, and raises what it throws."""
+        return await self._recipient.request(
+            call_message(method, argument),
+            returns=returns,
+            errors=errors,
+            timeout=timeout,
+            idempotency_key=idempotency_key,
+        )
+
+    async def send(self, method: str, argument: object = None, *, idempotency_key: str | None = None) -> None:
+        """Stores the call, and does not wait for its end."""
+        await self._recipient.send(call_message(method, argument), idempotency_key=idempotency_key)
+
+    async def state(self, *, returns: Any = Any) -> Any:
+        """The stored state, or None if nobody has called the actor, or it has ended."""
+        codec = codec_for(returns, "returns")
+        while True:
+            try:
+                view = await self._api.call("workflow", self._address.to | {"value": "machine"}, _ACCEPT)
+            except ConclaveError as error:
+                if error.code == "NOT_FOUND":
+                    return None
+                raise
+            if view["status"] in ("completed", "cancelled") or not view["saved"]:
+                return None
+            [saved] = view["saved"]
+            try:
+                if "preview" in saved:
+                    reads = self._api.reads("workflow")
+                    saved["value"] = await download(reads, view["id"], "workflow", saved["preview"])
+            except ConclaveError as error:
+                # A call has replaced the state meanwhile.
+                if error.code == "CONFLICT":
+                    continue
+                raise
+            return codec.load(saved["value"]["snapshot"]["context"], "state")
+
+
+class Fleet:
+    """What `connect` returns. Use it on one event loop, and close it, or use it in `async with`."""
+
+    def __init__(self, api: _Api) -> None:
+        self._api = api
+
+    @overload
+    async def submit(self, type: TaskType[P, R], payload: P, /, **options: Unpack[TaskOptions]) -> Run[R]: ...
+    @overload
+    async def submit(self, type: TaskType[None, R], /, **options: Unpack[TaskOptions]) -> Run[R]: ...
+    @overload
+    async def submit(self, type: str, payload: object = None, /, **options: Unpack[TaskOptions]) -> Run[Any]: ...
+    async def submit(
+        self, type: TaskType[Any, Any] | str, payload: object = None, /, **options: Unpack[TaskOptions]
+    ) -> Run[Any]:
+        """Returns when the task is stored."""
+        type = type_of(type)
+        id = await self._api.submit({"type": type.name} | task_fields(type, payload, options))
+        return Run(self._api, id, type.result)
+
+    def run(self, id: str, type: TaskType[Any, R] | None = None) -> Run[R]:
+        """The task with this id. Without its `type`, the result is plain JSON."""
+        return Run(self._api, id, plain if type is None else type.result)
+
+    async def find(self, type: TaskType[Any, R] | str, name: str) -> Run[R]:
+        """The task that has this name, or had it last. Raises `NOT_FOUND`."""
+        type = type_of(type)
+        view = await self._api.call("workflow", named(type, name).to | {"saved": False, "limit": 1, "preview": 0})
+        return self.run(view["id"], type)
+
+    def named(self, type: TaskType[Any, Any] | str, name: str, *, or_start: object = _NO_START) -> Recipient:
+        """Whichever task has this name. If there is none, a message starts one with the payload `or_start`."""
+        return Recipient(self._api, named(type, name, or_start=or_start))
+
+    def actor(self, type: str, name: str) -> Actor:
+        return Actor(self._api, type, name)
+
+    async def close(self) -> None:
+        """Open waits raise `CLOSED`. Their tasks go on."""
+        self._api.outcomes.close()
+        self._api.answers.close()
+        await self._api.connection.close()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()

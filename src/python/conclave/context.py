@@ -1,0 +1,347 @@
+"""What a handler gets as its first argument."""
+
+import hashlib
+import inspect
+import math
+import uuid
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from typing import TYPE_CHECKING, Any, Generic, Protocol, TypedDict, TypeVar, TypeVarTuple, Unpack, overload
+
+from ._operations import Call, Operation, Receive, Reply, Request, Sleep, Step, Tries, rejection
+from ._output import current_try
+from ._stored_errors import cut
+from ._values import Json, annotation_of, codec_for, encode, plain
+from .errors import ConclaveError, DoNotRetry, invalid, milliseconds
+from .tasks import Address, Duration, TaskOptions, TaskType, actor_address, call_message, task_fields, type_of
+
+if TYPE_CHECKING:
+    from .app import Handler
+
+P = TypeVar("P")
+T = TypeVar("T")
+Arguments = TypeVarTuple("Arguments")
+
+#: Leaves room for the suffixes in the names of a failure and of an answer.
+_NAME_LENGTH_MAX = 200
+
+
+class StepOptions(TypedDict, total=False):
+    #: Tries after the first. `math.inf` has no limit.
+    retries: float
+    #: The longest pause before the second try. Each later one is twice as long, up to a minute.
+    backoff: Duration
+    #: The time limit of each try.
+    timeout: Duration | None
+    #: The type of the result. Default: the function's annotation, or else plain JSON.
+    returns: Any
+
+
+def tries_with(defaults: Tries, options: StepOptions, prefix: str = "") -> Tries:
+    """Raises `INVALID`."""
+    for key in options.keys() - StepOptions.__annotations__.keys():
+        advice = "only positional arguments go to the function, so use functools.partial for keywords"
+        raise invalid(key, f"is not an option of a step; {advice}")
+    tries = defaults
+    if "retries" in options:
+        retries = options["retries"]
+        if retries != math.inf and (type(retries) is not int or retries < 0):
+            raise invalid(f"{prefix}retries", "must be a whole number from 0, or math.inf")
+        tries = replace(tries, retries=retries, expected_retries=retries)
+    if "backoff" in options:
+        tries = replace(tries, backoff_ms=milliseconds(options["backoff"], f"{prefix}backoff"))
+    if "timeout" in options:
+        tries = replace(tries, timeout_ms=_optional_ms(options["timeout"], f"{prefix}timeout"))
+    return tries
+
+
+def _optional_ms(duration: Duration | None, field: str = "timeout") -> int | None:
+    return None if duration is None else milliseconds(duration, field)
+
+
+def _checked_name(name: object, length_max: int = _NAME_LENGTH_MAX) -> str:
+    if not isinstance(name, str) or not name or cut(name, length_max) != name:
+        raise invalid("name", f'must be a string of 1 to {length_max} characters, as in ctx.step("plan", plan)')
+    if name.startswith("(") or name.endswith(" (failure 1)"):
+        raise invalid("name", "must not begin with ( or end with (failure 1), as Conclave's own records do")
+    return name
+
+
+def step_key() -> str:
+    """Inside a step: a key that is the same in every try. Give it to the service that must not act twice."""
+    current = current_try.get()
+    if current is None:
+        raise invalid("step_key", "works only inside a step")
+    return current.key
+
+
+class Host(Protocol):
+    """What runs a handler: a worker, or a test."""
+
+    @property
+    def time(self) -> float: ...
+    @property
+    def is_cancelled(self) -> bool: ...
+    async def perform(self, operation: Operation) -> Any: ...
+    def write(self, piece: Json) -> None: ...
+    def set_progress(self, progress: Json) -> None: ...
+
+
+@dataclass(frozen=True)
+class Successor:
+    """What `continue_as_new` returns."""
+
+    payload: Any
+
+
+class Accepted(Generic[T]):
+    """A request that `accept` has taken. Steps and waits may come before its answer, and the first answer counts."""
+
+    def __init__(self, host: Host, name: str, message: T, number: int) -> None:
+        self.message = message
+        self._host = host
+        self._name = name
+        self._number = number
+
+    async def reply(self, value: object = None) -> None:
+        answer = {"number": self._number, "value": plain.dump(value, "answer")}
+        await self._host.perform(Reply(f"{self._name} (reply)", answer))
+
+    async def reject(self, error: Exception) -> None:
+        """The caller gets this error."""
+        if not isinstance(error, Exception):
+            raise invalid("error", "must be an exception")
+        await self._host.perform(Reply(f"{self._name} (reject)", rejection(self._number, error)))
+
+
+class Context:
+    """The methods that take a `name` are for workflows. Each name may be used once in a task."""
+
+    def __init__(self, handler: "Handler[Any, Any]", host: Host, assignment: Json) -> None:
+        self._handler = handler
+        self._host = host
+        self._fresh_generation = assignment.get("freshGeneration", 0)
+        self._successor: Successor | None = None
+        self.id: str = assignment["id"]
+        self.name: str | None = assignment.get("name")
+        #: Counts from 1. A workflow gets a new attempt after each suspension, so do not decide by it.
+        self.attempt: int = assignment["attempt"]
+        #: The version that first ran the task.
+        self.start_version: int = assignment.get("startVersion", 1)
+
+    @property
+    def is_cancelled(self) -> bool:
+        """For a plain `def`, which cannot be interrupted. An `async def` gets `CancelledError`."""
+        return self._host.is_cancelled
+
+    def write(self, value: object) -> None:
+        """Streams a value of up to 64 KiB to the readers of the task's output. It never waits."""
+        self._host.write({"kind": "value", "value": plain.dump(value, "value")})
+
+    def log(self, text: str, /, **fields: object) -> None:
+        piece: Json = {"kind": "log", "text": cut(str(text), 8192)}
+        if fields:
+            piece["fields"] = plain.dump(fields, "fields")
+        if (current := current_try.get()) is not None:
+            piece |= {"step": current.step, "stepTry": {"number": current.number, "startedAt": current.started_at}}
+        self._host.write(piece)
+
+    def progress(self, share: float, note: str | None = None) -> None:
+        """Shows how far the task is, from 0 to 1. The next heartbeat carries it."""
+        if not isinstance(share, int | float) or not 0 <= share <= 1:
+            raise invalid("share", "must be a number from 0 to 1")
+        self._host.set_progress({"share": float(share)} | ({} if note is None else {"note": cut(str(note), 255)}))
+
+    def now(self) -> datetime:
+        """The time of the start, or of the latest end that the handler has got. A replay gets the same."""
+        if current_try.get() is not None:
+            raise invalid("now", "is for the handler; inside a step, use datetime.now")
+        return datetime.fromtimestamp(self._host.time / 1000, UTC)
+
+    def uuid(self, name: str) -> uuid.UUID:
+        """An id that every attempt derives alike from the task and `name`. It is no secret."""
+        if not isinstance(name, str) or not name:
+            raise invalid("name", 'of uuid must be a string that is not empty, as in ctx.uuid("payment")')
+        digest = hashlib.sha256(encode([self.id, self._fresh_generation, 0, name])).digest()
+        return uuid.UUID(bytes=digest[:16], version=4)
+
+    async def _perform(self, operation: Operation) -> Any:
+        if not self._handler.is_workflow:
+            raise DoNotRetry(f"{operation.kind} is for workflows: define {self._handler.name} with @app.workflow()")
+        return await self._host.perform(operation)
+
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[[*Arguments], Awaitable[T]],
+        /,
+        *arguments: *Arguments,
+        **options: Unpack[StepOptions],
+    ) -> T: ...
+    @overload
+    async def step(
+        self, name: str, function: Callable[[*Arguments], T], /, *arguments: *Arguments, **options: Unpack[StepOptions]
+    ) -> T: ...
+    async def step(
+        self, name: str, function: Callable[..., Any], /, *arguments: object, **options: Unpack[StepOptions]
+    ) -> Any:
+        """Calls the function until it succeeds or has no tries left, and saves its result. A replay gets that."""
+        if inspect.iscoroutine(function):
+            function.close()
+        if not callable(function):
+            raise invalid("function", 'must be the function itself, as in ctx.step("pay", pay, order)')
+        tries = tries_with(self._handler.tries, options)
+        returns = options["returns"] if "returns" in options else annotation_of(function, "return")
+        codec = codec_for(returns, f"the result of step {name}")
+        return await self._perform(Step(_checked_name(name), self._handler.errors, function, arguments, codec, tries))
+
+    async def sleep(self, name: str, time: Duration | datetime) -> None:
+        """Waits for a duration, or until a time, without a slot."""
+        if not isinstance(time, datetime):
+            length = milliseconds(time, "time")
+            await self._perform(Sleep(_checked_name(name), lambda start: start + length))
+        elif time.tzinfo is None:
+            raise invalid("time", "must have a time zone")
+        else:
+            await self._perform(Sleep(_checked_name(name), lambda _: max(0, round(time.timestamp() * 1000))))
+
+    @overload
+    async def receive(self, name: str, schema: type[T], /, *, type: str | Sequence[str] | None = None) -> T: ...
+    @overload
+    async def receive(
+        self, name: str, schema: type[T], /, *, type: str | Sequence[str] | None = None, timeout: Duration | None
+    ) -> T | None: ...
+    @overload
+    async def receive(
+        self,
+        name: str,
+        schema: Any = Any,
+        /,
+        *,
+        type: str | Sequence[str] | None = None,
+        timeout: Duration | None = None,
+    ) -> Any: ...
+    async def receive(
+        self,
+        name: str,
+        schema: Any = Any,
+        /,
+        *,
+        type: str | Sequence[str] | None = None,
+        timeout: Duration | None = None,
+    ) -> Any:
+        """
+        The oldest unread message, or None after `timeout`. It takes only messages whose field `type` is among `type`,
+        which defaults to the `Literal` of that field in the schema.
+        """
+        return await self._perform(_receive(_checked_name(name), schema, type, timeout, accepts=False))
+
+    @overload
+    async def accept(
+        self, name: str, schema: type[T], /, *, type: str | Sequence[str] | None = None
+    ) -> Accepted[T]: ...
+    @overload
+    async def accept(
+        self, name: str, schema: type[T], /, *, type: str | Sequence[str] | None = None, timeout: Duration | None
+    ) -> Accepted[T] | None: ...
+    @overload
+    async def accept(
+        self,
+        name: str,
+        schema: Any = Any,
+        /,
+        *,
+        type: str | Sequence[str] | None = None,
+        timeout: Duration | None = None,
+    ) -> Accepted[Any] | Any: ...
+    async def accept(
+        self,
+        name: str,
+        schema: Any = Any,
+        /,
+        *,
+        type: str | Sequence[str] | None = None,
+        timeout: Duration | None = None,
+    ) -> Any:
+        """Like `receive`, for a request whose caller waits. One that does not match the schema is rejected."""
+        taken = await self._perform(_receive(_checked_name(name, 190), schema, type, timeout, accepts=True))
+        return None if taken is None else Accepted(self._host, name, *taken)
+
+    @overload
+    async def call(self, name: str, type: TaskType[P, T], payload: P, /, **options: Unpack[TaskOptions]) -> T: ...
+    @overload
+    async def call(self, name: str, type: TaskType[None, T], /, **options: Unpack[TaskOptions]) -> T: ...
+    @overload
+    async def call(self, name: str, type: str, payload: object = None, /, **options: Unpack[TaskOptions]) -> Any: ...
+    async def call(
+        self, name: str, type: TaskType[Any, Any] | str, payload: object = None, /, **options: Unpack[TaskOptions]
+    ) -> Any:
+        """Runs a child task on any agent, and returns its result. Raises `ChildFailed`."""
+        type = type_of(type)
+        task = {"type": type.name} | task_fields(type, payload, options)
+        if type.name == self._handler.name and self._handler.version > 1:
+            task["minVersion"] = max(type.version, self._handler.version)
+        return await self._perform(Call(_checked_name(name), self._handler.errors, task, type.result))
+
+    async def request(
+        self, name: str, to: Address | str, message: object, /, *, returns: Any = Any, timeout: Duration | None = None
+    ) -> Any:
+        """
+        Sends a message once, to a task's id or to `conclave.named(...)`, and returns the reply. Raises the rejection,
+        `Unanswered`, or `TimeoutError`, which does not withdraw the message.
+        """
+        if isinstance(to, str):
+            to = Address({"id": to}, {})
+        elif not isinstance(to, Address):
+            raise invalid("to", "must be the id of a task, or conclave.named(type, name)")
+        send = {"to": to.to, "message": plain.dump(message, "message")} | to.fields
+        codec, errors = codec_for(returns, "returns"), self._handler.errors
+        return await self._perform(Request(_checked_name(name), errors, send, codec, _optional_ms(timeout)))
+
+    def actor(self, type: str, name: str) -> "ActorCalls":
+        return ActorCalls(self, actor_address(type, name))
+
+    def continue_as_new(self, payload: object = None) -> Any:
+        """Return this from the handler. The task then ends, and a successor begins with `payload` and no records."""
+        if not self._handler.is_workflow:
+            raise DoNotRetry(f"continue_as_new is for workflows: define {self._handler.name} with @app.workflow()")
+        self._successor = Successor(self._handler.payload.dump_checked(payload, "payload"))
+        return self._successor
+
+
+class ActorCalls:
+    """An actor, as a workflow calls it."""
+
+    def __init__(self, context: Context, address: Address) -> None:
+        self._context = context
+        self._address = address
+
+    async def call(
+        self, name: str, method: str, argument: object = None, /, *, returns: Any = Any, timeout: Duration | None = None
+    ) -> Any:
+        """A `request` with this `name` that calls the method."""
+        message = call_message(method, argument)
+        return await self._context.request(name, self._address, message, returns=returns, timeout=timeout)
+
+
+def _receive(name: str, schema: Any, type: object, timeout: Duration | None, accepts: bool) -> Receive:
+    codec = codec_for(schema, "schema")
+    types: Any = codec.message_types if type is None else [type] if isinstance(type, str) else type
+    is_list = isinstance(types, list | tuple) and len(types) > 0
+    if types is not None and not (is_list and all(isinstance(each, str) and cut(each, 255) == each for each in types)):
+        raise invalid("type", "must be a string of at most 255 characters, or a list of one or more")
+    return Receive(name, codec, types and list(types), _optional_ms(timeout), accepts)
+
+
+def completion(context: Context, result: object) -> Json:
+    """The report of what a handler has returned. Raises `DoNotRetry`, since another attempt would return the same."""
+    if isinstance(result, Successor):
+        return {"kind": "completed", "result": None, "changes": {"successor": {"payload": result.payload}}}
+    if context._successor is not None:
+        raise DoNotRetry("the handler must return the value of continue_as_new")
+    try:
+        return {"kind": "completed", "result": context._handler.result.dump_checked(result, "result")}
+    except ConclaveError as error:
+        raise DoNotRetry(f"the handler has returned, but its {error}") from error

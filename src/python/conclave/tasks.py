@@ -1,0 +1,111 @@
+"""Task types, the options of a task, and the addresses of messages."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import timedelta
+from typing import Any, Generic, TypedDict, TypeVar
+
+from ._values import Json, codec_for, plain
+from .errors import invalid, milliseconds
+
+P = TypeVar("P")
+R = TypeVar("R")
+
+#: A `timedelta`, or a number of seconds.
+Duration = timedelta | float
+
+_NO_START: Any = object()
+
+
+class TaskType(Generic[P, R]):
+    """A type's name, payload and result. `App` makes these; make one yourself for a type that is handled elsewhere."""
+
+    def __init__(self, name: str, *, payload: type[P] | Any = Any, result: type[R] | Any = Any, version: int = 1):
+        if not isinstance(name, str) or not name:
+            raise invalid("type", "must be a task type, or the name of one")
+        if type(version) is not int or version < 1:
+            raise invalid("version", "must be a whole number from 1")
+        self.name = name
+        self.version = version
+        self.payload = codec_for(payload, f"the payload of {name}")
+        self.result = codec_for(result, f"the result of {name}")
+
+    def __repr__(self) -> str:
+        return f"<task type {self.name}, version {self.version}>"
+
+
+class TaskOptions(TypedDict, total=False):
+    """The options of a task in TypeScript, in Python's spelling. `timeout` is `runTimeoutMs`."""
+
+    name: str
+    once: bool
+    replaces: bool
+    idempotency_key: str
+    priority: int
+    max_retries: int
+    timeout: Duration
+    delay: Duration
+    expires: Duration
+    group: str
+    tags: Sequence[str]
+    capabilities: Sequence[str]
+    agent: str
+    keep_output: bool
+
+
+_WIRE_NAMES = {
+    "idempotency_key": "idempotencyKey",
+    "max_retries": "maxRetries",
+    "timeout": "runTimeoutMs",
+    "delay": "delayMs",
+    "expires": "expiresMs",
+    "capabilities": "requiredCapabilities",
+    "keep_output": "keepOutput",
+}
+
+
+def type_of(given: "TaskType[P, R] | str") -> TaskType[P, R]:
+    return given if isinstance(given, TaskType) else TaskType(given)
+
+
+def task_fields(type: TaskType[Any, Any], payload: object, options: Mapping[str, object]) -> Json:
+    """A task on the wire, without its `type`. Raises `INVALID`; the leader checks the values of the options."""
+    fields: Json = {"payload": type.payload.dump_checked(payload, "payload")}
+    for key, value in options.items():
+        if key not in TaskOptions.__annotations__:
+            raise invalid(key, f"is not an option of a task; those are {', '.join(TaskOptions.__annotations__)}")
+        name = _WIRE_NAMES.get(key, key)
+        if value is not None:
+            fields[name] = milliseconds(value, key) if name.endswith("Ms") else plain.dump(value, key)
+    return fields | {"minVersion": type.version} if type.version > 1 else fields
+
+
+@dataclass(frozen=True)
+class Address:
+    """The recipient of a message. Make one with `named`."""
+
+    to: Json
+    #: The other fields of the message on the wire.
+    fields: Json
+
+
+def named(type: TaskType[Any, Any] | str, name: str, *, or_start: object = _NO_START) -> Address:
+    """The open task of this type and name. If there is none, a message starts it with the payload `or_start`."""
+    type = type_of(type)
+    if not isinstance(name, str) or not name:
+        raise invalid("name", "must be a string that is not empty")
+    fields: Json = {"minVersion": type.version} if type.version > 1 else {}
+    if or_start is not _NO_START:
+        fields["orStart"] = task_fields(type, or_start, {})
+    return Address({"type": type.name, "name": name}, fields)
+
+
+def actor_address(type: str, name: str) -> Address:
+    # These retries outnumber the crashes after which an actor rejects a call.
+    return Address(named(type, name).to, {"orStart": {"maxRetries": 5}})
+
+
+def call_message(method: str, argument: object) -> Json:
+    if not isinstance(method, str) or not method:
+        raise invalid("method", "must be the name of a method")
+    return {"type": method} if argument is None else {"type": method, "argument": argument}

@@ -1,0 +1,168 @@
+"""Tests a handler without a server."""
+
+import asyncio
+import contextvars
+import inspect
+import itertools
+import math
+from collections.abc import Iterable, Mapping
+from datetime import UTC, datetime
+from typing import Any, Generic, TypeVar
+
+from . import _loop
+from ._operations import Call, Operation, Receive, Reply, Request, Sleep, Step
+from ._output import Try, current_try
+from ._stored_errors import restored_error, stored_error
+from ._values import Json, Mismatch, plain
+from .app import Handler
+from .context import Context, completion
+from .errors import RetryLater
+
+P = TypeVar("P")
+R = TypeVar("R")
+
+
+class WouldWait(BaseException):
+    """The handler waits for something that the test has not given. No `except Exception` hides this."""
+
+
+class FakeContext(Generic[P, R]):
+    """
+    Runs a handler once, on any event loop. Steps run, and are retried without a pause. Their results and errors pass
+    through their stored form. Waits end at once, and advance `now`.
+
+    `results` replaces the steps, children and requests of these names with a value, an exception, or a function, which
+    gets the step's arguments, the payload or the message. `messages` are in the mailbox from the start.
+    """
+
+    def __init__(
+        self,
+        handler: Handler[P, R],
+        *,
+        results: Mapping[str, object] | None = None,
+        messages: Iterable[object] = (),
+        now: datetime = datetime(2026, 1, 1, tzinfo=UTC),
+        name: str | None = None,
+        start_version: int | None = None,
+    ) -> None:
+        self._handler = handler
+        self._results = dict(results or {})
+        self._messages = [plain.dump(each, "message") for each in messages]
+        self._assignment = {"id": "TEST", "attempt": 1, "name": name, "startVersion": start_version or handler.version}
+        self._pieces: list[tuple[Json, Try | None]] = []
+        self.time = now.timestamp() * 1000
+        self.is_cancelled = False
+        #: The names of the operations, in the order in which they have begun.
+        self.names: list[str] = []
+        #: By the name of its `accept`, each reply as JSON, or the rejection.
+        self.answers: dict[str, Any] = {}
+        self.progress: Json | None = None
+        #: The payload of `continue_as_new`, as JSON.
+        self.successor: Any = None
+
+    @property
+    def output(self) -> list[Any]:
+        """What the handler has written, without what a retried step has withdrawn."""
+        return [each["value"] for each, of in self._pieces if "value" in each and not (of and of.is_withdrawn)]
+
+    @property
+    def logs(self) -> list[str]:
+        return [each["text"] for each, _ in self._pieces if each["kind"] == "log"]
+
+    async def run(self, payload: P | None = None) -> R:
+        """Returns the handler's result, or None if it continues as new. Raises what it raises."""
+        handler = self._handler
+        context = Context(handler, self, self._assignment)
+        given = handler.payload.load(handler.payload.dump(payload, "payload"), "payload")
+        result = await _loop.call(handler.function, context, *([given] if handler.takes_payload else []))
+        report = completion(context, result)
+        if "changes" in report:
+            self.successor = report["changes"]["successor"]["payload"]
+            return None  # type: ignore[return-value]
+        return handler.result.load(report["result"], "result")  # type: ignore[no-any-return]
+
+    def write(self, piece: Json) -> None:
+        self._pieces.append((piece, current_try.get()))
+
+    def set_progress(self, progress: Json) -> None:
+        self.progress = progress
+
+    async def perform(self, operation: Operation) -> Any:
+        name = operation.name
+        if (outer := current_try.get()) is not None:
+            raise _Mistake(f"{operation.kind} {name} begins inside step {outer.step}")
+        if name in self.names:
+            raise _Mistake(f"the name {name} is used for two operations")
+        self.names.append(name)
+        await asyncio.sleep(0)
+        match operation:
+            case Step():
+                return operation.codec.load(operation.codec.dump(await self._step(operation), "result"), "result")
+            case Call() | Request():
+                return await self._other_task(operation)
+            case Receive():
+                return self._receive(operation)
+            case Sleep():
+                self.time = max(self.time, operation.until_after(self.time))
+            case Reply():
+                value = operation.answer["value"]
+                answer = restored_error(value) if "isError" in operation.answer else value
+                self.answers.setdefault(name.rpartition(" (")[0], answer)
+        return None
+
+    async def _given(self, name: str, *arguments: object) -> Any:
+        given = self._results[name]
+        if isinstance(given, Exception):
+            raise given
+        result = given(*arguments) if callable(given) else given
+        return await result if inspect.isawaitable(result) else result
+
+    async def _step(self, step: Step) -> Any:
+        for number in itertools.count(1):
+            current = Try(step.name, f"TEST/{step.name}", number, round(self.time))
+            context = contextvars.copy_context()
+            context.run(current_try.set, current)
+            is_given = step.name in self._results
+            work = self._given(step.name, *step.arguments) if is_given else _loop.call(step.function, *step.arguments)
+            try:
+                return await asyncio.create_task(work, context=context)
+            except RetryLater:
+                raise
+            except Exception as error:
+                # A step without a limit of tries must not hang the test.
+                if not step.has_retry(error, number) or (step.tries.retries == math.inf and number == 100):
+                    raise restored_error(stored_error(error), step.errors).with_traceback(error.__traceback__) from None
+            current.is_withdrawn = True
+
+    async def _other_task(self, operation: Call | Request) -> Any:
+        if operation.name not in self._results:
+            raise WouldWait(f"{operation.note}; give its outcome in results")
+        sent = operation.task["payload"] if isinstance(operation, Call) else operation.send["message"]
+        try:
+            result = await self._given(operation.name, sent)
+        except Exception as error:
+            stored = stored_error(error)
+            if isinstance(operation, Request):
+                return operation.result({"status": "rejected", "value": stored}, {})
+            failure = {"id": "CHILD", "status": "failed", "error": stored}
+            return operation.result({"failure": failure}, {})
+        return operation.codec.load(operation.codec.dump(result, "result"), "result")
+
+    def _receive(self, receive: Receive) -> Any:
+        for message in list(self._messages):
+            type = message.get("type") if isinstance(message, dict) else None
+            if receive.types is None or type in receive.types:
+                self._messages.remove(message)
+                try:
+                    return receive.result(message, {"message": {"number": 0}})
+                except Mismatch:
+                    if not receive.accepts:
+                        raise
+        if receive.timeout_ms is None:
+            raise WouldWait(f"{receive.note}; give one in messages")
+        self.time += receive.timeout_ms
+        return None
+
+
+class _Mistake(BaseException):
+    """A worker fails the task for this, whatever the handler catches."""
