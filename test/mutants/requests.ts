@@ -10,7 +10,10 @@ export const requests: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-requests.ts',
     find: 'if (!mayBeRunning(task)) renewAnswer',
     replace: 'renewAnswer',
-    tests: of('workflows/failed-callees', 'an answer that comes while the caller runs'),
+    tests: of(
+      'workflows/failed-callees',
+      'an answer that comes while the caller runs waits for the end of that attempt',
+    ),
   },
   {
     rule,
@@ -18,7 +21,10 @@ export const requests: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-requests.ts',
     find: 'if (!mayBeRunning(task)) renewAnswer(state, task, listed);',
     replace: '',
-    tests: of('workflows/failed-callees', 'a caller that is retried 180000 ms'),
+    tests: of(
+      'workflows/failed-callees',
+      'a caller that is retried 180000 ms after its callee gets the answer',
+    ),
   },
   {
     rule,
@@ -26,7 +32,10 @@ export const requests: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-requests.ts',
     find: "state.tasks.head(request.id)?.status !== 'failed' &&",
     replace: '',
-    tests: of('workflows/failed-callees', 'a caller that is retried first'),
+    tests: of(
+      'workflows/failed-callees',
+      'a caller that is retried first is warned, and loses nothing by failing again',
+    ),
   },
   {
     rule,
@@ -34,7 +43,7 @@ export const requests: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-requests.ts',
     find: ' || caller.isTold === true) return;',
     replace: ') return;',
-    tests: of('workflows/failed-callees', 'a callee that fails again'),
+    tests: of('workflows/failed-callees', 'a callee that fails again keeps the request for its next retry'),
   },
   {
     rule,
@@ -42,7 +51,7 @@ export const requests: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-requests.ts',
     find: 'if (state.format < formatFor.lateAnswers) return;',
     replace: '',
-    tests: of('workflows/failed-callees', 'in format 5'),
+    tests: of('workflows/failed-callees', 'in format 5 the failure is final'),
   },
   {
     rule,
