@@ -13,7 +13,7 @@ export async function startHttpServer(options: HttpOptions = {}): Promise<Runnin
   if (isBundled())
     throw new ConclaveError(
       'INVALID',
-      'startHttpServer cannot run from a bundle, because it loads files of its package: mark the package external (esbuild: --external:conclave)',
+      'startHttpServer cannot run from a bundle, because it loads files of its package: mark the package external (esbuild: --external:conclave; Next.js: serverExternalPackages)',
     );
   const { serve } = await import('./server.ts');
   return serve(options);

@@ -22,7 +22,9 @@ test('the package requires only its own files, Node modules and dependencies, an
     .filter((file) => !file.startsWith('./') && !isBuiltin(file))
     .map((file) => file.split('/')[0]);
   expect(new Set(packages)).toEqual(new Set(['msgpackr', 'nats', 'pino', 'xstate']));
-  const threads = calls.filter(({ name, first }) => name === 'Worker' && first['type'] === 'Identifier');
+  const threads = calls.filter(
+    ({ name, first }) => name === 'Worker' && first['type'] !== 'ObjectExpression',
+  );
   expect(threads).toEqual([]);
 });
 
@@ -32,13 +34,18 @@ interface Call {
   readonly first: Readonly<Record<string, unknown>>;
 }
 
+/** In the built package, Node's `Worker` is a member of its module. */
+function nameOf({ name, property }: Readonly<Record<string, unknown>>): unknown {
+  return isRecord(property) && property['name'] === 'Worker' ? 'Worker' : name;
+}
+
 /** Calls of functions and constructors in code: not in comments, nor in texts that become code. */
 function callsIn(node: unknown, calls: Call[] = []): Call[] {
   if (typeof node !== 'object' || node === null) return calls;
   if (isRecord(node) && Array.isArray(node['arguments'])) {
     const { callee } = node;
     const [first] = node['arguments'] as readonly unknown[];
-    if (isRecord(callee) && isRecord(first)) calls.push({ name: callee['name'], first });
+    if (isRecord(callee) && isRecord(first)) calls.push({ name: nameOf(callee), first });
   }
   for (const child of Object.values(node)) callsIn(child, calls);
   return calls;

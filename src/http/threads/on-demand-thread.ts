@@ -70,7 +70,8 @@ export class OnDemandThread<Remote> {
 
   #start(): Running<Remote> {
     const { url, data, job, local } = this.#options;
-    const worker = new Worker(url, { workerData: data });
+    // Turbopack takes `new Worker(url)` for an import of every file in the package's folder, and then fails on the declarations.
+    const worker = Reflect.construct(Worker, [url, { workerData: data }]);
     const calls = new PortCalls<Remote>(worker, local);
     const end = (error: Error): void => {
       if (this.#running?.worker === worker) this.#running = null;
