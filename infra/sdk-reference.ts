@@ -67,7 +67,14 @@ const sources = [
 
 /** Sections of calls. Each lists functions, or a class or interface with the variable name that the examples use for it. */
 const called: readonly (readonly [heading: string, ...(readonly [declaration: string, as: string])[]])[] = [
-  ['Entry points', ['joinFleet', ''], ['connectFleet', ''], ['defineTask', ''], ['defineWorkflow', '']],
+  [
+    'Entry points',
+    ['joinFleet', ''],
+    ['connectFleet', ''],
+    ['lazyFleet', ''],
+    ['defineTask', ''],
+    ['defineWorkflow', ''],
+  ],
   ['TaskType', ['TaskType', 'type']],
   ['Fleet', ['Fleet', 'fleet']],
   ['TaskHandle', ['TaskHandle', 'task']],
@@ -296,7 +303,8 @@ export function sdkReference(): string {
   };
   const call = (name: string, node: ts.Node): string => {
     const example = examples.get(name);
-    if (example === undefined) missing.push(`${name} has no test in ${examplesFile}`);
+    // The simulation has no `lazyFleet`, since its connections need no server.
+    if (example === undefined && name !== 'lazyFleet') missing.push(`${name} has no test in ${examplesFile}`);
     if (shownWithExample.has(name))
       return `#### ${name}\n\n${wordsOf(node, name)}\n\n\`\`\`ts\n${example ?? ''}\n\`\`\``;
     return `#### ${name}\n\n\`${name}(${parametersOf(node)})\`: ${wordsOf(node, name)}`;

@@ -49,7 +49,7 @@ export {
   type PrivateServer,
   type PrivateServerOptions,
 } from './nats/server/private-server.ts';
-export { connectFleet } from './sdk/connect.ts';
+export { connectFleet, lazyFleet } from './sdk/connect.ts';
 export { readDeployments, replayLedger } from './sdk/archive/replay.ts';
 export type { Deployment, DeploymentHistory } from './runtime/reads/past/deployments.ts';
 export type { Replayed, ReplayOptions } from './sdk/archive/replay-archive.ts';

@@ -1,7 +1,7 @@
 /** Connects a client to a fleet on NATS. */
 import { DEFAULT_FLEET, DEFAULT_SERVERS } from './options/defaults.ts';
 import { realClock } from '../nats/clock.ts';
-import { openNatsPorts, type NatsPortsOptions } from '../nats/ports.ts';
+import { openNatsPorts, type NatsPorts, type NatsPortsOptions } from '../nats/ports.ts';
 import { realRandom } from '../nats/random.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import { Fleet } from './fleet.ts';
@@ -13,6 +13,7 @@ import {
   settingsOf,
   type ConnectOptions,
 } from './options/options.ts';
+import { LazyBus } from './requests/lazy-bus.ts';
 import { untraced } from './tasks/tracing.ts';
 import { given } from '../domain/base/fields.ts';
 
@@ -21,23 +22,50 @@ import { given } from '../domain/base/fields.ts';
  * the first call does.
  */
 export async function connectFleet(options: ConnectOptions = {}): Promise<Fleet> {
-  checkConnect(options, connectNames);
-  settingsOf(options.settings);
-  const log = options.log ?? defaultLog('client');
-  const id = realRandom.id();
-  const ports = await untraced(options.openTelemetry, () =>
-    openNatsPorts(addressOf(options, { role: 'client', id, log })),
-  );
+  const { log, open } = clientOf(options);
+  const ports = await open();
   const { bus } = ports;
   return new Fleet({ bus, clock: realClock, random: realRandom }, options.fleet ?? DEFAULT_FLEET, {
     ...fleetOptionsOf(options),
     log,
-    fault: () =>
-      bus.lacksJetStream && options.jetstreamDomain === undefined
-        ? 'the NATS server has JetStream off, and the ledger is a JetStream stream'
-        : (bus.impairment?.message ?? null),
+    fault: () => faultOf(bus, options),
     onClose: () => ports.close(),
   });
+}
+
+/**
+ * Returns a client that connects at its first use, so that a module can make one when it is imported, also during a build. Throws
+ * `INVALID`. A call waits for the connection for up to `timeoutMs`, and then throws `NO_NATS`; refused credentials throw `FORBIDDEN` at
+ * once. Later calls try again.
+ */
+export function lazyFleet(options: ConnectOptions = {}): Fleet {
+  const { log, open } = clientOf(options);
+  const time = { clock: realClock, random: realRandom };
+  const bus = new LazyBus({ ...time, log, open });
+  const fleet = new Fleet({ ...time, bus }, options.fleet ?? DEFAULT_FLEET, {
+    ...fleetOptionsOf(options),
+    log,
+    untilOpen: (timeoutMs) => bus.untilOpen(timeoutMs),
+    fault: () => bus.opened && faultOf(bus.opened, options),
+    onClose: () => bus.close(),
+  });
+  bus.beginUse();
+  return fleet;
+}
+
+/** Throws `INVALID`. */
+function clientOf(options: ConnectOptions): { readonly log: Log; readonly open: () => Promise<NatsPorts> } {
+  checkConnect(options, connectNames);
+  settingsOf(options.settings);
+  const log = options.log ?? defaultLog('client');
+  const address = addressOf(options, { role: 'client', id: realRandom.id(), log });
+  return { log, open: () => untraced(options.openTelemetry, () => openNatsPorts(address)) };
+}
+
+function faultOf(bus: NatsPorts['bus'], { jetstreamDomain }: ConnectOptions): string | null {
+  return bus.lacksJetStream && jetstreamDomain === undefined
+    ? 'the NATS server has JetStream off, and the ledger is a JetStream stream'
+    : (bus.impairment?.message ?? null);
 }
 
 /** Extracts the NATS address and credentials from the options. */

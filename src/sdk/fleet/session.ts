@@ -7,7 +7,7 @@ import type { Dependencies } from '../../runtime/messaging/dependencies.ts';
 import type { EventKind } from '../../wire/views/event-kinds.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { pollOutcomes, type OutcomePoller } from '../requests/outcome-poller.ts';
-import { Caller } from '../requests/caller.ts';
+import { Caller, type CallerOptions } from '../requests/caller.ts';
 import { subscribeToEvents, type EventPlace, type Item } from '../requests/event-subscription.ts';
 import type { RequestDefaults } from '../requests/request-defaults.ts';
 import { Submits } from '../requests/submits.ts';
@@ -26,6 +26,7 @@ export interface FleetOptions {
   readonly wait?: Awaiter;
   /** Returns a locally known reason why the ledger is unusable, or null. */
   readonly fault?: () => string | null;
+  readonly untilOpen?: CallerOptions['untilOpen'];
   readonly openTelemetry?: OpenTelemetryApi;
   readonly log?: Log;
   readonly onClose?: () => Promise<void>;
@@ -76,6 +77,7 @@ export class FleetSession {
       requestWindowMs: this.defaults.requestWindowMs,
       electionPatienceMs: options.timeoutMs === undefined ? ELECTION_PATIENCE_MS : 0,
       wait: this.wait,
+      untilOpen: options.untilOpen,
       ...(options.fault === undefined ? {} : { fault: options.fault }),
     });
     // `closed` is permanent: the connection's owner closed it.

@@ -57,6 +57,8 @@ export interface CallerOptions {
   readonly wait?: Awaiter;
   /** Returns a locally known reason why the ledger is unusable, or null. */
   readonly fault?: () => string | null;
+  /** For a bus that connects at its first use: waits this long at most for the connection. Returns null once that has been opened. */
+  readonly untilOpen?: ((timeoutMs: number) => Promise<void> | null) | undefined;
 }
 
 export interface AskOptions {
@@ -252,6 +254,9 @@ export class Caller {
     const { wait = this.#options.wait ?? plainAwait } = options;
     const { subject, body } = addressed(subjects, operation, request);
     const deadline = ports.clock.now() + (options.timeoutMs ?? this.#options.timeoutMs);
+    // How a request is sent depends on the broker's limit for messages, which only a connection knows.
+    const opening = this.#options.untilOpen?.(deadline - ports.clock.now()) ?? null;
+    if (opening !== null) await this.#opened(operation, opening);
     const mayUpload = takesUploads(operation) && isKnown === undefined;
     let data: Uint8Array;
     try {
@@ -296,6 +301,14 @@ export class Caller {
       if (older !== null) return this.#ask(operation, older as RequestBody<V>, options, isKnown);
       throw atCall(error);
     }
+  }
+
+  /** Throws the reason why the connection was not opened, or why the client has closed meanwhile. */
+  async #opened(operation: OperationName, opening: Promise<void>): Promise<void> {
+    const failed = await opening.then(() => null, problemOf);
+    const why = this.#end ?? failed;
+    if (why !== null)
+      throw errorOf({ ...why, message: why.message + fateOf({ operation, triesInDoubt: 0 }) });
   }
 
   /** Sends the request, and retries until a reply, a permanent refusal or the deadline. `previous` is the outcome of the try before. */
