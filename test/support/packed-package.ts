@@ -23,16 +23,16 @@ export async function packedArchive(): Promise<string> {
 }
 
 /**
- * Gives `project` the `node_modules` of a project that depends on the package and on nothing else. `project` must be outside the
+ * Gives `project` the `node_modules` of a project that depends on the package and on `others`. `project` must be outside the
  * checkout, or Node would also find the checkout's packages.
  */
-export async function installPackage(project: string): Promise<void> {
+export async function installPackage(project: string, others: readonly string[] = []): Promise<void> {
   const archive = await packedArchive();
-  const modules = join(archive, '../installed-modules');
+  const modules = join(archive, `../modules-${createHash('sha1').update(others.join()).digest('hex')}`);
   await makeOnce(modules, async (cwd) => {
     writeFileSync(join(cwd, 'package.json'), '{ "name": "theirs", "private": true }');
     const flags = ['--prefer-offline', '--ignore-scripts', '--engine-strict', '--no-audit'];
-    await execa('npm', ['install', ...flags, archive], { cwd });
+    await execa('npm', ['install', ...flags, archive, ...others], { cwd });
     return join(cwd, 'node_modules');
   });
   mkdirSync(project, { recursive: true });

@@ -6,12 +6,12 @@ import { programOf } from '../../src/cli/command-line.ts';
 import { blocksByHeading, documents, root, textOf } from '../support/docs.ts';
 
 const examples = readdirSync(join(root, 'examples'), { recursive: true, encoding: 'utf8' })
-  .filter((name) => name.endsWith('.ts'))
+  .filter((name) => /\.tsx?$/.test(name))
   .map((name) => withoutIndent(textOf(`examples/${name}`)));
-/** What people copy. The rest of the reference comes from docstrings, and test/package/start-pages.test.ts runs the first pages and the web service, as test/e2e/order-page.test.ts runs the browser's guide. */
+/** What people copy. The rest of the reference comes from docstrings, and test/package/start-pages.test.ts runs the first pages and the web service, as test/e2e/order-page.test.ts runs the browser's guide and test/package/frameworks.test.ts the recipes for NestJS and Hono. */
 const toCopy = documents.filter(
   (path) =>
-    !/^(README|docs\/(start\/|reference\/|guides\/(browser|web-service)))/.test(path) ||
+    !/^(README|docs\/(start\/|reference\/|guides\/(browser|web-service|nest-and-hono)))/.test(path) ||
     /\/(sdk|machines|actors)\.md$/.test(path),
 );
 const program = programOf(false);

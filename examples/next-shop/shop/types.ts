@@ -1,0 +1,34 @@
+/** The shop's actors and its workflow, without their code. The server imports these, and pages import only their types. */
+import { declareActor, defineWorkflow } from 'conclave';
+import { z } from 'zod';
+import { products, type Product } from './catalog.ts';
+
+export class TooMany extends Error {}
+export class CardDeclined extends Error {}
+
+const product = z.enum(products);
+
+export const cart = declareActor('cart', {
+  state: () => ({ items: [] as Product[] }),
+  methods: {
+    add: { argument: product },
+    remove: { argument: product },
+    take: { result: z.array(product) },
+    putBack: { argument: z.array(product) },
+  },
+  // The key lets the class survive the minifier.
+  errors: { TooMany },
+  idleMs: 30 * 86_400_000,
+});
+
+export const checkout = defineWorkflow('checkout', {
+  payload: z.object({ cart: z.string() }),
+  messages: z.object({ type: z.literal('pay'), card: z.string().max(30) }),
+  errors: { CardDeclined },
+});
+
+/** What a checkout writes to its output. */
+export interface Progress {
+  readonly stage: 'unpaid' | 'declined' | 'working' | 'done';
+  readonly text: string;
+}
