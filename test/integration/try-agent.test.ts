@@ -25,6 +25,11 @@ writeFileSync(
        return [saved.kept ?? payload, await receive('message')];
      },
      tell: ({ payload }, { write }) => payload.forEach((value) => write(value)),
+     half: (_, { progress, signal }) => (progress(0.5), sleep(600_000, null, { signal })),
+     flow: async (_, { receive, step }) => {
+       const first = await receive('first');
+       return [await step('echo', () => first), await receive('second')];
+     },
    };
    export const vote = () => 'approve';`,
 );
@@ -67,7 +72,7 @@ describe('a correct agent', () => {
 });
 
 test.concurrent('the checks of a feature are skipped without the feature, or without its task type', async () => {
-  const unannounced = flawedAgent({ find: "['durable', 'output']", instead: "['output']", told: '' });
+  const unannounced = flawedAgent({ find: "['durable', ", instead: '[', told: '' });
   const unhandled = flawedAgent({ find: '  tell: ', instead: '  other: ', told: '' });
   expect(await tried(['--check', 'K21'], unannounced)).toEqual({
     K21: 'it does not announce the feature durable',

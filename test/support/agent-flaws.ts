@@ -110,6 +110,9 @@ export const agentFlaws: Readonly<Record<string, Flaw>> = {
   },
   K25: { find: ', output: { pieces: pieces.length }', instead: '', told: 'its report must have `output`' },
   K26: { find: 'pieces.slice(after)', instead: 'pieces', told: 'asked for the pieces after 1, it answered' },
+  K27: { find: 'share: 0.5, agoMs: 0', instead: 'share: 0.5', told: 'agoMs' },
+  K28: { find: 'after: 1, order: 2', instead: 'after: 0, order: 2', told: 'the record echo must have' },
+  K29: { find: '[echo.value, data]', instead: '[data, data]', told: 'not ["recorded",' },
 };
 
 const source = readFileSync(join(import.meta.dirname, 'plain-agent.mjs'), 'utf8');

@@ -36,6 +36,23 @@ const handlers = {
     nc.publish(`conclave.${fleet}.output.${task.id}.${id}`, json.encode({ attempt: task.attempt, pieces }));
     task.end = { kind: 'completed', result: null, output: { pieces: pieces.length } };
   },
+  half: (_payload, signal, task) => {
+    task.progress = { share: 0.5, agoMs: 0 };
+    return sleep(600_000, null, { signal });
+  },
+  flow: async (_payload, _signal, task) => {
+    const { saved, messages } = await stateOf(task);
+    const [{ number: read, at, type, data }] = messages;
+    const echo = saved.find(({ name }) => name === 'echo');
+    const message = { number: read, at, type };
+    const values = [
+      { name: 'first', kind: 'receive', value: data, journal: { after: 0, order: 1, message } },
+      { name: 'echo', kind: 'step', value: data, journal: { after: 1, order: 2 } },
+      { name: 'second', kind: 'receive', value: { since: at }, journal: { after: 2 } },
+    ];
+    if (echo !== undefined) return [echo.value, data];
+    task.end = { kind: 'suspended', wake: {}, changes: { values, read: [read] } };
+  },
 };
 const profile = {
   handles: Object.keys(handlers),
@@ -50,7 +67,7 @@ const running = new Map();
 const ended = new Set();
 const ballots = new Map();
 const written = new Map();
-const features = ['durable', 'output'];
+const features = ['durable', 'output', 'journal'];
 let isMember = false;
 let term = 0;
 let intervalMs = 1_000;
@@ -76,7 +93,11 @@ async function join() {
 
 function beat() {
   number += 1;
-  const attempts = [...running.values()].map(({ task }) => ({ id: task.id, attempt: task.attempt }));
+  const attempts = [...running.values()].map(({ task }) => ({
+    id: task.id,
+    attempt: task.attempt,
+    progress: task.progress,
+  }));
   const said = { incarnation, number, intervalMs, running: attempts, reportsPending: 0, features };
   nc.publish(`conclave.${fleet}.agent.heartbeat.${id}`, json.encode(said));
   setTimeout(beat, intervalMs);

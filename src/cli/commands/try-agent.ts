@@ -20,9 +20,11 @@ The agent must handle three task types:
   echo     returns its payload
   slow     takes payload.ms milliseconds, or until it is stopped
   fail     fails with the text payload.message
-An agent that announces the feature durable or output is checked for it, if it also handles:
+It is also checked for its progress and the features durable, output and journal, if it has them and handles:
   keep     saves its payload as "kept" unless that is saved, waits for a message, and returns [kept, message]
   tell     writes each item of its payload, a list, as output
+  half     reports the progress 0.5, and runs until it is stopped
+  flow     receives "first", returns that message from the step "echo", receives "second", and returns [echo, second]
 --timeout sets how long to wait for each message. The guide "An agent in another language" explains the rules.`;
 
 export function addTryAgent(program: Command): void {

@@ -10,7 +10,7 @@ export interface Check {
   /** The check measures time, so a failure is retried in case the machine was busy. Default false. */
   readonly isTimed?: boolean;
   /** The check applies only to an agent that announces this feature and handles this type. */
-  readonly needs?: { readonly feature: AgentFeature; readonly type: TrialType };
+  readonly needs?: { readonly feature?: AgentFeature; readonly type: TrialType };
   /** Throws `Broken` if the agent violates the rule. */
   readonly run: (trial: Trial) => Promise<void>;
 }

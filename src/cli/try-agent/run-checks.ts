@@ -1,5 +1,6 @@
 /** Runs the checks in sequence. The agent process is reused until a check fails or needs a new one. */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { recordChecks } from './record-checks.ts';
 import { Broken, Trial, type TrialOptions } from './trial.ts';
 import type { Check } from './check.ts';
 import { featureChecks } from './feature-checks.ts';
@@ -8,7 +9,13 @@ import type { ShownMessage } from './scripted-leader.ts';
 import { workChecks } from './work-checks.ts';
 
 /** All checks, in the order of their ids. */
-export const checks: readonly Check[] = [...arrivalChecks, ...workChecks, ...endingChecks, ...featureChecks];
+export const checks: readonly Check[] = [
+  ...arrivalChecks,
+  ...workChecks,
+  ...endingChecks,
+  ...featureChecks,
+  ...recordChecks,
+];
 
 /** The result of one check. */
 export interface Result {
@@ -67,7 +74,7 @@ async function lackOf({ needs }: Check, trial: Trial): Promise<string | null> {
   if (needs === undefined) return null;
   await trial.joined();
   const heartbeat = await trial.until('send a heartbeat', () => trial.leader.heartbeats.at(-1));
-  if (heartbeat.value.features?.includes(needs.feature) !== true)
+  if (needs.feature !== undefined && heartbeat.value.features?.includes(needs.feature) !== true)
     return `it does not announce the feature ${needs.feature}`;
   return trial.join.profile.handles.includes(needs.type) ? null : `it does not handle the type ${needs.type}`;
 }

@@ -37,7 +37,7 @@ export interface TrialOptions {
 type Joining = Extract<JoinMessage, { kind: 'join' }>;
 export type Outcome = Exclude<SentReport, { kind: 'started' | 'saved' | 'late' | 'wrote' }>;
 /** The task types that the checks assign. */
-export type TrialType = 'echo' | 'slow' | 'fail' | 'keep' | 'tell';
+export type TrialType = 'echo' | 'slow' | 'fail' | 'keep' | 'tell' | 'half' | 'flow';
 
 /** An attempt that the agent was given. */
 export interface GivenAttempt {
