@@ -28,7 +28,7 @@ MINUTES ?= 5
 # For `bench`: ROWS selects rows (batches,single), WITH selects contestants (0.3.0, bullmq, graphile-worker, jetstream, etcd,
 # limit), and ROUNDS is the number of turns of each contestant (default: 7). For `bench-memory`, ROWS selects payloads, or `machines` and `conversations`.
 
-.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-python python-release test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-console pictures graph release-notes release-image
+.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-python python-release test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-python bench-console pictures graph release-notes release-image
 
 help:
 	@awk 'BEGIN { FS = ":.*## " } /^##@ / { printf "\n%s\n", substr($$0, 5) } /^[a-z0-9-]+:.*## / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -191,6 +191,11 @@ bench-memory: build ## measure the peak memory of a full fleet (minutes; ROWS, S
 bench-backup: build ## compare the time and memory of a backup and a restore of 1 GiB with the nats command (minutes; Linux; ROWS, ROUNDS)
 	infra/scripts/setup-nats-command.sh
 	ROUNDS='$(ROUNDS)' node dist/bench/backup.js $(subst $(comma), ,$(ROWS))
+
+bench-python: build $(venv)/.conclave-stamp ## compare the steps a second of the Python package with DBOS for Python (minutes; ROUNDS, SECONDS_PER_TURN)
+	@infra/scripts/setup-rivals.sh
+	$(venv)/bin/pip install --quiet --disable-pip-version-check dbos==3.9.0
+	node --import ./test/support/typescript.mjs bench/python/main.ts $(venv)/bin/python '$(ROUNDS)' '$(SECONDS_PER_TURN)'
 
 bench-console: build ## measure the console with 10,000 agents and with 200,000 runs, and the time to show a new leader and a past state (minutes)
 	node dist/bench/console.js
