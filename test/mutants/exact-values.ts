@@ -15,6 +15,14 @@ export const exactValues: readonly Mutant[] = [
   },
   {
     rule: 'exact values',
+    breaks: 'a handler follows the records of another language',
+    file: 'src/sdk/steps/journal/value-mode.ts',
+    find: 'saved.get(LANGUAGE_RECORD)',
+    replace: "saved.get('')",
+    tests: of('workflows/exact-values', 'a task diverges on the records of another language'),
+  },
+  {
+    rule: 'exact values',
     breaks: 'an agent that ignores marks gets a task that has them',
     file: 'src/domain/placement/pending-task.ts',
     find: "if (needsExactValues(task)) features.push('exactValues');",

@@ -4,6 +4,7 @@ import { createMachine, sendTo } from 'xstate';
 import { z } from 'zod';
 import { defineActor, defineTask } from '../../src/index.ts';
 import { defineMachine, fromTask, named } from '../../src/machines/index.ts';
+import { workflowOf } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { fakeActor, fakeContext, fakeRequest, fakeTask } from '../../src/simulation/index.ts';
 import { foreignAgent } from '../simulation/support/foreign-agent.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
@@ -311,6 +312,24 @@ describe('never falls back to JSON', () => {
     expect(agent.running).toEqual([]);
     expect(JSON.stringify(await simulation.fleet.explain(task.id))).toContain('exactValues');
   });
+});
+
+test('a task diverges on the records of another language', async () => {
+  const effects = [];
+  const { fleet, pass, worker, agentOf } = await stage({
+    work: async (_task, context) => {
+      await workflowOf(context).commit({ values: [{ name: '(language)', kind: 'part', value: 'python' }] });
+      await context.receive('go');
+    },
+  });
+  const task = await fleet.submit({ type: 'work' });
+  await pass(MINUTE);
+  await agentOf('ada').leave();
+  await worker('bob', { work: (_task, { step }) => step('act', () => void effects.push('act')) });
+  await task.send('go');
+  await pass(MINUTE);
+  expect((await fleet.task(task.id)).diverged?.message).toContain('another language');
+  expect(effects).toEqual([]);
 });
 
 describe('a handler with other values', () => {
