@@ -89,4 +89,4 @@ const agent = await joinFleet({
           ...Object.entries(handlers).map(([type, handler]) => defineWorkflow(type).handle(handler)),
         ],
 });
-console.log('joined');
+process.stdout.write('joined\n');

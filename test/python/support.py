@@ -53,14 +53,19 @@ class Cluster(contextlib.ExitStack):
 
     def __init__(self, folder, config="", scheme="nats"):
         super().__init__()
-        self.folder = folder
         (folder / "nats.conf").write_text(config)
         own = ROOT / ".local/bin/nats-server"
         program = os.environ.get("CONCLAVE_NATS_SERVER") or (own if own.exists() else shutil.which("nats-server"))
         options = ["-c", folder / "nats.conf", "-js", "-sd", folder, "--ports_file_dir", folder]
-        self.start([program, "-a", "127.0.0.1", "-p", "-1", *options], stderr=subprocess.DEVNULL)
+        self._command = [program, "-a", "127.0.0.1", *options]
+        self._server = self.start([*self._command, "-p", "-1"], stderr=subprocess.DEVNULL)
         ports = until(lambda: next((text for each in folder.glob("*.ports") if (text := each.read_text())), None))
         self.url = f"{scheme}://{json.loads(ports)['nats'][0].partition('://')[2]}"
+
+    def restart_server(self):
+        self._server.terminate()
+        self._server.wait()
+        self._server = self.start([*self._command, "-p", self.url.rpartition(":")[2]], stderr=subprocess.DEVNULL)
 
     def start(self, command, **options):
         process = self.enter_context(subprocess.Popen(command, text=True, **options))

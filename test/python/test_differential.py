@@ -71,3 +71,10 @@ def test_programs_mean_the_same_after_kills_of_the_worker_and_the_leader(tmp_pat
             worker.kill()
 
         compare(cluster, fleet, tmp_path, count, disturb)
+
+
+@pytest.mark.release
+def test_programs_mean_the_same_after_a_restart_of_nats(tmp_path):
+    with Cluster(tmp_path) as cluster, conclave.blocking.connect(cluster.url, timeout=PATIENCE) as fleet:
+        cluster.agent("only")
+        compare(cluster, fleet, tmp_path, 100, lambda _: cluster.restart_server())

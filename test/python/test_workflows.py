@@ -431,6 +431,60 @@ def test_requests_are_answered_rejected_or_refused(app, serve, fleet):
     assert [result(asked[0])[1], result(asked[1])] == ["1970-01-01T00:00:00Z", {"name": "Declined", "amount": 12}]
 
 
+def test_a_caller_that_has_failed_with_its_callee_gets_the_answer_after_both_are_retried(app, serve, fleet, cluster):
+    calls, broken = [], [True]
+
+    def book():
+        calls.append("book")
+        if broken:
+            raise conclave.DoNotRetry("the books are closed")
+
+    @app.workflow()
+    async def clerk(ctx):
+        request = await ctx.accept("booking")
+        await ctx.step("book", book)
+        await request.reply("booked")
+
+    @app.workflow()
+    async def booking(ctx, clerk: str):
+        return await ctx.request("book", clerk, "please")
+
+    serve()
+    callee = fleet.submit(clerk)
+    caller = fleet.submit(booking, callee.id, max_retries=0)
+    assert until_status(caller, "failed")["error"]["name"] == "Unanswered"
+    broken.clear()
+    for run in (callee, caller):
+        cluster.command("retry", run.id)
+    assert (result(caller), calls) == ("booked", ["book", "book"])
+
+
+def test_a_cancellation_stops_the_running_step_and_begins_no_other(app, serve, fleet):
+    events = []
+
+    async def long():
+        events.append("began")
+        try:
+            await asyncio.sleep(PATIENCE)
+        finally:
+            events.append("stopped")
+
+    @app.workflow()
+    async def abandoned(ctx):
+        try:
+            await ctx.step("long", long)
+        finally:
+            events.append("freed")
+            await ctx.step("cleanup", events.append, "cleaned")
+
+    serve()
+    run = fleet.submit(abandoned)
+    until(lambda: events)
+    run.cancel()
+    until_status(run, "cancelled")
+    assert sorted(events) == ["began", "freed", "stopped"]
+
+
 def test_a_request_to_a_task_that_ends_is_unanswered(app, serve, fleet):
     @app.workflow()
     async def rude(ctx):

@@ -47,7 +47,7 @@ class Output:
         self._on_news = on_news
         self._lock = threading.RLock()
         self._pieces: collections.deque[tuple[bytes, Try | None]] = collections.deque()
-        self._bytes = 0
+        self.size = 0
         self._published = 0
         self._stored = 0
         self._has_news = False
@@ -78,12 +78,12 @@ class Output:
         self.count += 1
         head = b'{"number":%d,' % self.count + (b"" if writer is None else b'"try":%d,' % (writer.first or 0))
         self._pieces.append((head + text[1:], writer))
-        self._bytes += len(self._pieces[-1][0])
-        while self._bytes > _KEPT_BYTES_MAX:
+        self.size += len(self._pieces[-1][0])
+        while self.size > _KEPT_BYTES_MAX:
             is_needed = self._is_stored and self._stored <= self.count - len(self._pieces)
-            if is_needed and self._bytes <= _UNSTORED_BYTES_MAX:
+            if is_needed and self.size <= _UNSTORED_BYTES_MAX:
                 break
-            self._bytes -= len(self._pieces.popleft()[0])
+            self.size -= len(self._pieces.popleft()[0])
         if not self._has_news:
             self._has_news = True
             self._on_news()

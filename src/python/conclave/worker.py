@@ -22,6 +22,7 @@ from nats.aio.msg import Msg
 from ._attempt import Attempt
 from ._connection import Connection, ConnectOptions, checked_id, log, random_id, retried, settings_of
 from ._loop import HandlerLoop
+from ._output import Output
 from ._reports import Reports
 from ._runner import handler_for, run_attempt
 from ._values import Json, encode
@@ -36,7 +37,8 @@ _OUTPUT_KEPT = 60
 #: After the time for draining, cancelled handlers and the last request each get this long.
 _LAST_CHANCE = 2
 _SEEN_MAX = 20_000
-_ENDED_OUTPUTS_MAX = 1000
+_ENDED_OUTPUTS_MAX = 10_000
+_ENDED_OUTPUT_BYTES_MAX = 32 * 1_048_576
 
 
 class Worker:
@@ -122,7 +124,8 @@ class _Agent:
         #: An attempt is here until its outcome is recorded.
         self._running: dict[tuple[str, int], Attempt] = {}
         self._seen: dict[tuple[str, int], None] = {}
-        self._ended_outputs: dict[tuple[str, int], tuple[Attempt, float]] = {}
+        self._ended_outputs: dict[tuple[str, int], tuple[Output, float]] = {}
+        self._ended_bytes = 0
 
     # For the loop of the handlers.
 
@@ -424,16 +427,19 @@ class _Agent:
 
     def _keep_output(self, attempt: Attempt) -> None:
         key = (attempt.id, attempt.number)
-        self._ended_outputs[key] = (attempt, time.monotonic() + _OUTPUT_KEPT)
+        self._ended_outputs[key] = (attempt.output, time.monotonic() + _OUTPUT_KEPT)
+        self._ended_bytes += attempt.output.size
         del self._running[key]
         self._forget_outputs()
         self._spawn(self._publish(attempt, is_last=True))
 
     def _forget_outputs(self) -> None:
         while self._ended_outputs:
-            key, (_, until) = next(iter(self._ended_outputs.items()))
-            if until > time.monotonic() and len(self._ended_outputs) <= _ENDED_OUTPUTS_MAX:
+            key, (output, until) = next(iter(self._ended_outputs.items()))
+            has_room = len(self._ended_outputs) <= _ENDED_OUTPUTS_MAX and self._ended_bytes <= _ENDED_OUTPUT_BYTES_MAX
+            if has_room and until > time.monotonic():
                 return
+            self._ended_bytes -= output.size
             del self._ended_outputs[key]
 
     async def _on_backlog(self, message: Msg) -> None:
@@ -441,7 +447,7 @@ class _Agent:
             return
         asked = json.loads(message.data)
         key = (asked["id"], asked["attempt"])
-        attempt = self._running.get(key) or self._ended_outputs.get(key, (None,))[0]
-        pieces = attempt.output.page(asked["after"])[0] if attempt else b"[]"
-        count = attempt.output.count if attempt else 0
+        attempt = self._running.get(key)
+        output = attempt.output if attempt else self._ended_outputs.get(key, (None,))[0]
+        count, pieces = (output.count, output.page(asked["after"])[0]) if output else (0, b"[]")
         await self._connection.publish(message.reply, b'{"count":%d,"pieces":%s}' % (count, pieces))
