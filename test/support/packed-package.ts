@@ -47,6 +47,6 @@ function digestOfPackedFiles(): string {
     if (stats.isDirectory()) for (const name of readdirSync(path)) add(join(path, name));
     else hash.update(`${path} ${stats.size} ${stats.mtimeMs}\n`);
   };
-  for (const path of ['package.json', ...files]) add(join(root, path));
+  for (const path of ['package.json', ...files]) if (!path.startsWith('!')) add(join(root, path));
   return hash.digest('hex');
 }

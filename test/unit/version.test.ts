@@ -8,3 +8,8 @@ it('the version matches package.json', () => {
   const path = join(import.meta.dirname, '..', '..', 'package.json');
   expect(JSON.parse(readFileSync(path, 'utf8'))).toMatchObject({ version: VERSION });
 });
+
+it('the Python package has the same version', () => {
+  const path = join(import.meta.dirname, '..', '..', 'src', 'python', 'pyproject.toml');
+  expect(readFileSync(path, 'utf8')).toContain(`\nversion = "${VERSION}"\n`);
+});
