@@ -7,6 +7,7 @@ import Fastify, { type FastifyError, type FastifyInstance } from 'fastify';
 import type { Socket } from 'node:net';
 import { guardOrigin, guardScopes, type Access } from './access/auth.ts';
 import { guardTaskTokens } from './access/task-access.ts';
+import { kindOfRequest, PageLimit } from './access/task-limits.ts';
 import type { TaskTokens } from './access/task-tokens.ts';
 import { errorFor } from './access/task-views.ts';
 import type { Backend } from './backend.ts';
@@ -45,7 +46,6 @@ import { addSocketRoutes, type SocketRoute } from './sockets/sockets.ts';
 import { refuseUnknownRoutes } from './requests/unknown-route.ts';
 import { compileCheck, readJsonOnly } from './schemas/validation.ts';
 import type { JsonSchema } from '../wire/validation/naming.ts';
-import { ConclaveError } from '../domain/base/errors.ts';
 import type { Bus } from '../ports.ts';
 import { ElectionWatch } from '../runtime/reads/index.ts';
 import type { Subjects } from '../wire/subjects.ts';
@@ -70,7 +70,9 @@ export interface AppOptions extends Access, LiveSources {
   readonly backend: Backend;
   readonly taskTokens: TaskTokens;
   readonly requestsPerSecond: number;
+  readonly visitorRequestsPerSecond: number;
   readonly taskRequestsPerSecond: number;
+  readonly taskStreamShare: number;
   readonly metrics: Metrics;
   readonly shutdown: Shutdown;
 }
@@ -142,17 +144,18 @@ async function guard(app: FastifyInstance, options: AppOptions): Promise<void> {
   // After helmet, so that refusals have the security headers too.
   guardOrigin(app, options, options.log);
   if (options.origins.length > 0) await allowOrigins(app, options.origins);
-  guardTaskTokens(app, options.taskTokens, options.backend);
+  guardTaskTokens(app, options.taskTokens, options.backend, options.taskRequestsPerSecond);
   guardScopes(app, options);
   await limitRate(app, options);
 }
 
-function addRoutes(app: FastifyInstance, { backend, tokens, taskTokens, shutdown }: AppOptions): void {
+function addRoutes(app: FastifyInstance, options: AppOptions): void {
+  const { backend, tokens, taskTokens } = options;
   addMachineRoutes(app, backend);
   addOperationRoutes(app, backend);
-  addOutputRoutes(app, backend, shutdown);
+  addOutputRoutes(app, backend, options);
   addTurnRoutes(app, backend);
-  addSnapshotRoutes(app, backend, shutdown);
+  addSnapshotRoutes(app, backend, options);
   addHistoryRoutes(app, backend);
   addSessionRoutes(app, tokens);
   addTaskTokenRoute(app, taskTokens);
@@ -213,19 +216,21 @@ async function allowOrigins(app: FastifyInstance, origins: readonly string[]): P
   });
 }
 
-/** Limits requests per second for each client, identified by its token's task or name, or else by IP address. Call before adding routes. */
+/** Limits requests per second for each client, identified by its token's visitor or name, or else by IP address. Call before adding routes. */
 async function limitRate(app: FastifyInstance, options: AppOptions): Promise<void> {
-  const { requestsPerSecond: perSecond, taskRequestsPerSecond } = options;
+  const { requestsPerSecond: perSecond, visitorRequestsPerSecond } = options;
   await app.register(rateLimit, {
-    max: ({ taskToken }) => (taskToken === null ? perSecond : taskRequestsPerSecond),
+    max: ({ taskToken }) => (taskToken === null ? perSecond : visitorRequestsPerSecond),
     timeWindow: 1_000,
     cache: RATED_CLIENTS_MAX,
-    keyGenerator: ({ taskToken, identity, ip }) =>
-      taskToken?.subject ?? (identity === null ? `at ${ip}` : `of ${identity.name}`),
-    errorResponseBuilder: () =>
-      new ConclaveError(
-        'LIMIT_REACHED',
-        `rate limit exceeded: at most ${perSecond} requests per second per client`,
+    keyGenerator: (request) => {
+      const { taskToken, identity, ip } = request;
+      if (taskToken !== null) return `${kindOfRequest(request)} by ${taskToken.visitor}`;
+      return identity === null ? `at ${ip}` : `of ${identity.name}`;
+    },
+    errorResponseBuilder: ({ taskToken }, { max }) =>
+      new PageLimit(
+        `rate limit exceeded: at most ${max} requests per second per ${taskToken === null ? 'client' : 'visitor'}`,
       ),
   });
 }

@@ -41,8 +41,12 @@ export interface HttpOptions extends Omit<ConnectOptions, 'settings'> {
   readonly proxyAuthenticates?: boolean | undefined;
   /** Rate limit per client. Default 1,000. */
   readonly requestsPerSecond?: number | undefined;
-  /** Rate limit for all task tokens of one task. Default 20. */
+  /** Rate limit for the task tokens of one visitor. Default: `taskRequestsPerSecond` if that is given, and otherwise 20. */
+  readonly visitorRequestsPerSecond?: number | undefined;
+  /** Rate limit for all task tokens of one task. Default 1,000. */
   readonly taskRequestsPerSecond?: number | undefined;
+  /** The share of this server's streams that the tokens of one task may hold, above 0 and at most 1. Default 0.5. */
+  readonly taskStreamShare?: number | undefined;
   /** Should match the settings of the fleet's agents: they determine how silent agents and limits are reported. */
   readonly settings?: GivenPublicSettings | undefined;
 }
@@ -79,10 +83,13 @@ const names: NamesOf<HttpOptions> = {
   publicUrl: true,
   proxyAuthenticates: flag,
   requestsPerSecond: true,
+  visitorRequestsPerSecond: true,
   taskRequestsPerSecond: true,
+  taskStreamShare: (value: unknown) =>
+    typeof value === 'number' && value > 0 && value <= 1 ? null : 'must be above 0 and at most 1',
 };
 
-const rates = ['requestsPerSecond', 'taskRequestsPerSecond'] as const;
+const rates = ['requestsPerSecond', 'visitorRequestsPerSecond', 'taskRequestsPerSecond'] as const;
 
 /** Throws `INVALID`. */
 export function checkHttp(options: HttpOptions): void {

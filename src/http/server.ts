@@ -22,6 +22,8 @@ import {
   CATCH_UP_WAIT_MS,
   REQUESTS_PER_SECOND,
   TASK_REQUESTS_PER_SECOND,
+  TASK_STREAM_SHARE,
+  VISITOR_REQUESTS_PER_SECOND,
   WRITE_PATIENCE_MS,
   OUTPUT_HELD_BYTES_MAX,
 } from './requests/limits.ts';
@@ -70,8 +72,7 @@ export async function serve(options: HttpOptions): Promise<RunningHttpServer> {
       taskTokens,
       origins: options.origins ?? [],
       ...proxy,
-      requestsPerSecond: options.requestsPerSecond ?? REQUESTS_PER_SECOND,
-      taskRequestsPerSecond: options.taskRequestsPerSecond ?? TASK_REQUESTS_PER_SECOND,
+      ...limitsOf(options),
     });
     parts.readReplica.start();
     const url = await listen(app, options);
@@ -86,6 +87,18 @@ export async function serve(options: HttpOptions): Promise<RunningHttpServer> {
 /** A local server needs no configuration to mint task tokens. With tokens there may be several servers, which must share a key. */
 function signingKeysOf({ signingKeys, tokens }: HttpOptions): readonly string[] {
   return signingKeys ?? (tokens === undefined ? [randomBytes(32).toString('base64')] : []);
+}
+
+function limitsOf(options: HttpOptions) {
+  const { requestsPerSecond, visitorRequestsPerSecond, taskRequestsPerSecond, taskStreamShare } = options;
+  return {
+    requestsPerSecond: requestsPerSecond ?? REQUESTS_PER_SECOND,
+    // Before release 0.6.0, one token could use the whole rate that was set for its task.
+    visitorRequestsPerSecond:
+      visitorRequestsPerSecond ?? taskRequestsPerSecond ?? VISITOR_REQUESTS_PER_SECOND,
+    taskRequestsPerSecond: taskRequestsPerSecond ?? TASK_REQUESTS_PER_SECOND,
+    taskStreamShare: taskStreamShare ?? TASK_STREAM_SHARE,
+  };
 }
 
 function proxyOptionsOf({ publicUrl, proxyAuthenticates = false }: HttpOptions): ProxyOptions {

@@ -2,7 +2,7 @@
 import { StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { describe, expect, test } from 'vitest';
 import { assign, createMachine } from 'xstate';
-import { TASK_OPEN_REQUESTS_MAX } from '../../src/http/requests/limits.ts';
+import { SNAPSHOT_STREAMS_MAX, VISITOR_OPEN_REQUESTS_MAX } from '../../src/http/requests/limits.ts';
 import { makeToken } from '../../src/http/access/tokens.ts';
 import { defineTask, mintTaskToken, startHttpServer } from '../../src/index.ts';
 import { defineMachine, named } from '../../src/machines/index.ts';
@@ -459,14 +459,55 @@ test('the tokens of one task share a rate limit, which spares other tasks and th
   expect((await call(backend.token, mine)).status).toBe(200);
 });
 
-test('the tokens of one task hold a bounded number of streams', async () => {
-  const { mint, stream, own } = await start();
-  const token = await mint(own);
-  const open = await Promise.all(Array.from({ length: TASK_OPEN_REQUESTS_MAX }, () => stream(token)));
+test("a visitor above its rate uses up none of its task's, and can still open a stream", async () => {
+  const limits = { visitorRequestsPerSecond: 1, taskRequestsPerSecond: 2 };
+  const { mint, call, stream, begin, own } = await start(limits);
+  const path = `/${await begin(own)}`;
+  holdWallClock();
+  // Equal grants, minted in the same second.
+  const [greedy, second, third] = await Promise.all([mint(own), mint(own), mint(own)]);
+  const details = [];
+  for (const token of [greedy, greedy, greedy, second, third])
+    details.push((await call(token, path)).body.detail);
+  const ofVisitor = 'rate limit exceeded: at most 1 requests per second per visitor';
+  const ofTask = 'rate limit exceeded: at most 2 requests per second for this task';
+  expect(details).toEqual([undefined, ofVisitor, ofVisitor, undefined, ofTask]);
+  expect((await stream(greedy)).status).toBe(200);
+});
+
+test('a visitor holds a bounded number of streams, which keep neither it from calling nor others from following', async () => {
+  const { mint, call, stream, own, address } = await start();
+  const grants = { ...own, send: ['add'], start: {} };
+  const token = await mint(grants);
+  const open = await Promise.all(Array.from({ length: VISITOR_OPEN_REQUESTS_MAX }, () => stream(token)));
   expect(new Set(open.map(({ status }) => status))).toEqual(new Set([200]));
-  expect((await stream(token)).status).toBe(429);
+  expect((await (await stream(token)).json()).detail).toBe(
+    'this visitor has reached its limit of 32 open streams',
+  );
+  expect((await call(token, '/messages', { ...address, message: add })).status).toBe(201);
+  expect((await stream(await mint(grants))).status).toBe(200);
   await open[0].body.cancel();
   await expect.poll(async () => (await stream(token)).status).toBe(200);
+});
+
+test("a task takes only its share of a server's streams", async () => {
+  const { here, mint, call, stream, own, other, address } = await start({
+    taskStreamShare: 2.5 / SNAPSHOT_STREAMS_MAX,
+  });
+  const open = [await stream(await mint(own)), await stream(await mint(own))];
+  const late = await mint({ ...own, send: ['add'], start: {} });
+  expect(await (await stream(late)).json()).toMatchObject({
+    status: 429,
+    detail: 'this task has too many listeners: the limit is 2 streams of snapshots on each server',
+  });
+  expect((await call(late, '/messages', { ...address, message: add })).status).toBe(201);
+  expect((await stream(await mint(other), `/snapshots?task_type=order&name=${other.name}`)).status).toBe(200);
+  expect((await stream(backend.token)).status).toBe(200);
+  await open[0].body.cancel();
+  await expect.poll(async () => (await stream(late)).status).toBe(200);
+  await expect(startHttpServer({ servers: here.servers, taskStreamShare: 2 })).rejects.toThrow(
+    'taskStreamShare must be above 0 and at most 1',
+  );
 });
 
 test('minting names a bad option, and grants no more than the minter has', async () => {

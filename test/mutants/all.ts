@@ -44,6 +44,7 @@ import { steadyLoad } from './steady-load.ts';
 import { streams } from './streams.ts';
 import { requests } from './requests.ts';
 import { requestsInFlight } from './requests-in-flight.ts';
+import { rooms } from './rooms.ts';
 import { actorLifetimes } from './actor-lifetimes.ts';
 import { plainActors } from './plain-actors.ts';
 
@@ -86,6 +87,7 @@ export const mutants: readonly Mutant[] = [
   ...caches,
   ...callCosts,
   ...callKeys,
+  ...rooms,
   ...plainActors,
   ...actorLifetimes,
   ...callCounts,

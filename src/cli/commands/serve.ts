@@ -38,10 +38,16 @@ export function addServe(program: Command): void {
     ['http.proxyAuthenticates', '--proxy-authenticates', 'without --tokens: the proxy checks every caller'],
     ['http.requestsPerSecond', '--rate-limit <n>', 'requests per second per client (default: 1000)'],
     [
+      'http.visitorRequestsPerSecond',
+      '--visitor-rate-limit <n>',
+      'the same for one visitor of a task (default: 20)',
+    ],
+    [
       'http.taskRequestsPerSecond',
       '--task-rate-limit <n>',
-      'the same for the tokens of one task (default: 20)',
+      'the same for all visitors of a task (default: 1000)',
     ],
+    ['http.taskStreamShare', '--task-stream-share <share>', "one task's share of the streams (default: 0.5)"],
   ])
     .addHelpText('after', help)
     .action(serve);
@@ -57,7 +63,9 @@ async function serve(_options: object, command: Command): Promise<void> {
     host: configuration.value('http.host'),
     origins: configuration.value('http.origins'),
     requestsPerSecond: configuration.value('http.requestsPerSecond'),
-    taskRequestsPerSecond: configuration.value('http.taskRequestsPerSecond'),
+    visitorRequestsPerSecond: configuration.given('http.visitorRequestsPerSecond'),
+    taskRequestsPerSecond: configuration.given('http.taskRequestsPerSecond'),
+    taskStreamShare: configuration.value('http.taskStreamShare'),
     proxyAuthenticates: configuration.value('http.proxyAuthenticates'),
     timeoutMs: configuration.value('http.timeoutMs'),
     ...given({ publicUrl: configuration.given('http.publicUrl') }),

@@ -13,6 +13,8 @@ import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from '../../http/default-port.ts
 import {
   REQUESTS_PER_SECOND,
   TASK_REQUESTS_PER_SECOND,
+  TASK_STREAM_SHARE,
+  VISITOR_REQUESTS_PER_SECOND,
   WRITE_PATIENCE_MS,
 } from '../../http/requests/limits.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
@@ -247,11 +249,22 @@ const http = {
     'Rate limit per client. Further requests get 429.',
     { unit: 'requests/s' },
   ),
+  'http.visitorRequestsPerSecond': set(
+    whole({ min: 1, max: 1_000_000 }),
+    VISITOR_REQUESTS_PER_SECOND,
+    'Rate limit for the task tokens of one visitor. If only `http.taskRequestsPerSecond` is set, it is that.',
+    { unit: 'requests/s' },
+  ),
   'http.taskRequestsPerSecond': set(
     whole({ min: 1, max: 1_000_000 }),
     TASK_REQUESTS_PER_SECOND,
     'Rate limit for all task tokens of one task.',
     { unit: 'requests/s' },
+  ),
+  'http.taskStreamShare': set(
+    share,
+    TASK_STREAM_SHARE,
+    "The share of a server's streams that the tokens of one task may hold.",
   ),
   'http.timeoutMs': set(
     duration({ min: 1, max: DAY_MS }),

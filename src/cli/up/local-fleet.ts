@@ -133,7 +133,9 @@ async function startHttp(configuration: Configuration, shared: SharedOptions): P
   const access = {
     origins: configuration.value('http.origins'),
     requestsPerSecond: configuration.value('http.requestsPerSecond'),
-    taskRequestsPerSecond: configuration.value('http.taskRequestsPerSecond'),
+    visitorRequestsPerSecond: configuration.given('http.visitorRequestsPerSecond'),
+    taskRequestsPerSecond: configuration.given('http.taskRequestsPerSecond'),
+    taskStreamShare: configuration.value('http.taskStreamShare'),
   };
   const proxy = configuration.value('http.proxyAuthenticates')
     ? { proxyAuthenticates: true, publicUrl: configuration.given('http.publicUrl') }

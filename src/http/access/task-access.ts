@@ -11,8 +11,9 @@ import type { SendMessage } from '../../wire/messages/send.ts';
 import { TASK_MESSAGE_BYTES } from '../../wire/messages/task-tokens.ts';
 import type { Sendable } from '../../wire/operations.ts';
 import type { Backend } from '../backend.ts';
-import { ENVELOPE_BYTES_MAX, NEW_TASK_WAIT_MS, TASK_OPEN_REQUESTS_MAX } from '../requests/limits.ts';
+import { ENVELOPE_BYTES_MAX, NEW_TASK_WAIT_MS } from '../requests/limits.ts';
 import { bearerOf, scopeOf, unauthenticated } from './auth.ts';
+import { taskLimiter } from './task-limits.ts';
 import type { TaskGrants, TaskToken, TaskTokens } from './task-tokens.ts';
 import { hasReference } from './task-views.ts';
 import { EncodedValue } from '../../wire/encoding/encoded-value.ts';
@@ -40,8 +41,13 @@ export type MessageRequest = Sendable<Omit<SendMessage, 'key' | 'idempotencyKey'
 const commonQuery = ['task_type', 'name', 'consistent'];
 
 /** A server without tokens applies these checks too, so that a page behaves in development as in production. */
-export function guardTaskTokens(app: FastifyInstance, tokens: TaskTokens, backend: Backend): void {
-  const countOpen = openCounter();
+export function guardTaskTokens(
+  app: FastifyInstance,
+  tokens: TaskTokens,
+  backend: Backend,
+  taskRequestsPerSecond: number,
+): void {
+  const limit = taskLimiter(taskRequestsPerSecond);
   /** Why a request's token was not accepted. It is reported after the rate limit, which thus applies to guessing too. */
   const failures = new WeakMap<FastifyRequest, Error>();
   app.decorateRequest('taskToken', null);
@@ -68,7 +74,7 @@ export function guardTaskTokens(app: FastifyInstance, tokens: TaskTokens, backen
     const token = request.taskToken;
     if (token !== null) {
       checkRoute(request);
-      countOpen(token, reply);
+      limit(token, reply);
     }
     done(null, token === null ? body : bounded(request, body, token.grants));
   });
@@ -84,22 +90,6 @@ function checkRoute({ routeOptions, query }: FastifyRequest): void {
   const allowed = [...commonQuery, ...(declared.query ?? [])];
   const other = Object.keys(query ?? {}).find((name) => !allowed.includes(name));
   if (other !== undefined) throw forbidden(`use the parameter ${other}`);
-}
-
-/** Keeps the holders of one task's tokens from using up the server's streams. The counter throws `LIMIT_REACHED`. */
-function openCounter(): (token: TaskToken, reply: FastifyReply) => void {
-  const open = new Map<string, number>();
-  return ({ subject }, { raw }) => {
-    const count = open.get(subject) ?? 0;
-    if (count >= TASK_OPEN_REQUESTS_MAX) throw new ConclaveError('LIMIT_REACHED', 'too many open requests');
-    if (raw.destroyed) return;
-    open.set(subject, count + 1);
-    raw.once('close', () => {
-      const left = (open.get(subject) ?? 1) - 1;
-      if (left === 0) open.delete(subject);
-      else open.set(subject, left);
-    });
-  };
 }
 
 /** Refuses a body that is too large for the token's messages, before it is held in memory. */

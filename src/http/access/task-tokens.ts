@@ -3,7 +3,7 @@
  * key, the fleet's name and the entry of the minting token. So servers store no tokens, and removing either the signing key or that
  * entry revokes everything that was signed with the pair.
  */
-import { createHmac } from 'node:crypto';
+import { createHmac, randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { errors, jwtVerify, SignJWT } from 'jose';
 import { ConclaveError } from '../../domain/base/errors.ts';
@@ -21,6 +21,8 @@ export interface TaskToken {
   readonly grants: TaskGrants;
   /** The same for all tokens that one minter gives out for one task or name. */
   readonly subject: string;
+  /** Who holds it, within its subject. */
+  readonly visitor: string;
   readonly minter: TokenEntry;
   readonly keyId: string;
   readonly expiresAt: number;
@@ -34,6 +36,7 @@ interface Signer {
 
 const ALGORITHM = 'HS256';
 const KEY_ID_LENGTH = 16;
+const TOKEN_ID_BYTES = 12;
 
 export class TaskTokens {
   readonly #fleet: string;
@@ -75,6 +78,7 @@ export class TaskTokens {
     const exp = Math.ceil((Date.now() + ttlMs) / 1_000);
     const jwt = await new SignJWT({ ...grants, exp })
       .setProtectedHeader({ alg: ALGORITHM, kid: keyId })
+      .setJti(randomBytes(TOKEN_ID_BYTES).toString('base64url'))
       .setIssuedAt()
       .sign(secret);
     const token = TASK_TOKEN_PREFIX + jwt;
@@ -89,19 +93,21 @@ export class TaskTokens {
     const signature = jwt.slice(jwt.lastIndexOf('.') + 1);
     // Decoding ignores the last two bits, which would give each token four spellings.
     if (Buffer.from(signature, 'base64url').toString('base64url') !== signature) throw notValid();
-    const { payload, protectedHeader } = await jwtVerify<TaskGrants & { iat: number; exp: number }>(
-      jwt,
-      ({ kid }) => this.#signerWith(kid).secret,
-      { algorithms: [ALGORITHM], requiredClaims: ['exp'] },
-    ).catch((error: unknown) => {
+    const { payload, protectedHeader } = await jwtVerify<
+      TaskGrants & { iat: number; exp: number; jti?: string }
+    >(jwt, ({ kid }) => this.#signerWith(kid).secret, {
+      algorithms: [ALGORITHM],
+      requiredClaims: ['exp'],
+    }).catch((error: unknown) => {
       if (!(error instanceof errors.JWTExpired)) throw notValid();
       throw new HttpError('UNAUTHENTICATED', 'the task token has expired');
     });
     // Looked up again, since it may have been revoked meanwhile.
     const { keyId, minter } = this.#signerWith(protectedHeader.kid);
-    const { iat: _, exp, ...grants } = payload;
+    // A server before release 0.6.0 gives its tokens no id.
+    const { iat: _, exp, jti = signature, ...grants } = payload;
     const subject = JSON.stringify([minter.name, grants.id ?? [grants.type, grants.name]]);
-    return { grants, subject, minter, keyId, expiresAt: exp * 1_000 };
+    return { grants, subject, visitor: subject + jti, minter, keyId, expiresAt: exp * 1_000 };
   }
 
   /** Closes a stream when its token expires or is revoked. */

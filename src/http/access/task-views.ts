@@ -4,6 +4,7 @@ import { ConclaveError, errorOf, problemOf, type ErrorCode, type Problem } from 
 import { isRecord } from '../../domain/base/fields.ts';
 import type { OutputPiece } from '../../runtime/reads/index.ts';
 import { ADDRESS_KEY } from '../../wire/messages/send.ts';
+import { PageLimit } from './task-limits.ts';
 import type { TaskGrants } from './task-tokens.ts';
 import { EncodedValue } from '../../wire/encoding/encoded-value.ts';
 import { answerGone } from '../../domain/answers/decide-answers.ts';
@@ -90,7 +91,8 @@ const texts: Partial<Record<ErrorCode, string>> = {
 /** The error as the caller may see it. */
 export function errorFor({ taskToken }: FastifyRequest, error: unknown): unknown {
   if (taskToken === null || !(error instanceof ConclaveError) || unchanged.includes(error.code)) return error;
-  if (error instanceof Unanswered || error.message === answerGone.message) return error;
+  if (error instanceof PageLimit || error instanceof Unanswered || error.message === answerGone.message)
+    return error;
   return new ConclaveError(error.code, texts[error.code] ?? 'the request cannot be served now');
 }
 

@@ -52,10 +52,15 @@ export const STREAM_KEEP_ALIVE_MS = 15_000;
 
 /** Longest task token, which must fit into the header line that proxies allow. */
 export const TASK_TOKEN_LENGTH_MAX = 6_144;
-/** Default rate limit for all tokens of one task. */
-export const TASK_REQUESTS_PER_SECOND = 20;
-/** Concurrent requests and streams with the tokens of one task. */
-export const TASK_OPEN_REQUESTS_MAX = 32;
+/** Default rate limits for the task tokens of one visitor, and for all those of one task. Streams count apart from calls. */
+export const VISITOR_REQUESTS_PER_SECOND = 20;
+export const TASK_REQUESTS_PER_SECOND = 1_000;
+/** Concurrent streams of one visitor, and also its concurrent calls. */
+export const VISITOR_OPEN_REQUESTS_MAX = 32;
+/** Concurrent calls with the tokens of one task. */
+export const TASK_OPEN_CALLS_MAX = 1_000;
+/** By default, the tokens of one task may hold this share of each kind of stream. */
+export const TASK_STREAM_SHARE = 0.5;
 /** What the body of a task token's request may have besides its message. */
 export const ENVELOPE_BYTES_MAX = 4_096;
 

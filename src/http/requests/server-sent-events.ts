@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError } from '../../domain/base/errors.ts';
+import { OpenCounts, PageLimit } from '../access/task-limits.ts';
 import { problemFor } from '../access/task-views.ts';
 import type { Shutdown } from '../shutdown.ts';
 import { STREAM_KEEP_ALIVE_MS } from './limits.ts';
@@ -23,10 +24,24 @@ type Streamer = (
   stop: AbortController,
 ) => FastifyReply;
 
-/** The streamer throws `LIMIT_REACHED` while `max` of its responses are open. `what` names them. */
-export function streamerOf(shutdown: Shutdown, max: number, what: string): Streamer {
+export interface StreamOptions {
+  readonly shutdown: Shutdown;
+  readonly taskStreamShare: number;
+}
+
+/** The streamer throws `LIMIT_REACHED` while `max` of its responses are open, or a task's tokens have their share of those. `what` names them. */
+export function streamerOf(
+  { shutdown, taskStreamShare }: StreamOptions,
+  max: number,
+  what: string,
+): Streamer {
+  const share = Math.max(1, Math.floor(taskStreamShare * max));
+  const byTask = new OpenCounts();
   let streams = 0;
   return ({ request, reply }, events, stop) => {
+    const { taskToken } = request;
+    if (taskToken !== null && byTask.of(taskToken.subject) >= share)
+      throw new PageLimit(`this task has too many listeners: the limit is ${share} ${what} on each server`);
     if (streams >= max)
       throw new ConclaveError('LIMIT_REACHED', `this server has reached its limit of ${max} ${what}`);
     // `X-Accel-Buffering` keeps nginx from collecting the events.
@@ -37,6 +52,7 @@ export function streamerOf(shutdown: Shutdown, max: number, what: string): Strea
     });
     if (request.method === 'HEAD' || request.raw.socket.destroyed) return reply.send('');
     streams += 1;
+    if (taskToken !== null) byTask.add(taskToken.subject, reply);
     const closing = shutdown.onBegin(() => stop.abort());
     reply.raw.once('close', () => {
       streams -= 1;

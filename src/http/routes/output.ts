@@ -12,11 +12,10 @@ import { checkGrant } from '../access/task-access.ts';
 import { pieceFor } from '../access/task-views.ts';
 import type { Backend } from '../backend.ts';
 import { NEW_TASK_WAIT_MS, OUTPUT_STREAMS_MAX } from '../requests/limits.ts';
-import { eventOf, eventStream, streamerOf } from '../requests/server-sent-events.ts';
+import { eventOf, eventStream, streamerOf, type StreamOptions } from '../requests/server-sent-events.ts';
 import { readHeaders } from '../schemas/header-schemas.ts';
 import { problems } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
-import type { Shutdown } from '../shutdown.ts';
 import { nameParameters } from './snapshots.ts';
 
 interface OutputRequest {
@@ -75,9 +74,9 @@ const schemaOfName = {
   },
 };
 
-export function addOutputRoutes(app: FastifyInstance, backend: Backend, shutdown: Shutdown): void {
+export function addOutputRoutes(app: FastifyInstance, backend: Backend, options: StreamOptions): void {
   const { reads, queries } = backend;
-  const stream = streamerOf(shutdown, OUTPUT_STREAMS_MAX, 'output streams');
+  const stream = streamerOf(options, OUTPUT_STREAMS_MAX, 'output streams');
   const find = ({ params, query }: FastifyRequest<OutputRequest>): string | undefined => {
     const { task_id: id } = params;
     if (id === undefined) return queries.namedTask(query.task_type, query.name) ?? undefined;

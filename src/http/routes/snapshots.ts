@@ -15,12 +15,11 @@ import { snapshotFields } from '../access/task-views.ts';
 import { visibleTo } from '../access/write-only.ts';
 import type { Backend } from '../backend.ts';
 import { NEW_TASK_WAIT_MS, SNAPSHOT_STREAMS_MAX } from '../requests/limits.ts';
-import { eventOf, eventStream, streamerOf } from '../requests/server-sent-events.ts';
+import { eventOf, eventStream, streamerOf, type StreamOptions } from '../requests/server-sent-events.ts';
 import { readHeaders } from '../schemas/header-schemas.ts';
 import { problems, ref } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
 import { shapes, someOf } from '../schemas/schemas.ts';
-import type { Shutdown } from '../shutdown.ts';
 
 interface SnapshotsRequest {
   readonly Params: { readonly task_id: string };
@@ -53,9 +52,9 @@ const common = {
   response: { 200: eventStream('the snapshots', ref('Instance')), ...problems(404) },
 };
 
-export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, shutdown: Shutdown): void {
+export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, options: StreamOptions): void {
   const { reads, queries } = backend;
-  const stream = streamerOf(shutdown, SNAPSHOT_STREAMS_MAX, 'streams of snapshots');
+  const stream = streamerOf(options, SNAPSHOT_STREAMS_MAX, 'streams of snapshots');
   const follow = (request: FastifyRequest, reply: FastifyReply, address: InstanceAddress): FastifyReply => {
     const stop = new AbortController();
     return stream({ request, reply }, snapshotEvents(backend, request, address, stop.signal), stop);
