@@ -24,6 +24,7 @@ import type { DurablePace, DurableSides } from './measures/durable-turns.ts';
 import type { Finding } from './measures/finding.ts';
 import { manyActorsOf } from './measures/many-actors.ts';
 import { crossingsOf, delayedOf, roundTripOf } from './measures/network.ts';
+import { roomOf } from './measures/room.ts';
 import { openInstancesOf, suspendedOf } from './measures/suspended.ts';
 import { workflowDefaultsOf } from './measures/workflow-defaults.ts';
 import { eventsOf, replicatedOf, workflowsOf } from './measures/workflows.ts';
@@ -46,6 +47,8 @@ export interface DurableRequest extends DurablePace {
   readonly turns: number;
   /** The late call to one actor. */
   readonly lateCall: number;
+  /** The number of pages that follow one room. */
+  readonly pages: number;
 }
 
 export interface DurableResults {
@@ -178,6 +181,9 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
     ),
   conversation: (run, request) => run.withSides({}, ({ ours }) => conversationOf(ours, request)),
   chat: (run, request) => run.withSides({}, ({ ours }) => chatOf(ours, request)),
+  room: async (run, request) => {
+    run.results.findings.push(...(await roomOf(run.server.url, request)));
+  },
   suspended: async (run, request) => {
     const { release, suspended } = request;
     await run.withSides({ releases: [release] }, (sides) => suspendedOf(sides, suspended, request));

@@ -29,6 +29,7 @@ export const rows = [
   'crossings',
   'conversation',
   'chat',
+  'room',
   'suspended',
 ] as const;
 export type Row = (typeof rows)[number];

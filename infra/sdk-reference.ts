@@ -63,6 +63,7 @@ const sources = [
   'src/plain-actors/declare.ts',
   'src/plain-actors/declaration-types.ts',
   'src/plain-actors/types.ts',
+  'src/lib/listening.ts',
 ];
 
 /** Sections of calls. Each lists functions, or a class or interface with the variable name that the examples use for it. */
@@ -131,6 +132,16 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     'Context of a method',
     'From the context of a handler: `step`, `sleep`, `call`, `ask`, `start`, `send`, `request`, `outcome`, `cancel`, `cancelReminder`, `signal`, `write`, `log`, `progress` and `tag`. And:',
     'MethodContext',
+  ],
+  [
+    'Options of a call to an actor',
+    '`call` and `send` of an actor take the options of a request or message, and:',
+    'CallerOption',
+  ],
+  [
+    'Options of on',
+    'The function that [`on`](../guides/rooms.md#events) returns stops listening, and has a promise `started`.',
+    'ListenOptions',
   ],
   ['Options of reminders.set', '', 'ActorReminderOptions'],
   ['Options of defineMachine', '', 'MachineOptions'],

@@ -191,6 +191,8 @@ export type {
   ActorReminders,
   RepeatingReminderOptions,
   ActorType,
+  CallerOption,
   CallMessage,
   MethodContext,
 } from './plain-actors/types.ts';
+export type { ActorListener, ListenOptions, StopListening } from './lib/listening.ts';

@@ -1,6 +1,7 @@
 /** `conclave/browser`: a page's client for the one task that its token names. It imports nothing at run time. */
 export { RemoteError, RemoteRejection, type RemoteOptions } from './connection.ts';
 export type { RemoteSendOptions } from './message-sender.ts';
+export type { ActorListener, ListenOptions, StopListening } from '../lib/listening.ts';
 export {
   remoteActor,
   type RemoteActor,

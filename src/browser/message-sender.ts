@@ -43,6 +43,11 @@ export class MessageSender {
     this.#connection = connection;
   }
 
+  /** Later messages leave when this has resolved. */
+  holdUntil(ready: Promise<void>): void {
+    this.#tail = this.#tail.then(() => ready);
+  }
+
   /** Resolves with the receipt, or the response that has the answer. For `calls`, `message` has `method` and `argument`. */
   async send(
     route: 'messages' | 'requests' | 'calls',

@@ -10,11 +10,20 @@ import type {
 } from 'xstate';
 import type { StateOf, StateValueOf } from '../lib/state-paths.ts';
 import { Connection, RemoteError, type RemoteOptions } from './connection.ts';
+import type { ActorListener, ListenOptions, StopListening } from '../lib/listening.ts';
+import { Listeners, tellEach, type StreamItem } from './listeners.ts';
 import { MessageSender, type RemoteSendOptions } from './message-sender.ts';
-import type { CallParameters, MessageTo, MethodOf, ResultOf, StateOfActor } from './task-types.ts';
+import type {
+  CallParameters,
+  EventOfActor,
+  MessageTo,
+  MethodOf,
+  ResultOf,
+  StateOfActor,
+} from './task-types.ts';
 
 export interface RemoteActorOptions extends RemoteOptions {
-  /** Gets the error of a `send` that was refused or has timed out. Default: `console.error`. */
+  /** Gets the error of a `send` that was refused or has timed out, and what a listener has no callback for. Default: `console.error`. */
   readonly onError?: ((error: RemoteError) => void) | undefined;
 }
 
@@ -85,6 +94,8 @@ export interface RemoteActorHandle<Actor> {
   readonly state: () => Promise<StateOfActor<Actor> | null>;
   /** The latest known snapshot, whose `context` has those fields. It is empty until the actor exists. */
   readonly getSnapshot: () => ActorSnapshot<Actor>;
+  /** Like `on` of the SDK. It needs the grant `events`, and shares one stream with `subscribe`. */
+  readonly on: (listener: ActorListener<EventOfActor<Actor>>, options?: ListenOptions) => StopListening;
   /** Reports each change, until the actor ends. This page's next call continues with the new actor of the name. */
   readonly subscribe: (
     observer: Observer<ActorSnapshot<Actor>> | ((snapshot: ActorSnapshot<Actor>) => void) | undefined,
@@ -132,9 +143,10 @@ export function remoteActor<Actor extends { readonly type: string }>(
 export function remoteActor(options: RemoteActorOptions): object {
   const connection = new Connection(options);
   const sender = new MessageSender(connection);
-  const instance = new Instance(connection);
   // oxlint-disable-next-line no-console -- a page has no other log
   const { onError = console.error } = options;
+  const listeners = new Listeners(onError);
+  const instance = new Instance(connection, listeners);
   const actor: RemoteActor = {
     send: (event) =>
       void sender.send('messages', event).then((receipt) => instance.expect(receipt as Stored), onError),
@@ -166,6 +178,17 @@ export function remoteActor(options: RemoteActorOptions): object {
       instance.expect(answered);
       return answered.answer;
     },
+    on: (listener: ActorListener<unknown>, listening: ListenOptions = {}): StopListening => {
+      const { needsStream, started, tried, remove } = listeners.add(listener, listening);
+      if (needsStream) instance.reopen();
+      // So the listener hears this page's next call.
+      sender.holdUntil(tried);
+      const stop = (): void => {
+        remove();
+        instance.closeIfUnused();
+      };
+      return Object.assign(stop, { started });
+    },
     state: async () => {
       const signal = AbortSignal.timeout(STATE_TIMEOUT_MS);
       // Another server may have taken this page's last call.
@@ -181,6 +204,7 @@ export function remoteActor(options: RemoteActorOptions): object {
 class Instance {
   readonly #connection: Connection;
   readonly #observers = new Set<Observer<RemoteSnapshot>>();
+  readonly #listeners: Listeners;
   #stored: Stored = {};
   #link: Link = { connection: 'connecting', error: undefined };
   /** Stops the stream, if there is one. */
@@ -189,8 +213,9 @@ class Instance {
   #expected: Stored | null = null;
   snapshot = snapshotOf(this.#stored, this.#link);
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, listeners: Listeners) {
     this.#connection = connection;
+    this.#listeners = listeners;
   }
 
   subscribe(observer: Observer<RemoteSnapshot>): Subscription {
@@ -198,12 +223,27 @@ class Instance {
     this.resume();
     return {
       unsubscribe: () => {
-        if (!this.#observers.delete(observer) || this.#observers.size > 0 || this.#following === null) return;
-        this.#following.abort();
-        this.#following = null;
-        this.update({}, { connection: 'connecting', error: undefined });
+        if (this.#observers.delete(observer)) this.closeIfUnused();
       },
     };
+  }
+
+  get #isUnused(): boolean {
+    return this.#observers.size === 0 && this.#listeners.isEmpty;
+  }
+
+  closeIfUnused(): void {
+    if (!this.#isUnused || this.#following === null) return;
+    this.#following.abort();
+    this.#following = null;
+    this.update({}, { connection: 'connecting', error: undefined });
+  }
+
+  /** Replaces the stream by one that serves all listeners. */
+  reopen(): void {
+    this.#following?.abort();
+    this.#following = null;
+    this.resume();
   }
 
   /** Whether a reply is about another task than the known one, as when an event has started the name again. */
@@ -220,7 +260,7 @@ class Instance {
 
   /** Opens the stream if it is wanted, and not open. */
   resume(): void {
-    if (this.#following !== null || this.#observers.size === 0) return;
+    if (this.#following !== null || this.#isUnused) return;
     this.#following = new AbortController();
     void this.#follow(this.#following.signal);
   }
@@ -245,36 +285,51 @@ class Instance {
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    const headers = { 'Last-Event-ID': String(this.#stored.sequence ?? 0) };
-    const events = this.#connection.events({ route: 'snapshots', headers, signal }, (error) => {
+    const listeners = this.#listeners;
+    const hasEvents = !listeners.isEmpty;
+    const after = hasEvents ? listeners.begin() : String(this.#stored.sequence ?? 0);
+    const headers = after === undefined ? {} : { 'Last-Event-ID': after };
+    const query = hasEvents ? { events: true } : {};
+    const events = this.#connection.events({ route: 'snapshots', query, headers, signal }, (error) => {
       this.update({}, { connection: error === null ? 'open' : 'connecting', error: error ?? undefined });
+      if (error !== null) listeners.fail(error);
     });
     let error: RemoteError | undefined;
     try {
-      // The event `end` has only a status.
-      for await (const { data } of events) if (!signal.aborted) this.update(data as Stored);
+      for await (const { event, data } of events) {
+        if (signal.aborted) continue;
+        // The event `end` has only a status.
+        if (event === 'snapshot' || event === 'end') this.#take(data as Stored, hasEvents);
+        else if (['start', 'emitted', 'missed'].includes(event)) listeners.take(data as StreamItem);
+      }
     } catch (refusal) {
       error = refusal as RemoteError;
     }
     if (signal.aborted) return;
     this.#following = null;
+    if (hasEvents && error !== undefined) {
+      listeners.fail(error);
+      // The refusal may concern only the events.
+      this.resume();
+      if (!this.#isUnused) return;
+    }
     this.update({}, { connection: 'closed', error });
     this.#tell((observer) => (error === undefined ? observer.complete?.() : observer.error?.(error)));
     if (error === undefined && this.#expected !== null && this.isNew(this.#expected)) this.resume();
     this.#expected = null;
   }
 
+  /** A stream with events goes on when an actor ends, so only its snapshot tells of that end. */
+  #take(stored: Stored, hasEvents: boolean): void {
+    const before = this.snapshot;
+    this.update(stored);
+    const { status } = this.snapshot;
+    if (hasEvents && status !== before.status && (status === 'done' || status === 'stopped'))
+      this.#tell((observer) => observer.complete?.());
+  }
+
   #tell(call: (observer: Observer<RemoteSnapshot>) => void): void {
-    for (const observer of [...this.#observers]) {
-      try {
-        if (this.#observers.has(observer)) call(observer);
-      } catch (error) {
-        // As in XState: it is reported as uncaught, and the other observers go on.
-        setTimeout(() => {
-          throw error;
-        });
-      }
-    }
+    tellEach(this.#observers, call);
   }
 }
 

@@ -39,3 +39,10 @@ export type StateOfActor<Actor> = Actor[keyof Actor & symbol] extends (...all: n
 }
   ? Partial<Stored<State>>
   : never;
+
+/** A page gets an event as JSON. */
+export type EventOfActor<Actor> = Actor[keyof Actor & symbol] extends (...all: never[]) => {
+  on(listener: (event: infer Event, id: string) => unknown): unknown;
+}
+  ? Stored<Event>
+  : never;

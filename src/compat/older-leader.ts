@@ -1,6 +1,7 @@
 /** Works with a leader of release 0.2.0, which rejects every field that it does not know before it stores anything. */
 import { ConclaveError } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
+import { CALL_WITH_CALLER } from '../domain/base/actor-tasks.ts';
 import { isStoredOption, storedOptionsIn } from '../domain/tasks/stored-options.ts';
 import { parseTime } from '../domain/tasks/run-at.ts';
 
@@ -51,25 +52,29 @@ export function explainOlderBulkDelete(error: unknown): unknown {
   return rejects(error, 'delete') ? needsUpgrade('deleting tasks in bulk', error) : error;
 }
 
-/** Likewise for `isFollowed` in `send`, and `waitMs` in `workflow`. */
+/** Likewise for `isFollowed` in `send`, and `waitMs` and `events` in `workflow`. */
 export function explainOlderPoll(error: unknown): unknown {
+  if (rejects(error, 'events')) return needsUpgrade('listening to the events of an actor', error);
   return rejects(error, 'waitMs') || rejects(error, 'isFollowed')
     ? needsUpgrade('waiting for the snapshots of an instance', error)
     : error;
 }
 
-/** A leader before 0.5.0 rejects the fields of requests and reminders in `send`, and stores nothing. One before 0.6.0 rejects `everyMs`. */
+/** A leader before 0.5.0 rejects the fields of requests and reminders in `send`, and stores nothing. One before 0.6.0 rejects `everyMs`, `values` and `as`. */
 export function explainOlderRequest(error: unknown): unknown {
-  if (error instanceof ConclaveError && error.fields.some(isUnknownValues))
-    return needsUpgrade("a type with values: 'exact'", error);
+  if (rejectsAnywhere(error, 'values')) return needsUpgrade("a type with values: 'exact'", error);
+  if (rejectsAnywhere(error, 'as')) return needsUpgrade(CALL_WITH_CALLER, error);
   if (rejects(error, 'everyMs')) return needsUpgrade('a reminder that repeats', error);
   if (rejects(error, 'delayMs') || rejects(error, 'cancelReminder')) return needsUpgrade('a reminder', error);
   return rejects(error, 'ticket') ? needsUpgrade('a request with an answer', error) : error;
 }
 
-/** A leader before 0.6.0 knows `values` neither in a message nor in the task that it starts. */
-function isUnknownValues({ field, message }: ConclaveError['fields'][number]): boolean {
-  return field.split('.').at(-1) === 'values' && message.startsWith('is unknown');
+/** The field may be in a message of a list, or in the task that a message starts. */
+function rejectsAnywhere(error: unknown, name: string): boolean {
+  const fields = error instanceof ConclaveError ? error.fields : [];
+  return fields.some(
+    ({ field, message }) => field.split('.').at(-1) === name && message.startsWith('is unknown'),
+  );
 }
 
 /** Whether the error is the reply of a leader before 0.5.0 to a request of a wait session. */

@@ -3,6 +3,7 @@ import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../ports.ts';
 import type { Answers, InstanceConnection } from '../sdk/client.ts';
 import type {
+  EventWatches,
   InstanceLogs,
   OutputOptions,
   OutputPiece,
@@ -30,6 +31,8 @@ export interface Backend {
   readonly output: (id: string, options: OutputOptions) => AsyncIterableIterator<OutputPiece>;
   /** The snapshots of watched instances, from this server's replica. */
   readonly instances: Pick<InstanceLogs, 'watch'>;
+  /** Wakes the streams that listen to actors, likewise. */
+  readonly eventWatches: Pick<EventWatches, 'watch'>;
   readonly instanceConnection: InstanceConnection;
   readonly answers: Answers;
   readonly replica: Pick<ReadReplica, 'state'>;

@@ -1,6 +1,7 @@
 /** A backend's call for a task token. It needs no connection to NATS. */
 import { ConclaveError, errorKinds, errorOf, invalidField, type ErrorCode } from '../domain/base/errors.ts';
 import { checkNames, type NamesOf } from '../wire/validation/unknown-name.ts';
+import { callerText } from '../wire/messages/callers.ts';
 import { TaskTokenSchema } from '../wire/messages/task-tokens.ts';
 import { validatorFor } from '../wire/validation/validator.ts';
 import type { TaskInput } from '../sdk/client.ts';
@@ -21,6 +22,10 @@ export interface TaskTokenOptions {
   readonly ttlMs?: number | undefined;
   /** The types of messages that it may send, at most 64. `approval:*` matches by prefix. Default: none. */
   readonly send?: readonly string[] | undefined;
+  /** Identifies the visitor, as in `{ user: 'ada' }`, in at most 1 KiB of JSON that the page can read. Methods get it as `caller`. Its calls need ledger format 6. Default: `caller` is null. */
+  readonly as?: object | undefined;
+  /** Whether it may listen to the events of the actor. Needs `name`. Default false. */
+  readonly events?: boolean | undefined;
   /** The largest message as JSON, up to 32 MiB. Default 16 KiB. */
   readonly messageBytes?: number | undefined;
   /** Whether snapshots show a statechart's context, or which of its fields. Default false. */
@@ -53,6 +58,8 @@ const names: NamesOf<TaskTokenOptions> = {
   name: true,
   ttlMs: true,
   send: true,
+  as: true,
+  events: true,
   messageBytes: true,
   context: true,
   descendants: true,
@@ -70,7 +77,8 @@ export async function mintTaskToken(options: TaskTokenOptions): Promise<MintedTo
   const { url, token, ...request } = options;
   if (!/^https?:\/\//.test(url) || !URL.canParse(url))
     throw invalidField('url', 'must be like http://localhost:8200');
-  const body = JSON.stringify(await bodyOf(request));
+  const as = request.as === undefined ? undefined : (JSON.parse(callerText(request.as)) as unknown);
+  const body = JSON.stringify(await bodyOf({ ...request, as }));
   const response = await fetch(`${url.replace(/\/$/, '')}/coordination/task-tokens`, {
     method: 'POST',
     headers: {

@@ -5,6 +5,7 @@ import { ConclaveError, invalidField, problem } from '../domain/base/errors.ts';
 import type { Clock, Bus } from '../ports.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import {
+  EventWatches,
   InstanceLogs,
   LedgerSource,
   type ReadReplica,
@@ -120,11 +121,14 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
   const past = new PastThread({ source, fleet: subjects.fleet, clock });
   const writes = writesOf({ caller, readReplica });
   const instances = new InstanceLogs(clock, () => readReplica.state);
-  readReplica.onEntry((entry) => {
-    for (const event of entry.events) instances.observe(event);
-    instances.flush();
-  });
-  readReplica.onGap(() => instances.restart());
+  const eventWatches = new EventWatches(() => readReplica.state);
+  for (const watches of [instances, eventWatches]) {
+    readReplica.onEntry((entry) => {
+      for (const event of entry.events) watches.observe(event);
+      watches.flush();
+    });
+    readReplica.onGap(() => watches.restart());
+  }
   const waits = new Waits('instanceWaits', caller, { bus, clock, random });
   const answers = new Answers(new Waits('answerWaits', caller, { bus, clock, random }), caller);
   const backend: Backend = {
@@ -137,6 +141,7 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
     largeBodies: new LargeBodies(),
     output: outputSourceOf({ bus, clock, subjects, readReplica }),
     instances,
+    eventWatches,
     instanceConnection: { caller, clock, waits },
     answers,
     replica: readReplica,

@@ -4,10 +4,12 @@ import { bytesInEntry } from '../domain/base/sizes.ts';
 import { formatFor } from '../domain/base/format-table.ts';
 import { valueBytes } from '../domain/base/value-bytes.ts';
 import type { ReportedCall } from '../domain/base/ended-calls.ts';
+import type { ReportedEvents } from '../domain/rooms/rooms-model.ts';
 import type { WorkflowAttempt } from '../runtime/agent/workflows/workflow-attempt.ts';
 import type { InstanceMove } from '../domain/workflows/workflows-model.ts';
 import { MACHINE } from '../wire/messages/instances.ts';
 import type { Changes } from '../wire/messages/workflows.ts';
+import type { CallEvents } from './call-events.ts';
 import type { StoredActorState } from './code.ts';
 
 /** What came of one call. */
@@ -17,6 +19,8 @@ export interface TakenCall {
   readonly answer: GivenAnswer<unknown> | undefined;
   /** What it does to the actor's reminders. A batch has at most one such call. */
   readonly reminders?: Changes | undefined;
+  /** Undefined if it has emitted none, or was rejected. */
+  readonly events?: Pick<CallEvents, 'texts' | 'bytes'> | undefined;
   /** For the fleet's counts. It has an error if the call was rejected. */
   readonly ended: ReportedCall;
   /** The sizes of the state and of the answer as JSON. */
@@ -26,6 +30,8 @@ export interface TakenCall {
 
 /** A batch ends when it has copied this many bytes of state, so that a backlog does not block the agent. */
 const COPIED_BYTES_MAX = 2_000_000;
+/** A batch also ends with this many events, so that one write never pushes its own events out of the actor's log. */
+const EVENTS_MAX = 250;
 /** What a call adds to an entry apart from its answer. */
 const CALL_BYTES = 2 * bytesInEntry.item;
 /** Whoever may read the history is not shown the error. */
@@ -37,6 +43,8 @@ export class CallBatch {
   readonly #bytesMax: number;
   #read: number[] = [];
   #answers: GivenAnswer<unknown>[] = [];
+  #emitted: ReportedEvents[] = [];
+  #eventCount = 0;
   #moves: InstanceMove[];
   /** Null if the fleet's format has no counts, since its leader may not know the field. */
   #calls: ReportedCall[] | null;
@@ -64,15 +72,22 @@ export class CallBatch {
   }
 
   get isFull(): boolean {
-    return 2 * this.#bytes > this.#bytesMax || this.#copiedBytes > COPIED_BYTES_MAX;
+    return (
+      2 * this.#bytes > this.#bytesMax ||
+      this.#copiedBytes > COPIED_BYTES_MAX ||
+      this.#eventCount >= EVENTS_MAX
+    );
   }
 
   /** Whether no limit can refuse the batch with this call. */
-  hasRoomFor({ stateBytes, answerBytes, reminders }: TakenCall): boolean {
-    return reminders === undefined && this.#bytes + stateBytes + answerBytes <= this.#bytesMax;
+  hasRoomFor({ stateBytes, answerBytes, reminders, events }: TakenCall): boolean {
+    return (
+      reminders === undefined &&
+      this.#bytes + stateBytes + answerBytes + bytesOfEvents(events) <= this.#bytesMax
+    );
   }
 
-  add({ ended, state, answer, reminders, stateBytes, answerBytes }: TakenCall): void {
+  add({ ended, state, answer, reminders, events, stateBytes, answerBytes }: TakenCall): void {
     const { number, error } = ended;
     this.#reminders ??= reminders;
     this.state = state;
@@ -80,8 +95,13 @@ export class CallBatch {
     this.#moves.push(error === undefined ? { message: number } : { message: number, error: REJECTED });
     this.#calls?.push(ended);
     if (answer !== undefined) this.#answers.push(answer);
+    if (events !== undefined) this.#emitted.push({ number, events: events.texts });
+    this.#eventCount += events?.texts.length ?? 0;
     this.#bytes +=
-      CALL_BYTES + answerBytes + (error === undefined ? 0 : bytesInEntry.event + valueBytes(error));
+      CALL_BYTES +
+      answerBytes +
+      bytesOfEvents(events) +
+      (error === undefined ? 0 : bytesInEntry.event + valueBytes(error));
     this.#copiedBytes += stateBytes;
   }
 
@@ -124,13 +144,19 @@ export class CallBatch {
       ...(this.#moves.length > 0 && { moves: this.#moves }),
       ...this.#reminders,
       ...(this.#origin === 'start' && { isActor: true as const }),
+      ...(this.#emitted.length > 0 && { emitted: [...this.#emitted] }),
       ...(this.#answers.length > 0 && { answers: [...this.#answers] }),
     };
   }
 
   #clear(): void {
     [this.#read, this.#answers, this.#moves, this.#bytes] = [[], [], [], 0];
+    if (this.#eventCount > 0) [this.#emitted, this.#eventCount] = [[], 0];
     this.#calls &&= [];
     this.#reminders = this.#origin = undefined;
   }
+}
+
+function bytesOfEvents(events: TakenCall['events']): number {
+  return events === undefined ? 0 : events.bytes + bytesInEntry.field * events.texts.length;
 }

@@ -21,6 +21,8 @@ export interface ActorCode extends ChangedCodeOptions {
   readonly state: (name: string) => unknown;
   readonly methods: ReadonlyMap<string, (context: MethodContext, argument: unknown) => unknown>;
   readonly schemas: ReadonlyMap<string, StandardSchema>;
+  readonly caller: StandardSchema | undefined;
+  readonly events: StandardSchema | undefined;
   readonly migrate: ((old: unknown, fromVersion: number) => unknown) | undefined;
   readonly values: 'exact' | undefined;
   readonly errors: readonly ErrorClass[];
@@ -128,6 +130,8 @@ export interface SentCall {
   /** From a sender that does not know the actor as exact. */
   readonly marks?: string | undefined;
   readonly exactMarks?: string | undefined;
+  /** The JSON text of its caller. */
+  readonly as?: string | undefined;
 }
 
 /** The fields that carry this call to the actor. Throws `INVALID` or `TOO_LARGE`. */
@@ -139,15 +143,15 @@ export function callFields(
   return { ...given({ eventMarks: marksOf(message, 'message') }), message: asSent(message, 'message') };
 }
 
-/** A method's result as it is sent. Throws `INVALID` or `TOO_LARGE`. */
-export function sentResult(code: ActorCode, result: unknown): unknown {
-  return isExact(code) ? sentExactly(result, 'result') : asSent(result, 'result');
+/** A method's result or event as it is sent. Throws `INVALID` or `TOO_LARGE`. */
+export function sentResult(code: ActorCode, result: unknown, field = 'result'): unknown {
+  return isExact(code) ? sentExactly(result, field) : asSent(result, field);
 }
 
-/** The method that this message calls, bound to its validated argument. Throws `INVALID`. */
+/** The method that this message calls, bound to its validated argument and caller. Throws `INVALID`. */
 export async function boundMethod(
   code: ActorCode,
-  { data: json, marks, exactMarks }: SentCall,
+  { data: json, marks, exactMarks, as }: SentCall,
 ): Promise<(context: MethodContext) => unknown> {
   const { errors } = code;
   const message =
@@ -164,5 +168,7 @@ export async function boundMethod(
   const checked = await (mayTakeJson
     ? receivedOrJson(schema, { exact: argument, json: json['argument'] }, 'argument')
     : received(schema, argument, 'argument'));
-  return (context) => method(context, checked);
+  if (as === undefined) return (context) => method(context, checked);
+  const caller = await received(code.caller ?? null, JSON.parse(as), 'caller');
+  return (context) => method(Object.assign(context, { caller }), checked);
 }

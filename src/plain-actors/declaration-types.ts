@@ -2,7 +2,7 @@
 import type { TaskHandler } from '../sdk/tasks/task-type.ts';
 import type { StandardSchema } from '../values/standard-schema.ts';
 import type { ValuesOption } from '../values/typed-values.ts';
-import type { ActorDefinition, ActorMethods, ActorType, ExactMethods } from './types.ts';
+import type { ActorDefinition, ActorMethods, ActorType, AnyCaller, ExactMethods } from './types.ts';
 
 export interface MethodDeclaration {
   /** Schema of the argument. Callers pass its input, and the method gets its output. Default: any value, typed `unknown`. */
@@ -13,10 +13,13 @@ export interface MethodDeclaration {
 
 export type MethodDeclarations = Readonly<Record<string, MethodDeclaration>>;
 
-export interface ActorDeclaration<State, Declared, Values extends ValuesOption = ValuesOption> extends Omit<
-  ActorDefinition<State, unknown, Values>,
-  'methods' | 'schemas'
-> {
+export interface ActorDeclaration<
+  State,
+  Declared,
+  Values extends ValuesOption = ValuesOption,
+  Caller = AnyCaller,
+  Event = unknown,
+> extends Omit<ActorDefinition<State, unknown, Values, Caller, Event>, 'methods' | 'schemas'> {
   /** The schemas of each method, such as `{ add: { argument: z.string(), result: z.number() }, clear: {} }`. */
   readonly methods: Declared;
 }
@@ -39,27 +42,29 @@ export type DeclaredMethods<Declared, Values> = [Values] extends ['exact']
   : CalledMethods<Declared>;
 
 /** The methods as an agent gives them. */
-export type ImplementedMethods<State, Declared, Values> = {
+export type ImplementedMethods<State, Declared, Values, Caller, Event> = {
   readonly [Name in keyof Declared]: (
-    context: Parameters<ActorMethods<State, Values>[string]>[0],
+    context: Parameters<ActorMethods<State, Values, Caller, Event>[string]>[0],
     argument: SidesOf<Declared[Name], 'argument'>['output'],
   ) => SidesOf<Declared[Name], 'result'>['input'] | Promise<SidesOf<Declared[Name], 'result'>['input']>;
 };
 
 /** What `declareActor` returns. */
-export interface DeclaredActor<State = unknown, Methods = unknown, Implemented = never> extends Omit<
-  ActorType<State, Methods>,
-  'handle'
-> {
+export interface DeclaredActor<
+  State = unknown,
+  Methods = unknown,
+  Implemented = never,
+  Event = unknown,
+> extends Omit<ActorType<State, Methods, Event>, 'handle'> {
   /**
    * Builds the handler that runs the actors, for the `tasks` option of `joinFleet` or for `fakeActor`. `methods` is an object, or an instance
    * of a class, with a function for each declared method. Its other members cannot be called. Throws `INVALID`.
    */
-  handle(methods: Implemented): ActorHandler<State, Methods>;
+  handle(methods: Implemented): ActorHandler<State, Methods, Event>;
 }
 
 /** The handler of a declared actor. */
-export interface ActorHandler<State = unknown, Methods = unknown> extends TaskHandler {
+export interface ActorHandler<State = unknown, Methods = unknown, Event = unknown> extends TaskHandler {
   /** The declaration together with these methods, as `defineActor` would return it. */
-  readonly actor: ActorType<State, Methods>;
+  readonly actor: ActorType<State, Methods, Event>;
 }

@@ -15,7 +15,7 @@ import type {
   MethodDeclarations,
 } from './declaration-types.ts';
 import { defineActor } from './define.ts';
-import type { ActorType } from './types.ts';
+import type { ActorType, AnyCaller, HeardEvent } from './types.ts';
 
 // The built package loads this file when a program first needs either function.
 export { defineActor };
@@ -31,10 +31,17 @@ export function declareActor<
   State extends object,
   Declared extends MethodDeclarations,
   Values extends ValuesOption = undefined,
+  Caller = AnyCaller,
+  Event = unknown,
 >(
   type: string,
-  declaration: ActorDeclaration<State, Declared, Values>,
-): DeclaredActor<State, DeclaredMethods<Declared, Values>, ImplementedMethods<State, Declared, Values>> {
+  declaration: ActorDeclaration<State, Declared, Values, Caller, Event>,
+): DeclaredActor<
+  State,
+  DeclaredMethods<Declared, Values>,
+  ImplementedMethods<State, Declared, Values, Caller, Event>,
+  HeardEvent<Event, Values>
+> {
   const declared = Object.entries(methodsIn(declaration));
   const schemas = given(Object.fromEntries(declared.map(([name, { argument }]) => [name, argument])));
   const definedWith = (methodOf: (name: string, method: MethodDeclaration) => Method): Defined => {

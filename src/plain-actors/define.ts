@@ -21,7 +21,14 @@ import { actorLoader } from './check.ts';
 import { actorCodeKey, type ActorCode } from './code.ts';
 import { runActor } from './driver.ts';
 import { handleOf } from './handle.ts';
-import type { ActorDefinition, ActorMethods, ActorType, ExactMethods } from './types.ts';
+import type {
+  ActorDefinition,
+  ActorMethods,
+  ActorType,
+  AnyCaller,
+  ExactMethods,
+  HeardEvent,
+} from './types.ts';
 import { actorDefaults } from '../wire/messages/calls.ts';
 import { valuesCheck, type ValuesOption } from '../values/typed-values.ts';
 import { classesCheck, classesIn } from '../values/errors/error-class.ts';
@@ -39,13 +46,15 @@ export function defineActor<
   State extends object,
   Methods extends object,
   Values extends ValuesOption = undefined,
+  Caller = AnyCaller,
+  Event = unknown,
 >(
   type: string,
   // As the constraint of `Methods`, this would give them their context before the compiler has inferred `State` from `(name) => …`.
-  definition: ActorDefinition<State, Methods, Values> & {
-    readonly methods: ActorMethods<NoInfer<State>, Values>;
+  definition: ActorDefinition<State, Methods, Values, Caller, Event> & {
+    readonly methods: ActorMethods<NoInfer<State>, Values, NoInfer<Caller>, NoInfer<Event>>;
   },
-): ActorType<State, [Values] extends ['exact'] ? ExactMethods<Methods> : Methods> {
+): ActorType<State, [Values] extends ['exact'] ? ExactMethods<Methods> : Methods, HeardEvent<Event, Values>> {
   const code = codeOf(definition);
   const { version, values } = code;
   const handler: Handler = (task, context) => runActor(code, task, context as TaskContext);
@@ -66,11 +75,13 @@ export function defineActor<
 }
 
 /** Throws `INVALID`. */
-function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
+function codeOf(definition: ActorDefinition<unknown, unknown, ValuesOption, unknown>): ActorCode {
   checkNames<ActorDefinition<unknown, unknown>>(definition, {
     state: true,
     methods: true,
     schemas: true,
+    caller: schemaCheck,
+    events: schemaCheck,
     version: positiveNumber,
     migrate: callback,
     idleMs: intervalCheck,
@@ -104,6 +115,8 @@ function codeOf(definition: ActorDefinition<unknown, unknown>): ActorCode {
     state,
     methods: new Map(bound),
     schemas: new Map(Object.entries(schemas)),
+    caller: definition.caller,
+    events: definition.events,
     migrate,
     idleMs: definition.idleMs,
     errors: classesIn(errors, 'type'),

@@ -29,6 +29,7 @@ import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { MACHINE } from '../wire/messages/instances.ts';
 import type { Changes, MailboxMessage } from '../wire/messages/workflows.ts';
 import { CallBatch, type TakenCall } from './call-batch.ts';
+import { CallEvents } from './call-events.ts';
 import {
   boundMethod,
   checkNewFields,
@@ -102,6 +103,8 @@ class ActorAttempt {
   #hasEnded = false;
   /** Of the current call. */
   #reminders: ReminderChanges = new Map();
+  /** Of the current call, once it has used `emit`. */
+  #events: CallEvents | undefined;
   /** The reminders that this attempt's calls have set or cancelled. The leader has removed the waiting calls of these names. */
   #staleReminders: Set<string | undefined> | undefined;
   /** What the journal has refused in the current call, perhaps after its method had returned. */
@@ -160,6 +163,7 @@ class ActorAttempt {
     const { code, task, context, attempt, batch } = this.#parts;
     const before = batch.state;
     this.#takenAt = attempt.now();
+    this.#events = undefined;
     const state = stateIn(code, before);
     const outcome = await this.#outcomeOf(call, state);
     if ('error' in outcome) {
@@ -175,7 +179,8 @@ class ActorAttempt {
       const after = this.#hasEnded ? before : storedStateOf(code, state, context.log);
       checkNewFields(code, task.name ?? task.id, before, after);
       const reminders = this.#hasEnded ? undefined : reportedReminders(task.id, this.#reminders);
-      await this.#add({ reminders, ended: this.#endOf(call), ...takenCall(call, after, answer) });
+      const events = this.#emitted();
+      await this.#add({ reminders, events, ended: this.#endOf(call), ...takenCall(call, after, answer) });
       for (const name of this.#reminders.keys()) (this.#staleReminders ??= new Set()).add(name);
     } catch (error) {
       // After a step, a rejection would tell the caller that nothing has happened, and drop the records that show otherwise.
@@ -233,6 +238,7 @@ class ActorAttempt {
     // An error from before the method is about the call itself. What a method throws may tell of the state, or of other systems.
     const isPublic =
       (this.#begun !== call && error instanceof ConclaveError) ||
+      (error instanceof ConclaveError && error === this.#events?.refusal) ||
       code.errors.some((listed) => error instanceof listed);
     this.#hasEnded = false;
     const renewal =
@@ -251,6 +257,10 @@ class ActorAttempt {
       },
       ...takenCall(call, state, rejection(call.number, error, isPublic)),
     });
+  }
+
+  #emitted(): CallEvents | undefined {
+    return this.#events?.texts.length === 0 ? undefined : this.#events;
   }
 
   #endOf({ number }: Call): TakenCall['ended'] {
@@ -305,6 +315,11 @@ class ActorAttempt {
       guard?.refuseInStep('end');
       this.#hasEnded ||= isRunning;
     };
+    const emit = (event: unknown): void => {
+      guard?.refuseInStep('emit');
+      if (isRunning) (this.#events ??= new CallEvents(code, attempt.reachableFormat)).add(event);
+      else context.log('warning: an event is not emitted, because its method has already returned');
+    };
     this.#reminders = new Map();
     const reminders = remindersFor(code, this.#reminders, () => guard?.refuseInStep('reminders'));
     // A migration is not stored during a call, so the stored version is the one that began it.
@@ -322,6 +337,7 @@ class ActorAttempt {
         name: task.name ?? task.id,
         startVersion,
         end,
+        emit,
         reminders,
         uuid,
         now,

@@ -2,12 +2,14 @@
 import { historyOf } from '../sdk/fleet/history.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { waitChecks } from '../sdk/requests/wait-limit.ts';
-import type { NamedTaskHandle } from '../sdk/tasks/named.ts';
+import { callerKey, type NamedTaskHandle } from '../sdk/tasks/named.ts';
 import type { SendOptions, TaskRequestOptions } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { methodNamed, type ActorCode } from './code.ts';
 import { followState, readState } from './state-reads.ts';
-import type { ActorHandle } from './types.ts';
+import { listen } from './listen.ts';
+import type { ActorHandle, CallerOption } from './types.ts';
+import { callerText } from '../wire/messages/callers.ts';
 import { reminderNames } from '../sdk/tasks/reminders.ts';
 import { messageOfCall } from '../wire/messages/calls.ts';
 
@@ -23,22 +25,30 @@ export function callMessage(code: ActorCode, type: string, argument: unknown): o
   return messageOfCall(type, argument);
 }
 
+/** The options for the named handle, which has no `as`. Throws `INVALID`. */
+function withCaller<Options extends CallerOption>(options: Options): Omit<Options, 'as'> {
+  if (!('as' in options)) return options;
+  const { as, ...others } = options;
+  return as === undefined ? others : { ...others, [callerKey]: callerText(as) };
+}
+
 export function handleOf(code: ActorCode, named: NamedTaskHandle, session: FleetSession): UntypedHandle {
   const { type, name } = named;
   return {
     type,
     name,
-    call: async (method: string, argument?: unknown, options: TaskRequestOptions = {}) => {
-      checkNames<TaskRequestOptions>(options, { idempotencyKey: true, ...waitChecks });
-      return (await named.request(callMessage(code, method, argument), options)) as never;
+    call: async (method: string, argument?: unknown, options: TaskRequestOptions & CallerOption = {}) => {
+      checkNames<typeof options>(options, { idempotencyKey: true, as: true, ...waitChecks });
+      return (await named.request(callMessage(code, method, argument), withCaller(options))) as never;
     },
-    send: async (method: string, argument?: unknown, options: SendOptions = {}) => {
-      checkNames<SendOptions>(options, { idempotencyKey: true, ...reminderNames });
-      return await named.send(callMessage(code, method, argument), options);
+    send: async (method: string, argument?: unknown, options: SendOptions & CallerOption = {}) => {
+      checkNames<typeof options>(options, { idempotencyKey: true, as: true, ...reminderNames });
+      return await named.send(callMessage(code, method, argument), withCaller(options));
     },
     cancelReminder: (reminder) => named.cancelReminder(reminder),
     state: () => session.wait(readState({ code, session, type, name })),
     subscribe: (listener, onError) => followState({ code, session, type, name }, listener, onError),
+    on: (listener, options = {}) => listen({ code, session, type, name }, listener, options),
     history: (options = {}) => historyOf(session, named, options),
     current: () => named.current(),
     output: (options) => named.output(options),

@@ -6,7 +6,7 @@ import { followSnapshots, persistently } from '../sdk/requests/instances.ts';
 import { isLast, isReadableState, MACHINE, type InstanceRecord } from '../wire/messages/instances.ts';
 import { stateIn, upToDate, type ActorCode, type StoredActorState } from './code.ts';
 
-interface NamedActor {
+export interface NamedActor {
   readonly code: ActorCode;
   readonly session: FleetSession;
   readonly type: string;
@@ -42,13 +42,19 @@ function storedIn(record: Pick<InstanceRecord, 'id' | 'status' | 'state'>): Stor
   throw new ConclaveError('CONFLICT', `task ${id} is no actor`);
 }
 
-export function followState(
-  actor: NamedActor,
-  listener: (state: object) => unknown,
+interface Subscriber {
+  readonly stop: AbortController;
+  /** Calls the user's code, unless the subscription has ended. */
+  readonly tell: (call: () => unknown) => void;
+  /** Ends the subscription with this error. */
+  readonly fail: (error: unknown) => void;
+}
+
+/** Throws `CLOSED`. */
+export function subscriberOf(
+  { session, type, name }: NamedActor,
   onError?: (error: unknown) => unknown,
-): { unsubscribe(): void } {
-  const { code, session, type, name } = actor;
-  if (typeof listener !== 'function') throw invalidField('listener', 'must be a function');
+): Subscriber {
   session.checkOpen();
   const stop = new AbortController();
   const logError = (err: unknown): void =>
@@ -61,6 +67,17 @@ export function followState(
     if (onError !== undefined || problemOf(error).code !== 'CLOSED') tell(() => (onError ?? logError)(error));
     stop.abort();
   };
+  return { stop, tell, fail };
+}
+
+export function followState(
+  actor: NamedActor,
+  listener: (state: object) => unknown,
+  onError?: (error: unknown) => unknown,
+): { unsubscribe(): void } {
+  const { code, name } = actor;
+  if (typeof listener !== 'function') throw invalidField('listener', 'must be a function');
+  const { stop, tell, fail } = subscriberOf(actor, onError);
   let latest: string | undefined;
   const tellIfChanged = (stored: StoredActorState): void => {
     const text = JSON.stringify([stored.snapshot.context, stored.snapshot.marks]);

@@ -1,6 +1,6 @@
 /**
- * Refuses what a step does to its actor. A replay does not run the step again, so a change of the state, of a reminder or of the actor's
- * end would be lost after any wait or crash.
+ * Refuses what a step does to its actor. A replay does not run the step again, so an event, or a change of the state, of a reminder or of
+ * the actor's end, would be lost after any wait or crash.
  *
  * The state is a plain object, since a proxy would slow down every call, and `structuredClone` refuses one. So the guard compares copies
  * of it while a step runs. Another branch of the method may rightly change the state meanwhile. That happens in a turn of the method: the
@@ -43,7 +43,7 @@ export class StepGuard {
   }
 
   /** Rejects the call, and throws, if a step uses this member of the method's context. */
-  refuseInStep(member: 'end' | 'reminders'): void {
+  refuseInStep(member: 'end' | 'emit' | 'reminders'): void {
     const step = this.#host.currentStep();
     if (step === undefined) return;
     const error = invalidField(member, `must not be used inside step ${step}; ${REMEDY}`);

@@ -1,4 +1,5 @@
 /** The public types of plain actors. */
+import type { ActorListener, ListenOptions, StopListening } from '../lib/listening.ts';
 import type { HistoryOptions } from '../sdk/fleet/history.ts';
 import type { ExactFunctions, StepDefaults } from '../sdk/steps/steps.ts';
 import type { Exact, Stored } from '../values/stored.ts';
@@ -25,8 +26,16 @@ export const stepFunctions = [
   'cancelReminder',
 ] as const;
 
+/** The type of `caller` in an actor that has no schema for it. */
+export type AnyCaller = Readonly<Record<string, unknown>>;
+
+export interface CallerOption {
+  /** What the method gets as `caller`, such as `{ user: 'ada' }`: at most 1 KiB of JSON. Needs ledger format 6. Default: `caller` is null. */
+  readonly as?: object | undefined;
+}
+
 /** The first argument of a method. Later releases may add members. */
-export interface MethodContext<State = object> extends Pick<
+export interface MethodContext<State = object, Caller = AnyCaller, Event = unknown> extends Pick<
   TaskContext,
   (typeof stepFunctions)[number] | 'signal' | 'write' | 'log' | 'progress' | 'tag' | 'uuid' | 'now'
 > {
@@ -34,6 +43,10 @@ export interface MethodContext<State = object> extends Pick<
   readonly state: State;
   /** The actor's name. */
   readonly name: string;
+  /** The `as` of this call, or of the task token that has made it. Null for any other call. */
+  readonly caller: Caller | null;
+  /** Gives an event to the actor's listeners when this method has returned, and none if it throws. Use it outside steps. Needs ledger format 6. Throws `INVALID` or `TOO_LARGE`. */
+  readonly emit: (event: Event) => void;
   /** The `version` that began this call, for guarding a new step. */
   readonly startVersion: number;
   /** Ends the actor when this method has returned. The next call to its name starts afresh. */
@@ -69,13 +82,16 @@ export interface RepeatingReminderOptions extends Omit<ActorReminderOptions, 'de
 }
 
 /** The first argument of a method in a type with `values: 'exact'`. */
-export type ExactMethodContext<State = object> = ExactFunctions & MethodContext<State>;
+export type ExactMethodContext<State = object, Caller = AnyCaller, Event = unknown> = ExactFunctions &
+  MethodContext<State, Caller, Event>;
 
-export type ActorMethods<State, Values = undefined> = Readonly<
+export type ActorMethods<State, Values = undefined, Caller = AnyCaller, Event = unknown> = Readonly<
   Record<
     string,
     (
-      context: [Values] extends ['exact'] ? ExactMethodContext<State> : MethodContext<State>,
+      context: [Values] extends ['exact']
+        ? ExactMethodContext<State, Caller, Event>
+        : MethodContext<State, Caller, Event>,
       argument: never,
     ) => unknown
   >
@@ -108,7 +124,16 @@ export type CallMessage<Methods> = {
     : { readonly argument: ArgumentOf<Methods[Name]> });
 }[keyof Methods];
 
-export interface ActorDefinition<State, Methods, Values extends ValuesOption = ValuesOption> {
+/** An event as its listeners get it. */
+export type HeardEvent<Event, Values> = [Values] extends ['exact'] ? Exact<Event> : Stored<Event>;
+
+export interface ActorDefinition<
+  State,
+  Methods,
+  Values extends ValuesOption = ValuesOption,
+  Caller = AnyCaller,
+  Event = unknown,
+> {
   /** Returns the state of a new actor. It keeps what the context of a machine keeps, such as a `Date` or a `Map`. */
   readonly state: (name: string) => State;
   /** Each gets a context and at most one argument. Its result reaches the caller as that of a step does. */
@@ -117,6 +142,10 @@ export interface ActorDefinition<State, Methods, Values extends ValuesOption = V
   readonly schemas?:
     | NoInfer<{ readonly [Name in keyof Methods]?: SchemaOf<ArgumentOf<Methods[Name]>> }>
     | undefined;
+  /** A Standard Schema that types `caller`. An `as` that does not match rejects its call. Default none. */
+  readonly caller?: StandardSchema<unknown, Caller> | undefined;
+  /** A synchronous Standard Schema that types the events. Listeners get its output, and `emit` throws for a mismatch. Default none. */
+  readonly events?: StandardSchema<unknown, Event> | undefined;
   /** Raise it when stored states need `migrate`, or the actor has new methods. It steers placement as in `defineTask`. Default 1. */
   readonly version?: number | undefined;
   /** Returns the state for one that a lower version has stored. Give `old` its type yourself. Default: the state stays as it is. */
@@ -147,19 +176,19 @@ type Replies<Methods> = {
 };
 
 /** A task type whose tasks are plain actors, as returned by `defineActor`. */
-export interface ActorType<State = unknown, Methods = unknown>
+export interface ActorType<State = unknown, Methods = unknown, Event = unknown>
   extends
     Omit<
       TaskType<unknown, unknown, unknown, unknown, CallMessage<Methods>, unknown, Replies<Methods>>,
       'handle'
     >,
-    CallableType<ActorHandle<State, Methods>> {
+    CallableType<ActorHandle<State, Methods, Event>> {
   /** Builds the handler that runs the actors, for the `tasks` option of `joinFleet`. */
   handle(): TaskHandler;
 }
 
 /** What `fleet.actor` returns. Later releases may add members. */
-export interface ActorHandle<State = unknown, Methods = unknown> extends Pick<
+export interface ActorHandle<State = unknown, Methods = unknown, Event = unknown> extends Pick<
   NamedHandle,
   'type' | 'name' | 'current' | 'output'
 > {
@@ -169,12 +198,12 @@ export interface ActorHandle<State = unknown, Methods = unknown> extends Pick<
    */
   call<Name extends keyof Methods & string>(
     method: Name,
-    ...rest: CallParameters<Methods[Name], TaskRequestOptions>
+    ...rest: CallParameters<Methods[Name], TaskRequestOptions & CallerOption>
   ): Promise<ResultOf<Methods[Name]>>;
   /** Like `call`, but resolves when the call is stored, and `delayMs` makes it a reminder. If the method throws, that goes to the actor's log. */
   send<Name extends keyof Methods & string>(
     method: Name,
-    ...rest: CallParameters<Methods[Name], SendOptions>
+    ...rest: CallParameters<Methods[Name], SendOptions & CallerOption>
   ): Promise<Receipt>;
   /** Like `fleet.cancelReminder`. */
   cancelReminder(reminder: string): Promise<boolean>;
@@ -188,6 +217,11 @@ export interface ActorHandle<State = unknown, Methods = unknown> extends Pick<
     listener: (state: State) => unknown,
     onError?: (error: unknown) => unknown,
   ): { unsubscribe(): void };
+  /**
+   * Gives the listener each event that is emitted from now on, in order and once, also by an actor of this name that does not exist yet.
+   * That includes the events of this client's later calls.
+   */
+  on(listener: ActorListener<Event>, options?: ListenOptions): StopListening;
   /** Returns a page of the calls that it has taken, newest first. Throws `NOT_FOUND` if there is no such actor. */
   history(options?: HistoryOptions): Promise<InstanceHistory>;
 }

@@ -8,8 +8,15 @@ import {
   stateIn,
   storedStateOf,
   type ActorCode,
+  type SentCall,
 } from '../plain-actors/code.ts';
 import type { ActorHandler } from '../plain-actors/declaration-types.ts';
+import { FORMAT_LATEST } from '../domain/base/format-table.ts';
+import { eventIdOf } from '../lib/event-ids.ts';
+import type { ActorListener } from '../lib/listening.ts';
+import { CallEvents, eventIn } from '../plain-actors/call-events.ts';
+import { checkListening } from '../plain-actors/listen.ts';
+import { callerText } from '../wire/messages/callers.ts';
 import { callMessage } from '../plain-actors/handle.ts';
 import { methodContextOf } from '../plain-actors/method-context.ts';
 import type { ActorHandle, ActorType } from '../plain-actors/types.ts';
@@ -21,6 +28,8 @@ import { remindersFor, type OwnReminder, type ReminderChanges } from '../plain-a
 import { arriving } from '../values/typed-values.ts';
 import { unpacked } from '../values/exact.ts';
 
+type FakeCall = ReturnType<typeof callFields> & Pick<SentCall, 'as'>;
+
 /** The actor's name and state, and the members that replace the defaults of `fakeContext`. */
 export interface FakeActorOptions<State = unknown> extends FakeContextOptions {
   /** Default `test`. */
@@ -29,9 +38,9 @@ export interface FakeActorOptions<State = unknown> extends FakeContextOptions {
   readonly state?: State;
 }
 
-export interface FakeActor<State = unknown, Methods = unknown> extends Pick<
-  ActorHandle<State, Methods>,
-  'call' | 'state'
+export interface FakeActor<State = unknown, Methods = unknown, Event = unknown> extends Pick<
+  ActorHandle<State, Methods, Event>,
+  'call' | 'state' | 'on'
 > {
   /** Returns the delay of each reminder that its methods have set, by name. */
   reminders(): Record<string, number>;
@@ -41,12 +50,13 @@ export interface FakeActor<State = unknown, Methods = unknown> extends Pick<
 
 /**
  * Returns an actor that runs in this process. Calls run in order, values are converted as in a fleet, and a throw
- * discards the changes of its call. Steps and waits are those of `fakeContext`, and the options of a call are ignored.
+ * discards the changes of its call. Steps and waits are those of `fakeContext`, and of the options of a call only `as` counts.
+ * Listeners get the events of a call before it resolves, and the options of `on` are ignored.
  */
-export function fakeActor<State, Methods>(
-  type: ActorType<State, Methods> | ActorHandler<State, Methods>,
+export function fakeActor<State, Methods, Event = unknown>(
+  type: ActorType<State, Methods, Event> | ActorHandler<State, Methods, Event>,
   { name = 'test', state: first, ...members }: FakeActorOptions<NoInfer<State>> = {},
-): FakeActor<State, Methods> {
+): FakeActor<State, Methods, Event> {
   const actor: unknown = (type as Partial<ActorHandler> | undefined)?.actor ?? type;
   const code = (actor as { readonly [actorCodeKey]?: ActorCode } | undefined)?.[actorCodeKey];
   if (code === undefined)
@@ -56,17 +66,23 @@ export function fakeActor<State, Methods>(
   let stored = storedStateOf(code, first ?? code.state(name));
   let queue: Promise<unknown> = Promise.resolve();
   const pending = new Map<string, OwnReminder>();
-  let calls = 0;
-  const take = async ({ message, eventMarks }: ReturnType<typeof callFields>): Promise<unknown> => {
+  const listeners = new Set<{ readonly listener: ActorListener<Event> }>();
+  let [calls, count] = [0, 0];
+  const take = async ({ message, eventMarks, as }: FakeCall): Promise<unknown> => {
     const call = (calls += 1);
     const { json: data, marks: exactMarks } = arriving(message);
-    const method = await boundMethod(code, { data, marks: eventMarks, exactMarks });
+    const method = await boundMethod(code, { data, marks: eventMarks, exactMarks, as });
     const state = stateIn(code, stored);
     let next: unknown = state;
     const { guard, guarded, run } = guardedSteps(code, state, members);
     const end = (): void => {
       guard.refuseInStep('end');
       next = code.state(name);
+    };
+    const events = new CallEvents(code, FORMAT_LATEST);
+    const emit = (event: unknown): void => {
+      guard.refuseInStep('emit');
+      events.add(event);
     };
     const changes: ReminderChanges = new Map();
     const reminders = remindersFor(code, changes, () => guard.refuseInStep('reminders'));
@@ -77,6 +93,7 @@ export function fakeActor<State, Methods>(
       name,
       startVersion: code.version,
       end,
+      emit,
       uuid,
       now: guarded.now,
       beforeStep: () => guard,
@@ -87,16 +104,27 @@ export function fakeActor<State, Methods>(
       if (reminder === null) pending.delete(key);
       else pending.set(key, reminder);
     if (next !== state) pending.clear();
+    for (const text of events.texts) {
+      const id = eventIdOf({ series: 1, count: (count += 1) });
+      for (const { listener } of [...listeners]) listener(eventIn(code, text) as Event, id);
+    }
     return unpacked(arriving(result), 'result');
   };
-  const enqueue = (call: ReturnType<typeof callFields>): Promise<unknown> => {
+  const enqueue = (call: FakeCall): Promise<unknown> => {
     const result = queue.then(() => take(call));
     queue = Promise.allSettled([result]);
     return result;
   };
   return {
-    call: async (method, ...[argument]) => {
-      return (await enqueue(callFields(code, callMessage(code, method, argument)))) as never;
+    call: async (method, ...[argument, options]) => {
+      const as = options?.as === undefined ? undefined : callerText(options.as);
+      return (await enqueue({ ...callFields(code, callMessage(code, method, argument)), as })) as never;
+    },
+    on: (listener, options = {}) => {
+      checkListening(listener, options);
+      const entry = { listener };
+      listeners.add(entry);
+      return Object.assign(() => void listeners.delete(entry), { started: Promise.resolve() });
     },
     reminders: () => Object.fromEntries(Array.from(pending, ([key, { delayMs }]) => [key, delayMs])),
     fire: async (key) => {

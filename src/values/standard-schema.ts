@@ -42,7 +42,11 @@ export async function received<Output>(
 ): Promise<Output> {
   // Without a schema the output is `unknown`.
   if (schema === null) return value as Output;
-  const result = await schema['~standard'].validate(value);
+  return outputOf(await schema['~standard'].validate(value), field);
+}
+
+/** Throws like `received`. */
+export function outputOf<Output>(result: SchemaResult<Output>, field: string): Output {
   if (result.issues === undefined) return result.value;
   throw invalidFields(result.issues.slice(0, PROBLEMS_MAX).map((issue) => problemIn(issue, field)));
 }

@@ -33,7 +33,12 @@ import {
 } from './messages/tasks.ts';
 import { ByIdSchema, Count, Id, NothingSchema, Ticket } from './messages/fields.ts';
 import { AdminSchema, LoweredSchema, LowerSchema, StatusSchema } from './messages/admin.ts';
-import { MessageDeliverySchema, InstancePollSchema, SnapshotBatchSchema } from './messages/instances.ts';
+import {
+  MessageDeliverySchema,
+  EventBatchSchema,
+  InstancePollSchema,
+  SnapshotBatchSchema,
+} from './messages/instances.ts';
 import { ProposalsSchema, ProposeSchema, VoteSchema, type BallotMessage } from './messages/votes.ts';
 import { SubmitManySchema, SubmittedTaskSchema } from './messages/submit.ts';
 import { Type, type Static, type TSchema } from './validation/schema.ts';
@@ -259,7 +264,7 @@ const withSharedSubject = {
   instancePoll: {
     via: { subject: 'workflow', field: 'waitMs', is: 'present' },
     asks: InstancePollSchema,
-    answers: Type.Union([SnapshotBatchSchema, MessageDeliverySchema]),
+    answers: Type.Union([SnapshotBatchSchema, MessageDeliverySchema, EventBatchSchema]),
   },
   outcomeWaits: { via: { subject: 'outcomes', field: 'session', is: 'present' }, ...outcomeSession },
   instanceWaits: { via: { subject: 'workflow', field: 'session', is: 'present' }, ...instanceSession },

@@ -44,3 +44,15 @@ test("a workflow's messages and answers are typed, or unknown without its type",
   // @ts-expect-error The quantity is missing.
   expectTypeOf(() => order.request({ type: 'change' })).toBeFunction();
 });
+
+test("an actor's events are typed as JSON, or unknown without a schema", () => {
+  const room = defineActor('room', {
+    state: () => ({}),
+    methods: {},
+    events: z.object({ at: z.date() }),
+    values: 'exact',
+  });
+  const page = remoteActor<typeof room>(options);
+  expectTypeOf(page.on).parameter(0).parameter(0).toEqualTypeOf<{ at: string }>();
+  expectTypeOf(remoteActor<typeof account>(options).on).parameter(0).parameter(0).toBeUnknown();
+});

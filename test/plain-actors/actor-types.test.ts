@@ -162,3 +162,48 @@ test('a mistake in a declaration or its methods names the field', () => {
     expect(() => declareActor('a', { state, methods } as never)).toThrow(field);
   expect(() => declareActor('a', { state, methods: { valueOf: {} } }).handle({})).toThrow('methods.valueOf');
 });
+
+test('schemas type the caller and the events, which a fake has too', async () => {
+  const schemas = {
+    caller: z.object({ user: z.string() }),
+    events: z.object({ from: z.string(), at: z.date() }),
+  };
+  const room = defineActor('room', {
+    ...schemas,
+    state: () => ({}),
+    methods: {
+      wave({ caller, emit }) {
+        expectTypeOf(caller).toEqualTypeOf<{ user: string } | null>();
+        emit({ from: caller?.user ?? 'nobody', at: new Date(0) });
+      },
+      // @ts-expect-error The event lacks a field.
+      mumble: ({ emit }) => emit({ from: 'me' }),
+    },
+  });
+  const fake = fakeActor(room);
+  const heard: { from: string; at: string }[] = [];
+  const stop = fake.on((event) => heard.push(event));
+  await fake.call('wave', undefined, { as: { user: 'ada' } });
+  await fake.call('wave');
+  await expect(fake.call('wave', undefined, { as: { user: 7 } })).rejects.toThrow(
+    'caller.user does not match',
+  );
+  await expect(fake.call('mumble')).rejects.toThrow('event.at does not match');
+  stop();
+  await fake.call('wave');
+  expect(heard).toEqual(['ada', 'nobody'].map((from) => ({ from, at: new Date(0).toISOString() })));
+
+  const declared = declareActor('room', {
+    ...schemas,
+    state: () => ({}),
+    methods: { wave: {} },
+    values: 'exact',
+  });
+  const exact = fakeActor(
+    declared.handle({ wave: ({ caller, emit }) => emit({ from: caller?.user ?? '', at: new Date(1) }) }),
+  );
+  const dates: Date[] = [];
+  exact.on(({ at }) => dates.push(at));
+  await exact.call('wave');
+  expect(dates).toEqual([new Date(1)]);
+});

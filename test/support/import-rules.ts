@@ -114,7 +114,7 @@ const domainOrder = [
   'cold',
   'keys',
   'workflows',
-  ['answers', 'statecharts', 'incidents', 'restores', 'leadership'],
+  ['answers', 'statecharts', 'incidents', 'restores', 'leadership', 'rooms'],
   'tags',
   'formats',
   'settings',

@@ -87,3 +87,6 @@ export function fullRolesOf(
   if (hasAllPromises && hasAllListeners) return ['promise', 'listener'];
   return [hasAllPromises ? 'promise' : 'listener'];
 }
+
+/** Begins the refusal of such a call by a fleet that cannot store it. */
+export const CALL_WITH_CALLER = 'a call with `as`';

@@ -139,6 +139,8 @@ export const formatTable = [
       repeatingReminders: 'reminders that repeat',
       idleActors: 'an actor that ends when it has been idle',
       lateAnswers: "a retried task's answer to a caller that has not gone on without it",
+      callers: 'the identity with which a call was made',
+      actorEvents: 'the events that an actor emits',
       callKeys: "a message's key that outlasts a failure, and gives way in a shortage",
     },
   },

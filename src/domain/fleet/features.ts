@@ -28,6 +28,7 @@ import { requestOutcome, settleAnswered } from '../workflows/apply-requests.ts';
 import { failedActorsFeature } from '../retention/failed-actors.ts';
 import { checkIdleTime, idleEndProblem } from '../tasks/idle-actors.ts';
 import { noteEndedMessages } from '../keys/key-lifetimes.ts';
+import { roomsFeature } from '../rooms/series.ts';
 import { keysFeature } from '../keys/keys-feature.ts';
 import { restoresFeature } from '../restores/restores-feature.ts';
 
@@ -86,6 +87,7 @@ const features = Object.values({
   calls: callsFeature,
   keys: keysFeature,
   restores: restoresFeature,
+  rooms: roomsFeature,
   divergence: divergenceFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 

@@ -22,6 +22,7 @@ import { tagsModel } from '../tags/tags-model.ts';
 import { answersModel } from '../answers/answers-model.ts';
 import { failedActorsModel } from '../retention/failed-actors-model.ts';
 import { restoresModel } from '../restores/restores-model.ts';
+import { roomsModel } from '../rooms/rooms-model.ts';
 import { keysModel } from '../keys/keys-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
@@ -45,6 +46,7 @@ const models = {
   calls: callsModel,
   keys: keysModel,
   restores: restoresModel,
+  rooms: roomsModel,
   divergence: divergenceModel,
 };
 

@@ -178,8 +178,8 @@ function started(
 }
 
 function store(context: DecisionContext, { recipient, message }: Delivery): void {
-  const { id: from, messageType, data, marks, start, once, reminder, minVersion: version } = message;
-  const optional = given({ start: once === true ? undefined : start, version, marks, reminder });
+  const { id: from, messageType, data, marks, as, start, once, reminder, minVersion: version } = message;
+  const optional = given({ start: once === true ? undefined : start, version, marks, as, reminder });
   emitMessage(context, recipient, { messageType, data, ...optional, from });
 }
 

@@ -36,6 +36,8 @@ interface Content<Value = LedgerValue> extends Envelope {
   readonly reminder?: string;
   /** Only of a named reminder: it repeats at this interval. Format 6. */
   readonly everyMs?: number;
+  /** Only of a client's reminder: see `SentMessage`. Format 6. */
+  readonly as?: string;
 }
 
 /** A decision also routes a message in this shape, before its values are stored. */

@@ -47,6 +47,7 @@ import { keyedIn, planOf } from '../tasks/submit-task.ts';
 import { refusalOfUploads, valuesOfMessage } from '../values/decide-values.ts';
 import { VALUE_UPLOAD_FIELD } from '../values/upload-fields.ts';
 import type { ReportedCall } from '../base/ended-calls.ts';
+import type { ReportedEvents } from '../rooms/rooms-model.ts';
 import type { GivenAnswer } from '../answers/answers-model.ts';
 import { refusalOfDuplicates } from './duplicate-children.ts';
 import { callBytesOf, refusalOfCall } from './actor-calls.ts';
@@ -97,6 +98,7 @@ export interface TaskChanges {
   readonly call?: number;
   readonly endsCall?: true;
   readonly calls?: readonly ReportedCall[];
+  readonly emitted?: readonly ReportedEvents[];
   readonly isActor?: true;
   readonly note?: string;
   readonly states?: readonly string[];
@@ -199,6 +201,7 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
       ? null
       : requireFormatOfOptions(context, newTasksOf(changes), formatFor.workflows);
   if (tooNew !== null) return tooNew;
+  if (changes.emitted !== undefined) return requireFormat(context, formatFor.actorEvents, 'emit');
   if (values.some(isValuesRecord) || sends.some(hasMarksInText))
     return requireFormat(context, formatFor.exactValues, 'a value with marks');
   if (children.some(({ settled }) => settled === true))

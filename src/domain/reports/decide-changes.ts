@@ -25,6 +25,9 @@ import {
 } from './changes.ts';
 import { conflictsOf, createRefused } from './duplicate-children.ts';
 import { endedCallsOf } from './ended-calls.ts';
+import type { Emitted, ReportedEvents } from '../rooms/rooms-model.ts';
+import { emittedBy } from '../rooms/series.ts';
+import { nameRecordOf } from '../workflows/names.ts';
 import { loggedValues } from './edits.ts';
 import { cancelOrphan } from '../tasks/decide-follow-ups.ts';
 import { createReplacing } from '../tasks/decide-names.ts';
@@ -91,6 +94,7 @@ export function emitChanges(
     call: changes.call,
     endsCall: changes.endsCall,
     calls: unlessEmpty(endedCallsOf(context, task, changes, taken)),
+    emitted: changes.emitted && emittedIn(context, task, changes.emitted, taken),
     isActor: changes.isActor,
     note: changes.note,
     states: changes.states,
@@ -130,6 +134,17 @@ export function emitChanges(
   }
   if (changes.cancelTask !== undefined) cancelOther(context, task, changes.cancelTask);
   if (changes.stop !== undefined) emitChanges(context, task, { ...noChanges, cancel: changes.stop });
+}
+
+/** Nobody can listen to a task that holds no name. */
+function emittedIn(
+  { state }: DecisionContext,
+  { spec }: Task,
+  reported: readonly ReportedEvents[],
+  read: Removals['read'],
+): Emitted | undefined {
+  const record = nameRecordOf(state, spec);
+  return record?.latest === spec.id ? emittedBy(state, record.key, reported, read) : undefined;
 }
 
 function hasOnlyTags({ tags: _, ...others }: TaskChanges): boolean {

@@ -1,5 +1,5 @@
 /** Decisions about messages to tasks, from clients and from other tasks. */
-import { isXStateType, MARKS_IN_TEXT, ROUTE_EVENT } from '../base/actor-tasks.ts';
+import { CALL_WITH_CALLER, isXStateType, MARKS_IN_TEXT, ROUTE_EVENT } from '../base/actor-tasks.ts';
 import { formatFor } from '../base/format-table.ts';
 import { inheritedVersion, refusalOfVersions } from '../versions/decide-versions.ts';
 import { askedVersion, FIRST_VERSION, type VersionFields } from '../versions/versions.ts';
@@ -45,6 +45,8 @@ export interface OutgoingMessage extends VersionFields {
   readonly type: string | null;
   readonly data: RequestValue;
   readonly marks?: string;
+  /** Only from a client: see `SentMessage`. */
+  readonly as?: string;
   /** The task to start if nothing holds the name, which is in its options. */
   readonly start: TaskRequest | null;
   /** `start` applies only if no task of the name is kept. */
@@ -159,6 +161,9 @@ function refusalOfNewMessages(
     (messages.some(hasMarksInText)
       ? requireFormat(context, formatFor.exactValues, 'a message with exact values')
       : null) ??
+    (messages.some(({ as }) => as !== undefined)
+      ? requireFormat(context, formatFor.callers, CALL_WITH_CALLER)
+      : null) ??
     requireFormatOfReminders(context, messages) ??
     refusalOfTickets(context, tickets) ??
     refusalOfVersions(context, versionFieldsOf(messages)) ??
@@ -246,6 +251,7 @@ export function deliveriesOf(state: FleetState, messages: readonly AddressedMess
     delivery.bytes +=
       valueBytes(ledgerForm(outgoing.data)) +
       (outgoing.marks?.length ?? 0) +
+      valueBytes(outgoing.as) +
       valueBytes(outgoing.start && { ...outgoing.start, payload: ledgerForm(outgoing.start.payload) });
   }
   return accepted([...deliveries.values()]);
@@ -333,7 +339,12 @@ export function store(
       dueAt: context.at + outgoing.delayMs,
       messageType: type,
       data: storeValue(context, data),
-      ...given({ reminder: outgoing.reminder, everyMs: outgoing.everyMs, marks: outgoing.marks }),
+      ...given({
+        reminder: outgoing.reminder,
+        everyMs: outgoing.everyMs,
+        marks: outgoing.marks,
+        as: outgoing.as,
+      }),
       ...(version > FIRST_VERSION && { minVersion: version }),
       ...sender,
     });
@@ -342,6 +353,7 @@ export function store(
   const number = emitMessage(context, id, {
     messageType: type,
     ...storableMarks(context, outgoing),
+    ...(outgoing.as !== undefined && { as: outgoing.as }),
     data,
     ...(task !== null && start !== null && once !== true && { start }),
     ...(version > FIRST_VERSION && { version }),

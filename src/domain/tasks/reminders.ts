@@ -14,6 +14,7 @@ import { firstIdOf, latestOf } from '../workflows/chains.ts';
 interface Reminder {
   readonly data: DecidedValue;
   readonly marks?: string;
+  readonly as?: string;
   readonly reminder?: string;
 }
 
@@ -36,7 +37,10 @@ export function refusalOfReminders(
     const kept = new Map(
       [...remindersOf(state, task), ...reminders].map((each, i) => [each.reminder ?? i, each]),
     );
-    const bytes = sumOf(kept.values(), ({ data, marks = '' }) => valueBytes(ledgerForm(data)) + marks.length);
+    const bytes = sumOf(
+      kept.values(),
+      ({ data, marks = '', as = '' }) => valueBytes(ledgerForm(data)) + marks.length + as.length,
+    );
     if (kept.size > REMINDERS_MAX || bytes > REMINDERS_BYTES_MAX)
       return refused(
         'TOO_LARGE',

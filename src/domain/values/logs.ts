@@ -20,6 +20,7 @@ interface LogLimits {
 export const logLimits: Readonly<Record<LogKind, LogLimits>> = {
   history: { tailBytes: 4_194_304, tailItems: 10_000, keptItems: 10_000, keptBytes: Infinity },
   output: { tailBytes: 4_194_304, tailItems: 10_000, keptItems: Infinity, keptBytes: 16_777_216 },
+  events: { tailBytes: 1_048_576, tailItems: 1_000, keptItems: 1_000, keptBytes: 1_048_576 },
 };
 
 export const logKinds = Object.keys(logLimits) as LogKind[];

@@ -7,7 +7,7 @@ import { sumOf } from '../../lib/sum.ts';
 import type { ValueState } from './values-model.ts';
 import type { Reference } from '../base/stored-value.ts';
 
-export type LogKind = 'history' | 'output';
+export type LogKind = 'history' | 'output' | 'events';
 /** Format 5. */
 export type BaseKind = 'payload' | 'state';
 

@@ -3,6 +3,7 @@
  * effects of `apply`, so that no decision that ends a task can forget them, and a child's result is written to the ledger only once.
  * What needs an event of its own is left in `waking` and `orphans` for `decide-follow-ups.ts`.
  */
+import { forgetSeries } from '../rooms/series.ts';
 import { ACTOR_ERROR, runningRoleOf } from '../base/actor-tasks.ts';
 import { formatFor } from '../base/format-table.ts';
 import { assert, present } from '../../lib/assert.ts';
@@ -87,7 +88,13 @@ export function relateNew(
     return;
   }
   assert((holderOf(state, task.spec)?.status ?? 'failed') === 'failed', 'two open tasks have one name');
-  state.names.set(key, { key, latest: id, next: null, burstAt });
+  state.names.set(key, {
+    key,
+    latest: id,
+    next: null,
+    burstAt,
+    ...(record?.series && { series: record.series }),
+  });
   const previous = record === undefined ? undefined : state.tasks.get(record.latest);
   if (previous !== undefined) succeed(state, previous, task, event.isRestart === true, onPassed);
 }
@@ -121,7 +128,9 @@ export function relateDropped(state: FleetState, task: Task): void {
   dropChain(state, task);
   forgetRequests(state, task.spec.id);
   const record = nameRecordOf(state, task.spec);
-  if (record?.latest === task.spec.id) state.names.delete(record.key);
+  if (record?.latest !== task.spec.id) return;
+  state.names.delete(record.key);
+  forgetSeries(state, record.series);
 }
 
 export function relateDecided(state: FleetState, { id, outcome }: EventOf<'proposal.decided'>): void {

@@ -42,6 +42,7 @@ import {
 import { withEdit } from '../values/base-edits.ts';
 import { withLargeEdit } from '../values/large-edits.ts';
 import { appendMoves, noteVisits } from './history.ts';
+import { appendEmitted } from '../rooms/series.ts';
 import { settleHoldings } from '../values/holders.ts';
 import { isValuesRecord, recordKinds } from './step-kinds.ts';
 import { freeSlot } from './slotless.ts';
@@ -68,6 +69,7 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
   assert(!isEnded(task) && task.attempt === event.attempt, 'only the latest attempt of an open task saves');
   if (event.moves !== undefined)
     appendMoves(state, task, event.moves, event.isActor ?? kindOf(task) === 'actor');
+  if (event.emitted !== undefined) appendEmitted(state, task, event.emitted);
   changeWorkflow(state, task, (durable) => {
     if (event.moves !== undefined) noteVisits(durable, event.moves);
     for (const logged of values) {
@@ -176,7 +178,7 @@ export function addChild(durable: WorkflowState, child: Omit<Child, 'status' | '
 }
 
 export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>): void {
-  const { id, number, messageType: type, data, start, version, marks, reminder, request } = event;
+  const { id, number, messageType: type, data, start, version, marks, as, reminder, request } = event;
   const task = present(state.tasks.get(id), 'task ', id);
   const isKeptForRetry = task.status === 'failed' && state.format >= formatFor.messageBacklogs;
   assert(!isEnded(task) || isKeptForRetry, 'a message is sent to a task that has ended');
@@ -188,6 +190,7 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     data,
     ...(version !== undefined && { version }),
     ...(marks !== undefined && { marks }),
+    ...(as !== undefined && { as }),
     ...(reminder !== undefined && { reminder }),
     ...(request !== undefined && { isRequest: true as const }),
     ...(start !== undefined && { start }),

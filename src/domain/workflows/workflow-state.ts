@@ -39,6 +39,8 @@ export interface SentMessage extends Stored {
   readonly version?: number;
   /** Where the data stands for values that JSON lacks. Only the recipient reads them. Format 5. */
   readonly marks?: string;
+  /** The JSON text of the identity with which a client has sent it. Format 6. */
+  readonly as?: string;
   /** The name of the reminder that it was until it became due. Format 5. */
   readonly reminder?: string;
   /** Its sender has asked for an answer. A message that a retry makes unread again lacks this. Format 5. */
@@ -263,7 +265,12 @@ export function unreadOf(durable: WorkflowState | undefined): number {
 /** Bytes of the values in a message. */
 export function contentBytes(message: StoredMessage): number {
   if (message.kind === 'sent')
-    return valueBytes(message.data) + valueBytes(message.start) + (message.marks?.length ?? 0);
+    return (
+      valueBytes(message.data) +
+      valueBytes(message.start) +
+      (message.marks?.length ?? 0) +
+      valueBytes(message.as)
+    );
   if (message.kind === 'child') return valueBytes(message.result) + valueBytes(message.error);
   return message.kind === 'vote' && message.ballots !== undefined ? valueBytes(message.ballots) : 0;
 }

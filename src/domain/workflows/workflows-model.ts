@@ -9,6 +9,7 @@ import { orderedSet, recordMap } from '../base/state-parts.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
 import type { EditOutcome, LedgerValue } from '../base/stored-value.ts';
 import type { LoggedCall } from '../base/ended-calls.ts';
+import type { Emitted, Series } from '../rooms/rooms-model.ts';
 import type { GivenAnswer, RequestFields } from '../answers/answers-model.ts';
 
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */
@@ -198,6 +199,8 @@ export interface WorkflowEvents {
     readonly endsCall?: true;
     /** The calls of an actor among the messages that were read. Format 6. */
     readonly calls?: readonly LoggedCall[];
+    /** The events of those calls. Format 6. */
+    readonly emitted?: Emitted;
     /** Comes with the first state of an actor. Format 5. */
     readonly isActor?: true;
     /** It requests the outcome of task `id`. The event has the `result` if that is in a segment, which `apply` cannot read. Format 5. */
@@ -230,6 +233,8 @@ export interface WorkflowEvents {
     /** See `SentMessage`. Format 5. */
     readonly marks?: string;
     readonly reminder?: string;
+    /** See `SentMessage`. Format 6. */
+    readonly as?: string;
     /** Format 5. */
     readonly request?: RequestFields;
     /** The request of a task stays open when that task begins to clean up. */
@@ -250,6 +255,8 @@ export interface NameRecord {
   readonly next: TaskId | null;
   /** When the first of the tasks was submitted that have replaced each other without beginning. */
   readonly burstAt: number;
+  /** Only if an actor of the name has emitted an event. Format 6. */
+  readonly series?: Series;
 }
 
 interface VoteOwner {
@@ -273,6 +280,7 @@ export const nameRow = rowOf<NameRecord>('a name', {
   latest: column.text(),
   next: column.textOrNull(),
   burstAt: column.number,
+  series: column.added(),
 });
 
 export const workflowsModel = defineModel<WorkflowEvents, WorkflowsState>()({

@@ -36,7 +36,7 @@ declare module 'fastify' {
 }
 
 /** A message to one task, without its keys. */
-export type MessageRequest = Sendable<Omit<SendMessage, 'key' | 'idempotencyKey'>>;
+export type MessageRequest = Sendable<Omit<SendMessage, 'key' | 'idempotencyKey'>> & { readonly as?: string };
 
 const commonQuery = ['task_type', 'name', 'consistent'];
 
@@ -144,13 +144,14 @@ async function isOwnId(
 }
 
 /** Grants restrict only task tokens, so every other caller has them all. */
-export function hasGrant({ taskToken }: FastifyRequest, grant: 'descendants' | 'queued'): boolean {
+export function hasGrant({ taskToken }: FastifyRequest, grant: 'descendants' | 'queued' | 'events'): boolean {
   return taskToken === null || taskToken.grants[grant] === true;
 }
 
 /** Throws `FORBIDDEN` for a task token without the grant. */
-export function checkGrant(request: FastifyRequest, grant: 'descendants'): void {
-  if (!hasGrant(request, grant)) throw forbidden(`read the output of ${grant}`);
+export function checkGrant(request: FastifyRequest, grant: 'descendants' | 'events'): void {
+  if (hasGrant(request, grant)) return;
+  throw forbidden(grant === 'events' ? 'listen without the grant events' : `read the output of ${grant}`);
 }
 
 /** Throws `FORBIDDEN` for a task token without `context`, to which null would say that there is no actor. */
@@ -159,7 +160,7 @@ export function checkContextGrant({ taskToken }: FastifyRequest): void {
     throw forbidden('read the state without the grant context');
 }
 
-/** The message as it may be sent: with a task token, checked against its grants and with its `start`. Throws `FORBIDDEN` or `TOO_LARGE`. */
+/** The message as it may be sent: with a task token, checked against its grants and with its `as` and `start`. Throws `FORBIDDEN` or `TOO_LARGE`. */
 export function permittedMessage({ taskToken }: FastifyRequest, outgoing: MessageRequest): MessageRequest {
   if (taskToken === null) return outgoing;
   const { grants } = taskToken;
@@ -175,8 +176,9 @@ export function permittedMessage({ taskToken }: FastifyRequest, outgoing: Messag
   if (Buffer.byteLength(text) > messageBytesOf(grants)) throw tooLarge(grants);
   // A machine would send its reply to whatever the reference names.
   if (hasReference(message)) throw forbidden('send a reference to a task or actor');
-  if (start === undefined || id !== undefined) return outgoing;
-  return { ...outgoing, orStart: start, ...(once && { once }) };
+  const identified = grants.as === undefined ? outgoing : { ...outgoing, as: JSON.stringify(grants.as) };
+  if (start === undefined || id !== undefined) return identified;
+  return { ...identified, orStart: start, ...(once && { once }) };
 }
 
 function messageBytesOf({ messageBytes = TASK_MESSAGE_BYTES }: TaskGrants): number {

@@ -8,6 +8,7 @@ import type { Socket } from 'node:net';
 import { errors, jwtVerify, SignJWT } from 'jose';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { TASK_TOKEN_PREFIX } from '../../lib/task-token-prefix.ts';
+import { digestOfValue } from '../../wire/encoding/digest.ts';
 import type { TaskTokenRequest } from '../../wire/messages/task-tokens.ts';
 import { TASK_TOKEN_LENGTH_MAX } from '../requests/limits.ts';
 import { HttpError } from '../requests/problem.ts';
@@ -21,7 +22,9 @@ export interface TaskToken {
   readonly grants: TaskGrants;
   /** The same for all tokens that one minter gives out for one task or name. */
   readonly subject: string;
-  /** Who holds it, within its subject. */
+  /** The subject and `as`. It outlasts the token, as an idempotency key must. */
+  readonly keyOwner: string;
+  /** The subject and `as` or, without that, the token's own id. */
   readonly visitor: string;
   readonly minter: TokenEntry;
   readonly keyId: string;
@@ -37,6 +40,9 @@ interface Signer {
 const ALGORITHM = 'HS256';
 const KEY_ID_LENGTH = 16;
 const TOKEN_ID_BYTES = 12;
+/** A server before release 0.6.0 would ignore `as`. It rejects a token whose header lists an extension that it does not know. */
+const callerHeader = { crit: ['caller'], caller: true };
+const extensions = { crit: { caller: true } };
 
 export class TaskTokens {
   readonly #fleet: string;
@@ -77,14 +83,14 @@ export class TaskTokens {
     const { keyId, secret } = this.#signerOf(key, minter);
     const exp = Math.ceil((Date.now() + ttlMs) / 1_000);
     const jwt = await new SignJWT({ ...grants, exp })
-      .setProtectedHeader({ alg: ALGORITHM, kid: keyId })
+      .setProtectedHeader({ alg: ALGORITHM, kid: keyId, ...(grants.as !== undefined && callerHeader) })
       .setJti(randomBytes(TOKEN_ID_BYTES).toString('base64url'))
       .setIssuedAt()
-      .sign(secret);
+      .sign(secret, extensions);
     const token = TASK_TOKEN_PREFIX + jwt;
     if (token.length <= TASK_TOKEN_LENGTH_MAX) return { token, expiresAt: exp * 1_000 };
     const size = `${token.length} characters, and the limit is ${TASK_TOKEN_LENGTH_MAX}`;
-    throw new ConclaveError('TOO_LARGE', `the token would have ${size}: shorten start, send or context`);
+    throw new ConclaveError('TOO_LARGE', `the token would have ${size}: shorten start, send, context or as`);
   }
 
   /** Throws `UNAUTHENTICATED`. */
@@ -98,6 +104,7 @@ export class TaskTokens {
     >(jwt, ({ kid }) => this.#signerWith(kid).secret, {
       algorithms: [ALGORITHM],
       requiredClaims: ['exp'],
+      ...extensions,
     }).catch((error: unknown) => {
       if (!(error instanceof errors.JWTExpired)) throw notValid();
       throw new HttpError('UNAUTHENTICATED', 'the task token has expired');
@@ -106,8 +113,12 @@ export class TaskTokens {
     const { keyId, minter } = this.#signerWith(protectedHeader.kid);
     // A server before release 0.6.0 gives its tokens no id.
     const { iat: _, exp, jti = signature, ...grants } = payload;
-    const subject = JSON.stringify([minter.name, grants.id ?? [grants.type, grants.name]]);
-    return { grants, subject, visitor: subject + jti, minter, keyId, expiresAt: exp * 1_000 };
+    const about = [minter.name, grants.id ?? [grants.type, grants.name]];
+    const subject = JSON.stringify(about);
+    const identified =
+      grants.as === undefined ? null : JSON.stringify([...about, digestOfValue([grants.as])]);
+    const [keyOwner, visitor] = [identified ?? subject, identified ?? subject + jti];
+    return { grants, subject, keyOwner, visitor, minter, keyId, expiresAt: exp * 1_000 };
   }
 
   /** Closes a stream when its token expires or is revoked. */

@@ -1,6 +1,8 @@
 /** What the holder of a task token sees. Fields and texts are listed, so that a new one reveals nothing by default. */
 import type { FastifyRequest } from 'fastify';
 import { ConclaveError, errorOf, problemOf, type ErrorCode, type Problem } from '../../domain/base/errors.ts';
+import { CALL_WITH_CALLER } from '../../domain/base/actor-tasks.ts';
+import { formatFor } from '../../domain/base/format-table.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import type { OutputPiece } from '../../runtime/reads/index.ts';
 import { ADDRESS_KEY } from '../../wire/messages/send.ts';
@@ -71,7 +73,7 @@ export function hasReference(value: unknown): boolean {
   return isReference(value) || Object.values(value).some(hasReference);
 }
 
-function withoutReferences(value: unknown): unknown {
+export function withoutReferences(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(withoutReferences);
   if (isReference(value)) return null;
@@ -93,6 +95,8 @@ export function errorFor({ taskToken }: FastifyRequest, error: unknown): unknown
   if (taskToken === null || !(error instanceof ConclaveError) || unchanged.includes(error.code)) return error;
   if (error instanceof PageLimit || error instanceof Unanswered || error.message === answerGone.message)
     return error;
+  if (error.message.startsWith(CALL_WITH_CALLER))
+    return new ConclaveError(error.code, `${CALL_WITH_CALLER} needs ledger format ${formatFor.callers}`);
   return new ConclaveError(error.code, texts[error.code] ?? 'the request cannot be served now');
 }
 

@@ -24,14 +24,14 @@ type Streamer = (
   stop: AbortController,
 ) => FastifyReply;
 
-export interface StreamOptions {
+export interface StreamerOptions {
   readonly shutdown: Shutdown;
   readonly taskStreamShare: number;
 }
 
 /** The streamer throws `LIMIT_REACHED` while `max` of its responses are open, or a task's tokens have their share of those. `what` names them. */
 export function streamerOf(
-  { shutdown, taskStreamShare }: StreamOptions,
+  { shutdown, taskStreamShare }: StreamerOptions,
   max: number,
   what: string,
 ): Streamer {

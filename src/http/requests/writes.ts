@@ -103,7 +103,7 @@ export function keysOf(
 export function ownKey({ identity, taskToken }: FastifyRequest, given: string): string {
   if (identity === null) return given;
   // The pages of one backend must not share keys with it, or with each other.
-  if (taskToken !== null) return `${identity.name}:${digestOf(taskToken.subject + given)}`;
+  if (taskToken !== null) return `${identity.name}:${digestOf(taskToken.keyOwner + given)}`;
   const own = `${identity.name}:${given}`;
   if (own.length <= KEY_LENGTH_MAX) return own;
   return `${identity.name}:${digestOf(given)}`;

@@ -1,5 +1,6 @@
 /** Routes that send something to a task: a message, a request that has an answer, or a call to an actor. Each takes an id or a name. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { callerText } from '../../wire/messages/callers.ts';
 import { actorDefaults, messageOfCall } from '../../wire/messages/calls.ts';
 import { SendSchema, type SendMessage } from '../../wire/messages/send.ts';
 import { Label } from '../../wire/messages/workflows.ts';
@@ -42,6 +43,10 @@ const {
   ...namedFields
 } = shapes.namedMessage.schema.properties as Fields &
   Record<'delay_ms' | 'reminder' | 'every_ms', JsonSchema>;
+const callerField = {
+  description:
+    'an object of at most 1 KiB, which the method of an actor gets as `caller`; needs the scope `operate`',
+};
 const messageContent = {
   content: { message: { description: 'any JSON; a statechart takes an object with a `type` as its event' } },
   example: {
@@ -84,7 +89,7 @@ function awaiting(description: string, gives: JsonSchema): RoutePair['schema'] {
 export function addSend(app: FastifyInstance, backend: Backend): void {
   addPair(app, backend, {
     ...messageContent,
-    content: { ...messageContent.content, delay_ms, reminder, every_ms },
+    content: { ...messageContent.content, delay_ms, reminder, every_ms, as: callerField },
     segment: 'messages',
     operationId: 'sendMessage',
     summary: 'Send a message to a task',
@@ -126,6 +131,7 @@ export function addCalls(app: FastifyInstance, backend: Backend): void {
     content: {
       method: { ...Label, description: 'name of the method' },
       argument: { description: 'any JSON' },
+      as: callerField,
     },
     example: {
       address: { task_type: 'account', name: 'alice' },
@@ -189,11 +195,16 @@ function addPair(app: FastifyInstance, backend: Backend, pair: RoutePair): void 
 
 function outgoingOf({ params, body, headers }: FastifyRequest): MessageRequest {
   const { task_id: id } = params as { readonly task_id?: string };
-  const { method, argument, ...fields } = body as { readonly method?: string; readonly argument?: unknown };
+  const { method, argument, as, ...fields } = body as {
+    readonly method?: string;
+    readonly argument?: unknown;
+    readonly as?: unknown;
+  };
   const sent = shapes.namedMessage.inward(fields) as SendMessage;
   return {
     ...sent,
     ...(id !== undefined && { id }),
+    ...(as !== undefined && { as: callerText(as) }),
     ...(method !== undefined && { message: messageOfCall(method, argument) }),
     ...(sent.orStart && { orStart: inTraceOf(headers, sent.orStart) }),
   };

@@ -12,7 +12,7 @@ import { checkGrant } from '../access/task-access.ts';
 import { pieceFor } from '../access/task-views.ts';
 import type { Backend } from '../backend.ts';
 import { NEW_TASK_WAIT_MS, OUTPUT_STREAMS_MAX } from '../requests/limits.ts';
-import { eventOf, eventStream, streamerOf, type StreamOptions } from '../requests/server-sent-events.ts';
+import { eventOf, eventStream, streamerOf, type StreamerOptions } from '../requests/server-sent-events.ts';
 import { readHeaders } from '../schemas/header-schemas.ts';
 import { problems } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
@@ -74,7 +74,7 @@ const schemaOfName = {
   },
 };
 
-export function addOutputRoutes(app: FastifyInstance, backend: Backend, options: StreamOptions): void {
+export function addOutputRoutes(app: FastifyInstance, backend: Backend, options: StreamerOptions): void {
   const { reads, queries } = backend;
   const stream = streamerOf(options, OUTPUT_STREAMS_MAX, 'output streams');
   const find = ({ params, query }: FastifyRequest<OutputRequest>): string | undefined => {

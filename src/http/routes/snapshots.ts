@@ -1,29 +1,25 @@
-/** A statechart's snapshots as server-sent events, from this server's replica and so at no cost to the leader. */
-import { EventEmitter, once } from 'node:events';
+/** The snapshots of an instance, and the events of an actor, as server-sent events. They come from this server's replica, at no cost to the leader. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
-import { encodedSnapshot, type InstanceAddress } from '../../runtime/reads/index.ts';
-import { decoded, withLargeState } from '../../sdk/client.ts';
-import {
-  InstancePollSchema,
-  instanceView,
-  isLast,
-  type InstanceRecord,
-} from '../../wire/messages/instances.ts';
+import { nameKeyOf } from '../../domain/workflows/names.ts';
+import { EVENT_ID_PROBLEM, isEventId, positionOf } from '../../lib/event-ids.ts';
+import { isKnownPosition } from '../../runtime/reads/index.ts';
+import { InstancePollSchema } from '../../wire/messages/instances.ts';
 import type { JsonSchema } from '../../wire/validation/naming.ts';
+import { checkGrant } from '../access/task-access.ts';
 import { snapshotFields } from '../access/task-views.ts';
-import { visibleTo } from '../access/write-only.ts';
 import type { Backend } from '../backend.ts';
+import { InstanceStreams } from '../live/instance-streams.ts';
 import { NEW_TASK_WAIT_MS, SNAPSHOT_STREAMS_MAX } from '../requests/limits.ts';
-import { eventOf, eventStream, streamerOf, type StreamOptions } from '../requests/server-sent-events.ts';
+import { eventStream, streamerOf, type StreamerOptions } from '../requests/server-sent-events.ts';
 import { readHeaders } from '../schemas/header-schemas.ts';
 import { problems, ref } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
-import { shapes, someOf } from '../schemas/schemas.ts';
+import { someOf } from '../schemas/schemas.ts';
 
 interface SnapshotsRequest {
   readonly Params: { readonly task_id: string };
-  readonly Querystring: { readonly task_type: string; readonly name: string };
+  readonly Querystring: { readonly task_type: string; readonly name: string; readonly events?: boolean };
   readonly Headers: { readonly 'last-event-id'?: string };
 }
 
@@ -44,20 +40,26 @@ const common = {
       ...readHeaders.properties,
       'Last-Event-ID': {
         type: 'string',
-        pattern: '^[0-9]{1,15}$',
-        description: 'id of the last event that was read; the first snapshot is then no older',
+        pattern: '^[0-9]{1,15}(-[0-9]{1,15})?$',
+        description:
+          'id of the last event that was read; the first snapshot is then no older or, with `events`, those resume after it',
       },
     },
   },
   response: { 200: eventStream('the snapshots', ref('Instance')), ...problems(404) },
 };
 
-export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, options: StreamOptions): void {
+export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, options: StreamerOptions): void {
   const { reads, queries } = backend;
   const stream = streamerOf(options, SNAPSHOT_STREAMS_MAX, 'streams of snapshots');
-  const follow = (request: FastifyRequest, reply: FastifyReply, address: InstanceAddress): FastifyReply => {
+  const streams = new InstanceStreams(backend);
+  const follow = (
+    request: FastifyRequest,
+    reply: FastifyReply,
+    textsUntil: (signal: AbortSignal) => AsyncIterable<string | Buffer>,
+  ): FastifyReply => {
     const stop = new AbortController();
-    return stream({ request, reply }, snapshotEvents(backend, request, address, stop.signal), stop);
+    return stream({ request, reply }, textsUntil(stop.signal), stop);
   };
   const prepare = async (request: FastifyRequest<SnapshotsRequest>): Promise<void> => {
     const seen = request.headers['last-event-id'] ?? '0';
@@ -87,7 +89,7 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
     (request, reply) => {
       const { task_id: id } = request.params;
       if (queries.task(id, 0)?.id !== id) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
-      return follow(request, reply, { id });
+      return follow(request, reply, (signal) => streams.snapshots({ request, signal }, { id }));
     },
   );
   const ofName = {
@@ -98,69 +100,43 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
       ...someOf({
         ...nameParameters,
         consistent,
+        events: {
+          type: 'boolean',
+          description:
+            'adds the events of an actor, as `start`, `emitted` and `missed`; the stream then goes on with the next actor of the name, and has no `end`',
+        },
       }),
       required: ['task_type', 'name'],
     },
   };
   app.get<SnapshotsRequest>(
     '/coordination/tasks/snapshots',
-    { config, schema: ofName, preHandler: prepare },
-    (request, reply) => follow(request, reply, { type: request.query.task_type, name: request.query.name }),
+    {
+      config: { ...config, taskToken: { ...config.taskToken, query: ['events'] } },
+      schema: ofName,
+      preHandler: (request) =>
+        request.query.events === true ? prepareEvents(backend, request) : prepare(request),
+    },
+    (request, reply) => {
+      const address = { type: request.query.task_type, name: request.query.name };
+      return follow(request, reply, (signal) =>
+        request.query.events === true
+          ? streams.withEvents({ request, signal }, address, request.headers['last-event-id'])
+          : streams.snapshots({ request, signal }, address),
+      );
+    },
   );
 }
 
-/** Takes one snapshot at a time from the shared log, so a slow client holds no memory. */
-async function* snapshotEvents(
-  { instances, values, largeBodies, queries }: Backend,
-  request: FastifyRequest,
-  address: InstanceAddress,
-  signal: AbortSignal,
-): AsyncGenerator<string | Buffer> {
-  const changes = new EventEmitter();
-  const watch = instances.watch(address, () => changes.emit('change'));
-  try {
-    for (let position: number | null = null; ;) {
-      signal.throwIfAborted();
-      const unseen = watch.after(position, 0);
-      const [snapshot] = unseen.snapshots;
-      position = unseen.position;
-      if (snapshot === undefined) {
-        await once(changes, 'change', { signal });
-        continue;
-      }
-      const shown = encodedSnapshot(
-        'columns',
-        await queries.cold.completed(() => queries.instance(snapshot)),
-      );
-      const bytes = (shown.largeState?.bytes ?? 0) + (shown.largeResult?.bytes ?? 0);
-      if (bytes === 0) yield* eventsFor(request, shown);
-      else {
-        // What a subscriber sees depends only on whether it has a task token, and on that token's grant for the context.
-        const key = JSON.stringify([shown, request.taskToken && [request.taskToken.grants.context]]);
-        yield* largeBodies.share({ key, bytes, signal }, async () => {
-          const whole = await withLargeState(values, shown).catch(unlessReplaced);
-          return whole === null ? null : Buffer.from(eventsFor(request, whole).join(''));
-        });
-      }
-      if (!isLast(snapshot)) continue;
-      yield eventOf('end', { kind: 'end', status: snapshot.status });
-      return;
-    }
-  } finally {
-    watch.close();
-  }
-}
-
-/** None if the instance has no state yet. */
-function eventsFor(request: FastifyRequest, snapshot: InstanceRecord): string[] {
-  const view = instanceView(decoded(snapshot));
-  return view === null
-    ? []
-    : [eventOf('snapshot', visibleTo(request, shapes.instance.outward(view)), view.sequence)];
-}
-
-/** A later snapshot follows one whose large state can no longer be read. */
-function unlessReplaced(error: unknown): null {
-  if (error instanceof ConclaveError && error.code === 'CONFLICT') return null;
-  throw error;
+/** This replica may lag. It must not take an earlier event for a new one, nor a later id for a sign that events were missed. */
+async function prepareEvents(
+  { reads, writes, replica }: Backend,
+  request: FastifyRequest<SnapshotsRequest>,
+): Promise<void> {
+  checkGrant(request, 'events');
+  const after = request.headers['last-event-id'];
+  if (after !== undefined && !isEventId(after)) throw invalidField('Last-Event-ID', EVENT_ID_PROBLEM);
+  const key = nameKeyOf(request.query.task_type, request.query.name);
+  const isKnown = after !== undefined && isKnownPosition(replica.state, key, positionOf(after));
+  await reads.prepare(request, isKnown ? 0 : await writes.barrier(request));
 }

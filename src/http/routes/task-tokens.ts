@@ -2,6 +2,7 @@
 import type { FastifyInstance } from 'fastify';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { normalizeId } from '../../lib/parse/id.ts';
+import { callerText } from '../../wire/messages/callers.ts';
 import { TASK_TOKEN_MS, type TaskTokenRequest } from '../../wire/messages/task-tokens.ts';
 import type { TaskGrants, TaskTokens } from '../access/task-tokens.ts';
 import { localCaller } from '../access/tokens.ts';
@@ -47,7 +48,8 @@ function maySend({ send = [] }: TaskGrants): boolean {
 
 /** Throws `INVALID`. */
 function checked(grants: TaskGrants): TaskGrants {
-  const { id, type, name, start, once } = grants;
+  const { id, type, name, start, once, as, events } = grants;
+  if (as !== undefined) callerText(as);
   if (id !== undefined && (type ?? name) !== undefined)
     throw invalidField('task_id', 'cannot be combined with a type or name');
   if (id === undefined && (type === undefined || name === undefined))
@@ -57,6 +59,8 @@ function checked(grants: TaskGrants): TaskGrants {
     );
   if (start !== undefined && (id !== undefined || !maySend(grants)))
     throw invalidField('start', 'needs a name and send, since a message to the name starts the task');
+  if (events === true && id !== undefined)
+    throw invalidField('events', 'needs a type and a name, to which events belong');
   if (once !== undefined && start === undefined) throw invalidField('once', 'needs start');
   return id === undefined ? grants : { ...grants, id: normalizeId(id) };
 }

@@ -11,7 +11,9 @@ export {
 export { ElectionWatch, type ElectionNews } from './election-watch.ts';
 export { namesIn } from './events/event-lines.ts';
 export { InstanceLogs, type InstanceAddress } from './instances/instance-logs.ts';
-export { encodedSnapshot } from './instances/instance-records.ts';
+export { encodedSnapshot, type StoredInstanceRecord } from './instances/instance-records.ts';
+export { eventsAfter, isKnownPosition, latestPosition } from './instances/emitted-events.ts';
+export { EventWatches } from './instances/event-watches.ts';
 export { LedgerMoves } from './events/ledger-moves.ts';
 export { newestBase, usableSnapshots } from './past/base-states.ts';
 export { STEPS, STEPS_MAX } from './past/chronicle.ts';

@@ -7,6 +7,7 @@ import { checkNames } from '../../wire/validation/unknown-name.ts';
 import {
   extendNamed,
   actorKey,
+  callerKey,
   defaultStartOf,
   type NamedRequestOptions,
   type NamedTaskHandle,
@@ -122,7 +123,7 @@ export async function sendByName<Sent>(
   session: FleetSession,
   definition: TaskType | null,
   addressed: NamedMessage,
-  options: NamedSendOptions,
+  options: NamedSendOptions & { readonly [callerKey]?: string },
   send: (outbound: Outbound) => Promise<Sent>,
 ): Promise<Sent> {
   checkNames<NamedSendOptions>(options, sendChecks);
@@ -133,6 +134,7 @@ export async function sendByName<Sent>(
   const outgoing = {
     idempotencyKey,
     ...addressed,
+    ...(options[callerKey] !== undefined && { as: options[callerKey] }),
     ...reminderFieldsOf(options),
     ...markedMessageFor(definition, addressed.message),
     ...versionFieldsOf(definition),

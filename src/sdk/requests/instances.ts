@@ -10,6 +10,7 @@ import type { Clock, Subscription } from '../../ports.ts';
 import {
   isLast,
   isReadableState,
+  type EventBatch,
   type MessageDelivery,
   type InstancePoll,
   type SnapshotBatch,
@@ -133,6 +134,31 @@ export function followSnapshots(
     if (isOpen()) onEnd(error as ConclaveError);
   });
   return { close };
+}
+
+type ActorAddress = Required<Pick<InstancePoll, 'type' | 'name'>>;
+
+/** The id from which the actor's later events follow. It tries for as long as any other request. */
+export async function latestEventId(caller: Caller, actor: ActorAddress): Promise<string> {
+  try {
+    const batch = await caller.call(
+      'instancePoll',
+      { ...actor, events: true, waitMs: 0 },
+      { wait: plainAwait },
+    );
+    return (batch as EventBatch).cursor;
+  } catch (error) {
+    throw explainOlderPoll(error);
+  }
+}
+
+/** The actor's next events. After a long poll, there may be none. */
+export function nextEvents(
+  client: InstanceConnection,
+  asked: ActorAddress & { readonly after: string },
+  signal: AbortSignal,
+): Promise<EventBatch> {
+  return nextResult<EventBatch>(client, () => ({ ...asked, events: true }), signal);
 }
 
 /** The statuses of an open task change without a new snapshot. */

@@ -20,6 +20,7 @@ export type Outbound = Sendable<Omit<SendMessage, 'key'>> & {
   readonly eventMarks?: string;
   readonly values?: 'exact';
   readonly ticket?: string;
+  readonly as?: string;
   readonly delayMs?: number;
   readonly reminder?: string;
   readonly everyMs?: number;
@@ -87,13 +88,18 @@ export class Sends {
     return this.one({ ticket: this.#options.random.id(), ...outbound }) as Promise<Receipt & StoredRequest>;
   }
 
+  /** Calls `ask` after this client's earlier messages to the task, and holds later ones back until it has settled. */
+  inTurn<T>(to: Pick<Outbound, 'id' | 'type' | 'name'>, ask: () => Promise<T>): Promise<T> {
+    return this.#queue.inTurn(recipientOf(to), ask);
+  }
+
   /** Resolves with whether the task had such a reminder. */
   async cancelReminder(to: Pick<Outbound, 'id' | 'type' | 'name'>, name: string): Promise<boolean> {
     const { caller, random } = this.#options;
     const body = { ...to, cancelReminder: reminderName(name), key: random.id() };
     try {
       const ask = () => caller.call('cancelReminder', body, { wait: plainAwait });
-      return (await this.#queue.inTurn(recipientOf(to), ask)).isCancelled;
+      return (await this.inTurn(to, ask)).isCancelled;
     } catch (error) {
       throw explainOlderRequest(error);
     }

@@ -72,6 +72,9 @@ export interface NamingType<Handle> {
 /** The key of the method with which the type of a plain actor makes its handles. It is the same symbol in every copy of this package. */
 export const actorKey: unique symbol = Symbol.for('conclave.actor');
 
+/** The option under which an actor's handle passes the text of `as` to its named handle. It is the same symbol in every copy of this package. */
+export const callerKey: unique symbol = Symbol.for('conclave.caller');
+
 /** What `defineActor` returns, whose handles are of the type `Handle`. */
 export interface CallableType<Handle> {
   [actorKey](handle: NamedTaskHandle, session: never): Handle;

@@ -4,6 +4,7 @@
  */
 import { isRecord } from '../../domain/base/fields.ts';
 import { taskStatuses } from '../../domain/base/statuses.ts';
+import { positionOf, type EventPosition } from '../../lib/event-ids.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import {
   Closed,
@@ -39,6 +40,8 @@ export const InstancePollSchema = Closed({
   message: Type.Optional(Type.Integer({ minimum: 1 })),
   /** Like `message`, for the `send` with this request key. The poll can then leave in the same write, without waiting for the receipt. */
   sent: key,
+  /** With `type` and `name`: asks for an actor's events instead. Without `after`, the reply comes at once, and has only a cursor. */
+  events: Type.Optional(Type.Literal(true)),
 });
 export type InstancePoll = Static<typeof InstancePollSchema>;
 
@@ -83,6 +86,19 @@ export const SnapshotBatchSchema = Closed({
   cursor: Text('pass as `after` for the next ones'),
 });
 export type SnapshotBatch = Shown<typeof SnapshotBatchSchema>;
+
+export const EventBatchSchema = Closed({
+  events: Texts('consecutive events, as JSON texts'),
+  isMissed: Type.Boolean(described('events before these are no longer kept, or may have existed')),
+  cursor: Text('the id of the last event; pass as `after` for the next ones'),
+});
+export type EventBatch = Shown<typeof EventBatchSchema>;
+
+/** The position before the first event of the batch. */
+export function startOfBatch({ events, cursor }: EventBatch): EventPosition {
+  const { series, count } = positionOf(cursor);
+  return { series, count: count - events.length };
+}
 
 export const InstanceViewSchema = Described('a stored snapshot of an instance of a statechart', {
   ...taskFields,

@@ -53,10 +53,13 @@ const idempotencyKey = Type.Optional(
   }),
 );
 
+/** The JSON text of an object, which the method of an actor gets as `caller`. Format 6. */
+const as = Type.Optional(Type.String());
+
 /** Several messages, stored in their order, all or none. */
 export const SendManySchema = Closed({
   messages: Type.Array(
-    Closed({ ...messageFields, ...uploadFields, ...reminderFields, idempotencyKey, isFollowed, ticket }),
+    Closed({ ...messageFields, ...uploadFields, ...reminderFields, idempotencyKey, isFollowed, ticket, as }),
     {
       minItems: 1,
       maxItems: SENDS_MAX,
@@ -80,6 +83,7 @@ export const SendOneSchema = Closed({
   ...SendSchema.properties,
   ...uploadFields,
   ticket,
+  as,
   delivered,
   /** Makes the message a request, and holds the reply for up to this long, until it can include the answer. Format 5. */
   answerWaitMs: Type.Optional(Type.Integer({ minimum: 0, maximum: 60_000 })),

@@ -19,6 +19,8 @@ export const TaskTokenSchema = Closed({
   name: Type.Optional(Label),
   ttlMs: Type.Optional(Type.Integer({ minimum: 1_000, maximum: TASK_TOKEN_MS_MAX })),
   send: Type.Optional(Labels),
+  as: Type.Optional(Type.Unknown()),
+  events: Type.Optional(Type.Boolean()),
   messageBytes: Type.Optional(Type.Integer({ minimum: 1, maximum: VALUE_BYTES_MAX })),
   context: Type.Optional(Type.Union([Type.Boolean(), Labels])),
   descendants: Type.Optional(Type.Boolean()),

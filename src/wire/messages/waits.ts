@@ -7,7 +7,7 @@ import { Type, type Static, type TSchema } from '../validation/schema.ts';
 import { Closed, OutcomeViewSchema, type Shown } from '../views/views.ts';
 import { ProblemSchema } from './answers.ts';
 import { Count, Id, key, Text, TypeName, Ticket } from './fields.ts';
-import { MessageDeliverySchema, SnapshotBatchSchema } from './instances.ts';
+import { EventBatchSchema, MessageDeliverySchema, SnapshotBatchSchema } from './instances.ts';
 import { Label } from './workflows.ts';
 import { LargeSchema } from './values.ts';
 import { answerStatuses } from '../../domain/answers/answers-model.ts';
@@ -67,6 +67,7 @@ const InstanceWaitSchema = Closed({
   after: Type.Optional(Text(64)),
   message: Type.Optional(Type.Integer({ minimum: 1 })),
   sent: key,
+  events: Type.Optional(Type.Literal(true)),
   /** With `sent`: the position of the message in that request. Default 0. */
   index: Type.Optional(Count),
   /** With `id`: waits for a save in which all these states are active, and which includes `message`. */
@@ -82,7 +83,7 @@ export type StateResult = Shown<typeof StateResultSchema>;
 
 export const instanceSession = sessionOf(
   InstanceWaitSchema,
-  Type.Union([MessageDeliverySchema, StateResultSchema, SnapshotBatchSchema]),
+  Type.Union([MessageDeliverySchema, StateResultSchema, SnapshotBatchSchema, EventBatchSchema]),
 );
 
 const AnswerWaitSchema = Closed({

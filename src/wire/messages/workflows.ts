@@ -274,6 +274,8 @@ export const ChangesSchema = Closed({
   moves: Type.Optional(Type.Array(MoveSchema)),
   /** The calls in `read` that an actor has ended, for the fleet's counts. Only if the fleet has format 6. */
   calls: Type.Optional(Type.Array(EndedCallSchema)),
+  /** The events that calls in `read` have emitted, as JSON texts. Only if the fleet can reach format 6. */
+  emitted: Type.Optional(Type.Array(Closed({ number: Count, events: Type.Array(Type.String()) }))),
   /** The chart of the task's type, for display. Send it only if the assignment's `charts` lacks its digest. `shape` is JSON text. */
   chart: Type.Optional(
     Closed({
@@ -343,6 +345,7 @@ export const MessageSchema = Type.Union([
     type: Type.Union([Type.String(), Type.Null()]),
     data: Type.Unknown(),
     marks: Type.Optional(Type.String()),
+    as: Type.Optional(Type.String()),
     reminder: Type.Optional(Type.String()),
     isRequest: Type.Optional(Type.Boolean()),
     large,

@@ -119,6 +119,7 @@ function sizeOf(item: Item): number {
     return (
       valueBytes(item.type) +
       valueBytes(item.reminder) +
+      valueBytes(item.as) +
       storedBytes(item.data) +
       Buffer.byteLength(item.marks ?? '')
     );
@@ -149,7 +150,7 @@ function largeField(
 function messageFor(format: Format, message: StoredMessage): MailboxMessage {
   switch (message.kind) {
     case 'sent': {
-      const { kind, number, at, type, data, marks, reminder, isRequest } = message;
+      const { kind, number, at, type, data, marks, as, reminder, isRequest } = message;
       return {
         kind,
         number,
@@ -158,6 +159,7 @@ function messageFor(format: Format, message: StoredMessage): MailboxMessage {
         data: encodedFor(format, data),
         ...largeField(data),
         ...(marks !== undefined && marks !== MARKS_IN_TEXT && { marks }),
+        ...(as !== undefined && { as }),
         ...(reminder !== undefined && { reminder }),
         ...(isRequest && { isRequest }),
       };

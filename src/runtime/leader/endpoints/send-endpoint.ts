@@ -41,7 +41,10 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
   const waitMs = 'messages' in body ? undefined : body.answerWaitMs;
   const awaited = waitMs === undefined ? undefined : { waitMs, ticket: random.id() };
   const upload = leader.values.uploadsOf(message);
-  const read = (sent: SendMessage & { readonly ticket?: string }, at: string): AddressedMessage => {
+  const read = (
+    sent: SendMessage & { readonly ticket?: string; readonly as?: string },
+    at: string,
+  ): AddressedMessage => {
     const { ticket = awaited?.ticket } = sent;
     const to = addressIn(sent, at);
     const outgoing = readOutgoing({ to, ...sent }, at, { message, settings, upload });
@@ -167,6 +170,13 @@ function keyOf(
     reminder: outgoing.reminder ?? null,
     ...given({ everyMs: outgoing.everyMs }),
   };
+  // A repeat gets the first answer, which is not meant for another caller.
+  const caller = outgoing.as !== undefined && { as: JSON.parse(outgoing.as) as unknown };
   const origin = headers[GENERATED_KEY_HEADER] === 'true' && { isGenerated: true as const };
-  return { key, digest: digestOfValue({ to, ...content, ...kind }), isIdempotency: true, ...origin };
+  return {
+    key,
+    digest: digestOfValue({ to, ...content, ...kind, ...caller }),
+    isIdempotency: true,
+    ...origin,
+  };
 }

@@ -4,6 +4,7 @@ import { sumOf } from '../../../lib/sum.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX, SENDS_MAX } from '../../../domain/base/workflow-bounds.ts';
 import type { ChildRequest, ReportedMessage, TaskChanges } from '../../../domain/reports/changes.ts';
+import { eventBounds, type ReportedEvents } from '../../../domain/rooms/rooms-model.ts';
 import { loggedValues } from '../../../domain/reports/edits.ts';
 import type { OutgoingMessage } from '../../../domain/tasks/decide-send.ts';
 import { journalBytes } from '../../../domain/workflows/workflow-state.ts';
@@ -24,6 +25,7 @@ import type { TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
 import type { ProposalRequest } from '../../../domain/votes/decide-proposals.ts';
 import type { Incoming } from '../../../ports.ts';
 import { encode, formatOf } from '../../../wire/encoding/codec.ts';
+import { checkCallerText } from '../../../wire/messages/callers.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { TaskMessage } from '../../../wire/messages/submit.ts';
 import type { ProposeMessage } from '../../../wire/messages/votes.ts';
@@ -63,6 +65,7 @@ type Addressed = Pick<
   readonly once?: boolean;
   readonly request?: object;
   readonly ticket?: string;
+  readonly as?: string;
   readonly isFollowed?: true;
 };
 
@@ -144,12 +147,26 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       call: changes.call,
       endsCall: changes.endsCall,
       calls: changes.calls,
+      emitted: changes.emitted?.map(checkedEvents),
       isActor: changes.isActor,
       keepsFailures: changes.keepsFailures,
       freesSlot: changes.freesSlot,
       tags: changes.tags && distinctTags(changes.tags),
     }),
   };
+}
+
+/** Every listener would stop at an event that it cannot receive or parse. */
+function checkedEvents(call: ReportedEvents, i: number): ReportedEvents {
+  for (const text of call.events) {
+    checkSize('the event', Buffer.byteLength(text), eventBounds.bytes);
+    try {
+      JSON.parse(text);
+    } catch {
+      throw invalidField(`changes.emitted.${i}.events`, 'must be JSON texts');
+    }
+  }
+  return call;
 }
 
 /** The value in its stored form, or its upload. */
@@ -188,7 +205,9 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
     throw invalidField(`${at}reminder`, 'requires delayMs');
   if (delayMs !== undefined && (sent.request ?? sent.ticket ?? sent.isFollowed) !== undefined)
     throw invalidField(`${at}delayMs`, 'is only for a message that has no answer');
+  if (sent.as !== undefined) checkCallerText(sent.as, `${at}as`);
   const optional = given({
+    as: sent.as,
     minVersion,
     machineVersion,
     marks: sent.values === undefined ? sent.eventMarks : MARKS_IN_TEXT,
@@ -234,6 +253,7 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   if (changes.tags !== undefined) bytes += bytesInEntry.event + valueBytes(changes.tags);
   if (changes.moves !== undefined) bytes += Buffer.byteLength(JSON.stringify(changes.moves));
   bytes += bytesOfCalls(changes);
+  if (changes.emitted !== undefined) bytes += bytesOfEvents(changes.emitted);
   if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * bytesInEntry.event + valueBytes(changes.chart);
   if (successor !== undefined) bytes += bytesOfValue(successor.payload);
   for (const key of changes.stop ?? []) bytes += 2 * bytesInEntry.event + valueBytes(key);
@@ -260,6 +280,16 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
       state,
     ) +
     (votes.length === 0 ? 0 : bytesOfProposals(proposals, state))
+  );
+}
+
+/** The leader adds the actor's type and name, whose characters take up to three bytes. */
+function bytesOfEvents(emitted: readonly ReportedEvents[]): number {
+  const texts = emitted.flatMap(({ events }) => events);
+  return (
+    bytesInEntry.event +
+    4 * NAME_LENGTH_MAX +
+    sumOf(texts, (text) => bytesInEntry.field + Buffer.byteLength(text))
   );
 }
 
@@ -293,11 +323,12 @@ export function inheritedBytesOf(
 }
 
 export function bytesOfOutgoing(
-  { type, data, start, marks, request, delayMs, reminder }: OutgoingMessage,
+  { type, data, start, marks, as, request, delayMs, reminder }: OutgoingMessage,
   state: FleetState,
 ): number {
   const startBytes = start === null ? 0 : bytesInEntry.event + bytesOfTasks([start], state);
   const marksBytes = marks === undefined ? 0 : bytesInEntry.field + Buffer.byteLength(marks);
+  const callerBytes = as === undefined ? 0 : bytesInEntry.field + Buffer.byteLength(as);
   const reminderBytes =
     delayMs === undefined ? 0 : bytesInEntry.item + bytesInEntry.field + valueBytes(reminder);
   const requestBytes = request === undefined ? 0 : bytesInEntry.field + valueBytes(request);
@@ -308,6 +339,7 @@ export function bytesOfOutgoing(
     bytesOfValue(data) +
     startBytes +
     marksBytes +
+    callerBytes +
     reminderBytes +
     requestBytes
   );

@@ -1,4 +1,4 @@
-/** Makes history and output give way before the fleet's memory or its value stream refuses other work. */
+/** Makes history, output and events give way before the fleet's memory or its value stream refuses other work. */
 import { sumOf } from '../../../lib/sum.ts';
 import { logBytes } from '../../../domain/base/bytes.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
@@ -36,7 +36,7 @@ export class LogTrimmer {
     if (event.type === 'tasks.dropped') for (const id of event.ids) forget(tails, id);
     else if (event.type === 'logs.shortened') for (const id of event.ids) enlist(tails, state.tasks.get(id));
     else if (
-      (event.type === 'task.saved' && 'moves' in event) ||
+      (event.type === 'task.saved' && ('moves' in event || 'emitted' in event)) ||
       event.type === 'task.callDropped' ||
       (event.type === 'attempt.wrote' && 'chunk' in event)
     )

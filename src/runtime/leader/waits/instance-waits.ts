@@ -1,6 +1,6 @@
 /**
  * Waits for an instance: a subscriber's for the next snapshots, a sender's for the first that includes its message, and those of
- * `state-waits.ts`. They follow the speculative state, and get their results by the time that an entry is sealed.
+ * `state-waits.ts` and `event-waits.ts`. They follow the speculative state, and get their results by the time that an entry is sealed.
  */
 import {
   ConclaveError,
@@ -33,8 +33,10 @@ import {
 import { wrongAddress } from '../../reads/views/workflow-views.ts';
 import type { ColdReader } from '../../values/cold-reader.ts';
 import type { Limit } from '../requests/fitting.ts';
+import { EventWatches } from '../../reads/instances/event-watches.ts';
+import { watchEvents } from './event-waits.ts';
 import { StateWaits } from './state-waits.ts';
-import type { Waiter, WaitResult } from './waiter.ts';
+import type { Waiter, WaitResult, Watching } from './waiter.ts';
 
 interface OpenInstanceWait extends Subscription {
   /** Ends a wait for snapshots now, with a result that may say that nothing has happened. */
@@ -61,6 +63,7 @@ export class InstanceWaits {
   readonly #term: number;
   readonly #logs: InstanceLogs;
   readonly #states: StateWaits;
+  readonly #events: EventWatches;
   #watching = 0;
   /** By the key of their log. `until` is monotonic time. */
   readonly #leases = new Map<object, { until: number; readonly watch: InstanceWatch }>();
@@ -74,6 +77,7 @@ export class InstanceWaits {
     this.#term = term;
     this.#logs = new InstanceLogs(clock, () => state);
     this.#states = new StateWaits(clock, state);
+    this.#events = new EventWatches(() => state);
     this.#sweep = new Timeout(clock);
   }
 
@@ -83,6 +87,14 @@ export class InstanceWaits {
     if (this.#isFull)
       throw new ConclaveError('LIMIT_REACHED', 'too many clients are waiting for instances; retry later');
     const { id, type = '', name = '', message = 0, sent, index = 0, states, since = Infinity } = wait;
+    if (wait.events === true) {
+      const parts = {
+        state: this.#state,
+        watches: this.#events,
+        lengthMax: limit.answerBytesMax * REPLY_SHARE,
+      };
+      return this.#hold(waiter, (onChange) => watchEvents(parts, wait, onChange));
+    }
     if (states !== undefined) return this.#states.open(id as TaskId, { states, message, since }, waiter);
     if (sent !== undefined)
       return this.#untilSentIsRead(this.#state.requests.get(sent)?.receipts?.[index], waiter);
@@ -103,10 +115,12 @@ export class InstanceWaits {
   observe(event: LedgerEvent): void {
     this.#logs.observe(event);
     this.#states.observe(event);
+    this.#events.observe(event);
   }
 
   flush(): void {
     this.#logs.flush();
+    this.#events.flush();
   }
 
   stop(): void {
@@ -160,7 +174,15 @@ export class InstanceWaits {
   }
 
   #watch(address: InstanceAddress, waiter: Waiter, look: Look): OpenInstanceWait {
-    const watch = this.#logs.watch(address, () => check(false));
+    return this.#hold(waiter, (onChange) => {
+      const watch = this.#logs.watch(address, onChange);
+      return { look: (isLast) => look(watch, isLast), close: () => watch.close() };
+    });
+  }
+
+  /** Looks now and after each change, until there is a result. */
+  #hold(waiter: Waiter, begin: (onChange: () => void) => Watching): OpenInstanceWait {
+    const watch = begin(() => check(false));
     let isOpen = true;
     this.#watching += 1;
     const close = (): void => {
@@ -172,7 +194,7 @@ export class InstanceWaits {
     const check = (isLast: boolean): void => {
       let result: WaitResult | null;
       try {
-        result = isOpen ? look(watch, isLast) : null;
+        result = isOpen ? watch.look(isLast) : null;
       } catch (error) {
         if (!(error instanceof ConclaveError)) throw error;
         result = { kind: 'refused', problem: problemOf(error) };
@@ -229,7 +251,7 @@ export class InstanceWaits {
   }
 }
 
-const notWithSent = ['id', 'type', 'name', 'after', 'message', 'states'] as const;
+const notWithSent = ['id', 'type', 'name', 'after', 'message', 'states', 'events'] as const;
 
 /** Throws `INVALID` for a combination of fields that has no meaning. */
 function checkFields(wait: InstanceWait): void {
@@ -240,6 +262,7 @@ function checkFields(wait: InstanceWait): void {
           .filter((field) => wait[field] !== undefined)
           .map((field) => ({ field, message: 'must not be given with sent' }));
   if (wrong.length > 0) throw invalidFields(wrong);
+  if (wait.id !== undefined && wait.events === true) throw invalidField('events', 'needs a type and a name');
   if (wait.id !== undefined) return;
   if (wait.message !== undefined) throw invalidField('message', 'needs an id');
   if (wait.states !== undefined) throw invalidField('states', 'needs an id');

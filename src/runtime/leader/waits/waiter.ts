@@ -19,3 +19,10 @@ export interface Waiter {
    */
   settle(result: WaitResult, isCommitted?: boolean): void;
 }
+
+/** A hold on something that may change. */
+export interface Watching {
+  /** Returns the result, or null to go on waiting. With `isLast` there must be a result. */
+  readonly look: (isLast: boolean) => WaitResult | null;
+  readonly close: () => void;
+}

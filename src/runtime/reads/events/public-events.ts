@@ -156,6 +156,7 @@ function withoutValues(event: TaskEvent): object {
     const {
       data: _,
       marks: _marks,
+      as: _as,
       reminder: _reminder,
       start: _start,
       request: _request,
@@ -178,6 +179,7 @@ function withoutValues(event: TaskEvent): object {
     call: _call,
     endsCall: _endsCall,
     calls: _calls,
+    emitted: _emitted,
     isActor: _isActor,
     awaits: _awaits,
     freesSlot: _freesSlot,

@@ -32,6 +32,7 @@ const kindOfSegment: Readonly<Record<Segment['kind'], DataKind>> = {
   payload: 'payload',
   history: 'history',
   output: 'output',
+  events: 'history',
 };
 
 export const noBytes: Readonly<BytesByKind> = zeroFor(dataKinds);
@@ -61,7 +62,7 @@ function inMemory(task: Task): BytesByKind {
     result: unlessMoved(result),
     saved: savedBytes - movedBytes - endBytes,
     messages: sentBytes + endBytes,
-    history: logs?.history?.bytes ?? 0,
+    history: (logs?.history?.bytes ?? 0) + (logs?.events?.bytes ?? 0),
     output: (logs?.output?.bytes ?? 0) + outputBytes(output),
     record: 0,
   };

@@ -1,0 +1,240 @@
+/**
+ * The texts of the streams that follow an instance or an actor. Each stream has only its positions, and takes the next text when its
+ * client has room for it. So a slow client holds no memory, and delays no other. Streams at the same position share one read.
+ */
+import type { FastifyRequest } from 'fastify';
+import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
+import { nameKeyOf } from '../../domain/workflows/names.ts';
+import { eventIdOf, positionOf, type EventPosition } from '../../lib/event-ids.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
+import {
+  encodedSnapshot,
+  eventsAfter,
+  latestPosition,
+  type InstanceAddress,
+  type StoredInstanceRecord,
+} from '../../runtime/reads/index.ts';
+import { decoded, withLargeState } from '../../sdk/client.ts';
+import {
+  instanceView,
+  isLast,
+  startOfBatch,
+  type EventBatch,
+  type InstanceRecord,
+} from '../../wire/messages/instances.ts';
+import { withoutReferences } from '../access/task-views.ts';
+import { visibleTo } from '../access/write-only.ts';
+import type { Backend } from '../backend.ts';
+import { eventOf } from '../requests/server-sent-events.ts';
+import { shapes } from '../schemas/schemas.ts';
+
+interface Reader {
+  readonly request: FastifyRequest;
+  readonly signal: AbortSignal;
+}
+
+interface Name {
+  readonly type: string;
+  readonly name: string;
+}
+
+/** A snapshot with its position in the log. */
+interface Unseen {
+  readonly snapshot: StoredInstanceRecord;
+  readonly position: number;
+}
+
+/** About as much of an actor's events is written to a client at a time. */
+const BATCH_LENGTH_MAX = 32_768;
+
+export class InstanceStreams {
+  readonly #backend: Backend;
+  /** The reads of this turn of the event loop, in which one ledger entry has woken all streams of an instance. */
+  readonly #reads = new Map<string, Promise<unknown>>();
+
+  constructor(backend: Backend) {
+    this.#backend = backend;
+  }
+
+  /** Ends with the instance. */
+  async *snapshots(reader: Reader, address: InstanceAddress): AsyncGenerator<string | Buffer> {
+    const changes = changesUntil(reader.signal);
+    const snapshots = snapshotsOf(this.#backend, address, changes.note);
+    try {
+      for (;;) {
+        reader.signal.throwIfAborted();
+        const unseen = snapshots.next();
+        if (unseen === null) await changes.next();
+        else yield* this.#snapshotTexts(reader, unseen, true);
+        if (unseen === null || !isLast(unseen.snapshot)) continue;
+        yield eventOf('end', { kind: 'end', status: unseen.snapshot.status });
+        return;
+      }
+    } finally {
+      snapshots.close();
+    }
+  }
+
+  /** The snapshots and events of each actor of the name in turn. Only events have ids, so a client resumes after the last of those. */
+  async *withEvents(reader: Reader, actor: Name, after: string | undefined): AsyncGenerator<string | Buffer> {
+    const { eventWatches, replica } = this.#backend;
+    const key = nameKeyOf(actor.type, actor.name);
+    const changes = changesUntil(reader.signal);
+    const latest = eventIdOf(latestPosition(replica.state, key));
+    const id = after ?? latest;
+    const events = eventWatches.watch(key, positionOf(id), changes.note);
+    const snapshots = snapshotsOfName(this.#backend, actor, changes.note);
+    try {
+      yield eventOf('start', { kind: 'start', id, latest }, id);
+      for (;;) {
+        reader.signal.throwIfAborted();
+        const unseen = snapshots.next();
+        if (unseen !== null) yield* this.#snapshotTexts(reader, unseen, false);
+        const unread = events.unread();
+        if (unread !== null) {
+          const { text, next } = await this.#eventTexts(reader.request, key, unread);
+          events.advance(next);
+          yield text;
+        } else if (unseen === null) await changes.next();
+      }
+    } finally {
+      events.close();
+      snapshots.close();
+    }
+  }
+
+  async *#snapshotTexts(
+    { request, signal }: Reader,
+    { snapshot, position }: Unseen,
+    hasId: boolean,
+  ): AsyncGenerator<string | Buffer> {
+    const { queries, values, largeBodies } = this.#backend;
+    // What a subscriber sees depends only on whether it has a task token, and on that token's grant for the context.
+    const view = [hasId, request.taskToken && [request.taskToken.grants.context]];
+    const { id, sequence, status } = snapshot;
+    const shown = await this.#shared(JSON.stringify([id, sequence, status, position, view]), async () => {
+      const read = encodedSnapshot('columns', await queries.cold.completed(() => queries.instance(snapshot)));
+      return largeBytesOf(read) === 0 ? Buffer.from(textOf(request, read, hasId)) : read;
+    });
+    if (Buffer.isBuffer(shown)) {
+      if (shown.length > 0) yield shown;
+      return;
+    }
+    yield* largeBodies.share(
+      { key: JSON.stringify([shown, view]), bytes: largeBytesOf(shown), signal },
+      async () => {
+        const whole = await withLargeState(values, shown).catch(unlessReplaced);
+        return whole === null ? null : Buffer.from(textOf(request, whole, hasId));
+      },
+    );
+  }
+
+  #eventTexts(
+    { taskToken }: FastifyRequest,
+    key: string,
+    after: EventPosition,
+  ): Promise<{ readonly text: Buffer; readonly next: EventPosition }> {
+    const { queries, replica } = this.#backend;
+    const isForPage = taskToken !== null;
+    return this.#shared(`${eventIdOf(after)} ${isForPage} ${key}`, async () => {
+      const query = { key, after, lengthMax: BATCH_LENGTH_MAX };
+      const batch = await queries.cold.completed(() => eventsAfter(replica.state, query, queries.cold));
+      return { text: Buffer.from(textOfEvents(batch, isForPage)), next: positionOf(batch.cursor) };
+    });
+  }
+
+  #shared<T>(key: string, read: () => Promise<T>): Promise<T> {
+    if (this.#reads.size === 0) setImmediate(() => this.#reads.clear());
+    return getOrMake(this.#reads, key, read) as Promise<T>;
+  }
+}
+
+/** `next` resolves at the next `note`, or when the signal is aborted. */
+function changesUntil(signal: AbortSignal): {
+  readonly note: () => void;
+  readonly next: () => Promise<void>;
+} {
+  let wake: (() => void) | undefined;
+  const note = (): void => wake?.();
+  signal.addEventListener('abort', note, { once: true });
+  return { note, next: () => new Promise((resolve) => (wake = resolve)) };
+}
+
+interface Snapshots {
+  /** Null if there is no new one. */
+  next(): Unseen | null;
+  close(): void;
+}
+
+/** `next` throws `NOT_FOUND` once the task is no longer kept. */
+function snapshotsOf({ instances }: Backend, address: InstanceAddress, onChange: () => void): Snapshots {
+  const watch = instances.watch(address, onChange);
+  let seen: number | null = null;
+  return {
+    next: () => {
+      const { snapshots, position } = watch.after(seen, 0);
+      seen = position;
+      return snapshots[0] === undefined ? null : { snapshot: snapshots[0], position };
+    },
+    close: () => watch.close(),
+  };
+}
+
+/** When a task has ended, it goes on with the next one of the name. The caller must learn by itself that there is one. */
+function snapshotsOfName(backend: Backend, actor: Name, onChange: () => void): Snapshots {
+  let current = snapshotsOf(backend, actor, onChange);
+  /** The id of the task that has ended, or '' if it is no longer kept. */
+  let ended: string | null = null;
+  const next = (): Unseen | null => {
+    if (ended !== null) {
+      if ((backend.queries.namedTask(actor.type, actor.name) ?? ended) === ended) return null;
+      current.close();
+      [current, ended] = [snapshotsOf(backend, actor, onChange), null];
+    }
+    try {
+      const unseen = current.next();
+      if (unseen !== null && isLast(unseen.snapshot)) ended = unseen.snapshot.id;
+      return unseen;
+    } catch (error) {
+      if (problemOf(error).code !== 'NOT_FOUND') throw error;
+      ended = '';
+      return next();
+    }
+  };
+  return { next, close: () => current.close() };
+}
+
+function largeBytesOf({ largeState, largeResult }: InstanceRecord): number {
+  return (largeState?.bytes ?? 0) + (largeResult?.bytes ?? 0);
+}
+
+/** Empty if the instance has no state yet. */
+function textOf(request: FastifyRequest, snapshot: InstanceRecord, hasId: boolean): string {
+  const view = instanceView(decoded(snapshot));
+  if (view === null) return '';
+  return eventOf(
+    'snapshot',
+    visibleTo(request, shapes.instance.outward(view)),
+    hasId ? view.sequence : undefined,
+  );
+}
+
+function textOfEvents(batch: EventBatch, isForPage: boolean): string {
+  const { series, count } = startOfBatch(batch);
+  const idAt = (offset: number): string => eventIdOf({ series, count: count + offset });
+  const texts = batch.events.map((text, i) => {
+    const [id, value] = [idAt(i + 1), JSON.parse(text) as unknown];
+    return eventOf(
+      'emitted',
+      { kind: 'emitted', id, value: isForPage ? withoutReferences(value) : value },
+      id,
+    );
+  });
+  return (batch.isMissed ? eventOf('missed', { kind: 'missed', id: idAt(0) }, idAt(0)) : '') + texts.join('');
+}
+
+/** A later snapshot follows one whose large state can no longer be read. */
+function unlessReplaced(error: unknown): null {
+  if (error instanceof ConclaveError && error.code === 'CONFLICT') return null;
+  throw error;
+}

@@ -1,0 +1,63 @@
+/** The events of one call. They wait here until the method has returned, and are stored with its end. */
+import { ConclaveError, invalidField } from '../domain/base/errors.ts';
+import { formatFor } from '../domain/base/format-table.ts';
+import { eventBounds } from '../domain/rooms/rooms-model.ts';
+import { unpacked } from '../values/exact.ts';
+import { outputOf } from '../values/standard-schema.ts';
+import { marksFor } from '../values/typed-values.ts';
+import { fromJsonText, toJsonText } from '../wire/encoding/json-text.ts';
+import { marksAfter } from '../wire/encoding/marked-text.ts';
+import { sentResult, type ActorCode } from './code.ts';
+
+export class CallEvents {
+  /** As JSON texts. */
+  readonly texts: string[] = [];
+  bytes = 0;
+  /** The latest error about a limit. It tells nothing of the state, so any caller may see it. */
+  refusal: ConclaveError | undefined;
+  readonly #code: ActorCode;
+  readonly #format: number;
+
+  /** `format`: the highest that the fleet can reach. */
+  constructor(code: ActorCode, format: number) {
+    this.#code = code;
+    this.#format = format;
+  }
+
+  /** Throws `INVALID`, `TOO_LARGE` or `CONFLICT`, and then adds nothing. */
+  add(event: unknown): void {
+    const { bytes: bytesMax, callBytes, callEvents } = eventBounds;
+    if (this.#format < formatFor.actorEvents)
+      this.#refuse(
+        'CONFLICT',
+        `emit needs ledger format ${formatFor.actorEvents}: upgrade every electable agent, and raise any formatMax`,
+      );
+    const text = toJsonText(sentResult(this.#code, checked(this.#code, event), 'event'));
+    const bytes = Buffer.byteLength(text);
+    if (bytes > bytesMax) this.#refuse('TOO_LARGE', `the event has ${bytes} bytes; the limit is ${bytesMax}`);
+    if (this.texts.length === callEvents || this.bytes + bytes > callBytes)
+      this.#refuse('TOO_LARGE', `one call emits at most ${callEvents} events, of ${callBytes} bytes in all`);
+    this.texts.push(text);
+    this.bytes += bytes;
+  }
+
+  #refuse(code: 'CONFLICT' | 'TOO_LARGE', message: string): never {
+    this.refusal = new ConclaveError(code, message);
+    throw this.refusal;
+  }
+}
+
+function checked({ events: schema }: ActorCode, event: unknown): unknown {
+  if (schema === undefined) return event;
+  const result = schema['~standard'].validate(event);
+  if (!(result instanceof Promise)) return outputOf(result, 'event');
+  // Nobody awaits it, and a rejection would end the process.
+  result.catch(() => undefined);
+  throw invalidField('events', 'must be a synchronous schema, since emit does not wait');
+}
+
+/** An event as a listener gets it. */
+export function eventIn(code: ActorCode, text: string): unknown {
+  const sent = { json: fromJsonText(text), marks: marksFor(code, { marks: marksAfter(text) }) };
+  return sent.marks === undefined ? sent.json : unpacked(sent, 'event', { errors: code.errors });
+}
