@@ -264,6 +264,7 @@ export class FleetNode {
       hasJoined: () => this.worker.isActive,
       onBroken: (error) => this.#broken(problemOf(error)),
       onStandby: () => this.worker.standbyChanged(),
+      onLiveEntry: (state) => this.worker.readEntry(state),
       onLeading: () => this.worker.led(),
       onLeadershipChanged: () => this.#leaderWork?.update(),
       onRemoved: () => this.worker.expel(problemWith('REMOVED', removalOf(this.id))),

@@ -4,6 +4,8 @@ import { of, type Mutant } from './mutant.ts';
 const inFlight = (name: string) => of('simulation/requests-in-flight', name);
 const window = 'src/runtime/messaging/request-window.ts';
 const queue = 'src/runtime/agent/reports/report-queue.ts';
+const outbox = 'src/runtime/agent/reports/report-outbox.ts';
+const unanswered = inFlight('a replica with %s answers no commit');
 const dispatch = 'src/runtime/leader/dispatch/dispatch.ts';
 const resent = inFlight('after %s, reports are sent again in their first order, and alone until an answer');
 
@@ -91,6 +93,36 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     find: 'this.attempts.neverStart(id, attempt);',
     replace: '',
     tests: inFlight('an assignment that arrives after its abort does not run'),
+  },
+  {
+    breaks: 'any entry answers the commit in flight',
+    file: outbox,
+    find: 'task.durable?.commit === commit',
+    replace: 'task.durable !== undefined',
+    tests: unanswered,
+  },
+  {
+    breaks: "an earlier attempt's commit answers the one in flight",
+    file: outbox,
+    find: 'task.attempt === attempt',
+    replace: 'true',
+    tests: unanswered,
+  },
+  {
+    breaks: 'the reply to a commit that the replica has answered is taken for the next one',
+    file: outbox,
+    find: 'if (settled?.has(report) === true) return;',
+    replace: '',
+    tests: inFlight(
+      'a commit that the replica has answered lets the next one go, and its reply does not answer that',
+    ),
+  },
+  {
+    breaks: 'a commit that the replica has answered is sent again, and answered twice',
+    file: outbox,
+    find: 'sendAgain(unsettledIn(failed));',
+    replace: 'sendAgain(batch);',
+    tests: inFlight('after %s, what the replica has answered is not sent again'),
   },
   {
     breaks: 'assignments wait until a standby has applied its whole backlog',

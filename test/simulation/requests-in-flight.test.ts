@@ -37,13 +37,15 @@ describe('reports', () => {
   function stage(requestsPerSecondMax = 2_000) {
     const world = worldOf();
     const { requests, sender } = receiverOf(world, 'reports');
+    const answered: string[] = [];
     const outbox = new ReportOutbox({
       ...sender,
       requestsPerSecondMax,
       subject: 'reports',
+      reachableFormat: () => 2,
       incarnation: 'w-1',
       log: silentLog,
-      attempts: { stale: none, recorded: none, answered: none },
+      attempts: { stale: none, recorded: none, answered: (id) => answered.push(id) },
       held: { answered: none },
       onTerm: none,
       onAnswered: none,
@@ -61,7 +63,16 @@ describe('reports', () => {
     answer(0);
     requests.length = 0;
     const sent = () => requests.map(({ body }) => body.reports.map(({ id }) => id).join(''));
-    return { world, outbox, requests, add, answer, sent };
+    const commit = (number: number): void => {
+      outbox.add({ kind: 'saved', id: 's', attempt: 2, commit: number, changes: {} });
+      world.runFor(5);
+    };
+    /** By default, the replica has the first commit. */
+    const readEntry = (change = {}): void =>
+      outbox.answerFrom({
+        peek: () => ({ status: 'running', attempt: 2, durable: { commit: 1 }, ...change }),
+      });
+    return { world, outbox, requests, add, answer, sent, answered, commit, readEntry };
   }
 
   test('eight requests are in flight at most', () => {
@@ -120,6 +131,45 @@ describe('reports', () => {
       answer(3);
       add('f');
       expect(sent().slice(4)).toEqual(['de', 'f']);
+    },
+  );
+
+  test.each([
+    ['an earlier commit', { durable: { commit: 0 } }],
+    ['an earlier attempt', { attempt: 1 }],
+    ['a task that is being cancelled', { status: 'cancelling' }],
+    ['a task that cleans up', { durable: { commit: 1, cleanup: {} } }],
+  ])('a replica with %s answers no commit', (_, change) => {
+    const { commit, readEntry, answered } = stage();
+    commit(1);
+    readEntry(change);
+    expect(answered).toEqual([]);
+  });
+
+  test('a commit that the replica has answered lets the next one go, and its reply does not answer that', () => {
+    const { commit, readEntry, answer, answered, sent } = stage();
+    commit(1);
+    readEntry();
+    commit(2);
+    readEntry();
+    expect(sent()).toEqual(['s', 's']);
+    answer(0);
+    expect(answered).toEqual(['s']);
+    answer(1);
+    expect(answered).toEqual(['s', 's']);
+  });
+
+  test.each(['a timeout', 'an election'])(
+    'after %s, what the replica has answered is not sent again',
+    (cause) => {
+      const { world, outbox, requests, commit, readEntry, sent } = stage();
+      for (const id of 'sa') outbox.add({ kind: 'started', id, attempt: 2 });
+      commit(1);
+      readEntry();
+      commit(2);
+      if (cause === 'an election') outbox.askAgain();
+      world.runFor(cause === 'a timeout' ? 2_500 : 5);
+      expect([sent(), requests[2].body.reports[1].commit]).toEqual([['sas', 's', 'as'], 2]);
     },
   );
 });

@@ -79,7 +79,7 @@ test('the costs under At random are those of the simulation', async () => {
     `${name.padEnd(19)}${kind.padEnd(6)}${cells.map((cell) => cell.padStart(11)).join('')}\n`;
   let table = lineOf('operation', 'fleet', ['alone', 'at random', 'messages', 'entries']);
   for (const { name, operation } of rows.filter((row) => /^(task|workflow.*|request)$/.test(row.name)))
-    for (const kind of ['young', 'single'] as const) {
+    for (const kind of ['worker', 'single'] as const) {
       const alone = await costOf(operation, { kind, atOnce: 1 });
       const { crossings, messages, entries } = await costOf(operation, { ...atRandom, kind });
       const each = [messages, entries].map((count) => (count / atRandom.atOnce).toFixed(2));

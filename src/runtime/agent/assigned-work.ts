@@ -8,7 +8,7 @@ import type { TypeVersions } from '../../domain/versions/versions.ts';
 import type { Holding } from '../../domain/capacity/holding.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
-import { attemptKey } from '../../domain/base/state.ts';
+import { attemptKey, type FleetState } from '../../domain/base/state.ts';
 import type { Random } from '../../ports.ts';
 import type { Assignment, WorkMessage } from '../../wire/messages/work.ts';
 import { withoutResumptions } from '../../wire/messages/residents.ts';
@@ -167,6 +167,10 @@ export class AssignedWork {
     this.#reportOutbox.askAgain();
     this.#options.ballots.askAgain();
     this.attempts.fetchAgain();
+  }
+
+  answerFrom(tasks: FleetState['tasks']): void {
+    this.#reportOutbox.answerFrom(tasks);
   }
 
   sendResults(): void {

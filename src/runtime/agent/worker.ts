@@ -6,6 +6,7 @@ import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import type { agentMachine } from '../../../actors/agent.ts';
 import { patienceMs } from '../../lib/backoff.ts';
 import { problem as problemWith, type Problem } from '../../domain/base/errors.ts';
+import type { FleetState } from '../../domain/base/state.ts';
 import { goodbyeMs } from '../../domain/settings/settings.ts';
 import type { Subscription } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/encoding/codec.ts';
@@ -189,6 +190,11 @@ export class Worker {
   standbyChanged(): void {
     if (this.#options.standing().isStandby) this.heartbeatTimer.restart();
     else this.heartbeatTimer.now();
+  }
+
+  /** Call when the replica has applied a live entry, which may have commits of this agent. */
+  readEntry({ tasks }: FleetState): void {
+    if (this.attempts.count > 0) this.#work.answerFrom(tasks);
   }
 
   leaderWorkReturned(): void {

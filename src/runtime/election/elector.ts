@@ -17,6 +17,7 @@ import type { LedgerTime } from '../ledger/ledger-time.ts';
 import type { Leader } from '../leader/leader.ts';
 import type { DirectiveWatch } from '../heartbeats/directive-watch.ts';
 import type { Replica } from '../ledger/replica.ts';
+import type { FleetState } from '../../domain/base/state.ts';
 import { serveLeaderless } from './leaderless-endpoints.ts';
 import { Appender } from '../ledger/appender.ts';
 
@@ -29,6 +30,8 @@ export interface ElectorOptions extends CoordinatorParts {
   readonly onTerm: (term: number) => void;
   /** The process became or ceased to be a standby. Other agents should learn this before the next election. */
   readonly onStandby: () => void;
+  /** The replica has read and applied a live entry, so its state holds only what is committed. */
+  readonly onLiveEntry: (state: FleetState) => void;
   /** The process became leader, so others will probe it from now on. */
   readonly onLeading: () => void;
 }
@@ -181,7 +184,10 @@ export class Elector {
       onMeasured: () => this.#watch.look(),
       onCaughtUp: this.#options.onStandby,
       onGrown: () => this.snapshotter.grown(),
-      onWritten: () => this.#appender.looked(null),
+      onWritten: () => {
+        this.#appender.looked(null);
+        this.#options.onLiveEntry(this.replica.state);
+      },
       onTermStarted: (term, isOwn) => this.#termStarted(term, isOwn),
       onProgress: () => this.#watch.entered(),
       onHandover: (reason) => this.#vacancy(causeOf(reason)),

@@ -106,10 +106,11 @@ export function append(lines: number, calls = 1): Operation {
 
 const three: readonly JoinOptions[] = [{ id: 'ada' }, { id: 'bob', tasks }, { id: 'eve' }];
 
-/** The first agent of each leads, and the others are standbys. Only one has handlers, so placement has no choice. */
+/** The first agent of each leads, and the other electable ones are standbys. Only one has handlers, so placement has no choice. */
 const fleets = {
   young: { agents: three, settings: quiet },
   cold: { agents: three, settings: { ...quiet, warmBytes: 1, coldAfterMs: 500 } },
+  worker: { agents: [{ id: 'ada' }, { id: 'bob', tasks, electable: false }], settings: quiet },
   single: { agents: [{ id: 'ada', tasks }], settings: quiet },
 } satisfies Record<string, { agents: readonly JoinOptions[]; settings: GivenSettings }>;
 

@@ -6,7 +6,7 @@ import { errorKinds, problem as problemWith, type Problem } from '../../../domai
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
-import { attemptKey } from '../../../domain/base/state.ts';
+import { attemptKey, type FleetState } from '../../../domain/base/state.ts';
 import { RESEND_MS } from '../../messaging/inbox-call.ts';
 import type { RequestOutcome } from '../../../ports.ts';
 import { ReportReplySchema, type ReportReply } from '../../../wire/messages/answers.ts';
@@ -18,7 +18,7 @@ import { answered, type Answered } from '../../messaging/answered.ts';
 import type { Attempts } from '../attempts/attempts.ts';
 import type { HeldResults } from '../workflows/held-results.ts';
 import { withoutEdits } from './edited-changes.ts';
-import { ReportQueue, type Batch, type ReportQueueOptions } from './report-queue.ts';
+import { ReportQueue, unsettledIn, type Batch, type ReportQueueOptions } from './report-queue.ts';
 import { explainOlderLeader, failureFor, isOutcome, type AgentReport } from './reports.ts';
 import type { Shortage } from './shortage.ts';
 import type { AgentDependencies } from '../../messaging/dependencies.ts';
@@ -106,6 +106,25 @@ export class ReportOutbox {
     this.#send();
   }
 
+  /**
+   * Call with the tasks of a replica that has just read an entry. A commit that the replica has is stored, which the leader's reply would
+   * say two crossings later. A task that is being stopped waits for that reply, which the leader sends after its abort or notice.
+   */
+  answerFrom(tasks: FleetState['tasks']): void {
+    const stored = this.#reports.settle(({ id, attempt, commit }) => {
+      const task = tasks.peek(id);
+      const goesOn = task?.status === 'assigned' || task?.status === 'running';
+      return (
+        goesOn &&
+        task.attempt === attempt &&
+        task.durable?.commit === commit &&
+        task.durable.cleanup === undefined
+      );
+    });
+    for (const { id, attempt } of stored) this.#options.attempts.answered(id, attempt, null);
+    if (stored.length > 0) this.#sendSoon();
+  }
+
   /** Call before asking to join again: results must reach the leader before it can assign their tasks to this agent again. */
   sendResults(): void {
     if (this.#reports.hasUnsent(({ kind }) => kind === 'completed')) this.askAgain();
@@ -153,12 +172,14 @@ export class ReportOutbox {
     this.#sendSoon();
     const sequence = outcome.kind === 'reply' ? Number(outcome.headers[answerHeaders.sequence]) : 0;
     this.#options.onTerm(heard.value.term, sequence || 0);
-    this.#recorded(batch.reports, heard.value);
+    this.#recorded(batch, heard.value);
   }
 
-  #recorded(batch: readonly AgentReport[], { answers, refusals = [] }: ReportReply): void {
+  #recorded({ reports, settled }: Batch, { answers, refusals = [] }: ReportReply): void {
     const { attempts, onAnswered } = this.#options;
-    batch.forEach((report, i) => {
+    reports.forEach((report, i) => {
+      // The attempt would take this for the answer to its next commit.
+      if (settled?.has(report) === true) return;
       const { kind, id, attempt } = report;
       if (answers[i] !== 'refused' && isOutcome(report)) this.#forget(id);
       if (answers[i] === 'stale') attempts.stale(id, attempt);
@@ -227,6 +248,11 @@ export class ReportOutbox {
       this.#reports.sendAgain(failed, reports);
       this.#next.set(afterMs, () => this.#send());
     };
+    // The problem may concern a report that an earlier request has stored.
+    if (failed.settled !== undefined) {
+      sendAgain(unsettledIn(failed));
+      return;
+    }
     // A 0.2.0 leader does not know the field, nor a 0.3.0 leader its `unsaved`. Readers still get the output from this agent.
     const unknown = problem?.fields?.find(({ field }) => /^reports\.\d+\.output(\.unsaved)?$/.test(field));
     const known =

@@ -9,13 +9,15 @@ import { sumOf } from '../../../lib/sum.ts';
 import type { Clock } from '../../../ports.ts';
 import { encode } from '../../../wire/encoding/codec.ts';
 import { RequestWindow, type Flight } from '../../messaging/request-window.ts';
-import { isOutcome, type AgentReport } from './reports.ts';
+import { isOutcome, type AgentReport, type CommitReport } from './reports.ts';
 import { changesBytesOf } from './stored-changes.ts';
 
 export interface Batch {
   /** Counts the batches in the order in which they were taken. */
   readonly number: number;
   readonly reports: readonly AgentReport[];
+  /** Those that are known to be recorded, although the leader has not answered yet. They hold nothing back, and are not sent again. */
+  settled?: Set<AgentReport>;
   /** Abandons its request. */
   abandon?: () => void;
 }
@@ -89,7 +91,8 @@ export class ReportQueue {
     if (failed.length > 0) this.#waiting = [...failed.flatMap(({ reports }) => reports), ...this.#waiting];
     this.#waiting = withoutKnownStarts(this.#waiting);
     const busy = new Set<TaskId>();
-    for (const { reports } of this.#inFlight) for (const report of reports) busy.add(this.#groupOf(report));
+    for (const batch of this.#inFlight)
+      for (const report of unsettledIn(batch)) busy.add(this.#groupOf(report));
     const reports: AgentReport[] = [];
     let bytes = 0;
     this.#waiting = this.#waiting.filter((report) => {
@@ -119,12 +122,32 @@ export class ReportQueue {
     this.#window.failed();
   }
 
+  /** Settles and returns the commits in flight that are stored. The leader has decided what an attempt reported before such a commit, too. */
+  settle(isStored: (commit: CommitReport) => boolean): CommitReport[] {
+    const stored: CommitReport[] = [];
+    for (const batch of this.#inFlight) {
+      const commits = unsettledIn(batch)
+        .filter((report) => report.kind === 'saved')
+        .filter(isStored);
+      if (commits.length === 0) continue;
+      stored.push(...commits);
+      // The commit of each task, until the loop has passed it.
+      const ahead = new Map(commits.map((commit) => [commit.id, commit]));
+      for (const report of batch.reports) {
+        const commit = ahead.get(report.id);
+        if (commit?.attempt === report.attempt) (batch.settled ??= new Set()).add(report);
+        if (commit === report) ahead.delete(report.id);
+      }
+    }
+    return stored;
+  }
+
   /** Abandons the requests in flight, to send their reports again. */
   recall(): void {
     for (const flight of [...this.#window.flights]) {
       flight.content.abandon?.();
       this.#window.ended(flight);
-      this.#failed.push(flight.content);
+      this.sendAgain(flight.content, unsettledIn(flight.content));
     }
     this.#window.failed();
   }
@@ -136,6 +159,10 @@ export class ReportQueue {
   #groupOf({ id }: AgentReport): TaskId {
     return this.#instances.get(id) ?? id;
   }
+}
+
+export function unsettledIn({ reports, settled }: Batch): readonly AgentReport[] {
+  return settled === undefined ? reports : reports.filter((report) => !settled.has(report));
 }
 
 /** The outcome of an attempt implies its start. */

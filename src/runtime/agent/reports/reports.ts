@@ -8,6 +8,8 @@ import { isLasting } from '../attempts/lasting-refusals.ts';
 
 export type AgentReport = ReportMessage['reports'][number] & { readonly id: TaskId };
 
+export type CommitReport = Extract<AgentReport, { readonly kind: 'saved' }>;
+
 /** Why a report could not be sent: the value stream has not taken a value of `uploadBytes`, for the time being. */
 export interface StreamRefusal extends Problem {
   readonly uploadBytes: number;
