@@ -496,8 +496,9 @@ test("a task takes only its share of a server's streams", async () => {
   });
   const open = [await stream(await mint(own)), await stream(await mint(own))];
   const late = await mint({ ...own, send: ['add'], start: {} });
-  expect(await (await stream(late)).json()).toMatchObject({
-    status: 429,
+  const refused = await stream(late);
+  expect(refused.status).toBe(429);
+  expect(await refused.json()).toMatchObject({
     detail: 'this task has too many listeners: the limit is 2 streams of snapshots on each server',
   });
   expect((await call(late, '/messages', { ...address, message: add })).status).toBe(201);
