@@ -25,8 +25,8 @@ KIND ?= $(COURSE)
 REQUESTS ?= 10000
 MESSAGES ?= 20000
 MINUTES ?= 5
-# For `bench`: ROWS selects rows (batches,single), WITH selects contestants (0.3.0, bullmq, graphile-worker, jetstream, etcd,
-# limit), and ROUNDS is the number of turns of each contestant (default: 7). For `bench-memory`, ROWS selects payloads, or `machines` and `conversations`.
+# For `bench`: ROWS selects rows (batches,single), WITH selects contestants (0.5.0, bullmq, graphile-worker, jetstream, etcd,
+# limit), and ROUNDS is the number of turns of each contestant (default: 5). For `bench-memory`, ROWS selects payloads, or `machines` and `conversations`.
 
 .PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-python python-release test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-python bench-console pictures graph release-notes release-image
 
@@ -171,12 +171,12 @@ model: ## check the ledger protocol with the Spin model checker
 ##@ Benchmarks
 
 bench_selection = --rows '$(ROWS)' --with '$(WITH)' --rounds '$(ROUNDS)'
-setup_rivals = if [[ '$(WITH)' =~ ^$$|bullmq|graphile|jetstream|etcd|restate|dbos ]]; then infra/scripts/setup-rivals.sh $(1); fi
+setup_rivals = if [[ '$(WITH)' =~ ^$$|bullmq|graphile|jetstream|etcd|restate|dbos|temporal ]]; then infra/scripts/setup-rivals.sh $(1); fi
 
 bench: build ## compare with other systems, and update bench/results.json and the docs (an hour; ROWS, WITH, ROUNDS)
-	@$(call setup_rivals,restate)
+	@$(call setup_rivals,all)
 	node dist/bench/main.js $(bench_selection)
-	@$(bin)/oxfmt docs/internals/performance.md bench/results.json
+	@$(bin)/oxfmt README.md docs/guides/scaling.md docs/internals/performance.md bench/results.json
 
 bench-short: build ## check that every benchmark runs, without meaningful figures (minutes)
 	@$(call setup_rivals)

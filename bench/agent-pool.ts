@@ -46,6 +46,8 @@ export interface AgentOptions extends JoinOptions {
   readonly library?: string | undefined;
   /** Runs the workflows and statecharts of the benchmark, instead of plain tasks. Default false. */
   readonly isDurable?: boolean | undefined;
+  /** It has no handlers. Default false. */
+  readonly isIdle?: boolean;
 }
 
 export interface AgentPoolOptions extends Pick<
@@ -55,6 +57,8 @@ export interface AgentPoolOptions extends Pick<
   readonly servers: string | readonly string[];
   readonly fleet: string;
   readonly agents: number;
+  /** The first agent has no handlers, and no other may lead. Default false. */
+  readonly hasIdleLeader?: boolean | undefined;
 }
 
 const program = fileURLToPath(new URL('./agent.js', import.meta.url));
@@ -65,13 +69,18 @@ export function startAgent(options: AgentOptions, nodeFlags?: readonly string[])
 }
 
 /** Resolves when all have joined. */
-export async function startAgentPool({ agents, ...options }: AgentPoolOptions): Promise<AgentPool> {
+export async function startAgentPool({
+  agents,
+  hasIdleLeader,
+  ...options
+}: AgentPoolOptions): Promise<AgentPool> {
   const children = new Map<string, ChildProcess>();
   const priorities = new Map<string, number>();
   const idOf = (i: number): string => `agent_${i}`;
   const start = async (id: string, priority: number): Promise<void> => {
     priorities.set(id, priority);
-    children.set(id, await startAgent({ ...options, id, priority }));
+    const role = id === idOf(0) ? { isIdle: true } : { electable: false };
+    children.set(id, await startAgent({ ...options, ...(hasIdleLeader === true && role), id, priority }));
   };
   const childOf = (id: string): ChildProcess => {
     const child = children.get(id);

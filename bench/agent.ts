@@ -8,13 +8,13 @@ import { moduleOf } from './library.ts';
 import { startProfile, type Profile } from './report/profile.ts';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 
-const { library, isDurable, ...given } = JSON.parse(process.argv[2] ?? '') as AgentOptions;
+const { library, isDurable, isIdle, ...given } = JSON.parse(process.argv[2] ?? '') as AgentOptions;
 const { joinFleet } = moduleOf('conclave', library);
 const tasks: JoinOptions['tasks'] =
   isDurable === true
     ? (await import('./contestants/durable-types.ts')).durableTypesOf(library).handlers
     : { work: ({ payload }) => resultFor(payload) };
-const agent = await joinFleet({ slots: 200, tasks, ...given });
+const agent = await joinFleet({ slots: 200, ...(isIdle !== true && { tasks }), ...given });
 let profile: Profile | undefined;
 
 const stalls = monitorEventLoopDelay({ resolution: 20 });

@@ -1,6 +1,6 @@
 /**
- * The rows of `make bench` for workflows, actors and statecharts. Each is measured in a process of its own, because Restate may run only
- * in a network namespace, and all contestants of a row must share one.
+ * The rows of `make bench` for workflows, actors and statecharts. Each is measured in a process of its own, because Restate and Temporal may
+ * run only in a network namespace, and all contestants of a row must share one.
  */
 import { startPrivateServer, type PrivateServer } from 'conclave';
 import { spawn } from 'node:child_process';
@@ -11,17 +11,19 @@ import type { ConclaveOptions } from './contestants/conclave.ts';
 import { PROCESSES } from './contestants/contestant.ts';
 import { startDbos } from './contestants/dbos.ts';
 import { startDurableConclave, type DurableConclave } from './contestants/durable-conclave.ts';
-import type { DurableContestant } from './contestants/durable.ts';
 import { Missing } from './contestants/programs.ts';
 import type { Release } from './contestants/release.ts';
 import { startRestate, type RestateOptions } from './contestants/restate.ts';
+import { startTemporal } from './contestants/temporal.ts';
 import { startDelayingProxy, type DelayingProxy } from './delaying-proxy.ts';
 import { isolatingPrefix } from './isolation.ts';
 import { actorCallsOf, lateCallOf } from './measures/actor-calls.ts';
+import { arrivalsOf } from './measures/arrivals.ts';
 import { chatOf } from './measures/chat.ts';
 import { conversationOf } from './measures/conversation.ts';
 import type { DurablePace, DurableSides } from './measures/durable-turns.ts';
 import type { Finding } from './measures/finding.ts';
+import { leaderCpuOf, MANY_AGENTS, MANY_CLIENTS, manyClientsOf } from './measures/leader-cpu.ts';
 import { manyActorsOf } from './measures/many-actors.ts';
 import { crossingsOf, delayedOf, roundTripOf } from './measures/network.ts';
 import { roomOf } from './measures/room.ts';
@@ -96,10 +98,10 @@ class DurableRun {
   }
 
   /** Null if it is not selected or not available. */
-  async rival(
+  async rival<Rival extends { readonly name: string }>(
     name: ContestantName,
-    start: () => Promise<DurableContestant>,
-  ): Promise<DurableContestant | null> {
+    start: () => Promise<Rival>,
+  ): Promise<Rival | null> {
     try {
       const rival = this.request.contestants.includes(name) ? await start() : null;
       if (rival !== null) this.results.rivals.push(rival.name);
@@ -111,18 +113,20 @@ class DurableRun {
     }
   }
 
-  async withSides(options: FleetOptions, run: (sides: DurableSides) => Promise<Finding[]>): Promise<void> {
+  start(options: Partial<ConclaveOptions>): Promise<DurableConclave> {
+    const { url, pid } = this.server;
+    return startDurableConclave({ servers: url, pids: [pid], fleet: `fleet-${this.#fleets++}`, ...options });
+  }
+
+  async withSides(
+    options: FleetOptions,
+    run: (sides: DurableSides) => Promise<readonly Finding[]>,
+  ): Promise<void> {
     const { releases: builds = [], restate: restateOptions, ...given } = options;
-    const start = (more: Partial<ConclaveOptions>): Promise<DurableConclave> =>
-      startDurableConclave({
-        servers: this.server.url,
-        pids: [this.server.pid],
-        fleet: `fleet-${this.#fleets++}`,
-        ...more,
-      });
-    const ours = await start(given);
+    const ours = await this.start(given);
     const releases: DurableConclave[] = [];
-    for (const release of builds) if (release !== null) releases.push(await start({ ...given, release }));
+    for (const release of builds)
+      if (release !== null) releases.push(await this.start({ ...given, release }));
     const restate =
       restateOptions === undefined ? null : await this.rival('restate', () => startRestate(restateOptions));
     this.results.findings.push(...(await run({ ours, releases, restate })));
@@ -139,18 +143,26 @@ class DurableRun {
 }
 
 const besideBoth = ({ release }: DurableRequest): FleetOptions => ({ releases: [release], restate: {} });
+const withIdleLeader = { agents: 1 + PROCESSES, hasIdleLeader: true };
 
 const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest) => Promise<void>>> = {
   workflows: async (run, request) => {
     const dbos = await run.rival('dbos', startDbos);
+    const temporal = await run.rival('temporal', startTemporal);
+    const others = temporal?.forSteps ?? [];
     const releases = [request.release, request.workflowRelease];
-    await run.withSides({ releases, restate: {} }, (sides) => workflowsOf({ ...sides, dbos }, request));
-    await dbos?.close();
+    await run.withSides({ releases, restate: {} }, (sides) =>
+      workflowsOf({ ...sides, dbos, others }, request),
+    );
+    for (const rival of [dbos, temporal]) await rival?.close();
   },
   'workflow-defaults': (run, request) =>
     run.withSides({ agents: 1 }, ({ ours }) => workflowDefaultsOf(ours, request)),
   actors: async (run, request) => {
-    await run.withSides(besideBoth(request), (sides) => actorCallsOf(sides, request));
+    const rival = await run.rival('temporal', startTemporal);
+    const temporal = rival?.forCalls ?? null;
+    await run.withSides(besideBoth(request), (sides) => actorCallsOf({ ...sides, temporal }, request));
+    await rival?.close();
     await run.withSides({ agents: 1 }, ({ ours }) => lateCallOf(ours, request));
   },
   statecharts: (run, request) =>
@@ -165,16 +177,30 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
         replicatedOf(sides, request),
       ),
     ),
+  'leader-cpu': (run, request) => run.withSides(withIdleLeader, ({ ours }) => leaderCpuOf(ours, request)),
+  'many-clients': async (run, request) => {
+    const few = await run.start(withIdleLeader);
+    await run.withSides({ ...withIdleLeader, agents: 1 + MANY_AGENTS, clients: MANY_CLIENTS }, ({ ours }) =>
+      manyClientsOf({ few, many: ours }, request),
+    );
+    await few.close();
+  },
   network: (run, request) =>
     run.withProxy(async (proxy, options) => {
       run.results.findings.push(await roundTripOf(proxy, request));
       for (const agents of [PROCESSES, 1]) {
         const fleet = agents === 1 ? 'one agent' : `${agents} agents`;
-        await run.withSides({ ...options, agents }, (sides) =>
+        await run.withSides({ ...options, agents, releases: [request.release] }, (sides) =>
           delayedOf({ ...sides, proxy }, fleet, request),
         );
       }
     }),
+  arrivals: (run, request) =>
+    run.withProxy((proxy, options) =>
+      run.withSides({ ...options, releases: [request.release] }, (sides) =>
+        arrivalsOf({ ...sides, proxy }, request),
+      ),
+    ),
   crossings: (run, request) =>
     run.withProxy((proxy, options) =>
       run.withSides({ ...options, agents: 1 }, (sides) => crossingsOf({ ...sides, proxy }, request)),

@@ -1,6 +1,6 @@
 /**
  * Measures Conclave, its rivals and the bare limit in turns on this machine, and starts everything that it needs on 127.0.0.1.
- * Writes `results.json` and `results.svg` into bench/, and the tables into docs/internals/performance.md.
+ * Writes `results.json` and `results.svg` into bench/, and the tables into the README and the docs.
  *
  * `--short` checks that every measure runs, and writes meaningless figures to `dist/bench-short`. `--rows`,
  * `--with` and `--rounds` select a part (see `selection.ts`), whose results go to `dist/bench-partial`.
@@ -31,9 +31,18 @@ import { latencyOf } from './measures/latency.ts';
 import { startsOf } from './measures/start.ts';
 import { throughputOf, type Sides, type Throughput } from './measures/throughput.ts';
 import { machineText } from './report/machine.ts';
-import { actorTableOf, outputOf, pageOf, profilesOf, summaryOf, withSection } from './report/page.ts';
+import {
+  actorTableOf,
+  ceilingsOf,
+  outputOf,
+  pageOf,
+  profilesOf,
+  summaryOf,
+  withSection,
+  type Report,
+} from './report/page.ts';
 import { plotOf } from './report/plot.ts';
-import { summaryRows, type Row } from './rows.ts';
+import { ceilingRows, summaryRows, type Row } from './rows.ts';
 import { RELEASE, selectionOf, WORKFLOW_RELEASE, type ContestantName } from './selection.ts';
 
 const selection = selectionOf(process.argv.slice(2));
@@ -131,7 +140,7 @@ const replicated: Throughput = {
 const startedAt = performance.now();
 const seconds = (): number => Math.round((performance.now() - startedAt) / 1_000);
 const findings: Finding[] = [];
-const ofActors: Finding[] = [];
+const byRow = new Map<Row, readonly Finding[]>();
 const skipped: string[] = [];
 const warm = new Set<Contestant>();
 
@@ -263,7 +272,7 @@ async function measureDurable(row: Row): Promise<readonly string[]> {
   for (const reason of results.skipped) console.log(`SKIPPED: ${reason}`);
   skipped.push(...results.skipped.filter((reason) => !skipped.includes(reason)));
   add(results.findings);
-  if (row === 'actors') ofActors.push(...results.findings);
+  byRow.set(row, results.findings);
   return results.rivals;
 }
 
@@ -271,14 +280,20 @@ function writeResults(file: string, found: readonly Finding[], kept: readonly Re
   writeFileSync(file, `${JSON.stringify([...kept, ...found.map(({ result }) => result)], null, 2)}\n`);
 }
 
-/** Replaces only their table, and their rows of the published results. */
-function publishActors(): void {
+/** Replaces the table that these rows have to themselves, and their part of the published results. */
+function publish(
+  rows: readonly Row[],
+  page: string,
+  section: 'actors' | 'ceilings',
+  tableOf: (report: Report) => string,
+): void {
+  const found = rows.flatMap((row) => byRow.get(row) ?? []);
   const file = 'bench/results.json';
   const before = JSON.parse(readFileSync(file, 'utf8')) as readonly Result[];
-  const others = before.filter(({ measure }) => !ofActors.some(({ result }) => result.measure === measure));
-  writeResults(file, ofActors, others);
-  const table = actorTableOf({ ...report, findings: ofActors });
-  writeFileSync(document, withSection(readFileSync(document, 'utf8'), 'actors', table));
+  const others = before.filter(({ measure }) => !found.some(({ result }) => result.measure === measure));
+  writeResults(file, found, others);
+  const table = tableOf({ ...report, findings: found });
+  writeFileSync(page, withSection(readFileSync(page, 'utf8'), section, table));
 }
 
 const machine = machineText();
@@ -322,10 +337,18 @@ const folder = isComplete ? 'bench' : isShort ? 'dist/bench-short' : 'dist/bench
 const document = 'docs/internals/performance.md';
 mkdirSync(folder, { recursive: true });
 writeResults(join(folder, 'results.json'), findings);
-if (selection.hasActors) publishActors();
+if (selection.hasActors) publish(['actors'], document, 'actors', actorTableOf);
+if (selection.hasCeilings) publish(ceilingRows, 'docs/guides/scaling.md', 'ceilings', ceilingsOf);
 writeFileSync(join(folder, 'results.svg'), `${plotOf(findings)}\n`);
 const withSummary = withSection(readFileSync(document, 'utf8'), 'summary', summaryOf(report));
-if (selection.hasSummary) writeFileSync(document, withSummary);
+if (selection.hasSummary) {
+  writeFileSync(document, withSummary);
+  const headlines = summaryOf(
+    report,
+    summaryRows.filter(({ isInReadme }) => isInReadme === true),
+  );
+  writeFileSync('README.md', withSection(readFileSync('README.md', 'utf8'), 'summary', headlines));
+}
 const written = isComplete ? document : join(folder, 'performance.md');
 writeFileSync(written, withSection(withSummary, 'results', pageOf(report)));
 console.log(`\n${[outputOf(report), ...profilesOf(findings)].join('\n\n')}\n\n${seconds()} s`);

@@ -25,7 +25,10 @@ export const rows = [
   'large-statecharts',
   'many-statecharts',
   'durable-replicas',
+  'leader-cpu',
+  'many-clients',
   'network',
+  'arrivals',
   'crossings',
   'conversation',
   'chat',
@@ -34,24 +37,35 @@ export const rows = [
 ] as const;
 export type Row = (typeof rows)[number];
 
+/** The rows of the table in the guide to scaling. */
+export const ceilingRows: readonly Row[] = ['leader-cpu', 'many-clients'];
+
 interface SummaryRow {
   readonly label: string;
   /** The value of `ROWS` that measures it. */
   readonly row: Row;
   /** Matches the name of its measure, at any scale. */
   readonly measure: RegExp;
+  /** The README has it too. Default false. */
+  readonly isInReadme?: true;
 }
 
 /** The dozen rows with which the performance page opens. */
 export const summaryRows: readonly SummaryRow[] = [
-  { label: 'small tasks, in batches', row: 'batches', measure: /^batches of 100$/ },
-  { label: 'tasks with payloads of 10 KB', row: '10kb', measure: /^batches of 20, 10 KB each$/ },
-  { label: 'workflow steps', row: 'workflows', measure: /^workflows .* under way$/ },
+  { label: 'small tasks, in batches', row: 'batches', measure: /^batches of 100$/, isInReadme: true },
+  {
+    label: 'tasks with payloads of 10 KB',
+    row: '10kb',
+    measure: /^batches of 20, 10 KB each$/,
+    isInReadme: true,
+  },
+  { label: 'workflow steps', row: 'workflows', measure: /^workflows .* under way$/, isInReadme: true },
   { label: 'workflow steps, on three replicas', row: 'durable-replicas', measure: /^workflows .* replicas$/ },
   {
     label: 'requests to busy machines',
     row: 'statecharts',
     measure: /^requests to \d+ statecharts, .* under way$/,
+    isInReadme: true,
   },
   {
     label: 'requests to busy machines, on three replicas',
@@ -63,7 +77,7 @@ export const summaryRows: readonly SummaryRow[] = [
     row: 'many-statecharts',
     measure: /^requests to \d+ idle/,
   },
-  { label: 'one task alone', row: 'latency', measure: /^one task alone.* median$/ },
+  { label: 'one task alone', row: 'latency', measure: /^one task alone.* median$/, isInReadme: true },
   { label: 'one request alone', row: 'statecharts', measure: /^one event alone.* median$/ },
   {
     label: 'one request alone, at 1 ms each way',
@@ -74,6 +88,12 @@ export const summaryRows: readonly SummaryRow[] = [
     label: 'five steps alone, at 1 ms each way',
     row: 'network',
     measure: /^one such workflow.* each way, with \d+ agents$/,
+    isInReadme: true,
   },
-  { label: 'replacing a killed leader', row: 'fail-over', measure: /^leader killed.* median/ },
+  {
+    label: 'replacing a killed leader',
+    row: 'fail-over',
+    measure: /^leader killed.* median/,
+    isInReadme: true,
+  },
 ];

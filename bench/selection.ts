@@ -1,6 +1,6 @@
 /** Selects the rows that `make bench` measures, and the contestants. */
 import { parseArgs } from 'node:util';
-import { rows, summaryRows, type Row } from './rows.ts';
+import { ceilingRows, rows, summaryRows, type Row } from './rows.ts';
 
 /** The release that the working tree is compared with. */
 export const RELEASE = '0.5.0';
@@ -17,6 +17,7 @@ export const contestants = [
   'etcd',
   'restate',
   'dbos',
+  'temporal',
   'limit',
 ] as const;
 export type ContestantName = (typeof contestants)[number];
@@ -33,6 +34,8 @@ export interface Selection {
   readonly hasSummary: boolean;
   /** The same for the row `actors`, which has a table of its own. */
   readonly hasActors: boolean;
+  /** The same for the rows of the table in the guide to scaling. */
+  readonly hasCeilings: boolean;
 }
 
 /** An empty value means the default, as make passes an unset variable. Throws for an unknown name. */
@@ -58,6 +61,7 @@ export function selectionOf(args: readonly string[]): Selection {
     isComplete: isFullLength && values.rows === '',
     hasSummary: isFullLength && named.has('summary'),
     hasActors: isFullLength && named.has('actors'),
+    hasCeilings: isFullLength && ceilingRows.every((row) => named.has(row)),
   };
 }
 

@@ -24,6 +24,8 @@ export interface Costs {
 
 export interface Conclave extends Contestant {
   readonly fleet: Fleet;
+  /** All clients, of which `fleet` is the first. Each has a connection of its own. */
+  readonly clients: readonly Fleet[];
   readonly pool: AgentPool;
   /** Submits background tasks without awaiting them. They run only when there is no other work. */
   leave(tasks: number): Promise<void>;
@@ -46,6 +48,10 @@ export interface ConclaveOptions {
   readonly pids?: readonly number[];
   /** Default: `PROCESSES`. */
   readonly agents?: number;
+  /** The first of them leads and has no handlers. Default false. */
+  readonly hasIdleLeader?: boolean;
+  /** Default 1. Only calls to actors use more than the first. */
+  readonly clients?: number;
   readonly replicas?: 1 | 3;
   readonly settings?: GivenSettings;
   /** Its agents run workflows and statecharts. Default false. */
@@ -67,9 +73,13 @@ export async function startConclave(options: ConclaveOptions): Promise<Conclave>
     settings: { formatDelayMs: 1, ...settings },
     library: release?.library,
     isDurable: options.isDurable,
+    hasIdleLeader: options.hasIdleLeader,
   });
   const { connectFleet } = moduleOf('conclave', release?.library);
-  const fleet = await connectFleet({ ...address, timeoutMs: PATIENCE_MS });
+  const connect = (): Promise<Fleet> => connectFleet({ ...address, timeoutMs: PATIENCE_MS });
+  const fleet = await connect();
+  const clients = [fleet];
+  while (clients.length < (options.clients ?? 1)) clients.push(await connect());
   await untilLatestFormat(fleet);
   if (groups !== undefined) await fleet.limit('tenant:*', { running: 2 });
   let made = 0;
@@ -80,6 +90,7 @@ export async function startConclave(options: ConclaveOptions): Promise<Conclave>
   return {
     name: release?.name ?? 'Conclave',
     fleet,
+    clients,
     pool,
     work: async (payloads) => {
       const tasks = payloads.map(taskOf);
@@ -112,7 +123,7 @@ export async function startConclave(options: ConclaveOptions): Promise<Conclave>
       return { leader: found[leads] ?? [], 'another agent': found[leads === 0 ? 1 : 0] ?? [], client };
     },
     close: async () => {
-      await fleet.close();
+      for (const client of clients) await client.close();
       await pool.end();
     },
   };

@@ -38,7 +38,7 @@ export async function startDbos(): Promise<DurableContestant> {
   return {
     name: `DBOS ${version} on PostgreSQL ${postgres.version}`,
     workflow: async () => checkResult(await workflow()),
-    actors: null,
+    actors: {},
     close: async () => {
       await DBOS.shutdown();
       await postgres.stop();

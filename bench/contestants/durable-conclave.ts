@@ -10,7 +10,7 @@ export type DurableConclave = Conclave &
 
 export async function startDurableConclave(options: ConclaveOptions): Promise<DurableConclave> {
   const conclave = await startConclave({ ...options, isDurable: true });
-  const { fleet } = conclave;
+  const { fleet, clients } = conclave;
   const types = durableTypesOf(options.release?.library);
   const { counters, steps } = types;
   const actorsOf = (size: ActorSize): Actors => {
@@ -27,7 +27,11 @@ export async function startDurableConclave(options: ConclaveOptions): Promise<Du
     };
   };
   const calls = new EventCounts();
-  const actorOf = (number: number) => fleet.actor(present(types.actor, 'actor type'), `counter-${number}`);
+  const actorOf = (number: number) =>
+    (clients[number % clients.length] ?? fleet).actor(
+      present(types.actor, 'actor type'),
+      `counter-${number}`,
+    );
   const methods: Actors = {
     request: (number) => calls.add(number, () => actorOf(number).call('add')),
     check: () => calls.check('small', (number) => actorOf(number).state()),

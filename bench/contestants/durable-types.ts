@@ -83,6 +83,7 @@ export function durableTypesOf(library?: string) {
   );
 
   const handlers = [
+    defineTask('work').handle(() => null),
     steps.handle(async (_, { step }) => {
       let count = 0;
       for (let i = 0; i < STEPS; i += 1) count += await step(`step${i}`, () => 1);

@@ -62,8 +62,8 @@ export interface DurableContestant {
   readonly name: string;
   /** Runs one workflow of `STEPS` steps that do nothing. Resolves with its result. */
   workflow(): Promise<void>;
-  /** Null: it has no actors. */
-  readonly actors: Readonly<Record<ActorKind, Actors>> | null;
+  /** Only the kinds that it has. */
+  readonly actors: Readonly<Partial<Record<ActorKind, Actors>>>;
   close(): Promise<void>;
 }
 
@@ -82,12 +82,13 @@ export async function callsWithin(ms: number, run: (instance: number) => Promise
   return calls;
 }
 
-/** Calls `run` once for each of the `INSTANCES` instances, from `UNDER_WAY` loops. */
-export async function callEach(run: (instance: number) => Promise<unknown>): Promise<void> {
+/** Calls `run` once for each of the `INSTANCES` instances, from `UNDER_WAY` loops. Returns how many calls there were. */
+export async function callEach(run: (instance: number) => Promise<unknown>): Promise<number> {
   const loop = async (first: number): Promise<void> => {
     for (let instance = first; instance < INSTANCES; instance += UNDER_WAY) await run(instance);
   };
   await Promise.all(Array.from({ length: UNDER_WAY }, (_, first) => loop(first)));
+  return INSTANCES;
 }
 
 /** Each step adds one, so a workflow that skipped a step is noticed. */

@@ -1,5 +1,5 @@
 /**
- * Starts Redis, PostgreSQL, etcd and Restate on free ports of 127.0.0.1, each in a temporary folder. Like the fleet's ledger,
+ * Starts Redis, PostgreSQL, etcd, Restate and Temporal on free ports of 127.0.0.1, each in a temporary folder. Like the fleet's ledger,
  * each confirms a write only when it is on disk. `infra/scripts/setup-rivals.sh` installs them.
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
@@ -22,15 +22,18 @@ export interface RunningProgram {
 /** Why a rival cannot be measured here. */
 export class Missing extends Error {}
 
-const home = resolve('.local/rivals');
+export const rivalsFolder = resolve('.local/rivals');
 /** PostgreSQL refuses to run as root. */
 const NOBODY = 65_534;
+const TEMPORAL_RPS = 100_000;
 
 /** Loads a rival's package. Throws `Missing`. */
 export function packageOf(name: string): { readonly exports: unknown; readonly version: string } {
-  const require = createRequire(join(home, 'package.json'));
+  const require = createRequire(join(rivalsFolder, 'package.json'));
   try {
-    const { version } = require(join(home, 'node_modules', name, 'package.json')) as { version: string };
+    const { version } = require(join(rivalsFolder, 'node_modules', name, 'package.json')) as {
+      version: string;
+    };
     return { exports: require(name) as unknown, version };
   } catch (error) {
     throw new Missing(`npm's ${name} is not installed`, { cause: error });
@@ -136,6 +139,25 @@ function startRestateNode(
   });
 }
 
+/** SQLite syncs its write-ahead log at each commit. The limits on requests are lifted, and a worker gets its own activities at once. */
+export function startTemporalServer(): Promise<RunningProgram> {
+  const settings = {
+    'system.enableActivityEagerExecution': true,
+    'frontend.rps': TEMPORAL_RPS,
+    'frontend.namespaceRPS': TEMPORAL_RPS,
+    'history.rps': TEMPORAL_RPS,
+    'matching.rps': TEMPORAL_RPS,
+  };
+  const wordsFor = ({ port, folder }: Place): string[] => [
+    ...['server', 'start-dev', '--headless', '--disable-config-file', '--disable-config-env'],
+    ...['--ip', '127.0.0.1', '--port', String(port), '--db-filename', join(folder, 'temporal.db')],
+    ...['--sqlite-pragma', 'journal_mode=WAL', '--sqlite-pragma', 'synchronous=FULL'],
+    ...Object.entries(settings).flatMap(([name, value]) => ['--dynamic-config-value', `${name}=${value}`]),
+  ];
+  // The version of the command comes before that of its server.
+  return start('temporal', wordsFor, /(?<=Server )[\d.]+/);
+}
+
 interface Place {
   readonly port: number;
   readonly folder: string;
@@ -143,7 +165,11 @@ interface Place {
   readonly user: { readonly uid?: number; readonly gid?: number };
 }
 
-async function start(name: string, wordsFor: (place: Place) => readonly string[]): Promise<RunningProgram> {
+async function start(
+  name: string,
+  wordsFor: (place: Place) => readonly string[],
+  versionPattern = /\d+(\.\d+)+/,
+): Promise<RunningProgram> {
   const path = pathOf(name);
   const version = execFileSync(path, ['--version'], { encoding: 'utf8' });
   const folder = mkdtempSync(join(tmpdir(), `conclave-bench-${name}-`));
@@ -167,7 +193,7 @@ async function start(name: string, wordsFor: (place: Place) => readonly string[]
     await untilItListens(port, () => hasEnded);
     return {
       port,
-      version: /\d+(\.\d+)+/.exec(version)?.[0] ?? '',
+      version: versionPattern.exec(version)?.[0] ?? '',
       stop: async () => {
         child.kill('SIGKILL');
         await ended;
@@ -198,8 +224,9 @@ async function untilItListens(port: number, hasEnded: () => boolean): Promise<vo
 function pathOf(name: string): string {
   const debian = '/usr/lib/postgresql';
   const folders = [
-    join(home, 'programs/bin'),
-    join(home, `node_modules/@restatedev/restate-server-${process.platform}-${process.arch}/bin`),
+    join(rivalsFolder, 'programs/bin'),
+    join(rivalsFolder, 'temporal/bin'),
+    join(rivalsFolder, `node_modules/@restatedev/restate-server-${process.platform}-${process.arch}/bin`),
     ...(process.env['PATH'] ?? '').split(delimiter),
     ...(existsSync(debian) ? readdirSync(debian).map((version) => join(debian, version, 'bin')) : []),
   ];

@@ -1,6 +1,7 @@
 /** Calls to actors: how many per second, how long one takes alone, and whether they cost more as an actor grows old. */
 import type { DurableConclave } from '../contestants/durable-conclave.ts';
 import {
+  callEach,
   callsWithin,
   INSTANCES,
   UNDER_WAY,
@@ -18,15 +19,24 @@ const EARLY_CALL = 100;
 /** The cost of a call is the mean of this many, made one after another. */
 const WINDOW = 2 * EARLY_CALL;
 
-export async function actorCallsOf(sides: DurableSides, pace: DurablePace): Promise<Finding[]> {
-  const { ours, releases, restate } = sides;
+/** Temporal has only the rows of plain calls to many actors, because it limits the updates that one workflow may have under way. */
+export async function actorCallsOf(
+  sides: DurableSides & { readonly temporal: DurableContestant | null },
+  pace: DurablePace,
+): Promise<Finding[]> {
+  const { ours, releases, restate, temporal } = sides;
+  const all = [...allOf(sides), temporal].filter((side) => side !== null);
   const findings: Finding[] = [];
   const addRate = async (calls: string, actors: number, kind: ActorKind, target?: Target): Promise<void> => {
     const found = await compare(ours, pace, {
       measure: `${calls} to ${actors === 1 ? 'one actor' : `${actors} actors`}, ${UNDER_WAY} under way`,
       unit: 'calls/s',
       turn: (side) => rateOf((i) => callOf(side, kind)(i % actors), { ms: pace.turnMs, each: 1 }),
-      beside: [{ rival: restate, ...(target && { target }) }, ...besideReleases(releases)],
+      beside: [
+        { rival: restate, ...(target && { target }) },
+        { rival: actors > 1 && kind === 'methods' ? temporal : null },
+        ...besideReleases(releases),
+      ],
     });
     findings.push(...found);
   };
@@ -34,20 +44,23 @@ export async function actorCallsOf(sides: DurableSides, pace: DurablePace): Prom
     const measure = `${call} to one of ${INSTANCES} actors, CPU time of all processes`;
     findings.push(...(await cpuBesideReleases(sides, pace, measure, (side) => callOf(side, kind))));
   };
-  for (const side of allOf(sides)) await callsWithin(pace.warmMs, callOf(side));
+  for (const side of all) {
+    await callEach(callOf(side));
+    await callsWithin(pace.warmMs, callOf(side));
+  }
   await addRate('calls', INSTANCES, 'methods', atLeast(3));
   await addCost('a call', 'methods');
   await addRate('calls', 1, 'methods', atLeast(10));
   const alone = await compare(ours, pace, {
     ...loneRequest(pace, 'methods'),
     measure: 'one call alone, median',
-    beside: [{ rival: restate, target: atMost(0.7) }, ...releases.map((rival) => ({ rival }))],
+    beside: [{ rival: restate, target: atMost(0.7) }, ...[temporal, ...releases].map((rival) => ({ rival }))],
   });
   findings.push(...alone);
   // These come last, because their keys stay in the fleet's state.
   await addRate('keyed calls', INSTANCES, 'keyed methods');
   await addCost('a keyed call', 'keyed methods');
-  for (const side of allOf(sides)) await actorsOf(side, 'methods').check();
+  for (const side of all) await actorsOf(side, 'methods').check();
   return findings;
 }
 

@@ -2,7 +2,7 @@
 import { sumOf } from '../../src/lib/sum.ts';
 import type { Conclave } from '../contestants/conclave.ts';
 import type { DurableConclave } from '../contestants/durable-conclave.ts';
-import { callEach, INSTANCES } from '../contestants/durable.ts';
+import { callEach } from '../contestants/durable.ts';
 import { COST_BESIDE_RELEASE } from '../contestants/release.ts';
 import type { DurableSides } from './durable-turns.ts';
 import { inTurns } from './figures.ts';
@@ -23,18 +23,20 @@ interface CpuTime {
   readonly all: number;
 }
 
-/** Short turns meet the same drift of the machine. A round adds up several, so that it includes rare work such as snapshots. */
-const TURNS_PER_ROUND = 8;
+/** About how long a turn takes on two cores. */
+const SHORT_TURN_MS = 250;
 
 /** Returns one value for each round, for each of the works in their order. */
-export async function cpuTimesOf(works: readonly Work[], { rounds }: Pace): Promise<CpuTime[][]> {
+export async function cpuTimesOf(works: readonly Work[], { rounds, turnMs }: Pace): Promise<CpuTime[][]> {
+  // Short turns meet the same drift of the machine. A round adds up several, so that it includes rare work such as snapshots.
+  const perRound = Math.ceil(turnMs / SHORT_TURN_MS);
   const turns = await inTurns(
-    rounds * TURNS_PER_ROUND,
+    rounds * perRound,
     new Map(works.map((work, i) => [String(i), () => costOf(work)])),
   );
   return Array.from(turns.values(), (costs) =>
     Array.from({ length: rounds }, (_, round) => {
-      const own = costs.slice(round * TURNS_PER_ROUND, (round + 1) * TURNS_PER_ROUND);
+      const own = costs.slice(round * perRound, (round + 1) * perRound);
       const each = (part: keyof CpuTime): number =>
         (1_000 * sumOf(own, (cost) => cost[part])) / sumOf(own, ({ operations }) => operations);
       return { leader: each('leader'), all: each('all') };
@@ -51,7 +53,7 @@ export async function cpuBesideReleases(
 ): Promise<readonly Finding[]> {
   const workOf = (side: DurableConclave): Work => ({
     side,
-    turn: () => callEach(callOf(side)).then(() => INSTANCES),
+    turn: () => callEach(callOf(side)),
   });
   const times = await cpuTimesOf([ours, ...releases].map(workOf), pace);
   const [own = [], ...others] = times.map((rounds) => rounds.map(({ all }) => all));

@@ -40,8 +40,9 @@ export function allOf({ ours, releases, restate }: DurableSides): DurableContest
 }
 
 export function actorsOf({ name, actors }: DurableContestant, kind: ActorKind = 'small'): Actors {
-  if (actors === null) throw new Error(`${name} has no actors`);
-  return actors[kind];
+  const found = actors[kind];
+  if (found === undefined) throw new Error(`${name} has no actors of the kind ${kind}`);
+  return found;
 }
 
 export async function rateOf(

@@ -5,25 +5,30 @@ import { STEPS, type DurableContestant } from '../contestants/durable.ts';
 import type { DelayingProxy } from '../delaying-proxy.ts';
 import { actorsOf, allOf, compare, medianOf, type DurablePace, type DurableSides } from './durable-turns.ts';
 import { inTurns } from './figures.ts';
-import { findingOf, type Finding } from './finding.ts';
+import { atMost, findingOf, type Finding } from './finding.ts';
 import { loneRequest, loneWorkflow, warmUp } from './workflows.ts';
 
-const DELAY_MS = 1;
+export const DELAY_MS = 1;
 /** A round trip with this delay takes longer than all the computing and writing of an operation, so the time gives the count. */
 const COUNTING_DELAY_MS = 50;
 
 /** Every connection to a contestant's server goes through the proxy. */
-type DistantSides = DurableSides & { readonly proxy: DelayingProxy };
+export type DistantSides = DurableSides & { readonly proxy: DelayingProxy };
 
 /** `fleet` says in the rows how many processes Conclave has. */
 export async function delayedOf(sides: DistantSides, fleet: string, pace: DurablePace): Promise<Finding[]> {
-  const { ours, restate, proxy } = sides;
+  const { ours, releases, restate, proxy } = sides;
   for (const side of allOf(sides)) await warmUp(side, pace);
   await proxy.setDelay(DELAY_MS);
   const findings: Finding[] = [];
-  for (const load of [loneWorkflow(pace), loneRequest(pace)]) {
+  const loads = [
+    { load: loneWorkflow(pace), aim: { target: atMost(1.7) } },
+    { load: loneRequest(pace), aim: {} },
+  ];
+  for (const { load, aim } of loads) {
+    const beside = [{ rival: restate, ...aim }, ...releases.map((rival) => ({ rival }))];
     const measure = `${load.measure}, at ${DELAY_MS} ms each way, with ${fleet}`;
-    findings.push(...(await compare(ours, pace, { ...load, measure, beside: [{ rival: restate }] })));
+    findings.push(...(await compare(ours, pace, { ...load, measure, beside })));
   }
   await proxy.setDelay(0);
   for (const side of allOf(sides)) await actorsOf(side).check();

@@ -65,10 +65,20 @@ export async function warmUp(side: DurableContestant, { warmMs }: DurablePace): 
 }
 
 export async function workflowsOf(
-  { ours, releases, restate, dbos }: DurableSides & { readonly dbos: DurableContestant | null },
+  {
+    ours,
+    releases,
+    restate,
+    dbos,
+    others,
+  }: DurableSides & {
+    readonly dbos: DurableContestant | null;
+    /** Rivals without a target. */
+    readonly others: readonly DurableContestant[];
+  },
   pace: DurablePace & { readonly endedRuns: number },
 ): Promise<Finding[]> {
-  for (const side of [restate, dbos])
+  for (const side of [restate, dbos, ...others])
     if (side !== null) await callsWithin(pace.warmMs, () => side.workflow());
   // A young fleet does not yet pay for compressing its ended runs, or for moving them out.
   for (const side of [ours, ...releases]) {
@@ -80,12 +90,16 @@ export async function workflowsOf(
     beside: [
       { rival: restate, target: atLeast(3.5) },
       { rival: dbos, target: atLeast(10) },
+      ...others.map((rival) => ({ rival })),
       ...besideReleases(releases),
     ],
   });
   const alone = await compare(ours, pace, {
     ...loneWorkflow(pace),
-    beside: [{ rival: restate, target: atMost(1) }, ...[dbos, ...releases].map((rival) => ({ rival }))],
+    beside: [
+      { rival: restate, target: atMost(1) },
+      ...[dbos, ...others, ...releases].map((rival) => ({ rival })),
+    ],
   });
   return [...many, ...alone];
 }

@@ -18,9 +18,10 @@ export interface Report {
 }
 
 /** The table with which the page opens. Each row shows the first rival of its measure. */
-export function summaryOf(report: Report): string {
-  const findings = published(report.findings);
-  const rows = summaryRows.map(({ label, measure }) => {
+export function summaryOf(report: Report, shown = summaryRows): string {
+  // A development server says too little about its product to be the rival of a headline.
+  const findings = published(report.findings, (rival) => rival?.includes('development server') === true);
+  const rows = shown.map(({ label, measure }) => {
     const finding = findings.find(({ result }) => measure.test(result.measure));
     if (finding === undefined) return [label, 'not measured yet', '', ''];
     const { ours, unit, rival, rival_name: name } = finding.result;
@@ -37,6 +38,17 @@ export function actorTableOf(report: Report): string {
     tableOf(withoutLimit(headings), published(report.findings).map(rowOf).map(withoutLimit)),
     originOf(report),
   ].join('\n\n');
+}
+
+/** The table in the guide to scaling, from the findings of its rows alone. */
+export function ceilingsOf(report: Report): string {
+  const rows = report.findings.map(({ result: { measure, ours } }) => [
+    measure.replace(', CPU time of the leader', ''),
+    `${said(ours)} µs`,
+    said(Number((1e6 / ours).toPrecision(2))),
+  ]);
+  const head = ['operation', 'CPU time of the leader', 'a second, on one core'];
+  return [tableOf(head, rows), originOf(report)].join('\n\n');
 }
 
 /** All rows that concern a user. */
@@ -60,7 +72,11 @@ export function outputOf(report: Report): string {
 }
 
 /** Replaces the section between the markers of this name in `text`. */
-export function withSection(text: string, name: 'summary' | 'actors' | 'results', section: string): string {
+export function withSection(
+  text: string,
+  name: 'summary' | 'actors' | 'ceilings' | 'results',
+  section: string,
+): string {
   const [begin, end] = [`<!-- make bench: begin ${name} -->`, `<!-- make bench: end ${name} -->`];
   const [before, rest = ''] = text.split(begin);
   const [, after] = rest.split(end);
@@ -79,11 +95,17 @@ export function profilesOf(findings: readonly Finding[]): readonly string[] {
   return [...measures].flatMap(([text, names]) => [`Bottlenecks of ${[...names].join(', and ')}:`, text]);
 }
 
-/** Leaves out the comparisons with earlier releases, which follow the other rows of their measure. A measure without others keeps our figure. */
-function published(findings: readonly Finding[]): Finding[] {
+/**
+ * Leaves out the comparisons with earlier releases and with hidden rivals, which follow the other rows of their measure. A measure without
+ * others keeps our figure.
+ */
+function published(
+  findings: readonly Finding[],
+  isHidden: (rival: string | null) => boolean = () => false,
+): Finding[] {
   return findings.flatMap((finding, i) => {
     const { result } = finding;
-    if (!isReleaseName(result.rival_name)) return finding;
+    if (!isReleaseName(result.rival_name) && !isHidden(result.rival_name)) return finding;
     if (findings[i - 1]?.result.measure === result.measure) return [];
     return { ...finding, result: { ...result, rival: null, rival_name: null, ratio: null } };
   });

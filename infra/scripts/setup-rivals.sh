@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs the systems that `make bench` compares Conclave with into .local/rivals: BullMQ, graphile-worker, DBOS, Restate and the JetStream
-# client from npm, and Redis, PostgreSQL and etcd as programs.
+# Installs the systems that `make bench` compares Conclave with into .local/rivals: BullMQ, graphile-worker, DBOS, Restate, Temporal's SDK
+# and the JetStream client from npm, and Redis, PostgreSQL, etcd and Temporal's server as programs.
 # Prints `SKIPPED: reason` for each one that it cannot install; the benchmark then leaves that rival out.
 #
 # They are not in package.json, because neither the product nor its tests need them, and every contributor would
@@ -8,11 +8,14 @@
 set -uo pipefail
 
 packages=(bullmq@6.7.12 ioredis@6.1.0 graphile-worker@0.18.0 @nats-io/jetstream@3.4.0 @nats-io/transport-node@3.4.0 @dbos-inc/dbos-sdk@5.3.0)
-# Restate's server takes 250 MB, so it comes only with the argument `restate`.
-if [ "${1:-}" = restate ]; then packages+=(@restatedev/restate-server@1.8.1 @restatedev/restate-sdk@1.17.2); fi
+# Restate and Temporal take hundreds of megabytes, so they come only with the argument `all`.
+readonly extent=${1:-}
+if [ "$extent" = all ]; then
+  packages+=(@restatedev/restate-server@1.8.1 @restatedev/restate-sdk@1.17.2 @temporalio/{client,worker,workflow}@1.28.0)
+fi
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 readonly root rivals="$root/.local/rivals"
-export PATH="$rivals/programs/bin:$PATH"
+export PATH="$rivals/programs/bin:$rivals/temporal/bin:$PATH"
 
 skipped() { printf 'SKIPPED: %s\n' "$*" >&2; }
 
@@ -47,4 +50,8 @@ if [[ "$(cat "$rivals/installed" 2>/dev/null)" != "$wanted"* ]]; then
 fi
 get_programs || true
 for name in $(missing conda); do skipped "there is no $name, and neither micromamba nor apt (as root) could install it"; done
+if [ "$extent" = all ] && ! command -v temporal >/dev/null; then
+  { command -v micromamba >/dev/null && micromamba create -y -q -p "$rivals/temporal" -c conda-forge temporalio-cli >&2; } ||
+    skipped "there is no temporal, and no micromamba that could install it"
+fi
 exit 0

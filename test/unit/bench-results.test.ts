@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { inTurns, quantile } from '../../bench/measures/figures.ts';
 import { findingOf, type Target } from '../../bench/measures/finding.ts';
-import { outputOf, pageOf, summaryOf, withSection } from '../../bench/report/page.ts';
+import { ceilingsOf, outputOf, pageOf, summaryOf, withSection } from '../../bench/report/page.ts';
 import { sharesOf } from '../../bench/report/profile.ts';
 import { rows, summaryRows } from '../../bench/rows.ts';
 import { contestants, selectionOf } from '../../bench/selection.ts';
@@ -94,6 +94,30 @@ it('keeps a row of the summary that has no rival, or no figure', () => {
     '| tasks with payloads of 10 KB | 200 tasks/s |  |  |',
     '| workflow steps | not measured yet |  |  |',
   ]);
+});
+
+it('gives a development server its rows on the page, but none in the summary', () => {
+  const name = 'Temporal 1 with activities, on its development server';
+  const measure = 'workflows of 5 steps, 200 under way';
+  const own = { ...report, findings: [findingOf({ ...measured, measure, rival: { ...rival, name } })] };
+  expect(pageOf(own)).toContain(name);
+  expect(bodyOf(summaryOf(own))).toContain('| workflow steps | 200 tasks/s |  |  |');
+});
+
+it("turns the leader's CPU time into a rate for the guide, from a run of both rows", () => {
+  const findings = [findingOf({ measure: 'a call, CPU time of the leader', unit: 'µs', ours: [70] })];
+  const guide = withSection(
+    textOf('docs/guides/scaling.md'),
+    'ceilings',
+    ceilingsOf({ ...report, findings }),
+  );
+  expect(guide).toContain('| a call | 70 µs | 14,000 |');
+  expect(selectionOf(['--rows', 'leader-cpu,many-clients']).hasCeilings).toBe(true);
+  expect(selectionOf(['--rows', 'leader-cpu']).hasCeilings).toBe(false);
+});
+
+it('has a place for the summary in the README', () => {
+  expect(withSection(textOf('README.md'), 'summary', 'new table')).toContain('new table');
 });
 
 it('has a page that opens with the summary, and names every row and contestant', () => {

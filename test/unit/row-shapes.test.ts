@@ -36,7 +36,9 @@ test('each object literal matches the rows that a fleet sends for plain tasks an
   await simulation.joinFleet({ id: 'cyd', slots: 10, tasks: [counter.handle()] });
   // The first calls create the actors.
   for (let i = 0; i < 2; i += 1)
-    await simulation.settled(Promise.all([...'abcd'].map((name) => fleet.actor(counter, name).call('add'))));
+    await simulation.settled(
+      Promise.all(['a', 'b', 'c', 'd'].map((name) => fleet.actor(counter, name).call('add'))),
+    );
   await simulation.pass(100);
   expect(rowShapes.map(({ names }) => names.join()).filter((shape) => !shapes.has(shape))).toEqual([]);
 });
