@@ -110,6 +110,11 @@ describe.skipIf(hasNoBrowser)('the shop', { timeout: 8 * PATIENCE_MS }, () => {
   const shows = (pages: Page[], text: string) =>
     Promise.all(pages.map((page) => page.getByText(text, { exact: true }).waitFor()));
 
+  async function say(page: Page, text: string): Promise<void> {
+    await page.getByLabel('Your message').fill(text);
+    await press(page, 'Send');
+  }
+
   /** The action shows this text only if the error of the method is still a `TooMany`. */
   async function askForTwoTeapots(page: Page): Promise<void> {
     await press(page, 'Add Cast-iron teapot');
@@ -127,6 +132,8 @@ describe.skipIf(hasNoBrowser)('the shop', { timeout: 8 * PATIENCE_MS }, () => {
     await askForTwoTeapots(first);
     await press(first, 'Add Green tea');
     await shows(tabs, '1 × Green tea');
+    await say(first, '<b>Hello</b>');
+    await shows(tabs, '<b>Hello</b>');
     expect(await faultsOn(first)).toEqual([]);
 
     await press(first, /^Check out/);
@@ -147,6 +154,7 @@ describe.skipIf(hasNoBrowser)('the shop', { timeout: 8 * PATIENCE_MS }, () => {
       ),
       press(second, 'Pay'),
     ]);
+    await say(first, 'Is anybody there?');
     const stopAgain = await serve('start');
     await shows(tabs, 'Shipped.');
     await second.reload();
@@ -162,6 +170,12 @@ describe.skipIf(hasNoBrowser)('the shop', { timeout: 8 * PATIENCE_MS }, () => {
       ]);
 
     const stranger = await visitor('Bob');
+    await shows([stranger.first], 'Is anybody there?');
+    await say(stranger.first, 'Yes');
+    for (const page of [...tabs, stranger.first])
+      await expect
+        .poll(() => page.getByRole('log').locator('p').allTextContents())
+        .toEqual(['Ada <b>Hello</b>', 'Ada Is anybody there?', 'Bob Yes']);
     await shows([await stranger.open(first.url())], 'You have no such order.');
 
     const output = before + (await stopAgain('SIGTERM'));

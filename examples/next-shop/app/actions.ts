@@ -4,7 +4,7 @@ import { redirect } from 'next/navigation';
 import type { Product } from '../shop/catalog.ts';
 import { fleet } from '../shop/fleet.ts';
 import { http } from '../shop/http.ts';
-import { cart, checkout, TooMany } from '../shop/types.ts';
+import { cart, checkout, lounge, TooMany, type Line } from '../shop/types.ts';
 import { requireVisitor, signIn } from '../shop/visitor.ts';
 
 export async function enter(form: FormData): Promise<void> {
@@ -40,4 +40,16 @@ export async function cartToken(): Promise<string> {
 export async function orderToken(order: string): Promise<string> {
   const { id } = await requireVisitor();
   return (await mintTaskToken({ ...http, type: checkout.type, name: `${id}.${order}`, send: ['pay'] })).token;
+}
+
+/** `as` is signed into the token, so the page cannot change its `caller`. */
+export async function loungeToken(): Promise<string> {
+  const as = await requireVisitor();
+  const grants = { send: ['say'], events: true, start: {}, once: false };
+  return (await mintTaskToken({ ...http, type: lounge.type, name: 'main', as, ...grants })).token;
+}
+
+export async function recentLines(): Promise<Line[]> {
+  await requireVisitor();
+  return (await fleet.actor(lounge, 'main').state()).recent;
 }

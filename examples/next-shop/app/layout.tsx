@@ -1,5 +1,7 @@
 import Link from 'next/link';
 import type { ReactNode } from 'react';
+import { Lounge } from '../components/lounge.tsx';
+import { http } from '../shop/http.ts';
 import { currentVisitor } from '../shop/visitor.ts';
 import { enter } from './actions.ts';
 import './style.css';
@@ -19,7 +21,14 @@ export default async function Layout({ children }: { children: ReactNode }) {
           </h1>
           <span>{visitor?.name}</span>
         </header>
-        {visitor === undefined ? <Entrance /> : <main>{children}</main>}
+        {visitor === undefined ? (
+          <Entrance />
+        ) : (
+          <main>
+            <div className="column">{children}</div>
+            <Lounge url={http.url} />
+          </main>
+        )}
       </body>
     </html>
   );

@@ -1,11 +1,11 @@
 /** Runs the handlers in the process of Next.js. If this module is evaluated again, the new agent replaces the old one. */
 import { joinFleet } from 'conclave';
-import { cartHandler, checkoutHandler } from './handlers.ts';
+import { cartHandler, checkoutHandler, loungeHandler } from './handlers.ts';
 import { services } from './services.ts';
 
 await joinFleet({
   servers: process.env.NATS_URL,
   id: process.env.AGENT_ID ?? 'shop',
   slots: 10,
-  tasks: [cartHandler, checkoutHandler(services)],
+  tasks: [cartHandler, loungeHandler, checkoutHandler(services)],
 });

@@ -2,7 +2,7 @@
 import type { TaskHandler } from 'conclave';
 import { catalog, price, totalOf } from './catalog.ts';
 import type { Services } from './services.ts';
-import { CardDeclined, cart, checkout, TooMany, type Progress } from './types.ts';
+import { CardDeclined, cart, checkout, lounge, TooMany, type Progress } from './types.ts';
 
 export const cartHandler = cart.handle({
   add({ state }, product) {
@@ -16,6 +16,14 @@ export const cartHandler = cart.handle({
   },
   take: ({ state }) => state.items.splice(0),
   putBack: ({ state }, items) => void state.items.push(...items),
+});
+
+export const loungeHandler = lounge.handle({
+  say({ state, caller, emit }, text) {
+    const line = { number: (state.recent.at(-1)?.number ?? 0) + 1, from: caller?.name ?? 'The shop', text };
+    state.recent = [...state.recent, line].slice(-20);
+    emit(line);
+  },
 });
 
 export function checkoutHandler(services: Services): TaskHandler {

@@ -32,3 +32,14 @@ export interface Progress {
   readonly stage: 'unpaid' | 'declined' | 'working' | 'done';
   readonly text: string;
 }
+
+const line = z.object({ number: z.number(), from: z.string(), text: z.string() });
+export type Line = z.infer<typeof line>;
+
+/** One room, which all visitors share. */
+export const lounge = declareActor('lounge', {
+  state: () => ({ recent: [] as Line[] }),
+  methods: { say: { argument: z.string().trim().min(1).max(200) } },
+  caller: z.object({ name: z.string() }),
+  events: line,
+});
