@@ -88,6 +88,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/integration/mcp-limits.test.ts',
       'test/limits/',
       'test/plain-actors/backlog.test.ts',
+      'test/simulation/full-fleet.test.ts',
       'test/simulation/large-fleets.test.ts',
       'test/simulation/soak.test.ts',
       'test/workflows/wide-fan-out.test.ts',
