@@ -66,7 +66,8 @@ test('a flood of errors or of actors displaces no rare rejection, and stays coun
   const { calls } = rejectedCalls(state, {}, state.at);
   expect(calls).toHaveLength(GROUPS_MAX);
   expect(calls.slice(0, 2).map(({ group }) => group.cause)).toEqual(['rare', 'other']);
-  expect(calls.at(-1)).toMatchObject({ count: 2 * ACTORS_MAX, actors: ACTORS_MAX - GROUPS_MAX + 1 });
+  expect(calls.at(-1).count).toBe(2 * ACTORS_MAX);
+  expect(calls.at(-1).actors).toHaveLength(ACTORS_MAX - GROUPS_MAX + 1);
   state.tasks.peek = (id) => ({ spec: { options: { name: id } } });
   expect(rejectedCalls(state, { name: 'actor-0' }, state.at)).toEqual({ calls: [], isComplete: false });
 });
