@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -38,6 +39,10 @@ def result(run):
         return run.result(timeout=PATIENCE)
     except TimeoutError:
         raise AssertionError(f"the task has not ended: {json.dumps(run.info())}") from None
+
+
+def guide_samples():
+    return re.findall(r"```python\n(.*?)```", (ROOT / "docs/guides/python.md").read_text(), re.S)
 
 
 def shown(pieces):

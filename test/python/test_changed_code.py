@@ -79,6 +79,7 @@ def test_changed_code_has_no_effect_and_the_old_code_goes_on(cluster, fleet, cal
             run.send({"type": "go"})
         for run, (_, text) in zip(runs, changes.values(), strict=True):
             assert text in str(divergence_of(run))
+        assert "(result: Input should be a valid integer)" in cluster.command("explain", runs[-1].id)
     assert calls == ["charge"] * 4
     with cluster.worker(old):
         for run in runs:

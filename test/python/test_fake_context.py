@@ -1,13 +1,12 @@
 """`conclave.testing`, and the samples of the guide."""
 
 import asyncio
-import re
 import sys
 import types
 from datetime import UTC, datetime
 
 import pytest
-from support import ROOT
+from support import guide_samples
 
 import conclave
 from conclave.testing import FakeContext, WouldWait
@@ -60,6 +59,13 @@ def test_a_wait_without_an_end_and_a_mistake_are_not_hidden(app):
         except Exception:
             return "hidden"
 
+    @app.workflow()
+    async def forgetful(ctx):
+        ctx.sleep("nap", 1)
+        await ctx.receive("go")
+
+    with pytest.raises(BaseException, match="sleep nap is never awaited"):
+        asyncio.run(FakeContext(forgetful).run())
     with pytest.raises(WouldWait, match="waits at go for a message; give one in messages"):
         asyncio.run(FakeContext(careless).run("go"))
     with pytest.raises(BaseException, match="the name nap is used for two operations"):
@@ -67,7 +73,7 @@ def test_a_wait_without_an_end_and_a_mistake_are_not_hidden(app):
 
 
 def test_the_guide_works_as_printed(cluster, monkeypatch, capsys):
-    handlers, client, test = re.findall(r"```python\n(.*?)```", (ROOT / "docs/guides/python.md").read_text(), re.S)[:3]
+    handlers, client, _, test = guide_samples()
     refunds = types.ModuleType("refunds")
     monkeypatch.setitem(sys.modules, "refunds", refunds)
     monkeypatch.setenv("CONCLAVE_SERVERS", cluster.url)

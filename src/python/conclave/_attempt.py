@@ -210,8 +210,8 @@ def refusal_as_failure(error: ConclaveError) -> Exception:
     return final(error) if error.code in ("INVALID", "TOO_LARGE") else error
 
 
-def final(error: Exception, prefix: str = "") -> DoNotRetry:
-    failure = DoNotRetry(f"{prefix}{error}")
+def final(error: Exception) -> DoNotRetry:
+    failure = DoNotRetry(str(error))
     vars(failure)["code"] = vars(error).get("code")
     return failure
 

@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 LANGUAGE = {"name": "(language)", "kind": "part", "value": "python"}
 #: The part with the order of the last end after which the handler's own output is kept.
 OUTPUT_POSITION = "(output)"
+#: The part with the values of the payload's defaults that would differ in a replay.
+PAYLOAD_DEFAULTS = "(defaults)"
 #: Begins the name of the part that outlasts a stored failure, and so shows that `retry --only` has forgotten it.
 FAILURE_NOTE = "(failure at "
 
@@ -58,6 +60,7 @@ class History:
         parts = {each["name"]: each["value"] for each in saved if each.get("kind") == "part"}
         self.has_language = parts.get(LANGUAGE["name"]) == LANGUAGE["value"]
         self.output_position: int = parts.get(OUTPUT_POSITION, -1) if self.has_language else -1
+        self.payload_defaults: list[object] = parts.get(PAYLOAD_DEFAULTS, []) if self.has_language else []
         self.recorded: dict[str, Recorded] = {}
         for record in saved if self.has_language else ():
             if record["kind"] == "part":

@@ -7,6 +7,9 @@ ends in the same order take the handler along the same path, however its tasks a
 
 Nothing has an effect before every end that the handler has seen is in the ledger. A step's result is stored before it
 is delivered. Any other end is stored with the next write, so that a retry repeats it if the handler raises first.
+
+A step has not ended until its function has. While that of a cancelled step still runs, no other effect begins, and the
+attempt does not end, so a compensation or a retry cannot overtake it.
 """
 
 import asyncio
@@ -20,13 +23,13 @@ from typing import Any
 from . import _loop
 from ._attempt import Attempt, Stale, final, leaves_of, refusal_as_failure
 from ._connection import log
-from ._history import FAILURE_NOTE, LANGUAGE, OUTPUT_POSITION, History, Recorded
+from ._history import FAILURE_NOTE, LANGUAGE, OUTPUT_POSITION, PAYLOAD_DEFAULTS, History, Recorded
 from ._mailbox import Mailbox
-from ._operations import End, Keyed, Operation, Receive, Step
+from ._operations import End, Keyed, Operation, Receive, Sleep, Step
 from ._outbox import Change, Outbox
 from ._output import current_try
 from ._stored_errors import cut
-from ._values import Json, Mismatch
+from ._values import Codec, Json, Mismatch, with_defaults
 from .errors import ConclaveError, RetryLater
 
 REMEDY = (
@@ -44,7 +47,7 @@ _TICK = 0.1
 _STALL = 3
 _UNPROMPTED_STALL = 30
 _PLAIN_WORK_STALL = 600
-#: How long asyncio's own timers delay a suspension.
+#: How long asyncio's own timers delay a suspension before the log warns of that.
 _PLAIN_WORK_DELAY = 10
 #: How long running steps, and then `finally` blocks, may take at the end of an attempt.
 _GRACE = 10
@@ -89,12 +92,17 @@ class Journal:
         self._running: dict[Operation, None] = {}
         self._finished: dict[Operation, End] = {}
         self._ordered: collections.deque[_Ordered] = collections.deque()
+        #: Cancelled steps whose functions still run, with the fields for the record of a result that may yet come.
+        self._stopping: dict[Operation, Json] = {}
+        #: The results of cancelled steps. They are stored, and never delivered.
+        self._late: dict[Operation, End] = {}
 
         self._tasks: set[asyncio.Task[None]] = set()
         self._is_scheduled = False
         self._is_in_turn = True
         self._timer: asyncio.TimerHandle | None = None
         self._idle_time = 0.0
+        self._has_warned = False
         self._has_beginnings = False
         self._is_replaying = True
         self._is_offer = attempt.durable.get("isDiverged", False)
@@ -110,6 +118,15 @@ class Journal:
     @property
     def is_ending(self) -> bool:
         return self._ending.done()
+
+    def pinned_payload(self, codec: Codec) -> Any:
+        """The payload with the defaults of earlier attempts. New ones are stored before the first effect."""
+        earlier = self.history.payload_defaults
+        payload = with_defaults(self.attempt.assignment.get("payload"), earlier)
+        if defaults := codec.changing_defaults(payload):
+            part = {"name": PAYLOAD_DEFAULTS, "kind": "part", "value": [*earlier, *defaults]}
+            self.outbox.add(Change({"values": [part]}))
+        return with_defaults(payload, defaults)
 
     # What the context calls.
 
@@ -187,11 +204,17 @@ class Journal:
         return True
 
     def _withdraw(self, operation: Operation, mark: str) -> None:
-        """A replay cancels the operation at the same place, so only one with an open record needs another."""
+        """A replay cancels the operation at the same place, so only an open record or a result needs a record."""
+        finished = self._finished.get(operation)
         self._close(operation)
         changes = operation.stop(self)
         # After a plain timer, a replay could get the recorded end before the timer cancels the operation again.
-        if (not self._is_in_turn and mark == "withdrawn") if operation.has_end else operation.record is not None:
+        needs_mark = not self._is_in_turn and mark == "withdrawn"
+        if isinstance(operation, Step) and (operation.is_running or finished is not None):
+            self._stopping[operation] = {"mark": mark} if needs_mark else {}
+            if finished is not None:
+                self.finish(operation, finished)
+        if needs_mark if operation.has_end else operation.record is not None:
             end = End(None, self.attempt.now(), {"mark": mark})
             self.outbox.add(Change({"values": [self._record_of(operation, end)], **changes}))
             self._has_beginnings |= bool(changes)
@@ -241,17 +264,21 @@ class Journal:
         self.outbox.add(Change({"values": [operation.record], **(changes or {})}))
         self._has_beginnings = True
 
-    def finish(self, operation: Operation, end: End) -> None:
+    def finish(self, operation: Operation, end: End | None) -> None:
+        """`end` is None for a step that was stopped, and has no result."""
         self._running.pop(operation, None)
-        if not operation.is_closed:
+        fields = self._stopping.pop(operation, None)
+        if end is not None and not operation.is_closed:
             self._finished[operation] = end
+        elif end is not None and fields is not None and not end.is_failure:
+            end.journal |= fields
+            self._late[operation] = end
         self._schedule()
 
-    def spawn(self, work: Coroutine[Any, Any, None], context: contextvars.Context) -> asyncio.Task[None]:
+    def spawn(self, work: Coroutine[Any, Any, None], context: contextvars.Context) -> None:
         task = self._loop.create_task(work, context=context)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard, context=self._context)
-        return task
 
     def fail(self, error: Exception, blame: Json | None = None) -> None:
         if not self.is_ending:
@@ -260,9 +287,10 @@ class Journal:
                 log.warning("task %s has failed in attempt %d", self.attempt.id, self.attempt.number, exc_info=error)
             self._end(self.attempt.failure(error, blame))
 
-    def fail_for_result(self, step: Operation, error: ConclaveError) -> None:
+    def fail_for_result(self, step: Operation, error: ConclaveError, advice: str) -> None:
         self._close(step)
-        self.fail(final(error, f"step {step.name} has run, but its "), {"step": step.name})
+        problem = ConclaveError(error.code, f"step {step.name} has run, but its {error}; {advice}")
+        self.fail(final(problem), {"step": step.name})
 
     # Turns.
 
@@ -302,6 +330,7 @@ class Journal:
             self._is_offer = False
             self.outbox.add(Change({"read": []}))
             self._has_beginnings = True
+        self._save_late_results()
         self._start_held(missing is None)
         if self.is_ending:
             return None
@@ -316,9 +345,15 @@ class Journal:
             self._rest(missing)
         return None
 
+    def _save_late_results(self) -> None:
+        for operation in list(self._late):
+            self._order(operation, self._late.pop(operation))
+
     def _start_held(self, is_live: bool) -> None:
         history = self.history
         for each in list(self._held):
+            if self.is_ending or (self._stopping and not isinstance(each, Sleep | Receive)):
+                continue
             if is_live or ((each.is_added or history.is_changed(each.name)) and history.may_go_early(each)):
                 del self._held[each]
                 if isinstance(each, Keyed) and not each.is_under_way(self.mailbox):
@@ -382,9 +417,8 @@ class Journal:
     def _order(self, operation: Operation, end: End) -> None:
         record = self._record_of(operation, end)
         ordered = self._outcome_of(operation, record)
-        if isinstance(ordered.error, Mismatch) and not end.is_failure:
-            if isinstance(operation, Step):
-                return self.fail_for_result(operation, ordered.error)
+        mismatch = ordered.error if isinstance(ordered.error, Mismatch) and not end.is_failure else None
+        if mismatch is not None and not isinstance(operation, Step):
             record["journal"]["mark"] = "refused"
         values: list[object] = [record]
         if end.is_failure and ordered.error is not None:
@@ -404,7 +438,11 @@ class Journal:
         self.outbox.add(Change({"values": values, **end.changes}, stored, writer=end.writer))
         if end.is_stored_first:
             self._ordered.append(ordered)
-            return self.outbox.flush()
+            self.outbox.flush()
+            if mismatch is not None:
+                advice = "the result is saved, so correct the step's type, and retry the task"
+                self.fail_for_result(operation, mismatch, advice)
+            return None
         self._is_replaying = False
         return self._deliver(ordered)
 
@@ -454,18 +492,22 @@ class Journal:
         until = min((each.until for each in self._waiting), default=math.inf)
         wait_ms = until - self.attempt.now()
         is_draining = self.attempt.link.is_draining
-        is_idle = not (self._running or self._finished or self._ordered)
-        has_plain_work = is_idle and self._activity.has_plain_work(self._loop.time())
-        if is_idle and is_draining and any(isinstance(each, Step) for each in self._postponed):
+        is_idle = not (self._running or self._stopping or self._finished or self._ordered)
+        has_plain_work = is_idle and self._activity.has_plain_work
+        # Nothing would wake a suspended task for one of asyncio's timers, so the task keeps a slot, here or elsewhere.
+        is_delayed = has_plain_work and bool(self._waiting)
+        if is_idle and is_draining and (is_delayed or any(isinstance(each, Step) for each in self._postponed)):
             self.outbox.flush()
             return self._end({"kind": "returned"})
         if is_idle and missing is not None and not self._waiting:
             return self._stall(missing, has_plain_work)
-        is_delayed = has_plain_work and self._idle_time < _PLAIN_WORK_DELAY and not is_draining
         if is_idle and self._waiting and wait_ms > (0 if is_draining else _SHORT_WAIT_MS) and not is_delayed:
-            if has_plain_work:
-                log.warning("task %s suspends, which cancels an asyncio timer; use ctx.sleep", self.attempt.id)
             return self._end(self._suspension(until))
+        is_brief = self._idle_time < _PLAIN_WORK_DELAY
+        if is_delayed and not is_brief and not self._has_warned:
+            self._has_warned = True
+            advice = "use ctx.sleep, or the option timeout"
+            log.warning("task %s keeps its slot for an asyncio timer or a thread; %s", self.attempt.id, advice)
         if self._has_beginnings:
             self._has_beginnings = False
             self.outbox.flush()
@@ -473,8 +515,8 @@ class Journal:
         if needs_mail and not self.mailbox.is_current:
             self.mailbox.fetch()
         # A wait that is due already is held up by a commit or a fetch, whose end schedules the next look.
-        delay = min(wait_ms / 1000 if wait_ms > 0 else _TICK, _TICK if is_delayed and self._waiting else math.inf)
-        if needs_mail and delay > _MAIL_POLL:
+        delay = min(wait_ms / 1000 if wait_ms > 0 else _TICK, _TICK if is_delayed and is_brief else math.inf)
+        if (needs_mail or is_delayed) and delay > _MAIL_POLL:
             self._timer = self._loop.call_later(_MAIL_POLL, self._on_news)
         elif delay < math.inf:
             self._timer = self._loop.call_later(min(delay, 86_400), self._tick, min(delay, _TICK) if is_idle else 0)
@@ -494,7 +536,7 @@ class Journal:
         if end is None and not self._open:
             return
         if missing.is_unprompted:
-            limit = _PLAIN_WORK_STALL if has_plain_work else _UNPROMPTED_STALL
+            limit = _PLAIN_WORK_STALL + self._activity.longest_timer if has_plain_work else _UNPROMPTED_STALL
         else:
             limit = _STALL if end is None or self._open else 0
         if self._idle_time < limit:
@@ -519,7 +561,11 @@ class Journal:
         names = {"expected": {"kind": expected.kind, "name": expected.name}}
         if instead is not None:
             names["instead"] = {"kind": instead.kind, "name": instead.name}
-        self._end(divergence(self.attempt, f"{what}; {REMEDY}", names))
+        # The views show the names in place of the message, and two equal names would not say what has changed.
+        if names.get("instead") == names["expected"]:
+            self._end(divergence(self.attempt, what, {}))
+        else:
+            self._end(divergence(self.attempt, f"{what}; {REMEDY}", names))
 
     def _suspension(self, until: float) -> Json:
         receives = [each.types for each in self._waiting if isinstance(each, Receive)]
@@ -589,6 +635,7 @@ class Journal:
         if report["kind"] == "completed":
             self._drop_open()
         await self._cancel(root)
+        self._save_results()
         if attempt.is_aborted:
             return {"kind": "returned"}
         has_changes = report["kind"] in ("completed", "suspended")
@@ -614,9 +661,16 @@ class Journal:
         """A step that has begun may have had its effect, so it gets time to finish, and no later attempt repeats it."""
         if self.attempt.running_steps:
             await asyncio.wait(self._tasks, timeout=_GRACE)
+        self._save_results()
+
+    def _save_results(self) -> None:
+        if self.attempt.is_aborted:
+            return
         for operation, end in list(self._finished.items()):
-            if end.is_stored_first and not self.attempt.is_aborted:
+            if end.is_stored_first:
+                del self._finished[operation]
                 self._order(operation, end)
+        self._save_late_results()
 
     def _drop_open(self) -> None:
         left = [each for each in self._open if not each.has_end]
@@ -641,8 +695,8 @@ class Journal:
             _, pending = await asyncio.wait(tasks, timeout=_GRACE)
             if pending:
                 log.warning("task %s has code that goes on %d s after its cancellation", self.attempt.id, _GRACE)
-            if pending and self.attempt.is_aborted:
-                await asyncio.wait(pending)
+            if awaited := pending if self.attempt.is_aborted else pending & self._tasks:
+                await asyncio.wait(awaited)
 
 
 def _chain_of(error: BaseException) -> list[BaseException]:

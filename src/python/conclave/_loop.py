@@ -6,9 +6,12 @@ way to ask for that. So this loop notes what each handler schedules, by the cont
 import asyncio
 import contextvars
 import inspect
+import math
 import threading
 from collections.abc import Callable
 from typing import Any
+
+from ._output import current_try
 
 
 class Activity:
@@ -17,21 +20,31 @@ class Activity:
     def __init__(self) -> None:
         #: It has scheduled a callback since this was last cleared.
         self.is_stirred = False
-        self._timers: list[asyncio.TimerHandle] = []
+        #: The timers that have not fired, with their lengths. Handles compare by time, so the key is another object.
+        self._timers: dict[object, tuple[asyncio.TimerHandle, float]] = {}
         self._threads: set[asyncio.Future[Any]] = set()
 
-    def has_plain_work(self, now: float) -> bool:
+    @property
+    def has_plain_work(self) -> bool:
         """Whether one of asyncio's own timers, or a thread, may still continue the handler."""
-        self._prune(now)
+        self._prune()
         return bool(self._timers or self._threads)
 
-    def _prune(self, now: float) -> None:
-        self._timers = [each for each in self._timers if not each.cancelled() and each.when() > now]
+    @property
+    def longest_timer(self) -> float:
+        return max((length for _, length in self._timers.values()), default=0)
 
-    def add_timer(self, timer: asyncio.TimerHandle, now: float) -> None:
+    def _prune(self) -> None:
+        self._timers = {key: each for key, each in self._timers.items() if not each[0].cancelled()}
+
+    def add_timer(self, key: object, timer: asyncio.TimerHandle, length: float) -> None:
         if len(self._timers) % 1024 == 1023:
-            self._prune(now)
-        self._timers.append(timer)
+            self._prune()
+        self._timers[key] = (timer, length)
+
+    def fire(self, key: object, callback: Callable[..., object], *arguments: object) -> None:
+        del self._timers[key]
+        callback(*arguments)
 
     def add_thread(self, work: asyncio.Future[Any]) -> None:
         self._threads.add(work)
@@ -51,9 +64,12 @@ class HandlerLoop(asyncio.SelectorEventLoop):
     def call_at(  # type: ignore[override]
         self, when: float, callback: Any, *args: Any, context: contextvars.Context | None = None
     ) -> asyncio.TimerHandle:
-        timer = super().call_at(when, callback, *args, context=context)
-        if (owner := activity.get() if context is None else context.get(activity)) is not None:
-            owner.add_timer(timer, self.time())
+        owner = activity.get() if context is None else context.get(activity)
+        if owner is None or when == math.inf:
+            return super().call_at(when, callback, *args, context=context)
+        key = object()
+        timer = super().call_at(when, owner.fire, key, callback, *args, context=context)
+        owner.add_timer(key, timer, when - self.time())
         return timer
 
     def run_in_executor(self, executor: Any, func: Any, *args: Any) -> asyncio.Future[Any]:  # type: ignore[override]
@@ -74,6 +90,7 @@ async def _in_thread(function: Callable[..., Any], arguments: tuple[object, ...]
     """
     Each call has its own thread, so the slots are the only limit, and one that hangs does not keep the process from
     exiting. A thread cannot be interrupted, so a cancellation takes effect when the function has returned.
+    The function of a step that has not noticed the cancellation has had its whole effect, so its outcome is kept.
     """
     loop, context = asyncio.get_running_loop(), contextvars.copy_context()
     ended: asyncio.Future[tuple[Any, BaseException | None]] = loop.create_future()
@@ -91,9 +108,13 @@ async def _in_thread(function: Callable[..., Any], arguments: tuple[object, ...]
         result, error = await asyncio.shield(ended)
     except asyncio.CancelledError:
         await asyncio.wait([ended])
-        if inspect.iscoroutine(result := ended.result()[0]):
+        result, error = ended.result()
+        if inspect.iscoroutine(result):
             result.close()
-        raise
+        current = current_try.get()
+        if current is None or not current.is_stopped or current.has_noticed or inspect.isawaitable(result):
+            raise
+        current.has_run_on = True
     if error is not None:
         raise error
     return result

@@ -18,7 +18,7 @@ from ._connection import log
 from ._mailbox import Mailbox
 from ._outbox import Change
 from ._output import Try, current_try
-from ._stored_errors import ErrorClasses, cut, failure_of, message_of, reply_in, restored_error, stored_error
+from ._stored_errors import ErrorClasses, cut, description_of, failure_of, reply_in, restored_error, stored_error
 from ._values import Codec, Json, Mismatch
 from .errors import ChildFailed, ConclaveError, DoNotRetry, RetryLater
 
@@ -141,7 +141,11 @@ class Step(Operation):
         self._failures = 0
         self._current: Try | None = None
         self._task: asyncio.Task[None] | None = None
-        self._timer: asyncio.TimerHandle | None = None
+
+    @property
+    def is_running(self) -> bool:
+        """A try lasts until its function has ended, also after it was stopped."""
+        return self._current is not None
 
     def start(self, journal: "Journal") -> None:
         if self.record is not None and self.record["value"]["generation"] == journal.generation:
@@ -160,49 +164,49 @@ class Step(Operation):
         attempt.running_steps[self.name] = current
         context = self._context.copy()
         context.run(_enter, current)
-        self._task = journal.spawn(self._call(journal, current), context)
-        if (timeout_ms := self.tries.timeout_ms) is not None:
-            error = TimeoutError(f"step {self.name} took longer than {timeout_ms / 1000:g} s")
-            self._timer = asyncio.get_running_loop().call_later(timeout_ms / 1000, self._failed, journal, error)
+        journal.spawn(self._call(journal, current), context)
 
     async def _call(self, journal: "Journal", current: Try) -> None:
+        self._task = asyncio.current_task()
+        limit = None if self.tries.timeout_ms is None else self.tries.timeout_ms / 1000
+        timer = None if limit is None else asyncio.get_running_loop().call_later(limit, self.stop, journal)
+        result, error = None, None
         try:
-            result = await _loop.call(self.function, *self.arguments)
-        except BaseException as error:
-            if self._current is current:
-                self._task = None
-                self._failed(journal, _loop.as_failure(error))
-            return
-        if self._current is not current:
-            return
-        self._task = None
-        self._end_try(journal)
+            if not current.is_stopped:
+                result = await _loop.call(self.function, *self.arguments)
+        except BaseException as raised:
+            error = _loop.as_failure(raised)
+        if timer is not None:
+            timer.cancel()
+        self._current = self._task = None
+        del journal.attempt.running_steps[self.name]
+        has_given_up = current.is_stopped and not current.has_run_on
+        if error is None and not has_given_up:
+            self._returned(journal, current, result)
+        elif self.is_closed or (journal.is_ending and has_given_up):
+            journal.finish(self, None)
+        elif error is None or has_given_up:
+            self._failed(journal, current, TimeoutError(f"step {self.name} took longer than {limit:g} s"))
+        else:
+            self._failed(journal, current, error)
+
+    def _returned(self, journal: "Journal", current: Try, result: object) -> None:
         try:
-            value = self.codec.dump(result, "result")
+            value = self.codec.pinned(self.codec.dump(result, "result"))
         except ConclaveError as error:
-            journal.fail_for_result(self, error)
+            journal.fail_for_result(self, error, "a retry runs the step again, with the same key")
             return
         journal.finish(self, End(value, journal.attempt.now(), self._count(), is_stored_first=True, writer=current))
 
     def _count(self) -> Json:
         return {"tries": self._failures + 1} if self._failures > 0 else {}
 
-    def _end_try(self, journal: "Journal") -> Try | None:
-        current, self._current = self._current, None
-        journal.attempt.running_steps.pop(self.name, None)
-        for pending in (self._task, self._timer):
-            if pending is not None:
-                pending.cancel()
-        self._task = self._timer = None
-        return current
-
     def has_retry(self, error: Exception, failures: int) -> bool:
         retries = self.tries.expected_retries if isinstance(error, tuple(self.errors)) else self.tries.retries
         return failures <= retries and not isinstance(error, DoNotRetry)
 
-    def _failed(self, journal: "Journal", error: Exception) -> None:
-        current, now = self._end_try(journal), journal.attempt.now()
-        assert current is not None
+    def _failed(self, journal: "Journal", current: Try, error: Exception) -> None:
+        now = journal.attempt.now()
         if isinstance(error, RetryLater):
             journal.fail(error, {"step": self.name})
         elif journal.is_ending or not self.has_retry(error, self._failures + 1):
@@ -216,7 +220,7 @@ class Step(Operation):
             first_ms = self.tries.backoff_ms
             full_ms = min(max(first_ms, _BACKOFF_MS_MAX), first_ms * 2 ** min(self._failures - 1, 30))
             self.until = now + round(full_ms * random.uniform(0.5, 1))
-            message = cut(message_of(error) or type(error).__name__, 200)
+            message = cut(description_of(error), 200)
             failed = {"at": now, "message": message, "number": current.number, "startedAt": current.started_at}
             value = {"use": 1, "generation": journal.generation, "until": self.until, "error": message}
             journal.record_open(self, value, kind="try", journal={"tries": self._failures, "errors": [failed]})
@@ -226,7 +230,10 @@ class Step(Operation):
         return self.codec.load(value, "result")
 
     def stop(self, journal: "Journal") -> dict[str, list[object]]:
-        self._end_try(journal)
+        if self._current is not None and not self._current.is_stopped:
+            self._current.is_stopped = True
+            if self._task is not None:
+                self._task.cancel()
         return {}
 
     @property
@@ -297,7 +304,7 @@ class Receive(Operation):
         journal.mailbox.take(sent)
         number = sent["number"]
         message = {"number": number, "at": sent["at"], "type": sent["type"]}
-        end = End(sent.get("data"), sent["at"], {"message": message}, {"read": [number]})
+        end = End(self.codec.pinned(sent.get("data")), sent["at"], {"message": message}, {"read": [number]})
         try:
             self.codec.load(end.value, "message")
         except Mismatch as error:
@@ -381,7 +388,7 @@ class Call(Keyed):
         end = journal.mailbox.ends.pop(self.name)
         outcome = {key: end[key] for key in ("id", "status", "error") if key in end}
         if end["status"] == "completed":
-            ended: Json = {"outcomes": [outcome | {"result": end.get("result")}]}
+            ended: Json = {"outcomes": [outcome | {"result": self.codec.pinned(end.get("result"))}]}
         else:
             ended = {"failure": outcome | ({"thrown": end["result"]} if isinstance(end.get("result"), str) else {})}
         return End(self._value() | ended, end["at"], changes={"read": [end["number"]]})
@@ -434,6 +441,8 @@ class Request(Keyed):
             return End({"to": self.recipient}, self.until, {"mark": "timedOut"}, self.stop(journal))
         journal.mailbox.forget(self.name)
         value = {"status": end.get("answer", "replied"), "value": end.get("result"), "id": end["id"]}
+        if value["status"] == "replied":
+            value["value"] = self.codec.pinned(value["value"])
         if "error" in end:
             value |= {"status": "rejected", "value": stored_error(ConclaveError("TOO_LARGE", end["error"]["message"]))}
         return End(value | {"to": self.recipient}, end["at"], changes={"read": [end["number"]]})

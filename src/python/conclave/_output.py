@@ -32,6 +32,12 @@ class Try:
     last: int = 0
     is_saved: bool = False
     is_withdrawn: bool = False
+    #: Its time is up, or the handler no longer waits for it.
+    is_stopped: bool = False
+    #: The function has learned that from `is_cancelled`, so what it returns may be incomplete.
+    has_noticed: bool = False
+    #: Its thread has run to the end without noticing, so the outcome counts although it was stopped.
+    has_run_on: bool = False
 
 
 current_try: contextvars.ContextVar[Try | None] = contextvars.ContextVar("conclave.try", default=None)

@@ -28,7 +28,14 @@ class _Host:
 
     @property
     def is_cancelled(self) -> bool:
+        if (current := current_try.get()) is not None and current.is_stopped:
+            current.has_noticed = True
+            return True
         return self._attempt.is_aborted
+
+    def refuse(self, mistake: str) -> None:
+        assert self._journal is not None
+        self._journal.refuse(mistake)
 
     async def perform(self, operation: Operation) -> Any:
         assert self._journal is not None
@@ -85,8 +92,9 @@ async def _outcome(attempt: Attempt, versions: dict[int, Handler[Any, Any]]) -> 
         remedy = "keep the earlier handler until the task has ended, or retry the task with fresh"
         expected = {"expected": {"name": saved[0]["name"]}}
         return divergence(attempt, f"the task has records, and {cause}; {remedy}", expected)
+    payload = assignment.get("payload") if journal is None else journal.pinned_payload(handler.payload)
     try:
-        arguments = (handler.payload.load(assignment.get("payload"), "payload"),) if handler.takes_payload else ()
+        arguments = (handler.payload.load(payload, "payload"),) if handler.takes_payload else ()
     except Mismatch as error:
         if not saved:
             raise final(error) from None

@@ -31,6 +31,12 @@ def message_of(error: BaseException) -> str:
         return type(error).__name__
 
 
+def description_of(error: BaseException) -> str:
+    """The text for people, who may see it without the class. That of a `KeyError` is only the key."""
+    message = message_of(error)
+    return f"{_name_of(error)}: {message}" if message and isinstance(error, KeyError) else message or _name_of(error)
+
+
 def _name_of(error: BaseException) -> str:
     return cut(str(error.name if isinstance(error, RemoteError) else type(error).__name__), 255)
 
@@ -163,7 +169,7 @@ def _cause_of(error: BaseException) -> BaseException | None:
 
 
 def _summary(error: BaseException, length: int) -> Json:
-    summary = {"name": _name_of(error), "message": cut(message_of(error), length) or _name_of(error)}
+    summary = {"name": _name_of(error), "message": cut(description_of(error), length)}
     code = vars(error).get("code")
     return summary | {"code": cut(code, 255)} if isinstance(code, str) and code else summary
 

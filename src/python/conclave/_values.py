@@ -1,11 +1,12 @@
 """Converts typed values to the JSON that the fleet stores, and back."""
 
+import contextlib
 import functools
 import inspect
 import json
 import math
 import typing
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from pydantic import PydanticUserError, TypeAdapter, ValidationError
@@ -92,6 +93,25 @@ class Codec:
             self.load(data, field)
         return data
 
+    def changing_defaults(self, data: Any) -> list[Any]:
+        """The path and a value for each field that `data` omits, and that two loads fill in differently."""
+        if self._has_factory:
+            # The caller's own load reports what is wrong with the data.
+            with contextlib.suppress(Exception):
+                first, second = (self.dump(self.load(data, "value"), "value") for _ in range(2))
+                if defaults := list(_differences(data, first, second, [])):
+                    self.load(with_defaults(data, defaults), "value")
+                return defaults
+        return []
+
+    def pinned(self, data: Any) -> Any:
+        """The data to record, so that a default such as `uuid4` is the same in every replay."""
+        return with_defaults(data, self.changing_defaults(data))
+
+    @functools.cached_property
+    def _has_factory(self) -> bool:
+        return "default_factory" in repr(self._adapter.core_schema)
+
     @functools.cached_property
     def message_types(self) -> list[str] | None:
         """The values that the field `type` may have, or None if the type does not list them."""
@@ -100,6 +120,28 @@ class Codec:
         except PydanticUserError:
             return None
         return _types_in(schema, schema.get("$defs", {}))
+
+
+def _differences(data: Any, first: Any, second: Any, path: list[str | int]) -> Iterator[Any]:
+    if first == second:
+        return
+    if all(isinstance(each, dict) for each in (data, first, second)):
+        for key, value in first.items():
+            if key in data:
+                yield from _differences(data[key], value, second.get(key), [*path, key])
+            elif value != second.get(key):
+                yield [[*path, key], value]
+    elif all(isinstance(each, list) for each in (data, first, second)):
+        for index, items in enumerate(zip(data, first, second, strict=False)):
+            yield from _differences(items[0], items[1], items[2], [*path, index])
+
+
+def with_defaults(data: Any, defaults: list[Any]) -> Any:
+    """Fills in what `changing_defaults` has found, without changing `data`."""
+    filled = json.loads(encode(data)) if defaults else data
+    for (*parents, key), value in defaults:
+        functools.reduce(lambda holder, each: holder[each], parents, filled).setdefault(key, value)
+    return filled
 
 
 def _types_in(schema: Json, definitions: Json) -> list[str] | None:

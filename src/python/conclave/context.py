@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypedDict, TypeVar, TypeVarTuple, Unpack, overload
 
+from ._awaits import Awaits, must_be_awaited
 from ._operations import Call, Operation, Receive, Reply, Request, Sleep, Step, Tries, rejection
 from ._output import current_try
 from ._stored_errors import cut
@@ -84,6 +85,7 @@ class Host(Protocol):
     @property
     def is_cancelled(self) -> bool: ...
     async def perform(self, operation: Operation) -> Any: ...
+    def refuse(self, mistake: str) -> None: ...
     def write(self, piece: Json) -> None: ...
     def set_progress(self, progress: Json) -> None: ...
 
@@ -98,21 +100,24 @@ class Successor:
 class Accepted(Generic[T]):
     """A request that `accept` has taken. Steps and waits may come before its answer, and the first answer counts."""
 
-    def __init__(self, host: Host, name: str, message: T, number: int) -> None:
+    def __init__(self, context: "Context", name: str, message: T, number: int) -> None:
         self.message = message
-        self._host = host
+        self._context = context
+        self._awaits = context._awaits
         self._name = name
         self._number = number
 
+    @must_be_awaited
     async def reply(self, value: object = None) -> None:
         answer = {"number": self._number, "value": plain.dump(value, "answer")}
-        await self._host.perform(Reply(f"{self._name} (reply)", answer))
+        await self._context._perform(Reply(f"{self._name} (reply)", answer))
 
+    @must_be_awaited
     async def reject(self, error: Exception) -> None:
         """The caller gets this error."""
         if not isinstance(error, Exception):
             raise invalid("error", "must be an exception")
-        await self._host.perform(Reply(f"{self._name} (reject)", rejection(self._number, error)))
+        await self._context._perform(Reply(f"{self._name} (reject)", rejection(self._number, error)))
 
 
 class Context:
@@ -121,6 +126,7 @@ class Context:
     def __init__(self, handler: "Handler[Any, Any]", host: Host, assignment: Json) -> None:
         self._handler = handler
         self._host = host
+        self._awaits = Awaits()
         self._fresh_generation = assignment.get("freshGeneration", 0)
         self._successor: Successor | None = None
         self.id: str = assignment["id"]
@@ -132,7 +138,10 @@ class Context:
 
     @property
     def is_cancelled(self) -> bool:
-        """For a plain `def`, which cannot be interrupted. An `async def` gets `CancelledError`."""
+        """
+        For a plain `def`, which cannot be interrupted. An `async def` gets `CancelledError`. Inside a step, it is also
+        true after the step's own timeout or cancellation, and what the function returns after seeing that is ignored.
+        """
         return self._host.is_cancelled
 
     def write(self, value: object) -> None:
@@ -169,7 +178,13 @@ class Context:
     async def _perform(self, operation: Operation) -> Any:
         if not self._handler.is_workflow:
             raise DoNotRetry(f"{operation.kind} is for workflows: define {self._handler.name} with @app.workflow()")
-        return await self._host.perform(operation)
+        if self._awaits.mistake is not None:
+            self._host.refuse(self._awaits.mistake)
+        self._awaits.events += 1
+        try:
+            return await self._host.perform(operation)
+        finally:
+            self._awaits.events += 1
 
     @overload
     async def step(
@@ -184,6 +199,7 @@ class Context:
     async def step(
         self, name: str, function: Callable[[*Arguments], T], /, *arguments: *Arguments, **options: Unpack[StepOptions]
     ) -> T: ...
+    @must_be_awaited
     async def step(
         self, name: str, function: Callable[..., Any], /, *arguments: object, **options: Unpack[StepOptions]
     ) -> Any:
@@ -197,6 +213,7 @@ class Context:
         codec = codec_for(returns, f"the result of step {name}")
         return await self._perform(Step(_checked_name(name), self._handler.errors, function, arguments, codec, tries))
 
+    @must_be_awaited
     async def sleep(self, name: str, time: Duration | datetime) -> None:
         """Waits for a duration, or until a time, without a slot."""
         if not isinstance(time, datetime):
@@ -223,6 +240,7 @@ class Context:
         type: str | Sequence[str] | None = None,
         timeout: Duration | None = None,
     ) -> Any: ...
+    @must_be_awaited
     async def receive(
         self,
         name: str,
@@ -256,6 +274,7 @@ class Context:
         type: str | Sequence[str] | None = None,
         timeout: Duration | None = None,
     ) -> Accepted[Any] | Any: ...
+    @must_be_awaited
     async def accept(
         self,
         name: str,
@@ -267,7 +286,7 @@ class Context:
     ) -> Any:
         """Like `receive`, for a request whose caller waits. One that does not match the schema is rejected."""
         taken = await self._perform(_receive(_checked_name(name, 190), schema, type, timeout, accepts=True))
-        return None if taken is None else Accepted(self._host, name, *taken)
+        return None if taken is None else Accepted(self, name, *taken)
 
     @overload
     async def call(self, name: str, type: TaskType[P, T], payload: P, /, **options: Unpack[TaskOptions]) -> T: ...
@@ -275,6 +294,7 @@ class Context:
     async def call(self, name: str, type: TaskType[None, T], /, **options: Unpack[TaskOptions]) -> T: ...
     @overload
     async def call(self, name: str, type: str, payload: object = None, /, **options: Unpack[TaskOptions]) -> Any: ...
+    @must_be_awaited
     async def call(
         self, name: str, type: TaskType[Any, Any] | str, payload: object = None, /, **options: Unpack[TaskOptions]
     ) -> Any:
@@ -285,6 +305,7 @@ class Context:
             task["minVersion"] = max(type.version, self._handler.version)
         return await self._perform(Call(_checked_name(name), self._handler.errors, task, type.result))
 
+    @must_be_awaited
     async def request(
         self, name: str, to: Address | str, message: object, /, *, returns: Any = Any, timeout: Duration | None = None
     ) -> Any:
@@ -316,8 +337,10 @@ class ActorCalls:
 
     def __init__(self, context: Context, address: Address) -> None:
         self._context = context
+        self._awaits = context._awaits
         self._address = address
 
+    @must_be_awaited
     async def call(
         self, name: str, method: str, argument: object = None, /, *, returns: Any = Any, timeout: Duration | None = None
     ) -> Any:
@@ -337,6 +360,8 @@ def _receive(name: str, schema: Any, type: object, timeout: Duration | None, acc
 
 def completion(context: Context, result: object) -> Json:
     """The report of what a handler has returned. Raises `DoNotRetry`, since another attempt would return the same."""
+    if context._awaits.mistake is not None:
+        raise DoNotRetry(context._awaits.mistake)
     if isinstance(result, Successor):
         return {"kind": "completed", "result": None, "changes": {"successor": {"payload": result.payload}}}
     if context._successor is not None:

@@ -87,12 +87,15 @@ class FakeContext(Generic[P, R]):
     def set_progress(self, progress: Json) -> None:
         self.progress = progress
 
+    def refuse(self, mistake: str) -> None:
+        raise _Mistake(mistake)
+
     async def perform(self, operation: Operation) -> Any:
         name = operation.name
         if (outer := current_try.get()) is not None:
-            raise _Mistake(f"{operation.kind} {name} begins inside step {outer.step}")
+            self.refuse(f"{operation.kind} {name} begins inside step {outer.step}")
         if name in self.names:
-            raise _Mistake(f"the name {name} is used for two operations")
+            self.refuse(f"the name {name} is used for two operations")
         self.names.append(name)
         await asyncio.sleep(0)
         match operation:
