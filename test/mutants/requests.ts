@@ -43,7 +43,7 @@ export const requests: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-requests.ts',
     find: ' || caller.isTold === true) return;',
     replace: ') return;',
-    tests: of('workflows/failed-callees', 'a callee that fails again keeps the request for its next retry'),
+    tests: of('workflows/failed-callees', 'a callee may fail again after its caller was deleted'),
   },
   {
     rule,

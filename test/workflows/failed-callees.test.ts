@@ -57,7 +57,7 @@ test('a caller that is retried first is warned, and loses nothing by failing aga
 test('an answer that comes while the caller runs waits for the end of that attempt', async () => {
   const gate = { passed: Promise.resolve() };
   const large = { type: 'echo', text: textOf(100_000) };
-  const { fleet, task, caller, pass, statusOf, leftOver } = await failed(async (_, { request }) => {
+  const { fleet, task, caller, pass, state, statusOf, leftOver } = await failed(async (_, { request }) => {
     await gate.passed;
     return await request('pay', to, large);
   });
@@ -67,6 +67,7 @@ test('an answer that comes while the caller runs waits for the end of that attem
   await pass(SECOND);
   await fleet.retry(task.id);
   await pass(SECOND);
+  expect([...state.tasks.get(caller.id).durable.mailbox.values()]).toMatchObject([{ answer: 'failed' }]);
   open();
   await pass(3 * MINUTE);
   expect(statusOf(caller)).toBe('failed');
@@ -83,6 +84,18 @@ test('a callee that fails again keeps the request for its next retry', async () 
   await fleet.retry(task.id);
   await fleet.retry(caller.id);
   expect(await caller.result()).toBe(1);
+});
+
+test('a callee may fail again after its caller was deleted', async () => {
+  const { fleet, task, caller, one, pass, code, leftOver } = await failed();
+  await fleet.delete(caller.id);
+  code.isBroken = true;
+  await fleet.retry(task.id);
+  await pass(SECOND);
+  code.isBroken = false;
+  await fleet.retry(task.id);
+  await pass(SECOND);
+  expect([leftOver(), await one.request(add)]).toEqual([0, 2]);
 });
 
 test('a caller that has gone on keeps the failure, and no answer is stored for it', async () => {
