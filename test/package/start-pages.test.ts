@@ -34,11 +34,14 @@ interface Reader {
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-start-pages-'));
 const pages = pagesAfter('README.md');
+/** The index offers these after the start path, in the same folder. */
+const furtherPages = textOf('docs/README.md').match(/(?<=^- .*\(start\/)[\w.-]+/gm) ?? [];
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test('the links from the README lead through every start page, in the order of the index', () => {
-  expect([...pages, 'install.md', 'python.md'].toSorted()).toEqual(
+test('the links from the README lead through a workflow, an actor and a test, and the index has every start page', () => {
+  expect(pages).toEqual(['first-workflow.md', 'first-actor.md', 'first-test.md']);
+  expect([...pages, ...furtherPages, 'install.md', 'python.md'].toSorted()).toEqual(
     readdirSync(join(root, 'docs/start')).toSorted(),
   );
   expect(textOf('docs/README.md').match(/(?<=^\d\. .*\(start\/)[\w.-]+/gm)).toEqual(pages);
@@ -53,7 +56,11 @@ test('install.md sets up the same project as the README, and leads to the same p
 
 test('the README and the start pages work as printed, in order', { timeout: 8 * PATIENCE_MS }, async () => {
   // The guide to web services continues with the same project.
-  const text = ['README.md', ...pages.map((page) => `docs/start/${page}`), 'docs/guides/web-service.md']
+  const text = [
+    'README.md',
+    ...[...pages, ...furtherPages].map((page) => `docs/start/${page}`),
+    'docs/guides/web-service.md',
+  ]
     .map((path) => textOf(path))
     .join('\n')
     .replaceAll(/\b3000\b/g, String(await freePort()))
