@@ -25,8 +25,11 @@ KIND ?= $(COURSE)
 REQUESTS ?= 10000
 MESSAGES ?= 20000
 MINUTES ?= 5
-# For `bench`: ROWS selects rows (batches,single), WITH selects contestants (0.5.0, bullmq, graphile-worker, jetstream, etcd,
-# limit), and ROUNDS is the number of turns of each contestant (default: 5). For `bench-memory`, ROWS selects payloads, or `machines` and `conversations`.
+# For `bench` and `bench-short`, ROWS selects rows, as in ROWS=batches,single. WITH selects contestants: 0.5.0, 0.3.0, bullmq,
+# graphile-worker, jetstream, etcd, restate, dbos, temporal and limit. Both default to all.
+# For `bench-backup`, ROWS selects payloads. For `bench-memory`, it selects payloads, `machines` or `conversations`.
+# ROUNDS is the number of turns of each contestant. Its default is 5 for `bench`, 1 for `bench-short`, 3 for `bench-backup`,
+# and 7 for `bench-python`.
 
 .PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-python python-release test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-python bench-console pictures graph release-notes release-image
 
@@ -178,7 +181,7 @@ bench: build ## compare with other systems, and update bench/results.json and th
 	node dist/bench/main.js $(bench_selection)
 	@$(bin)/oxfmt README.md docs/guides/scaling.md docs/internals/performance.md bench/results.json
 
-bench-short: build ## check that every benchmark runs, without meaningful figures (minutes)
+bench-short: build ## check that every benchmark runs, without meaningful figures (minutes; ROWS, WITH, ROUNDS)
 	@$(call setup_rivals)
 	env -u NODE_EXTRA_CA_CERTS node dist/bench/main.js --short $(bench_selection)
 
