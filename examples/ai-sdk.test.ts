@@ -1,7 +1,7 @@
 /** The AI SDK's own loop as a workflow: the agent of docs/guides/ai-sdk.md, with a mock model. */
 import { generateText, stepCountIs, tool, type ModelMessage } from 'ai';
 import { MockLanguageModelV3 } from 'ai/test';
-import { defineTask } from 'conclave';
+import { defineWorkflow } from 'conclave';
 import { durable, messagesOf, stepOf } from 'conclave/ai';
 import { simulateFleet } from 'conclave/testing';
 import { expect, expectTypeOf, test } from 'vitest';
@@ -38,7 +38,7 @@ const tools = {
     execute: ({ order }, options) => shop.refund(order, stepOf(options).key),
   }),
 };
-const chat = defineTask('chat', { messages: z.object({ type: z.literal('say'), text: z.string() }) });
+const chat = defineWorkflow('chat', { messages: z.object({ type: z.literal('say'), text: z.string() }) });
 const support = chat.handle(async (_, context) => {
   const generate = durable(context, generateText);
   const messages: ModelMessage[] = [];
