@@ -1,5 +1,4 @@
 /** The API as the command serves it: `up`, `serve` and `token`, as their users run them. */
-import { execa } from 'execa';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +16,7 @@ interface Made {
   readonly entry: { readonly name: string; readonly scopes: readonly string[] };
 }
 
-test('`up` serves the API, and its suggested commands work as printed', async () => {
+test('`up` serves the API, and prints the address of the console', async () => {
   const port = await freePort();
   const up = startConclave([
     'up',
@@ -29,13 +28,8 @@ test('`up` serves the API, and its suggested commands work as printed', async ()
     String(port),
   ]);
   await up.line(/Ctrl-C to stop everything/);
-  const curls = up.lines.map((line) => line.trim()).filter((line) => line.startsWith('curl'));
-  expect(curls).toHaveLength(4);
-  for (const line of curls) {
-    const { stdout } = await execa('sh', ['-c', `${line} -sS -w '\\n%{http_code}'`]);
-    expect(stdout.split('\n').at(-1), line).toMatch(/^20[01]$/);
-  }
-  const page = /\S+\/docs/.exec(up.lines.find((line) => line.includes('/docs')) ?? '')?.[0] ?? '';
+  const page = `http://127.0.0.1:${port}`;
+  expect(up.lines[0]).toBe(`console      ${page}`);
   expect((await fetch(page)).status).toBe(200);
   const second = await conclave(['up', '--http', String(port)]);
   expect(second).toMatchObject({

@@ -353,10 +353,9 @@ describe('the configuration takes effect', () => {
       cwd: folder,
       env: { XDG_CONFIG_HOME: join(folder, 'xdg'), CONCLAVE_UP_PORT: '' },
     });
-    await up.line(/own: agent_1 leads/);
-    const hint = (await up.line(/conclave agents/)).trim().split(' ').slice(1);
+    const hint = (await up.line(/conclave submit/)).trim().replaceAll("'", '').split(' ').slice(1);
     expect(hint).toEqual(expect.arrayContaining(['--no-context', '--no-login', '--fleet', 'own']));
-    expect(await run(hint)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('agent_1') });
+    expect(await run(hint)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('hello') });
   });
 });
 

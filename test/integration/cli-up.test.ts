@@ -82,6 +82,12 @@ describe('with a fleet that `up` has started', () => {
     },
   );
 
+  test('agents shows the process id of each', async () => {
+    const { stdout } = await conclave(here('agents'));
+    for (const { id, pid } of fleet().document.agents)
+      expect(stdout).toMatch(new RegExp(`^${id} +\\w+ +\\S+ +${pid} `, 'm'));
+  });
+
   test('the same key gives the same task', async () => {
     const first = await conclave(here('submit', 'echo', '--key', 'nightly'));
     const second = await conclave(here('submit', 'echo', '--key', 'nightly'));
@@ -156,7 +162,7 @@ describe('with a fleet that `up` has started', () => {
     const agents = await answerOf<AgentView[]>(here('agents'));
     expect(agents.map(({ id }) => id).sort()).toEqual(['agent_1', 'agent_2', 'agent_3']);
     const { stdout } = await conclave(here('agents'));
-    expect(stdout.split('\n')[0]).toMatch(/^id +state +leads +score/);
+    expect(stdout.split('\n')[0]).toMatch(/^id +state +leads +pid +score/);
     expect(stdout.match(/^agent_\d +alive/gm)).toHaveLength(3);
   });
 
@@ -276,7 +282,7 @@ test('`up` gives its agents their configured grace period, and prints it', async
     '--set',
     'settings.leaveGraceMs=2500',
   ]);
-  await up.line(/conclave agents/);
+  await up.line(/Ctrl-C to stop everything/);
   up.signal('SIGINT');
   expect(await up.ended).toMatchObject({
     exitCode: 0,
@@ -308,11 +314,14 @@ test('with --dir, the fleet resumes its state and the folder is kept', async () 
   expect(existsSync(dir)).toBe(true);
 });
 
-test('the summary suggests commands to try, and a port in use gives a clear error', async () => {
+test('the summary suggests one command, which works as printed, and a port in use gives a clear error', async () => {
   const port = String(await freePort());
   const up = startConclave(['up', '--agents', '1', '--fleet', 'night', '--port', port]);
-  expect(await up.line(/conclave agents.* --fleet night/)).toBeTruthy();
-  expect(await up.line(/nats.* req conclave\.night\.api\.submit '\{"type":"echo"\}'/)).toBeTruthy();
+  await up.line(/Ctrl-C to stop everything/);
+  const hints = up.lines.filter((line) => /^ +(conclave|curl|nats|kill) /.test(line));
+  expect(hints).toHaveLength(1);
+  const words = hints[0]!.trim().replaceAll("'", '').split(' ').slice(1);
+  expect(await conclave(words)).toMatchObject({ exitCode: 0, stdout: '"hello"\n' });
   expect(await conclave(['up', '--port', port])).toMatchObject({
     exitCode: 3,
     stderr: `conclave: port ${port} is in use; give another --port, or none for a free one\n`,

@@ -111,8 +111,8 @@ async function follow(steps: readonly TutorialStep[], reader: Reader): Promise<v
       writeFileSync(join(cwd, step.file), parts.join(step.text + step.above));
     } else if (step.kind === 'interrupt') await terminals.pop()?.interrupt();
     else if (step.kind === 'look') {
-      const terminal = terminals.find(({ script }) => script.includes(step.at));
-      if (terminal === undefined) throw new Error(`${step.at} is not running`);
+      const terminal = terminals.find(({ script }) => script.includes('tsx watch'));
+      if (terminal === undefined) throw new Error('tsx watch is not running');
       Object.assign(values, await terminal.read(step.output));
     } else if (step.keepsRunning) {
       // The commands before the last one end by themselves. An installation among them must not use up the time for the last one's output.
@@ -159,8 +159,7 @@ function openTerminal(script: string, { cwd, env }: Reader): Terminal {
       await expect.poll(() => hasEnded() || pattern.test(unread) || unread, { message }).toBe(true);
       if (hasEnded()) throw new Error(`${script}has ended: ${(await running).stderr}`);
       const values = { ...pattern.exec(unread)?.groups };
-      // A later page returns to the fleet's summary.
-      if (!startsFleet(script)) unread = '';
+      unread = '';
       return values;
     },
     async interrupt() {

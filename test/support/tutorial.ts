@@ -7,14 +7,13 @@
  *   paragraph begins with "Press Ctrl-C".
  * - A block in `text` is the standard output of the last block in `sh`. `…` stands for any text within a line, or alone on its line
  *   for any lines. `TASK`, `PROPOSAL` and `PID` stand for one word, which replaces them in later commands.
- * - After "The service prints:", such a block is what `tsx watch` has printed since the last one. After "`conclave up` printed:", it
- *   is all of that command's output.
+ * - After "The service prints:", such a block is what `tsx watch` has printed since the last one.
  */
 export type TutorialStep =
   | { readonly kind: 'save'; readonly file: string; readonly text: string }
   | { readonly kind: 'run'; readonly script: string; readonly keepsRunning: boolean; output?: string }
   | { readonly kind: 'insert'; readonly file: string; readonly text: string; readonly above: string }
-  | { readonly kind: 'look'; readonly at: 'tsx watch' | 'conclave up'; readonly output: string }
+  | { readonly kind: 'look'; readonly output: string }
   | { readonly kind: 'interrupt' };
 
 const placeholders = /\b(?:TASK|PROPOSAL|PID)\b/g;
@@ -27,10 +26,7 @@ export function stepsOf(page: string): TutorialStep[] {
     const paragraph = prose.trimEnd().split('\n\n').at(-1) ?? '';
     const [, edited, above = ''] = /Add this to `(.+?)`, above `(.+?)`:$/.exec(paragraph) ?? [];
     if (edited !== undefined) steps.push({ kind: 'insert', file: edited, text, above });
-    else if (paragraph.endsWith('The service prints:'))
-      steps.push({ kind: 'look', at: 'tsx watch', output: text });
-    else if (paragraph.endsWith('`conclave up` printed:'))
-      steps.push({ kind: 'look', at: 'conclave up', output: text });
+    else if (paragraph.endsWith('The service prints:')) steps.push({ kind: 'look', output: text });
     else if (language === 'sh')
       steps.push({ kind: 'run', script: text, keepsRunning: text.endsWith('# keeps running\n') });
     else if (language === 'text' || language === '') {

@@ -126,7 +126,10 @@ async function agent(options: Options, command: Command): Promise<void> {
     priority: configuration.value('agent.priority'),
     slots: configuration.value('agent.slots'),
     electable: configuration.value('agent.electable'),
-    labels: configuration.value('agent.labels'),
+    labels: {
+      ...configuration.value('agent.labels'),
+      ...(options.demo === true && { pid: String(process.pid) }),
+    },
     createLedger: configuration.value('agent.createLedger'),
     arePrefixesPinned: configuration.value('agent.arePrefixesPinned'),
     ...given({

@@ -23,10 +23,13 @@ async function list({ fleet, print, warnOfUnknown }: Connected, options: AgentFi
   const { state, capability } = options;
   const agents = await fleet.agents(given({ state, capability }));
   if (agents.length === 0) await warnOfUnknown({ capability });
+  // The agents of `conclave up` have this label, so that a person can find the process to kill.
+  const hasPids = agents.some(({ labels }) => labels['pid'] !== undefined);
   const titles = [
     'id',
     'state',
     'leads',
+    ...(hasPids ? ['pid'] : []),
     'score',
     'priority',
     'health',
@@ -37,19 +40,21 @@ async function list({ fleet, print, warnOfUnknown }: Connected, options: AgentFi
     'capabilities',
     'handles',
   ];
-  print(agents, () => (agents.length === 0 ? 'no agents' : tableOf(titles, byId(agents).map(rowOf))));
+  const rows = byId(agents).map((agent) => rowOf(agent, hasPids));
+  print(agents, () => (agents.length === 0 ? 'no agents' : tableOf(titles, rows)));
 }
 
 function byId(agents: readonly AgentView[]): AgentView[] {
   return [...agents].sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
 }
 
-function rowOf(agent: AgentView): Cell[] {
+function rowOf(agent: AgentView, hasPids: boolean): Cell[] {
   const { id, state, isLeader, score, priority, health, load, running, slots, completed, heardMsAgo } = agent;
   return [
     id,
     coloured(state),
     isLeader ? 'leader' : agent.electable ? '' : 'never',
+    ...(hasPids ? [agent.labels['pid'] ?? null] : []),
     rounded(score),
     priority,
     health === null ? null : rounded(health),

@@ -1,4 +1,4 @@
-/** The summary that `conclave up` prints once the fleet runs: addresses, leader, and commands to try. */
+/** The summary that `conclave up` prints once the fleet runs: its addresses, and one next step. */
 import type { HttpServer } from '../../http/options.ts';
 import type { PrivateServer } from '../../nats/server/private-server.ts';
 import type { AgentProcess } from './agent-processes.ts';
@@ -6,6 +6,7 @@ import type { Configuration } from '../config/configuration.ts';
 import { loginPaths } from '../config/keys.ts';
 import { DEFAULT_PORT } from './local-server.ts';
 import { DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
+import { counted } from '../../lib/counted.ts';
 import { colors, compose, type Printable } from '../output/styled.ts';
 import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../../sdk/options/defaults.ts';
 
@@ -35,28 +36,19 @@ export function summaryOf(of: {
     agents,
     server: { pid, version, dir: storeDir, isTemporary },
   };
-  const names = agents.map((agent) => `${agent.id} (process ${agent.pid})`).join(', ');
   const kept = isTemporary ? 'removed at the end' : 'kept';
   const portNote = isFallback
     ? compose`\n             (port ${DEFAULT_PORT} is in use, so commands need --servers)`
     : '';
   const httpNote = isHttpFallback ? ` (port ${DEFAULT_HTTP_PORT} is in use)` : '';
-  const openWords =
-    of.http === undefined || of.http.port === DEFAULT_HTTP_PORT ? '' : ` --port ${of.http.port}`;
+  const where = addressWords(configuration, url);
   const text = [
-    ...(http === null
-      ? []
-      : [
-          compose`${colors.bold('console')}      ${colors.bold(http)}${httpNote}, in a browser: \`conclave open${openWords}\``,
-          '',
-        ]),
-    compose`${colors.bold('nats-server')}  ${version} at ${colors.bold(url)}, data in ${storeDir} (${kept})${portNote}`,
-    compose`${colors.bold('agents')}       ${names}`,
-    compose`${colors.bold('fleet')}        ${fleet}: ${colors.green(leader.id)} leads, term ${leader.term}`,
+    ...(http === null ? [] : [compose`console      ${colors.bold(http)}${httpNote}`]),
+    compose`nats-server  ${version} at ${url}, data in ${storeDir} (${kept})${portNote}`,
+    compose`fleet        ${fleet}, with ${counted(agents.length, 'agent')}`,
     '',
-    'Try in another terminal:',
-    ...tries(configuration, url, agents.find(({ id }) => id === leader.id)?.pid).map((line) => `  ${line}`),
-    ...(http === null ? [] : curls(http).map((line) => `  ${line}`)),
+    'Next, run a task from another terminal:',
+    compose`  ${colors.bold(`conclave submit echo --payload '"hello"' --wait${where}`)}`,
     '',
     'Press Ctrl-C to stop everything.',
   ];
@@ -77,34 +69,4 @@ export function addressWords(configuration: Configuration, url: string): string 
 /** Whether the user's configuration names servers, credentials or a domain, which commands for this fleet must not use. */
 function isElsewhere(configuration: Configuration): boolean {
   return ['servers' as const, ...loginPaths].some((path) => configuration.isGiven(path));
-}
-
-function curls(http: string): string[] {
-  const { port } = new URL(http);
-  const api = `localhost:${port}/coordination`;
-  const json = "-H 'Content-Type: application/json'";
-  return [
-    `curl -X POST ${api}/tasks ${json} -d '{"task_type":"scan","priority":9,"target":"192.168.1.100"}'`,
-    `curl '${api}/tasks?status=pending'`,
-    `curl -X POST ${api}/election/trigger`,
-    `curl -X POST ${api}/consensus/propose ${json} -d '{"proposal_type":"policy_change","description":"Increase detection threshold","data":{"threshold":0.95}}'`,
-    `${http}/docs   # in a browser: the whole API`,
-  ];
-}
-
-function tries(configuration: Configuration, url: string, leaderPid: number | undefined): string[] {
-  const where = addressWords(configuration, url);
-  const needsNoLogin = isElsewhere(configuration);
-  const isNatsDefault = url === DEFAULT_SERVERS && !needsNoLogin;
-  const nats = isNatsDefault ? 'nats' : `nats -s ${url}${needsNoLogin ? ' --no-context' : ''}`;
-  return [
-    `conclave agents${where}`,
-    `conclave submit scan --payload '{"path":"/etc"}' --wait${where}`,
-    `conclave propose policy_change --data '{"threshold":0.95}' --wait${where}`,
-    `${nats} sub 'conclave.>'`,
-    `${nats} req conclave.${configuration.value('fleet')}.api.submit '{"type":"echo"}'`,
-    ...(leaderPid === undefined
-      ? []
-      : [`kill -9 ${leaderPid}   # the leader: another one takes over; then \`conclave verify${where}\``]),
-  ];
 }
