@@ -379,6 +379,11 @@ export interface LedgerFollower {
   readonly mayLag?: boolean;
 }
 
+export interface LedgerReading extends Subscription {
+  /** The reader awaits an entry that is about to be written, so that one should not lag. */
+  hurry?(): void;
+}
+
 /** Where and when a stream was created. */
 export interface StreamIdentity {
   /** Its JetStream domain; empty if it has none. */
@@ -416,7 +421,7 @@ export interface Ledger {
    * Delivers every entry starting at `from` and keeps following, with exactly one subscription at the broker. If `from` was
    * purged, delivery starts at the stream's first entry, which the reader sees as a gap.
    */
-  follow(from: number, follower: LedgerFollower): Subscription;
+  follow(from: number, follower: LedgerFollower): LedgerReading;
 }
 
 /** All of a node's dependencies on its environment. */

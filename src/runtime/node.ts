@@ -287,6 +287,7 @@ export class FleetNode {
       streamRoom: () => this.elector?.leader?.values.keeper.room ?? null,
       snapshotError: () => this.elector?.snapshotter.error ?? null,
       term: () => this.#restoreWatch.term,
+      onLoneCommit: () => this.elector?.replica.hurry(),
       nextHeartbeatNumber: () => ++this.#heartbeats,
       joinTimeoutMs: this.#hasJoined ? null : (joinTimeoutMs ?? null),
       hasLeaderWork: () => this.#leaderWork?.isRunning === true,

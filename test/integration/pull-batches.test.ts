@@ -5,7 +5,7 @@ import { NatsBus } from '../../src/nats/bus/bus.ts';
 import { realClock } from '../../src/nats/clock.ts';
 import { connectPromptly } from '../../src/nats/connection/transport.ts';
 import { Follower } from '../../src/nats/ledger/follower.ts';
-import { isPullSubject } from '../../src/nats/ledger/pull-batches.ts';
+import { isPullSubject, pullPauseMs } from '../../src/nats/ledger/pull-batches.ts';
 import { realRandom } from '../../src/nats/random.ts';
 import type { SendRequest } from '../../src/nats/streams/jetstream-api.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
@@ -40,7 +40,13 @@ async function following({
   };
   // Time passes only as `onEntry` says, so the entries count as frequent however slow this machine is.
   let now = 0;
-  const clock = { ...realClock, now: () => now };
+  const pauses = { areEndless: false, endless: 0 };
+  const setTimeout: typeof realClock.setTimeout = (run, ms) => {
+    const isEndless = ms === pullPauseMs && pauses.areEndless;
+    if (isEndless) pauses.endless += 1;
+    return realClock.setTimeout(run, isEndless ? 3_600_000 : ms);
+  };
+  const clock = { ...realClock, now: () => now, setTimeout };
   const follower = new Follower(
     {
       bus,
@@ -77,10 +83,18 @@ async function following({
   });
   await expect.poll(() => seen.isBegun).toBe(true);
   let written = backlog;
-  /** Resolves when the follower has delivered every entry, once and in order. */
-  const write = async (count: number, bytes = 10): Promise<void> => {
+  const publish = (count: number, bytes = 10): void => {
     for (let i = 0; i < count; i += 1) writer.publish(stream, new Uint8Array(bytes));
     written += count;
+  };
+  /** Resolves when one more entry, and so all before it, is in the stream. */
+  const store = async (): Promise<void> => {
+    written += 1;
+    await writer.request(stream, new Uint8Array(10), patiently);
+  };
+  /** Resolves when the follower has delivered every entry, once and in order. */
+  const write = async (count: number, bytes = 10): Promise<void> => {
+    publish(count, bytes);
     await expect.poll(() => seen.sequences.length).toBeGreaterThanOrEqual(written);
     expect(seen.sequences).toEqual(Array.from({ length: written }, (_, i) => i + 1));
   };
@@ -89,7 +103,7 @@ async function following({
     clock.now = () => realClock.now();
     await manager.consumers.delete(stream, seen.consumers.at(-1) ?? '');
   };
-  return { seen, write, removeConsumer };
+  return { seen, write, publish, store, removeConsumer, follower, pauses };
 }
 
 async function pulling(): ReturnType<typeof following> {
@@ -108,6 +122,19 @@ describe('on a busy ledger', () => {
     for (let i = 0; i < 3; i += 1) await write(100);
     expect(seen.pulls - before).toBeLessThan(150);
     expect(seen.consumers).toHaveLength(2);
+  });
+
+  test('a reader gets the entries that it awaits without a pause, and then pauses again', async () => {
+    const { write, publish, store, follower, pauses } = await pulling();
+    pauses.areEndless = true;
+    for (const round of [1, 2]) {
+      await expect.poll(() => pauses.endless >= round || publish(1)).toBe(true);
+      await store();
+      follower.hurry();
+      // The first batch has what was written during the pause.
+      await write(0);
+      await write(1);
+    }
   });
 
   test('neither the loss of the consumer nor a backlog of large entries loses an entry', async () => {

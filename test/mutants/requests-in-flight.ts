@@ -95,6 +95,23 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     tests: inFlight('an assignment that arrives after its abort does not run'),
   },
   {
+    breaks: 'a busy agent reads the ledger entry by entry',
+    file: outbox,
+    find: 'if (this.#reports.isLoneCommit(batch)) this',
+    replace: 'this',
+    tests: inFlight('the replica is hurried for a commit only while no other task has a report'),
+  },
+  {
+    breaks: 'a standby that awaits its commit pauses between batches',
+    file: 'src/nats/ledger/follower.ts',
+    find: 'if (consumer?.pull === undefined) return;',
+    replace: 'if (consumer?.pull !== null) return;',
+    tests: of(
+      'integration/pull-batches',
+      'a reader gets the entries that it awaits without a pause, and then pauses again',
+    ),
+  },
+  {
     breaks: 'any entry answers the commit in flight',
     file: outbox,
     find: 'task.durable?.commit === commit',

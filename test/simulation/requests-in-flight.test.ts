@@ -38,6 +38,7 @@ describe('reports', () => {
     const world = worldOf();
     const { requests, sender } = receiverOf(world, 'reports');
     const answered: string[] = [];
+    const hurried: string[] = [];
     const outbox = new ReportOutbox({
       ...sender,
       requestsPerSecondMax,
@@ -49,6 +50,7 @@ describe('reports', () => {
       held: { answered: none },
       onTerm: none,
       onAnswered: none,
+      onLoneCommit: () => hurried.push('commit'),
     });
     const add = (id: string, text = ''): void => {
       outbox.add({ kind: 'wrote', id, attempt: 1, from: 1, to: 1, text });
@@ -72,7 +74,7 @@ describe('reports', () => {
       outbox.answerFrom({
         peek: () => ({ status: 'running', attempt: 2, durable: { commit: 1 }, ...change }),
       });
-    return { world, outbox, requests, add, answer, sent, answered, commit, readEntry };
+    return { world, outbox, requests, add, answer, sent, answered, commit, readEntry, hurried };
   }
 
   test('eight requests are in flight at most', () => {
@@ -144,6 +146,18 @@ describe('reports', () => {
     commit(1);
     readEntry(change);
     expect(answered).toEqual([]);
+  });
+
+  test('the replica is hurried for a commit only while no other task has a report', () => {
+    const { add, answer, commit, readEntry, hurried } = stage();
+    add('a');
+    commit(1);
+    expect(hurried).toHaveLength(0);
+    for (const index of [-2, -1]) answer(index);
+    commit(2);
+    readEntry({ durable: { commit: 2 } });
+    commit(3);
+    expect(hurried).toHaveLength(2);
   });
 
   test('a commit that the replica has answered lets the next one go, and its reply does not answer that', () => {

@@ -80,6 +80,8 @@ interface Consumer {
   /** Number of entries received. The broker numbers deliveries from 1. */
   heard: number;
   isProbing?: boolean;
+  /** Only for a pull consumer: the reader awaits an entry, so no pause follows the next batch. */
+  isHurried?: boolean;
   /** Only for a pull consumer: `heard` at the latest request, and the number of empty answers in a row. */
   pull?: { readonly heard: number; readonly empty: number };
 }
@@ -131,6 +133,17 @@ export class Follower {
     this.#abandon();
     this.#status.close();
     this.#host.clock.clearTimeout(this.#watch);
+  }
+
+  /** The next batch may hold only what was written before, so the request after it is sent without a pause too. */
+  hurry(): void {
+    const consumer = this.#consumer;
+    if (consumer?.pull === undefined) return;
+    consumer.isHurried = true;
+    if (this.#retry === null) return;
+    this.#host.clock.clearTimeout(this.#retry);
+    this.#retry = null;
+    this.#pull(consumer, 0);
   }
 
   #start(): void {
@@ -196,7 +209,10 @@ export class Follower {
   #pullEnded(consumer: Consumer, { heard, empty }: NonNullable<Consumer['pull']>, status: number): void {
     if (!batchEndStatuses.includes(status) || empty >= emptyPullsMax) this.#start();
     else if (consumer.heard === heard) this.#pull(consumer, empty + 1);
-    else
+    else if (consumer.isHurried === true) {
+      consumer.isHurried = false;
+      this.#pull(consumer, 0);
+    } else
       this.#retry ??= this.#host.clock.setTimeout(() => {
         this.#retry = null;
         this.#pull(consumer, 0);

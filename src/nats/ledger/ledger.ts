@@ -3,6 +3,7 @@ import type {
   Clock,
   Ledger,
   LedgerFollower,
+  LedgerReading,
   OpenOutcome,
   Random,
   Subscription,
@@ -210,7 +211,7 @@ export class NatsLedger implements Ledger {
     if (isLasting && this.#options.bus.isOnline) outage.explain(why, reason);
   }
 
-  follow(from: number, follower: LedgerFollower): Subscription {
+  follow(from: number, follower: LedgerFollower): LedgerReading {
     const { address, bus, clock, log, random, desired } = this.#options;
     const newConsumer = (): { name: string; inbox: string } => {
       const name = `${address.role}-${address.id}-${random.id()}`;
@@ -232,6 +233,7 @@ export class NatsLedger implements Ledger {
     const following = new Follower(host, from, reader);
     this.#followers.add(following);
     return {
+      hurry: () => following.hurry(),
       close: () => {
         following.close();
         this.#followers.delete(following);

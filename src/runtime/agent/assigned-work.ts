@@ -18,7 +18,7 @@ import type { AttemptHandler } from './attempts/handler-context.ts';
 import type { Ballots, VoteHandler } from './ballots.ts';
 import type { Standing } from './membership/heartbeat.ts';
 import { HeldResults } from './workflows/held-results.ts';
-import { ReportOutbox } from './reports/report-outbox.ts';
+import { ReportOutbox, type ReportOutboxOptions } from './reports/report-outbox.ts';
 import { SavedCache } from './workflows/saved-values.ts';
 import { Shortage } from './reports/shortage.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
@@ -36,6 +36,7 @@ export interface WorkOptions extends AgentDependencies {
   readonly standing: () => Standing;
   /** `sequence` is an entry that the leader of `term` has committed. */
   readonly onTerm: (term: number, sequence?: number) => void;
+  readonly onLoneCommit: ReportOutboxOptions['onLoneCommit'];
   /** Attempts ended since the process started. Counted here, reported by the node. */
   readonly ended: { completed: number; failed: number };
 }

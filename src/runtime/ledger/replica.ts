@@ -18,7 +18,7 @@ import { emptyState } from '../../domain/fleet/empty-state.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import { found, type Streak } from '../../lib/streak.ts';
 import type { Charts } from '../../domain/base/transitions.ts';
-import type { Clock, Ledger, Random, StreamEnd, Subscription } from '../../ports.ts';
+import type { Clock, Ledger, LedgerReading, Random, StreamEnd } from '../../ports.ts';
 import { decodeEntry, hashOf, newerEntry } from '../../wire/encoding/entry.ts';
 import type { Log } from '../messaging/log.ts';
 import { loadNewest, readFirst, type Loaded } from './snapshot-loader.ts';
@@ -61,7 +61,7 @@ export class Replica {
   readonly #options: ReplicaOptions;
   #state = emptyState();
   #lastHash = '';
-  #following: Subscription | null = null;
+  #following: LedgerReading | null = null;
   /** The last entry known to be in the ledger. It survives `restart`, so that a replaced ledger is still detected. */
   #anchor: { readonly genesis: string; readonly sequence: number; readonly hash: string } | null = null;
   #isBroken = false;
@@ -135,6 +135,11 @@ export class Replica {
       },
     });
     this.#following = following;
+  }
+
+  /** An entry is about to be written for which this process waits. */
+  hurry(): void {
+    this.#following?.hurry?.();
   }
 
   /** Stops following until `follow` is called. The state is kept. */

@@ -39,6 +39,8 @@ export interface ReportOutboxOptions
   readonly onTerm: (term: number, sequence?: number) => void;
   /** Called when a batch of reports has been recorded. */
   readonly onAnswered: () => void;
+  /** A commit is sent, and the agent has nothing else to report. So the time to its answer counts, rather than the cost of reading. */
+  readonly onLoneCommit: () => void;
 }
 
 /** Maximum reports per message. */
@@ -159,6 +161,7 @@ export class ReportOutbox {
       this.#reports.ended(flight);
       this.#answered(batch, outcome);
     });
+    if (this.#reports.isLoneCommit(batch)) this.#options.onLoneCommit();
   }
 
   #answered(batch: Batch, outcome: RequestOutcome): void {

@@ -71,6 +71,14 @@ export class ReportQueue {
     return this.#waiting.some(isMeant) || this.#failed.some(({ reports }) => reports.some(isMeant));
   }
 
+  /** Whether this batch in flight ends with a commit, and no other task has a report that is unanswered or unsent. */
+  isLoneCommit({ reports }: Batch): boolean {
+    const last = reports.at(-1);
+    if (last?.kind !== 'saved') return false;
+    const isOther = ({ id }: AgentReport): boolean => id !== last.id;
+    return !this.hasUnsent(isOther) && !this.#inFlight.some((batch) => unsettledIn(batch).some(isOther));
+  }
+
   add(report: AgentReport): void {
     this.#waiting.push(report);
   }
