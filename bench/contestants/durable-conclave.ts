@@ -12,7 +12,7 @@ export async function startDurableConclave(options: ConclaveOptions): Promise<Du
   const conclave = await startConclave({ ...options, isDurable: true });
   const { fleet, clients } = conclave;
   const types = durableTypesOf(options.release?.library);
-  const { counters, steps } = types;
+  const { counters, steps, waitingSteps } = types;
   const actorsOf = (size: ActorSize): Actors => {
     const counts = new EventCounts();
     const instanceOf = (number: number) => fleet.named(counters[size], `counter-${number}`);
@@ -45,6 +45,7 @@ export async function startDurableConclave(options: ConclaveOptions): Promise<Du
     ...conclave,
     types,
     workflow: async () => checkResult(await (await fleet.submit(steps)).result()),
+    waitingWorkflow: async () => checkResult(await (await fleet.submit(waitingSteps)).result()),
     actors: { small: actorsOf('small'), large: actorsOf('large'), methods, 'keyed methods': keyed },
   };
 }

@@ -1,7 +1,8 @@
 /** The workflows, statecharts and actors that the benchmark's agents run. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { moduleOf } from '../library.ts';
 import type { ChatPayload } from './chat.ts';
-import { ANSWER_BYTES, CONTEXT_BYTES, randomText, STEPS, type ActorSize } from './durable.ts';
+import { ANSWER_BYTES, CONTEXT_BYTES, randomText, STEP_WAIT_MS, STEPS, type ActorSize } from './durable.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -46,6 +47,7 @@ export function durableTypesOf(library?: string) {
   const { defineMachine } = moduleOf('conclave/machines', library);
   const { assign, createMachine, setup } = moduleOf('xstate', library);
   const steps = defineTask('steps');
+  const waitingSteps = defineTask('waiting-steps');
   const sleeper = defineTask('sleeper');
   const conversation = defineTask('conversation');
 
@@ -89,6 +91,11 @@ export function durableTypesOf(library?: string) {
       for (let i = 0; i < STEPS; i += 1) count += await step(`step${i}`, () => 1);
       return count;
     }),
+    waitingSteps.handle(async (_, { step }) => {
+      let count = 0;
+      for (let i = 0; i < STEPS; i += 1) count += await step(`step${i}`, () => delay(STEP_WAIT_MS, 1));
+      return count;
+    }),
     sleeper.handle((_, { sleep }) => sleep('day', DAY_MS)),
     // Returns how many characters its answers have.
     conversation.handle(async (_, { receive, step }) => {
@@ -109,5 +116,5 @@ export function durableTypesOf(library?: string) {
     ...(actor === null ? [] : [actor.handle()]),
     ...(library === undefined ? plainStepTypesOf().handlers : []),
   ];
-  return { steps, sleeper, conversation, counters, actor, reminder, handlers };
+  return { steps, waitingSteps, sleeper, conversation, counters, actor, reminder, handlers };
 }

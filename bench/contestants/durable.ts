@@ -2,6 +2,8 @@
 import { randomBytes } from 'node:crypto';
 
 export const STEPS = 5;
+/** How long a step takes that waits, as one does that asks a nearby service. */
+export const STEP_WAIT_MS = 1;
 /** Workflows or events that are under way at any time. */
 export const UNDER_WAY = 200;
 export const INSTANCES = 1_000;
@@ -62,6 +64,8 @@ export interface DurableContestant {
   readonly name: string;
   /** Runs one workflow of `STEPS` steps that do nothing. Resolves with its result. */
   workflow(): Promise<void>;
+  /** The same with steps that each wait for `STEP_WAIT_MS`. Only for the contestants of random arrivals. */
+  readonly waitingWorkflow?: () => Promise<void>;
   /** Only the kinds that it has. */
   readonly actors: Readonly<Partial<Record<ActorKind, Actors>>>;
   close(): Promise<void>;

@@ -18,6 +18,7 @@ import {
   CONTEXT_BYTES,
   EventCounts,
   randomText,
+  STEP_WAIT_MS,
   STEPS,
   type Actors,
   type ActorSize,
@@ -72,6 +73,7 @@ export async function startRestate({ nodes = 1, proxy }: RestateOptions = {}): P
   return {
     name: `Restate ${server.version}${nodes === 1 ? '' : ` on ${nodes} nodes`}`,
     workflow: async () => checkResult(await post(session, '/steps/run')),
+    waitingWorkflow: async () => checkResult(await post(session, '/steps/wait')),
     actors: {
       small,
       methods: small,
@@ -131,9 +133,9 @@ async function post(session: ClientHttp2Session, path: string, more = {}): Promi
   return JSON.parse(body);
 }
 
-async function runSteps(context: Context): Promise<number> {
+async function runSteps(context: Context, work: () => number | Promise<number>): Promise<number> {
   let count = 0;
-  for (let i = 0; i < STEPS; i += 1) count += await context.run(`step${i}`, () => 1);
+  for (let i = 0; i < STEPS; i += 1) count += await context.run(`step${i}`, work);
   return count;
 }
 
@@ -160,7 +162,13 @@ async function serve(port: number): Promise<void> {
   };
   const library = packageOf(SDK).exports as Library;
   const services = [
-    library.service({ name: 'steps', handlers: { run: runSteps } }),
+    library.service({
+      name: 'steps',
+      handlers: {
+        run: (context) => runSteps(context, () => 1),
+        wait: (context) => runSteps(context, () => delay(STEP_WAIT_MS, 1)),
+      },
+    }),
     library.object(counterOf('small')),
     library.object(counterOf('large')),
   ];

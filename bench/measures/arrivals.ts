@@ -1,7 +1,8 @@
 /** Workflows that arrive at random, whether or not earlier ones have ended, as the requests of many users do. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { present } from '../../src/lib/assert.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
-import { callsWithin, STEPS } from '../contestants/durable.ts';
+import { callsWithin, STEP_WAIT_MS, STEPS, type DurableContestant } from '../contestants/durable.ts';
 import { allOf, compare, type DurablePace } from './durable-turns.ts';
 import { quantile } from './figures.ts';
 import { atMost, type Finding } from './finding.ts';
@@ -9,27 +10,53 @@ import { DELAY_MS, type DistantSides } from './network.ts';
 
 const PER_SECOND = 200;
 
+/**
+ * A step that does nothing is saved in time for its agent's next request, so all tasks of an agent move together. A step that waits
+ * misses that request, which is where several requests in flight help.
+ */
+const loads = [
+  { steps: `that wait ${STEP_WAIT_MS} ms`, run: runWaiting, name: 'median', share: 0.5, hasTarget: true },
+  {
+    steps: `that wait ${STEP_WAIT_MS} ms`,
+    run: runWaiting,
+    name: '99th percentile',
+    share: 0.99,
+    hasTarget: false,
+  },
+  {
+    steps: 'that do nothing',
+    run: (side: DurableContestant) => side.workflow(),
+    name: 'median',
+    share: 0.5,
+    hasTarget: false,
+  },
+];
+
+function runWaiting(side: DurableContestant): Promise<void> {
+  return present(side.waitingWorkflow, 'workflow with steps that wait')();
+}
+
 export async function arrivalsOf(sides: DistantSides, pace: DurablePace): Promise<Finding[]> {
   const { ours, releases, restate, proxy } = sides;
   const arrivals = arrivalsWithin(pace.turnMs);
   for (const side of allOf(sides)) {
     await callsWithin(pace.warmMs / 2, () => side.workflow());
     // Work in lock step leaves the code for small batches cold.
-    await timesOf(() => side.workflow(), arrivalsWithin(pace.warmMs / 2));
+    await timesOf(() => runWaiting(side), arrivalsWithin(pace.warmMs / 2));
   }
   await proxy.setDelay(DELAY_MS);
   const findings: Finding[] = [];
-  for (const [name, share] of Object.entries({ median: 0.5, '99th percentile': 0.99 })) {
+  for (const { steps, run, name, share, hasTarget } of loads) {
     const found = await compare(ours, pace, {
-      measure: `a workflow of ${STEPS} steps among ${PER_SECOND} random arrivals a second, ${name}, at ${DELAY_MS} ms each way`,
+      measure: `${STEPS} steps ${steps}, among ${PER_SECOND} random arrivals a second, ${name}, at ${DELAY_MS} ms each way`,
       unit: 'ms',
       turn: async (side) => ({
-        value: quantile(await timesOf(() => side.workflow(), arrivals), share),
+        value: quantile(await timesOf(() => run(side), arrivals), share),
         calls: arrivals.length,
       }),
       beside: [
         { rival: restate },
-        ...releases.map((rival) => (share === 0.5 ? { rival, target: atMost(0.7) } : { rival })),
+        ...releases.map((rival) => (hasTarget ? { rival, target: atMost(0.7) } : { rival })),
       ],
     });
     findings.push(...found);
