@@ -355,6 +355,14 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, reconciliation',
+    breaks: 'a heartbeat that crosses a deferral costs the held results',
+    file: 'src/runtime/leader/dispatch/reconcile.ts',
+    find: "if (task?.attempt === attempt && roomWaitOf(task) === 'held') return true;",
+    replace: '',
+    tests: of('unit/held-results', 'a late heartbeat aborts a deferred attempt unless it holds results (%s)'),
+  },
+  {
+    rule: '6, reconciliation',
     breaks: 'a handler that should not run is not stopped',
     file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: '  stopUnknown(leader, member, heartbeat);\n',

@@ -5,6 +5,8 @@ import type { Clock } from '../../src/ports.ts';
 import type { TaskId } from '../../src/domain/base/ids.ts';
 import { HeldResults } from '../../src/runtime/agent/workflows/held-results.ts';
 import type { AgentReport } from '../../src/runtime/agent/reports/reports.ts';
+import { reconcile } from '../../src/runtime/leader/dispatch/reconcile.ts';
+import { Harness } from './harness.ts';
 
 const large = 'x'.repeat(2 ** 20);
 const stepOf = (name: string, value = '1') => ({ changes: { values: [{ name, value, kind: 'step' }] } });
@@ -117,3 +119,23 @@ test('keeps an outcome through temporary refusals, and asks again whether it is 
   expect(sent()).toEqual(['failed', 'failed', 'completed', 'completed']);
   expect([held.keepOutcome(outcome, problem('TOO_LARGE', 'too large')), held.uploads]).toEqual([false, 0]);
 });
+
+test.each([true, false])(
+  'a late heartbeat aborts a deferred attempt unless it holds results (%s)',
+  (isHeld) => {
+    const fleet = new Harness();
+    fleet.emit({ type: 'format.raised', format: formatFor.heldResults });
+    const { id: agent, incarnation } = fleet.join('a');
+    const id = fleet.running('a');
+    fleet.report(id, { ...deferralOf(id), retryLater: { afterMs: 1, isHeld } });
+    const aborted: string[] = [];
+    const dispatch = { isUndelivered: () => false, abort: (_, each) => aborted.push(each.id), flush() {} };
+    const leader = { state: fleet.state, committer: { afterFreshCommit: (run) => run() }, dispatch };
+    reconcile(
+      leader,
+      { id: agent, incarnation, running: [{ id, attempt: 1 }], reportsPending: 0 },
+      new Map(),
+    );
+    expect(aborted).toEqual(isHeld ? [] : [id]);
+  },
+);

@@ -5,6 +5,7 @@
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import { interrupt, lose } from '../../../domain/tasks/decide-attempts.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
+import { roomWaitOf } from '../../../domain/capacity/room-wait.ts';
 import { mayBeUndelivered } from '../../../domain/placement/own-starts.ts';
 import { isResumable } from '../../../domain/tasks/late-results.ts';
 import {
@@ -109,9 +110,11 @@ function stopUnknown(leader: Reconciler, member: Member, heartbeat: ReceivedHear
 
 function isHolder(state: FleetState, member: Member, id: TaskId, attempt: number): boolean {
   if (member.lingering.has(attemptKey(id, attempt))) return true;
+  const task = state.tasks.get(id);
+  // A heartbeat may cross the deferral, and an abort would make the agent forget the results that it holds.
+  if (task?.attempt === attempt && roomWaitOf(task) === 'held') return true;
   if (!member.held.has(id))
     return isResumable(state, { agent: member.id, incarnation: member.incarnation }, { id, attempt });
-  const task = state.tasks.get(id);
   return task !== undefined && currentAttempt(task)?.attempt === attempt;
 }
 
