@@ -79,6 +79,12 @@ const agent = await joinFleet({
     appendResignReplicatedMs: 60_000,
     unreachableMs: 300,
     retryBackoffMs: 10,
+    ...(mode === 'small' && {
+      keptBytesMax: 600_000,
+      coldAfterMs: 0,
+      entryBytesMax: 50_000,
+      payloadBytesMax: 25_000,
+    }),
   },
   tasks:
     mode === 'shared'

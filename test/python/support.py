@@ -16,6 +16,7 @@ import conclave
 HERE = Path(__file__).parent
 ROOT = HERE.parent.parent
 COMMAND = ["node", str(ROOT / "dist/lib/command.cjs")]
+NODE = ["node", "--import", ROOT / "test/support/typescript.mjs"]
 #: In seconds. Only a test that fails waits this long.
 PATIENCE = 120
 
@@ -53,6 +54,20 @@ def shown(pieces):
     return [each.value if each.kind == "value" else each.kind for each in kept if each.kind != "log"]
 
 
+@contextlib.contextmanager
+def serving(app, url, **options):
+    """Runs the app in threads of this process."""
+    worker = conclave.Worker(app, url, **{"drain": 0.2} | options)
+    thread = threading.Thread(target=worker.run, daemon=True)
+    thread.start()
+    try:
+        yield worker
+    finally:
+        worker.stop()
+        thread.join(PATIENCE)
+        assert not thread.is_alive()
+
+
 class Cluster(contextlib.ExitStack):
     """A nats-server, and the processes that a test starts on it."""
 
@@ -78,8 +93,7 @@ class Cluster(contextlib.ExitStack):
         return process
 
     def agent(self, id, *mode):
-        node = ["node", "--import", ROOT / "test/support/typescript.mjs"]
-        process = self.start([*node, HERE / "agent.mjs", self.url, id, *mode], stdout=subprocess.PIPE)
+        process = self.start([*NODE, HERE / "agent.mjs", self.url, id, *mode], stdout=subprocess.PIPE)
         assert process.stdout.readline() == "joined\n"
         return process
 
@@ -91,18 +105,8 @@ class Cluster(contextlib.ExitStack):
         command = [sys.executable, "-m", "conclave", app, *arguments]
         return self.start(command, env=self.environment(**variables))
 
-    @contextlib.contextmanager
     def worker(self, app, **options):
-        """Runs the app in threads of this process."""
-        worker = conclave.Worker(app, self.url, **{"drain": 0.2} | options)
-        thread = threading.Thread(target=worker.run, daemon=True)
-        thread.start()
-        try:
-            yield worker
-        finally:
-            worker.stop()
-            thread.join(PATIENCE)
-            assert not thread.is_alive()
+        return serving(app, self.url, **options)
 
     def command(self, *arguments):
         ended = subprocess.run([*COMMAND, *arguments], env=self.environment(), capture_output=True, text=True)

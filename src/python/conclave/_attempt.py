@@ -48,6 +48,8 @@ class Attempt:
         self.progress: tuple[Json, float] | None = None
         self.running_steps: dict[str, Try] = {}
         self.is_aborted = False
+        #: The changes of the commits that a full fleet has refused, if they have a step's result.
+        self.unstored: list[Json] = []
         #: The runner replaces these. Its agent calls them when the attempt is aborted, or may have new messages.
         self.on_abort: Callable[[], object] = lambda: None
         self.on_news: Callable[[], object] = lambda: None
@@ -206,7 +208,10 @@ def is_passing(error: ConclaveError) -> bool:
 
 def refusal_as_failure(error: ConclaveError) -> Exception:
     if is_passing(error):
-        return RetryLater(5, str(error))
+        # By this code, the leader of a full fleet knows that the task waits for its turn, and not for the time.
+        deferral = RetryLater(5, str(error))
+        vars(deferral)["code"] = error.code
+        return deferral
     return final(error) if error.code in ("INVALID", "TOO_LARGE") else error
 
 

@@ -21,7 +21,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from . import _loop
-from ._attempt import Attempt, Stale, final, leaves_of, refusal_as_failure
+from ._attempt import Attempt, Stale, final, is_passing, leaves_of, refusal_as_failure
 from ._connection import log
 from ._history import FAILURE_NOTE, LANGUAGE, OUTPUT_POSITION, PAYLOAD_DEFAULTS, History, Recorded
 from ._mailbox import Mailbox
@@ -643,9 +643,11 @@ class Journal:
             await self.outbox.settled()
         elif changes := await self.outbox.take_last() | report.get("changes", {}):
             report = report | {"changes": changes}
-        if isinstance(self.outbox.error, ConclaveError) and has_changes:
-            return attempt.failure(refusal_as_failure(self.outbox.error))
-        return {"kind": "returned"} if isinstance(self.outbox.error, Stale) else report
+        error = self.outbox.error
+        if isinstance(error, ConclaveError) and (has_changes or is_passing(error)):
+            attempt.unstored = self.outbox.take_unstored()
+            return attempt.failure(refusal_as_failure(error))
+        return {"kind": "returned"} if isinstance(error, Stale) else report
 
     async def _call(self, handler: Callable[[], Awaitable[Json]]) -> None:
         try:

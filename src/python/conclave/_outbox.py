@@ -48,6 +48,8 @@ class Outbox:
         self._due = 0
         self._sender: asyncio.Task[None] | None = None
         self.error: Exception | None = None
+        #: The commit that was refused with `error`, and whether it has the end of a step.
+        self._refused: tuple[Json, bool] | None = None
 
     @property
     def is_stored(self) -> bool:
@@ -83,7 +85,22 @@ class Outbox:
         if self._first_commit_length(len(self._changes)) < len(self._changes) or self._is_large(self._changes):
             self.flush()
             await self.settled()
+        if self.error is not None:
+            return {}
         return self._merged(list(self._changes)) if self._changes else self._completed({})
+
+    def take_unstored(self) -> list[Json]:
+        """The commits that were due when the fleet had no room. Without a step's end, a replay makes them again."""
+        if self._refused is None:
+            return []
+        first, has_result = self._refused
+        commits = [first]
+        while self._due > 0:
+            batch = self._take_batch()
+            has_result |= _has_result(batch)
+            if any(each.fields for each in batch):
+                commits.append(self._merged(batch))
+        return commits if has_result else []
 
     @staticmethod
     def _is_large(changes: "collections.deque[Change] | list[Change]") -> bool:
@@ -113,12 +130,15 @@ class Outbox:
             merged["values"] = list({each["name"]: each for each in merged["values"]}.values())
         return self._completed(merged)
 
+    def _take_batch(self) -> list[Change]:
+        batch = [self._changes.popleft() for _ in range(self._first_commit_length(self._due))]
+        self._due -= len(batch)
+        return batch
+
     async def _send(self) -> None:
         try:
             while self._due > 0:
-                batch = [self._changes.popleft() for _ in range(self._first_commit_length(self._due))]
-                self._due -= len(batch)
-                await self._commit(batch)
+                await self._commit(self._take_batch())
         except (Stale, ConclaveError) as error:
             self.error = error
             self._on_error(error)
@@ -135,14 +155,17 @@ class Outbox:
                 if not is_passing(error) and batch[0].on_refused is not None:
                     batch[0].on_refused(error)
                     return
-                if not is_passing(error) or not self._holds_work(batch):
+                if not is_passing(error):
+                    raise
+                # While a step runs, the attempt needs its slot anyway.
+                if self._attempt.is_aborted or not self._attempt.running_steps:
+                    self._refused = (changes, _has_result(batch))
                     raise
             await asyncio.sleep(1)
         for each in batch:
             if each.on_stored is not None:
                 each.on_stored()
 
-    def _holds_work(self, batch: list[Change]) -> bool:
-        """Whether giving the slot back for lack of room would repeat a step. The attempt then waits in its slot."""
-        has_result = any(each.writer is not None for each in (*batch, *self._changes))
-        return not self._attempt.is_aborted and (has_result or bool(self._attempt.running_steps))
+
+def _has_result(changes: list[Change]) -> bool:
+    return any(each.writer is not None for each in changes)

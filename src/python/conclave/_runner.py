@@ -8,6 +8,7 @@ from typing import Any
 from . import _loop
 from ._attempt import Attempt, Stale, final, refusal_as_failure
 from ._connection import log
+from ._held import Held
 from ._journal import Journal, divergence
 from ._operations import Operation
 from ._output import current_try
@@ -55,7 +56,7 @@ def handler_for(versions: dict[int, Handler[Any, Any]], assignment: Json) -> Han
     return versions[min((each for each in versions if each >= assignment.get("version", 1)), default=max(versions))]
 
 
-async def run_attempt(attempt: Attempt, versions: dict[int, Handler[Any, Any]]) -> None:
+async def run_attempt(attempt: Attempt, versions: dict[int, Handler[Any, Any]], held: Held) -> None:
     try:
         report = await _outcome(attempt, versions)
     except Stale:
@@ -64,6 +65,8 @@ async def run_attempt(attempt: Attempt, versions: dict[int, Handler[Any, Any]]) 
         if not isinstance(error, RetryLater):
             log.warning("task %s has failed in attempt %d", attempt.id, attempt.number, exc_info=error)
         report = attempt.failure(error)
+    if attempt.unstored and held.keep(attempt):
+        report["retryLater"]["isHeld"] = True
     await attempt.end(report)
 
 

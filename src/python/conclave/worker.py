@@ -21,6 +21,7 @@ from nats.aio.msg import Msg
 
 from ._attempt import Attempt
 from ._connection import Connection, ConnectOptions, checked_id, log, random_id, retried, settings_of
+from ._held import Held
 from ._loop import HandlerLoop
 from ._output import Output
 from ._reports import Reports
@@ -111,6 +112,7 @@ class _Agent:
         self._tasks: set[asyncio.Task[Any]] = set()
         self._attempt_tasks: set[asyncio.Task[Any]] = set()
         self.reports = Reports(self._report)
+        self._held = Held(self.reports)
         self.is_draining = False
         self._is_member = False
         self._joining: asyncio.Task[None] | None = None
@@ -182,13 +184,14 @@ class _Agent:
 
     def _start(self, attempts: list[Attempt]) -> None:
         for attempt in attempts:
+            self._held.forget(attempt.id, attempt.number)
             task = self._handlers.create_task(self._run(attempt), context=self._handler_context.copy())
             self._attempt_tasks.add(task)
             task.add_done_callback(self._attempt_tasks.discard)
 
     async def _run(self, attempt: Attempt) -> None:
         try:
-            await run_attempt(attempt, self._app.handlers[attempt.assignment["type"]])
+            await run_attempt(attempt, self._app.handlers[attempt.assignment["type"]], self._held)
         except Exception:
             log.exception("the outcome of task %s could not be reported", attempt.id)
         finally:
@@ -289,15 +292,16 @@ class _Agent:
             log.warning("%s cancels %d tasks, which other agents will run", self._id, len(self._running))
             for each in list(self._running.values()):
                 self._tell_handlers(each.abort)
-            await self._first_of(self._spawn(self._until_idle()), timeout=_LAST_CHANCE)
+            await self._first_of(self._spawn(self._until(lambda: not self._running)), timeout=_LAST_CHANCE)
         await self._first_of(self._spawn(self._ask("join", self._membership("leave"))), timeout=_LAST_CHANCE)
 
     async def _drained(self) -> None:
         await self._ask("join", self._membership("drain"))
-        await self._until_idle()
+        await self._until(lambda: not self._running and self._held.is_empty)
 
-    async def _until_idle(self) -> None:
-        while self._running:
+    @staticmethod
+    async def _until(condition: Callable[[], bool]) -> None:
+        while not condition():
             await asyncio.sleep(0.02)
 
     def _poke_all(self) -> None:
@@ -393,7 +397,10 @@ class _Agent:
             self._report_starts(timed, 0)
         if untimed := [each for each in attempts if not each.assignment.get("isTimed")]:
             self._network.call_later(_STARTED_AFTER, self._report_starts, untimed, _STARTED_AFTER)
+        for each in work.get("offer", ()):
+            self._tell_handlers(self._held.offer, each["id"], each["attempt"])
         for each in work["abort"]:
+            self._tell_handlers(self._held.forget, each["id"], each["attempt"])
             if attempt := self._running.get((each["id"], each["attempt"])):
                 self._tell_handlers(attempt.abort)
         for each in work.get("mail", ()):
