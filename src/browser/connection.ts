@@ -52,6 +52,7 @@ export interface Call {
 
 export interface ServerEvent {
   readonly event: string;
+  readonly id: string | undefined;
   readonly data: unknown;
 }
 
@@ -103,8 +104,8 @@ export class Connection {
         onAttempt?.(null);
       };
       try {
-        for await (const { id, ...event } of this.#stream({ ...call, headers }, onOpen)) {
-          if (id !== undefined) headers = { 'Last-Event-ID': id };
+        for await (const event of this.#stream({ ...call, headers }, onOpen)) {
+          if (event.id !== undefined) headers = { 'Last-Event-ID': event.id };
           yield event;
           if (event.event === 'end') return;
         }
@@ -118,7 +119,7 @@ export class Connection {
   }
 
   /** One connection. It ends by itself when the token is due, because the server would cut it at the expiry. */
-  async *#stream(call: Call, onOpen: () => void): AsyncGenerator<ServerEvent & { readonly id?: string }> {
+  async *#stream(call: Call, onOpen: () => void): AsyncGenerator<ServerEvent> {
     const stop = new AbortController();
     const abort = (): void => stop.abort();
     call.signal.throwIfAborted();
@@ -217,11 +218,17 @@ function parseToken(given: unknown): Token {
 }
 
 /** Parses an event as Conclave's server writes it, with one line for each field. Throws for a `problem`. */
-function eventIn(block: string): ServerEvent & { readonly id?: string } {
-  const lines = block.split('\n').map((line) => line.split(/: (.*)/s, 2));
-  const fields = Object.fromEntries(lines) as { event: string; data: string; id?: string };
-  const data: unknown = JSON.parse(fields.data);
-  if (fields.event !== 'problem') return { ...fields, data };
+function eventIn(block: string): ServerEvent {
+  let event = '';
+  let id: string | undefined;
+  let data: unknown;
+  for (const line of block.split('\n')) {
+    const value = line.slice(line.indexOf(': ') + 2);
+    if (line.startsWith('data')) data = JSON.parse(value);
+    else if (line.startsWith('event')) event = value;
+    else if (line.startsWith('id')) id = value;
+  }
+  if (event !== 'problem') return { event, id, data };
   const { code, message } = data as { readonly code: string; readonly message: string };
   throw new RemoteError(code, message, !['NOT_FOUND', 'INVALID', 'FORBIDDEN'].includes(code));
 }

@@ -212,6 +212,7 @@ class Instance {
   /** A task that has got this page's message, while the stream may still be that of an earlier task of the name. */
   #expected: Stored | null = null;
   snapshot = snapshotOf(this.#stored, this.#link);
+  #text = textOf(this.snapshot);
 
   constructor(connection: Connection, listeners: Listeners) {
     this.#connection = connection;
@@ -271,9 +272,9 @@ class Instance {
     if ((stored.sequence ?? sequence) >= sequence) this.#stored = { ...this.#stored, ...stored };
     this.#link = link;
     const [last, next] = [this.snapshot, snapshotOf(this.#stored, link)];
-    const textOf = (each: RemoteSnapshot): string =>
-      JSON.stringify([each, [...each.tags], each.error?.message]);
-    if (textOf(next) === textOf(last)) return;
+    const text = textOf(next);
+    if (text === this.#text) return;
+    this.#text = text;
     // An unchanged part keeps its identity, so that its selector renders nothing.
     for (const part of ['value', 'context', 'output'] as const)
       if (JSON.stringify(next[part]) === JSON.stringify(last[part]))
@@ -340,7 +341,7 @@ function snapshotOf(
   const status = statuses[stored] ?? 'active';
   const error = status === 'error' ? new RemoteError('ALREADY_ENDED', 'the instance has failed') : link.error;
   return {
-    ...link,
+    connection: link.connection,
     value,
     context: context ?? {},
     status,
@@ -350,6 +351,11 @@ function snapshotOf(
     matches: (state) => isWithin(value, state),
     hasTag: (tag: string) => tags.includes(tag),
   } as RemoteSnapshot;
+}
+
+/** Equal for snapshots that a page cannot tell apart. */
+function textOf(snapshot: RemoteSnapshot): string {
+  return JSON.stringify([snapshot, [...snapshot.tags], snapshot.error?.message]);
 }
 
 /** XState's `matchesState`, which would make every page load XState. */

@@ -23,6 +23,7 @@ export function positionOf(id: string): EventPosition {
 }
 
 export function isEarlier(one: string, other: string): boolean {
+  if (one === other) return false;
   const [a, b] = [positionOf(one), positionOf(other)];
   return (a.series - b.series || a.count - b.count) < 0;
 }
