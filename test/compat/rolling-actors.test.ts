@@ -96,3 +96,40 @@ test.skipIf(release === null)(
     expect(await answers).toEqual(methods.map((_, i) => i + 1));
   },
 );
+
+test.skipIf(release === null)('a room keeps its events while an agent of 0.5.0 runs it', async () => {
+  const at = { servers: server().url, fleet: 'rooms' };
+  const { old, oldClient, address, client, untilFormat } = await mixedFleet(at, release);
+  const roomOf = ({ defineActor }: typeof current) =>
+    defineActor('room', {
+      state: () => ({ said: 0 }),
+      methods: {
+        say({ state, caller, emit }, text) {
+          emit?.(`${caller?.user}: ${text}`);
+          return (state.said += 1);
+        },
+      },
+    });
+  const join = async (sdk: typeof current, id: string, more: Partial<current.JoinOptions>) => {
+    const agent = await sdk.joinFleet({ ...address, id, handleSignals: false, ...more });
+    onTestFinished(() => agent.leave());
+    return agent;
+  };
+  const host = (sdk: typeof current, id: string) =>
+    join(sdk, id, { electable: false, tasks: [roomOf(sdk).handle()] });
+  await join(current, 'leader', { settings: { formatDelayMs: 1 } });
+  await untilFormat(FORMAT_LATEST);
+  const room = client.actor(roomOf(current), 'hall');
+  const heard: unknown[] = [];
+  onTestFinished(room.on((event) => heard.push(event), { onMissed: () => heard.push('missed') }));
+
+  const first = await host(current, 'first');
+  expect(await room.call('say', 'one', { as: { user: 'ada' } })).toBe(1);
+  await first.leave();
+  const older = await host(old, 'old');
+  expect(await room.call('say', 'two', { as: { user: 'ada' } })).toBe(2);
+  await older.leave();
+  await host(current, 'last');
+  expect(await oldClient.actor(roomOf(old), 'hall').call('say', 'three')).toBe(3);
+  await expect.poll(() => heard).toEqual(['ada: one', 'undefined: three']);
+});

@@ -123,6 +123,33 @@ describe('a backup', () => {
     },
   );
 
+  test('holds the events of an idle room, and the caller of a call that waits', async () => {
+    const [url, target, dir] = [await newServer(), await newServer(), newFolder()];
+    const room = defineActor('room', {
+      state: () => ({}),
+      methods: { say: ({ caller, emit }, text) => emit(`${caller?.user}: ${text}`) },
+    });
+    const options = { tasks: [room.handle()], settings: { coldAfterMs: 1, warmBytes: 1 } };
+    const [agent, streams] = [await startAgent(url, options), await managerOf(url)];
+    const hall = agent.fleet.actor(room, 'hall');
+    const ids: string[] = [];
+    const stop = hall.on((_, id) => ids.push(id));
+    for (const text of ['one', 'two']) await hall.call('say', text, { as: { user: 'ada' } });
+    await until(async () => (await streams.info(VALUES).catch(() => null))?.state.messages > 0);
+    await until(() => ids.length === 2);
+    stop();
+    await agent.fleet.pause('type:room');
+    await hall.send('say', 'three', { as: { user: 'bob' } });
+    await agent.leave();
+    expect(await backUp(url, dir)).toMatchObject(succeeded);
+    expect(await restore(target, dir)).toMatchObject(succeeded);
+    const { fleet } = await startAgent(target, options);
+    const heard: unknown[] = [];
+    cleanUp(fleet.actor(room, 'hall').on((event) => heard.push(event), { after: ids[0] }));
+    await fleet.resume('type:room');
+    await expect.poll(() => heard).toEqual(['ada: two', 'bob: three']);
+  });
+
   test('is made again if the fleet purges between two streams', async () => {
     const { url, dir, agent, streams, filled } = await filledFleet();
     const proxy = await proxyTo(url);
