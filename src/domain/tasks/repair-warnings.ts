@@ -13,12 +13,13 @@ type Saved = WorkflowState['saved'];
 export function repairWarningsOf(task: Task, discards: Discards): string[] {
   const saved = task.durable?.saved;
   if (saved === undefined) return [];
-  if (discards.fresh === true) {
-    const all = [...saved.values()];
-    return [...warningsOfMessages(task, all), ...warningsOfRequests(task, all)];
-  }
+  if (discards.fresh === true) return warningsOfRepeated(task, [...saved.values()]);
   if (discards.only !== undefined) return warningsOfOnly(task, saved, discards.only);
   return discards.from === undefined ? [] : warningsOfFrom(task, saved, discards);
+}
+
+function warningsOfRepeated(task: Task, forgotten: readonly DurableValue[]): string[] {
+  return [...warningsOfMessages(task, forgotten), ...warningsOfRequests(task, forgotten)];
 }
 
 /** Nothing withdraws a request. One whose answer the task has not read looks undone, but may have taken effect, or may still. */
@@ -84,7 +85,7 @@ function warningsOfFrom(task: Task, saved: Saved, discards: Discards): string[] 
   // The end of a vote is recorded only with the next step's, so its decision may have come long ago.
   const votes = kept.filter((value) => value.kind === 'ask' && isOpenWait(value));
   const repeated = [...saved.values()].filter(({ name }) => forgotten.has(name));
-  const warnings = [...warningsOfMessages(task, repeated), ...warningsOfRequests(task, repeated)];
+  const warnings = warningsOfRepeated(task, repeated);
   if (votes.length > 0)
     warnings.push(
       `these votes began before ${discards.from} ended, so they are not repeated, and keep any decision that has come: ${listOf(votes)}; to forget one, retry from its name`,

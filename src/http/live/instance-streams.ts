@@ -3,7 +3,7 @@
  * client has room for it. So a slow client holds no memory, and delays no other. Streams at the same position share one read.
  */
 import type { FastifyRequest } from 'fastify';
-import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { nameKeyOf } from '../../domain/workflows/names.ts';
 import { eventIdOf, positionOf, type EventPosition } from '../../lib/event-ids.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
@@ -12,7 +12,6 @@ import {
   eventsAfter,
   latestPosition,
   type InstanceAddress,
-  type StoredInstanceRecord,
 } from '../../runtime/reads/index.ts';
 import { decoded, withLargeState } from '../../sdk/client.ts';
 import {
@@ -27,21 +26,11 @@ import { visibleTo } from '../access/write-only.ts';
 import type { Backend } from '../backend.ts';
 import { eventOf } from '../requests/server-sent-events.ts';
 import { shapes } from '../schemas/schemas.ts';
+import { snapshotsOf, snapshotsOfName, type Name, type Unseen } from './snapshot-readers.ts';
 
 interface Reader {
   readonly request: FastifyRequest;
   readonly signal: AbortSignal;
-}
-
-interface Name {
-  readonly type: string;
-  readonly name: string;
-}
-
-/** A snapshot with its position in the log. */
-interface Unseen {
-  readonly snapshot: StoredInstanceRecord;
-  readonly position: number;
 }
 
 /** About as much of an actor's events is written to a client at a time. */
@@ -158,50 +147,6 @@ function changesUntil(signal: AbortSignal): {
   const note = (): void => wake?.();
   signal.addEventListener('abort', note, { once: true });
   return { note, next: () => new Promise((resolve) => (wake = resolve)) };
-}
-
-interface Snapshots {
-  /** Null if there is no new one. */
-  next(): Unseen | null;
-  close(): void;
-}
-
-/** `next` throws `NOT_FOUND` once the task is no longer kept. */
-function snapshotsOf({ instances }: Backend, address: InstanceAddress, onChange: () => void): Snapshots {
-  const watch = instances.watch(address, onChange);
-  let seen: number | null = null;
-  return {
-    next: () => {
-      const { snapshots, position } = watch.after(seen, 0);
-      seen = position;
-      return snapshots[0] === undefined ? null : { snapshot: snapshots[0], position };
-    },
-    close: () => watch.close(),
-  };
-}
-
-/** When a task has ended, it goes on with the next one of the name. The caller must learn by itself that there is one. */
-function snapshotsOfName(backend: Backend, actor: Name, onChange: () => void): Snapshots {
-  let current = snapshotsOf(backend, actor, onChange);
-  /** The id of the task that has ended, or '' if it is no longer kept. */
-  let ended: string | null = null;
-  const next = (): Unseen | null => {
-    if (ended !== null) {
-      if ((backend.queries.namedTask(actor.type, actor.name) ?? ended) === ended) return null;
-      current.close();
-      [current, ended] = [snapshotsOf(backend, actor, onChange), null];
-    }
-    try {
-      const unseen = current.next();
-      if (unseen !== null && isLast(unseen.snapshot)) ended = unseen.snapshot.id;
-      return unseen;
-    } catch (error) {
-      if (problemOf(error).code !== 'NOT_FOUND') throw error;
-      ended = '';
-      return next();
-    }
-  };
-  return { next, close: () => current.close() };
 }
 
 function largeBytesOf({ largeState, largeResult }: InstanceRecord): number {

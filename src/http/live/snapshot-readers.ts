@@ -1,0 +1,64 @@
+/** Readers of an instance's snapshots. Each has only its position, and gives the latest snapshot after it. */
+import { problemOf } from '../../domain/base/errors.ts';
+import type { InstanceAddress, StoredInstanceRecord } from '../../runtime/reads/index.ts';
+import { isLast } from '../../wire/messages/instances.ts';
+import type { Backend } from '../backend.ts';
+
+export interface Name {
+  readonly type: string;
+  readonly name: string;
+}
+
+/** A snapshot with its position in the log. */
+export interface Unseen {
+  readonly snapshot: StoredInstanceRecord;
+  readonly position: number;
+}
+
+interface Snapshots {
+  /** Null if there is no new one. */
+  next(): Unseen | null;
+  close(): void;
+}
+
+/** `next` throws `NOT_FOUND` once the task is no longer kept. */
+export function snapshotsOf(
+  { instances }: Backend,
+  address: InstanceAddress,
+  onChange: () => void,
+): Snapshots {
+  const watch = instances.watch(address, onChange);
+  let seen: number | null = null;
+  return {
+    next: () => {
+      const { snapshots, position } = watch.after(seen, 0);
+      seen = position;
+      return snapshots[0] === undefined ? null : { snapshot: snapshots[0], position };
+    },
+    close: () => watch.close(),
+  };
+}
+
+/** When a task has ended, it goes on with the next one of the name. The caller must learn by itself that there is one. */
+export function snapshotsOfName(backend: Backend, actor: Name, onChange: () => void): Snapshots {
+  let current = snapshotsOf(backend, actor, onChange);
+  /** The id of the task that has ended, or '' if it is no longer kept. */
+  let ended: string | null = null;
+  const next = (): Unseen | null => {
+    if (ended !== null) {
+      if ((backend.queries.namedTask(actor.type, actor.name) ?? ended) === ended) return null;
+      current.close();
+      [current, ended] = [snapshotsOf(backend, actor, onChange), null];
+    }
+    try {
+      const unseen = current.next();
+      if (unseen !== null && isLast(unseen.snapshot)) ended = unseen.snapshot.id;
+      return unseen;
+    } catch (error) {
+      if (problemOf(error).code !== 'NOT_FOUND') throw error;
+      ended = '';
+      return next();
+    }
+  };
+  return { next, close: () => current.close() };
+}
