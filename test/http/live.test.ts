@@ -10,7 +10,11 @@ const open = withSites();
 
 interface Told {
   readonly kind: string;
-  readonly overview?: { readonly sequence: number; readonly work: readonly { readonly type: string }[] };
+  readonly overview?: {
+    readonly at: number;
+    readonly sequence: number;
+    readonly work: readonly { readonly type: string }[];
+  };
 }
 
 async function look({ http }: Site): Promise<{ readonly heard: Told[]; readonly socket: WebSocket }> {
@@ -43,6 +47,11 @@ test('sends the fleet at once and after each change, and only heartbeats while i
     },
     { timeout: PATIENCE_MS },
   );
+  // A page sets its clock by the overview, so a later viewer must not be left with the old one.
+  const latestAt = (told: Told[]): number => told.findLast((each) => !isBeat(each))?.overview?.at ?? 0;
+  const before = latestAt(heard);
+  const later = await look(site);
+  await vi.waitFor(() => expect(latestAt(later.heard)).toBeGreaterThan(before + 1_000), PATIENCE_MS);
 });
 
 test('admits a logged-in browser and refuses a foreign page', async () => {

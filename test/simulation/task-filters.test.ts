@@ -15,6 +15,7 @@ test.each(taskFilterNames)('the filter %s with an unknown value lists and cancel
         onVersion: 7,
         startVersion: 7,
         diverged: true,
+        unread: true,
       } as Record<string, string | number | true>
     )[name] ?? 'unknown';
   expect((await fleet.tasks({ [name]: value })).tasks).toEqual([]);

@@ -2,9 +2,11 @@
 import type { Command } from 'commander';
 import { errorText } from '../../domain/base/error-text.ts';
 import { given } from '../../domain/base/fields.ts';
+import { placesText } from '../../domain/tasks/failure-places.ts';
 import { mapTaskFilters } from '../../domain/tasks/filters.ts';
 import type { FailureFilter, FailureGroup, FailuresView } from '../../index.ts';
 import { counted } from '../../lib/counted.ts';
+import { snakeCase } from '../../lib/snake-case.ts';
 import { shellQuoted, withFleetOption } from '../../lib/suggestions.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
@@ -43,7 +45,7 @@ function failuresText(view: FailuresView, choice: object, fleet: string): Printa
   const suggest = (command: string, { cause }: FailureGroup): string =>
     `${withFleetOption(`conclave ${command}`, fleet)} ${flagsOf({ ...choice, ...timesOf(view), cause })}`;
   const tables = [
-    ...(tasks.length === 0 ? [] : [tableOf(taskTitles, tasks.map(taskRow))]),
+    ...(tasks.length === 0 ? [] : [tasksText(tasks)]),
     ...(calls.length === 0 ? [] : [tableOf(callTitles, calls.map(callRow))]),
   ];
   const [largest] = tasks;
@@ -63,12 +65,20 @@ function failuresText(view: FailuresView, choice: object, fleet: string): Printa
   return paragraphs([...tables, ...example, ...actors, [summaryOf(view), ...advice]]);
 }
 
-const taskTitles = ['cause', 'tasks', 'type', 'first', 'last', 'root cause'];
 const callTitles = ['cause', 'calls', 'not awaited', 'type', 'method', 'first', 'last', 'root cause'];
 const actorTitles = ['task', 'calls', 'not awaited', 'last', 'last call', 'reminder', 'actor'];
 
-function taskRow({ cause, count, type, firstAt, lastAt, rootCause }: FailureGroup): Cell[] {
-  return [cause, count, type, ago(firstAt), ago(lastAt), describeError(rootCause)];
+function tasksText(groups: readonly FailureGroup[]): Printable {
+  const hasPlaces = groups.some((group) => placesText(group) !== null);
+  const rows = groups.map((group): Cell[] => {
+    const { cause, count, type, firstAt, lastAt, rootCause } = group;
+    const place = hasPlaces ? [placesText(group)] : [];
+    return [cause, count, type, ago(firstAt), ago(lastAt), ...place, describeError(rootCause)];
+  });
+  return tableOf(
+    ['cause', 'tasks', 'type', 'first', 'last', ...(hasPlaces ? ['where'] : []), 'root cause'],
+    rows,
+  );
 }
 
 function callRow({ cause, count, rejected, type, firstAt, lastAt, rootCause }: FailureGroup): Cell[] {
@@ -151,6 +161,9 @@ function timesOf({ since, until }: FailuresView): object {
 
 function flagsOf(choice: object): string {
   return Object.entries(choice)
-    .map(([name, value]) => `--${name} ${shellQuoted(String(value))}`)
+    .map(([name, value]) => {
+      const flag = `--${snakeCase(name).replaceAll('_', '-')}`;
+      return value === true ? flag : `${flag} ${shellQuoted(String(value))}`;
+    })
     .join(' ');
 }

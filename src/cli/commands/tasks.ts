@@ -1,5 +1,5 @@
 /** `conclave tasks` lists tasks, and `conclave task` shows one with its attempts and its workflow. */
-import { operationText } from '../../domain/divergence/divergence-text.ts';
+import { isUnreached, operationText } from '../../domain/divergence/divergence-text.ts';
 import { withFleetOption } from '../../lib/suggestions.ts';
 import { taskVersionText, versionCell } from '../../domain/versions/version-text.ts';
 import { runningStepsText } from '../../domain/workflows/running-steps-text.ts';
@@ -52,6 +52,11 @@ const optionalColumns = [
     cell: ({ atSteps = [] }: TaskView): Cell => clipped(atSteps.join(', '), 40),
   },
   {
+    title: 'diverged',
+    isFor: isDiverged,
+    cell: ({ diverged }: TaskView): Cell => diverged && ago(diverged.since),
+  },
+  {
     title: 'not reached',
     isFor: isDiverged,
     cell: ({ diverged }: TaskView): Cell =>
@@ -63,7 +68,14 @@ const optionalColumns = [
     title: 'began instead',
     isFor: isDiverged,
     cell: ({ diverged }: TaskView): Cell =>
-      diverged?.instead ? clipped(operationText(diverged.instead), 40) : null,
+      diverged?.instead
+        ? clipped(isUnreached(diverged) ? operationText(diverged.instead) : diverged.message, 60)
+        : null,
+  },
+  {
+    title: 'unread',
+    isFor: ({ waiting }: TaskView): boolean => (waiting?.unread ?? 0) > 0,
+    cell: ({ waiting }: TaskView): Cell => waiting?.unread,
   },
   {
     title: 'version',
@@ -370,7 +382,7 @@ function divergedFacts({ diverged }: TaskView, now: number): Fact[] {
   if (diverged === undefined) return [];
   const { since, agent, expected, instead, message, offerAt } = diverged;
   const place: Fact[] =
-    expected === null
+    expected === null || !isUnreached(diverged)
       ? []
       : [
           ['not reached', operationText(expected)],

@@ -33,8 +33,10 @@ async function show(
   const summary = await fleet.type(type, { onVersion });
   print(summary, () => [
     ...methodsText(summary, fleet.name),
+    ...blockedText(summary, fleet.name),
     ...stepsText(summary),
     ...versionsText(summary),
+    ...heldText(summary, fleet.name),
   ]);
 }
 
@@ -67,7 +69,40 @@ function methodRow(row: MethodSummary): Cell[] {
   return [method, version, calls, ...rejections, ...times(durationMs), ...latest];
 }
 
-function stepsText({ steps, methods, sampled, unreadable }: TypeSummary): Printable[] {
+function blockedText({ blocked }: TypeSummary, fleet: string): Printable[] {
+  if (blocked === undefined) return [];
+  const rows = blocked.actors.map(({ id, name: actor, call }) => [
+    id,
+    actor,
+    call.number,
+    call.method,
+    ago(call.since),
+    call.waiting,
+  ]);
+  const drop = withFleetOption(
+    '`conclave retry TASK --skip --call N` drops a call and keeps the state',
+    fleet,
+  );
+  return [
+    '',
+    tableOf(['task', 'blocked actor', 'call', 'method', 'began', 'calls behind it'], rows),
+    `${rows.length < blocked.total ? `${rows.length} of ${blocked.total} shown; ` : ''}${drop}`,
+  ];
+}
+
+function heldText({ type, diverged, unread, methods, blocked }: TypeSummary, fleet: string): Printable[] {
+  const list = `${withFleetOption('conclave tasks', fleet)} --type ${shellQuoted(type)}`;
+  const lines = [
+    ...(diverged === undefined ? [] : [`${counted(diverged, 'diverged task')}: ${list} --diverged`]),
+    // The unread messages of an actor are its calls.
+    ...(unread === undefined || (methods ?? blocked) !== undefined
+      ? []
+      : [`${counted(unread, 'waiting task')} with unread messages: ${list} --unread`]),
+  ];
+  return lines.length === 0 ? [] : ['', ...lines];
+}
+
+function stepsText({ steps, methods, blocked, sampled, unreadable }: TypeSummary): Printable[] {
   const lacking =
     unreadable === 0 ? [] : [`${counted(unreadable, 'task')} could not be read from the value stream`];
   // An actor keeps only the steps of its current call.
@@ -85,7 +120,7 @@ function stepsText({ steps, methods, sampled, unreadable }: TypeSummary): Printa
     'p95',
   ];
   return [
-    ...(methods === undefined ? [] : ['']),
+    ...((methods ?? blocked) === undefined ? [] : ['']),
     tableOf(titles, steps.map(stepRow)),
     `tries and durations are of the latest ${counted(sampled, 'task')}`,
     ...lacking,

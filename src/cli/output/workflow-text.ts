@@ -46,7 +46,12 @@ export function workflowText(task: TaskView, family: Family, now: number): Print
 export function blockerFacts(blockers: NonNullable<ExplanationView['blockers']>): Fact[] {
   return blockers.map((each, index): Fact => {
     const who = `${each.type} ${each.name ?? childLabel(each)} (task ${each.id})`;
-    return index === blockers.length - 1 ? ['held up by', `${who}, which ${each.text}`] : ['waits for', who];
+    const isLast = index === blockers.length - 1;
+    // The text of an actor names its call, and the command that drops it.
+    return [
+      isLast ? 'held up by' : 'waits for',
+      isLast || each.call !== undefined ? `${who}, which ${each.text}` : who,
+    ];
   });
 }
 

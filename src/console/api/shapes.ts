@@ -14,6 +14,7 @@ import type {
   LineView,
   RecentView,
   TermView,
+  TypeHistory as TypeHistoryView,
 } from '../../wire/views/history.ts';
 import type { OverviewView } from '../../wire/views/overview.ts';
 import type { ScheduleView } from '../../wire/messages/schedules.ts';
@@ -70,7 +71,18 @@ type RejectedCalls = NonNullable<Json<FailuresView>['groups'][number]['rejected'
 export type Failures = Omit<Json<FailuresView>, 'groups'> & { readonly groups: readonly FailureGroup[] };
 export type TaskType = Renamed<Json<TypeView>, { type: 'task_type' }>;
 export type TaskTypes = Omit<Json<TypesView>, 'types'> & { readonly types: readonly TaskType[] };
-export type TypeSummary = Renamed<Json<TypeSummaryView>, { type: 'task_type' }>;
+export type TypeSummary = Renamed<Omit<Json<TypeSummaryView>, 'blocked'>, { type: 'task_type' }> & {
+  readonly blocked?: {
+    readonly total: number;
+    readonly actors: readonly Renamed<
+      NonNullable<TypeSummaryView['blocked']>['actors'][number],
+      { id: 'task_id' }
+    >[];
+  };
+};
+export type TypeHistory = Omit<Json<TypeHistoryView>, 'busiest'> & {
+  readonly busiest: readonly Renamed<TypeHistoryView['busiest'][number], { id: 'task_id' }>[];
+};
 export type StorageUse = Omit<Json<StorageView>, 'types' | 'largest'> & {
   readonly types: readonly Renamed<Json<StorageView>['types'][number], { type: 'task_type' }>[];
   readonly largest: readonly Renamed<

@@ -41,17 +41,18 @@ export function SelectFilter({ name, of, values, isNamed = false }: Field & { re
   );
 }
 
-export function DivergedFilter() {
-  const chosen = route.value.filter['diverged'] ?? '';
+/** For a filter that is either set or not. `any` and `only` name the two choices. */
+export function FlagFilter({ name, of, any, only }: Record<'name' | 'of' | 'any' | 'only', string>) {
+  const chosen = route.value.filter[of] ?? '';
   return (
     <select
       class={`button choice ${chosen === '' ? '' : 'chosen'}`}
-      aria-label="Divergence"
+      aria-label={name}
       value={chosen}
-      onChange={({ currentTarget }) => narrow({ diverged: currentTarget.value })}
+      onChange={({ currentTarget }) => narrow({ [of]: currentTarget.value })}
     >
-      <option value="">Diverged or not</option>
-      <option value="true">Only diverged</option>
+      <option value="">{any}</option>
+      <option value="true">{only}</option>
     </select>
   );
 }

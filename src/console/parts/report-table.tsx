@@ -7,6 +7,8 @@ export interface ReportColumn<Row> {
   /** Null if the row has nothing to show. */
   readonly cell: (row: Row) => ComponentChildren;
   readonly isText?: true;
+  /** It is left out while no row has anything to show in it. */
+  readonly isOptional?: true;
 }
 
 interface Props<Row> {
@@ -20,7 +22,10 @@ interface Props<Row> {
   readonly empty?: string;
 }
 
-export function ReportTable<Row>({ title, note, control, columns, rows, keyOf, empty }: Props<Row>) {
+export function ReportTable<Row>({ title, note, control, columns: all, rows, keyOf, empty }: Props<Row>) {
+  const columns = all.filter(
+    ({ isOptional, cell }) => isOptional !== true || rows.some((row) => cell(row) !== null),
+  );
   const classOf = ({ isText }: ReportColumn<Row>): string => (isText === true ? 'words' : 'num');
   return (
     <section aria-label={title}>

@@ -13,11 +13,16 @@ export function operationText({ kind, name }: NamedOperation): string {
   return kind === undefined ? name : `${kind} ${name}`;
 }
 
+/** False if the replay did begin the expected operation, and only the message says how that differs from its record. */
+export function isUnreached({ expected = null, instead = null }: Omit<Departure, 'message'>): boolean {
+  return expected !== null && (instead === null || operationText(instead) !== operationText(expected));
+}
+
 /** Where the replay left the records. */
 export function departureText({ message, expected = null, instead = null }: Departure): string {
   if (expected === null) return message;
-  if (instead !== null && operationText(instead) === operationText(expected))
-    return `${operationText(expected)} no longer matches its record`;
+  if (!isUnreached({ expected, instead }))
+    return `${operationText(expected)} no longer matches its record: ${message}`;
   const rest = instead === null ? 'the handler ended or stalled' : `${operationText(instead)} began instead`;
   return `the replay did not reach ${operationText(expected)}: ${rest}`;
 }

@@ -2,7 +2,7 @@
  * The filters that select tasks, in lists and in bulk changes. A row here is the whole definition: the wire schemas, the flags, the
  * HTTP parameters, the MCP tool and the console's URL follow from it. A filter cannot exist without its `matches`.
  */
-import { isDiverged } from '../workflows/workflow-state.ts';
+import { isDiverged, waitsWithUnread } from '../workflows/workflow-state.ts';
 import { currentAttempt, type Task } from '../base/state.ts';
 import { isInGroupScope } from '../limits/scopes.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
@@ -59,6 +59,8 @@ export interface TaskChoice {
   readonly enteredBefore?: string | number | undefined;
   /** The task cannot follow its code, and waits for other code. With this filter, a bulk retry takes these tasks instead of failed ones. */
   readonly diverged?: true | undefined;
+  /** The task is suspended or diverged, and has not read a message that it was sent. For an actor, that is a call which has not ended. */
+  readonly unread?: true | undefined;
 }
 
 export type TaskFilterName = keyof TaskChoice;
@@ -236,13 +238,19 @@ const taskFilters: Rows = {
     help: 'that cannot follow their code, and wait for other code',
     matches: isDiverged,
   },
+  unread: {
+    value: 'flag',
+    placeholder: '',
+    help: 'that are suspended or diverged, and hold a message that they have not read',
+    matches: waitsWithUnread,
+  },
 };
 
 export const taskFilterNames = Object.keys(taskFilters) as readonly TaskFilterName[];
 
 export const versionFilters = ['onVersion', 'startVersion'] as const;
 /** The filters whose index is built only once it is asked for, by examining every task. */
-export const detailFilters = ['step', ...versionFilters] as const;
+export const detailFilters = ['step', 'unread', ...versionFilters] as const;
 
 export function needsDetails(choice: TaskChoice): boolean {
   return detailFilters.some((name) => choice[name] !== undefined);

@@ -262,6 +262,14 @@ export function unreadOf(durable: WorkflowState | undefined): number {
   return durable === undefined ? 0 : durable.sent + durable.passedOn;
 }
 
+/** A diverged task counts also while an agent tries it, so that it does not come and go in a list. */
+export function waitsWithUnread(task: {
+  readonly status: string;
+  readonly durable?: WorkflowState;
+}): boolean {
+  return (task.status === 'suspended' || isDiverged(task)) && (task.durable?.sent ?? 0) > 0;
+}
+
 /** Bytes of the values in a message. */
 export function contentBytes(message: StoredMessage): number {
   if (message.kind === 'sent')

@@ -10,8 +10,11 @@ import { closeCodes, Peer, type Socket } from '../sockets/sockets.ts';
 export interface DigestOptions {
   readonly clock: Clock;
   readonly log: Log;
-  /** Returns the JSON message to send: the same text if nothing has changed, or null if there is nothing to show yet. */
-  readonly make: () => string | null;
+  /**
+   * Returns the JSON message to send: the same text if nothing has changed, or null if there is nothing to show yet. `hasNewViewer`: a
+   * viewer has come since the last message was made.
+   */
+  readonly make: (hasNewViewer: boolean) => string | null;
 }
 
 const DIGEST_INTERVAL_MS = 250;
@@ -38,6 +41,7 @@ export class Digest {
   #latest: string | null = null;
   readonly #timer: Timeout;
   #isClosed = false;
+  #hasNewViewer = false;
 
   constructor(options: DigestOptions) {
     this.#options = options;
@@ -61,6 +65,7 @@ export class Digest {
     }
     const viewer: Viewer = { socket, peer, seen: null, publishedAt: -Infinity, pingedAt: clock.now() };
     this.#viewers.add(viewer);
+    this.#hasNewViewer = true;
     socket.once('close', () => {
       this.#viewers.delete(viewer);
       if (this.#viewers.size === 0) this.#rest();
@@ -78,7 +83,8 @@ export class Digest {
     const { clock, log, make } = this.#options;
     const startedAt = clock.now();
     try {
-      this.#latest = make();
+      this.#latest = make(this.#hasNewViewer);
+      if (this.#latest !== null) this.#hasNewViewer = false;
     } catch (error) {
       log.error({ err: error }, 'cannot compute the live view');
       this.#end(closeCodes.internal, 'cannot compute the live view');

@@ -6,7 +6,7 @@ import type { Clock } from '../../ports.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import type { ReadReplica } from '../../runtime/reads/index.ts';
 import type { OverviewView } from '../../wire/views/overview.ts';
-import { Digest } from './digest.ts';
+import { Digest, type DigestOptions } from './digest.ts';
 import { shapes } from '../schemas/schemas.ts';
 import type { SocketRoute } from '../sockets/sockets.ts';
 
@@ -31,15 +31,18 @@ export function overviewRoute(options: LiveOptions): SocketRoute {
   };
 }
 
-/** The returned function gives the same text until something other than an age changes. */
-function overviewMaker(readReplica: ReadReplica): () => string | null {
+/**
+ * The returned function gives the same text until something other than an age changes. A viewer sets its clock by the overview's time, so
+ * a new viewer needs a new text.
+ */
+function overviewMaker(readReplica: ReadReplica): DigestOptions['make'] {
   let shown = '';
   let text: string | null = null;
-  return () => {
+  return (hasNewViewer) => {
     if (!readReplica.isCaughtUp) return null;
     const overview = readReplica.queries.overview();
     const now = JSON.stringify(withoutAges(overview));
-    if (now === shown) return text;
+    if (now === shown && !hasNewViewer) return text;
     shown = now;
     text = JSON.stringify({ kind: 'overview', overview: shapes.overview.outward(overview) });
     return text;

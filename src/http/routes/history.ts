@@ -1,6 +1,7 @@
 /** Routes for a summary of a time span and for ledger entries as text. The other read routes serve historical state. */
 import type { FastifyInstance } from 'fastify';
 import { STEPS, STEPS_MAX } from '../../runtime/reads/index.ts';
+import { TypeName } from '../../wire/messages/fields.ts';
 import type { Backend } from '../backend.ts';
 import { atParameter, timeOf, timeParameter } from '../schemas/moment-query.ts';
 import { answers, ref } from '../schemas/openapi.ts';
@@ -21,6 +22,7 @@ const spanQuery = someOf({
     maximum: STEPS_MAX,
     description: `maximum number of steps; default ${STEPS}`,
   },
+  type: { ...(TypeName as object), description: 'also summarise this task type, as `of_type`' },
 });
 
 const entriesQuery = someOf({
@@ -48,7 +50,14 @@ export function addHistoryRoutes(app: FastifyInstance, backend: Backend): void {
 }
 
 function addHistory(app: FastifyInstance, { reads, past }: Backend): void {
-  app.get<{ Querystring: { readonly from?: string; readonly to?: string; readonly steps?: number } }>(
+  app.get<{
+    Querystring: {
+      readonly from?: string;
+      readonly to?: string;
+      readonly steps?: number;
+      readonly type?: string;
+    };
+  }>(
     '/coordination/history',
     reading(reads, {
       operationId: 'getHistory',
@@ -61,12 +70,13 @@ function addHistory(app: FastifyInstance, { reads, past }: Backend): void {
       refusals: [],
     }),
     async (request, reply) => {
-      const { from, to, steps } = request.query;
+      const { from, to, steps, type } = request.query;
       const { asOf: asked } = reads;
       const history = await past.history({
         ...(from === undefined ? {} : { from: timeOf('from', from) }),
         ...(to === undefined ? {} : { to: timeOf('to', to) }),
         ...(steps === undefined ? {} : { steps }),
+        ...(type === undefined ? {} : { type }),
       });
       return reads.answer(reply, shapes.history.outward(history), asked);
     },

@@ -6,6 +6,7 @@ import { LowerSchema } from '../../wire/messages/admin.ts';
 import { mapTaskFilters } from '../../domain/tasks/filters.ts';
 import { BlockerSchema, ExplanationViewSchema } from '../../wire/views/explanation.ts';
 import {
+  BusyActorSchema,
   EntryViewSchema,
   EventHistoryViewSchema,
   HistoryViewSchema,
@@ -42,7 +43,7 @@ import { LimitSchema, LimitsViewSchema } from '../../wire/messages/limits.ts';
 import { ScheduleSchema, ScheduleViewSchema } from '../../wire/messages/schedules.ts';
 import { HistoryEntrySchema, InstanceHistorySchema } from '../../wire/messages/instance-history.ts';
 import { StorageViewSchema, TaskStorageSchema, TypeStorageSchema } from '../../wire/views/storage.ts';
-import { TypeSummarySchema } from '../../wire/views/type-summary.ts';
+import { BlockedActorSchema, TypeSummarySchema } from '../../wire/views/type-summary.ts';
 
 export const says = (description: string): Difference => ({ description });
 
@@ -205,6 +206,8 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [TaskTokenSchema.properties.start, { payload: says('input for the handler: any JSON') }],
   [InstanceViewSchema, { id: { name: 'task_id' }, error: says('why it failed; only of a failed instance') }],
   [RejectedActorSchema, { id: { name: 'task_id' } }],
+  [BlockedActorSchema, { id: { name: 'task_id' } }],
+  [BusyActorSchema, { id: { name: 'task_id' } }],
   [ReceiptSchema, { id: { name: 'task_id' } }],
   [ExplanationViewSchema, { id: { name: 'task_id' } }],
   [BlockerSchema, { id: { name: 'task_id' }, type: { name: 'task_type' } }],

@@ -59,6 +59,7 @@ import { keyOfProposal } from './indexes/proposal-list.ts';
 import { shownTask, tasksPage } from './views/task-pages.ts';
 import type { TypeSummary, TypeSummaryQuery } from '../../wire/views/type-summary.ts';
 import { tasksInSteps } from '../heartbeats/progress.ts';
+import { blockedSummary } from './statistics/blocked-actors.ts';
 import { methodSummaries } from './statistics/method-summaries.ts';
 import { stepSummaries } from './statistics/step-summaries.ts';
 import { versionSummaries } from './statistics/version-summaries.ts';
@@ -201,11 +202,16 @@ export class Queries {
     const { type } = query;
     const source = { catalog: this.#catalogNow(), cold: this.cold };
     const methods = methodSummaries(source.catalog.state, query, this.#source.ledgerNow());
+    const diverged = source.catalog.count({ type, diverged: true });
+    const unread = source.catalog.count({ type, unread: true });
     const summary = {
       type,
       total: source.catalog.count({ type }),
+      ...(diverged > 0 && { diverged }),
+      ...(unread > 0 && { unread }),
       ...stepSummaries(source, query),
       ...(methods.length > 0 && { methods }),
+      ...blockedSummary(source.catalog, type, this.#source.ledgerNow()),
       ...versionSummaries(source, type, this.#everybody()),
     };
     return summary.total + summary.versionsTotal === 0 ? null : summary;

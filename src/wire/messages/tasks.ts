@@ -32,6 +32,7 @@ export const taskChoice = {
   onVersion: Type.Optional(Version),
   startVersion: Type.Optional(Version),
   diverged: Type.Optional(Type.Literal(true)),
+  unread: Type.Optional(Type.Literal(true)),
 };
 /** Fields that select tasks. */
 const taskFilter = {

@@ -74,6 +74,14 @@ const HoldSchema = Closed({
   ),
 });
 
+export const BlockingCallSchema = Described('the call that an actor is in', {
+  number: Count('its number, which `retry` takes as `call` to drop it'),
+  method: Nullable(Type.String(), 'the method that it names'),
+  since: Time('when it began'),
+  waiting: Count('calls that wait behind it'),
+});
+export type BlockingCall = Shown<typeof BlockingCallSchema>;
+
 export const BlockerSchema = Closed({
   id: Text('id of the task'),
   type: Text('task type'),
@@ -81,6 +89,7 @@ export const BlockerSchema = Closed({
   key: Text('the name under which the task before it waits for it'),
   status: words(taskStatuses, 'task status'),
   text: Text('one sentence that explains the status'),
+  call: Type.Optional(BlockingCallSchema),
 });
 
 export const ExplanationViewSchema = Closed({

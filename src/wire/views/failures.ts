@@ -52,6 +52,16 @@ const RejectedCallsSchema = Described('only in a group of rejected calls, which 
   ),
 });
 
+/** The latest failed tasks of a group whose steps and versions are counted. */
+export const PLACES_SAMPLE = 250;
+export const PLACES_MAX = 5;
+
+const PlaceSchema = Closed({
+  step: Nullable(Type.String(), 'the step that failed, with # for each number or id; null if no step did'),
+  version: Nullable(Type.Integer(), 'the version that ran the tasks; null if none did'),
+  count: Count('how many of those tasks failed there'),
+});
+
 export const FailureGroupSchema = Closed({
   cause: Text('id of the group; as the filter `cause`, it selects these tasks or calls'),
   type: Text('task type'),
@@ -61,6 +71,14 @@ export const FailureGroupSchema = Closed({
   lastAt: Time('when the latest of them failed'),
   /** The latest of them, with only its last attempt. For calls it is their actor, and `error` is that of its rejection. */
   example: TaskViewSchema,
+  places: Type.Optional(
+    Type.Array(
+      PlaceSchema,
+      described(
+        `only of failed tasks: where the latest ${PLACES_SAMPLE} failed; the ${PLACES_MAX} most frequent, in that order`,
+      ),
+    ),
+  ),
   rejected: Type.Optional(RejectedCallsSchema),
 });
 export type FailureGroup = Shown<typeof FailureGroupSchema>;

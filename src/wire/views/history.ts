@@ -129,10 +129,46 @@ export type EventHistoryView = Shown<typeof EventHistoryViewSchema>;
 
 const PlaceSchema = Closed({ sequence: Count('ledger sequence'), at: Time('when it was written') });
 
+export const BUSIEST_MAX = 5;
+
+export const BusyActorSchema = Closed({
+  id: Text("id of the actor's task"),
+  name: Nullable(Type.String(), 'its name'),
+  calls: Count(
+    'calls that it has ended; may be too low if over 500 actors of the type were called within five minutes',
+  ),
+});
+
+const perStep = (what: string) => Type.Array(Type.Integer(), described(`for each step: ${what}`));
+
+const TypeHistorySchema = Described(
+  'the task type that was asked for, counted by the minute for the last day; absent if 200 other types take the room',
+  {
+    completed: perStep('tasks that completed'),
+    failed: perStep('tasks that failed, even if they were retried later'),
+    calls: perStep('calls that its actors ended'),
+    rejected: perStep('how many of those calls were rejected'),
+    deployments: Type.Array(
+      Closed({
+        version: Count('the new version'),
+        previousVersion: Count('the version before; higher after a rollback'),
+        at: Time('when an agent with the new version took its first task'),
+      }),
+      described('its changes of version in the range, oldest first'),
+    ),
+    busiest: Type.Array(
+      BusyActorSchema,
+      described(`the ${BUSIEST_MAX} actors with the most calls in the last hour, the busiest first`),
+    ),
+  },
+);
+export type TypeHistory = Shown<typeof TypeHistorySchema>;
+
 export const HistoryViewSchema = Described('summary of a time range', {
   from: Time('start of the first step'),
   stepMs: Count('length of a step, milliseconds'),
   figures: FiguresSchema,
+  ofType: Type.Optional(TypeHistorySchema),
   terms: Type.Array(TermViewSchema, described('terms that overlap the range, oldest first')),
   moments: Type.Array(LineSchema, described('notable events in the range, oldest first, at most 200')),
   downtime: DowntimeSchema,

@@ -1,6 +1,7 @@
 /** Schemas of the `type` operation: the steps, the methods and the versions of one task type. */
 import { TypeName, Version } from '../messages/fields.ts';
 import { Type, type Static } from '../validation/schema.ts';
+import { BlockingCallSchema } from './explanation.ts';
 import { Quantiles } from './task-types.ts';
 import { Closed, Count, described, Described, Flag, Nullable, Text, Time, type Shown } from './views.ts';
 import { UNKNOWN_METHOD } from '../../domain/base/ended-calls.ts';
@@ -13,6 +14,10 @@ export const VERSION_ROWS_MAX = 10;
 export const STEP_SAMPLE = 250;
 /** The latest ended tasks of each version that are measured. */
 export const VERSION_SAMPLE = 100;
+
+export const BLOCKED_ROWS_MAX = 10;
+/** An actor is listed as blocked once a call has waited this long for its current one. */
+export const BLOCKED_MS = 1_000;
 
 export const TypeSummaryQuerySchema = Closed({
   summary: Type.Literal(true),
@@ -66,6 +71,12 @@ const MethodSummarySchema = Closed({
 });
 export type MethodSummary = Shown<typeof MethodSummarySchema>;
 
+export const BlockedActorSchema = Closed({
+  id: Text("id of the actor's task"),
+  name: Nullable(Type.String(), 'its name'),
+  call: BlockingCallSchema,
+});
+
 const VersionSummarySchema = Closed({
   version: Count('a version of the type'),
   agents: Count('present agents that have it, according to their heartbeats'),
@@ -92,9 +103,11 @@ export type VersionSummary = Shown<typeof VersionSummarySchema>;
 export const TypeSummarySchema = Described('the steps, the methods and the versions of one task type', {
   type: Text('task type'),
   total: Count('its retained tasks'),
+  diverged: Type.Optional(Count('how many of them the filter `diverged` selects; absent if none')),
+  unread: Type.Optional(Count('how many of them the filter `unread` selects; absent if none')),
   steps: Type.Array(
     StepSummarySchema,
-    described(`roughly in the order of the code; at most ${STEP_ROWS_MAX} have a name`),
+    described(`in the order in which the sampled tasks took them; at most ${STEP_ROWS_MAX} have a name`),
   ),
   sampled: Count(
     `tasks in the sample: up to ${STEP_SAMPLE} open ones and as many that completed or failed, the latest submitted`,
@@ -106,6 +119,15 @@ export const TypeSummarySchema = Described('the steps, the methods and the versi
       described(
         'the called methods of an actor, highest version first, then by name; absent if no call is counted',
       ),
+    ),
+  ),
+  blocked: Type.Optional(
+    Described(
+      'the actors in which a call has waited a second for the current one; absent if there are none',
+      {
+        total: Count('their number, among the 1,000 of the type that have been blocked longest'),
+        actors: Type.Array(BlockedActorSchema, described(`up to ${BLOCKED_ROWS_MAX}, the oldest call first`)),
+      },
     ),
   ),
   versions: Type.Array(

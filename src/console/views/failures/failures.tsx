@@ -1,4 +1,5 @@
 /** The failures view: failed tasks and rejected calls, grouped by type and root cause, with one group's example beside the list. */
+import { placesText } from '../../../domain/tasks/failure-places.ts';
 import type { FailureGroup, Failures as Found } from '../../api/shapes.ts';
 import { CodeFilter, LinkedFilters, SelectFilter, TimeFilter } from '../../parts/filter-fields.tsx';
 import { Search } from '../../parts/filters.tsx';
@@ -163,6 +164,7 @@ function Group({ group, filter }: { readonly group: FailureGroup; readonly filte
   const now = shownAt.value;
   const [first, last] = [clock(firstAt, now), clock(lastAt, now)];
   const isOpen = route.value.id === cause;
+  const places = placesText(group);
   return (
     <li class={isOpen ? 'open' : undefined}>
       <a
@@ -175,6 +177,7 @@ function Group({ group, filter }: { readonly group: FailureGroup; readonly filte
         </span>
         <small>
           {nameOf(root) !== '' && <code>{nameOf(root)}</code>}
+          {places !== null && <span>{places}</span>}
           {rejected !== undefined && <span>{rejectedText(group.count, rejected.unawaited)}</span>}
           <span>{group.count === 1 ? `at ${last}` : `first ${first}, last ${last}`}</span>
         </small>

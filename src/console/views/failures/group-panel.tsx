@@ -1,4 +1,5 @@
 /** The panel of a failure group: its latest task as an example, with stack and log. */
+import { placesText } from '../../../domain/tasks/failure-places.ts';
 import { mapTaskFilters } from '../../../domain/tasks/filters.ts';
 import { renameKeys, snakeCase } from '../../../lib/snake-case.ts';
 import type { Query } from '../../api/request.ts';
@@ -126,6 +127,7 @@ export function queryOf(filter: Filter): Query {
 function TasksPanel({ group, filter }: Props) {
   const { cause, task_type: type, example } = group;
   const now = shownAt.value;
+  const places = placesText(group);
   const scope = `type:${type}`;
   const isPaused = overview.value?.status.pauses.some(({ name }) => name === scope) === true;
   const list = hrefOf({ view: 'tasks', filter: { ...filter, status: 'failed', cause } });
@@ -137,6 +139,7 @@ function TasksPanel({ group, filter }: Props) {
           {plural(group.count, 'failed task')}
         </a>
       }
+      footer={places !== null && <p class="message">Where: {places}</p>}
       actions={
         <>
           <PauseButton name={scope} isPaused={isPaused} />

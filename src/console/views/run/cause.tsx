@@ -1,9 +1,10 @@
 /** Why a run is where it is: the failure that ended it, or what it waits for, followed down to the descendant that is the cause. */
+import { callLabel } from '../../../domain/workflows/current-call.ts';
 import { childLabel } from '../../../domain/workflows/workflow-outline.ts';
 import type { Explanation, Task, Workflow } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
-import { clock, count, duration } from '../../parts/wording.ts';
+import { clock, count, duration, plural } from '../../parts/wording.ts';
 import { useFetched } from '../../state/fetched.ts';
 import { hrefOf } from '../../state/route.ts';
 import { shownAt, time } from '../../state/shown.ts';
@@ -116,19 +117,27 @@ function Blockers({ of }: { readonly of: Chain }) {
       <li>
         <Icon of="pending" />{' '}
         <span>
-          {of.map(({ task_id: id, task_type: type, name, key }, index) => (
+          {of.map(({ task_id: id, task_type: type, name, key, call }, index) => (
             <>
               {index > 0 && ' › '}
               <a class="accent" href={taskHref(id)}>
                 {name === null && childLabel({ key, type }) === type
                   ? type
                   : `${type} ${name ?? childLabel({ key, type })}`}
+                {call !== undefined && `, ${callLabel({ number: call.number, type: call.method })}`}
               </a>
+              {call !== undefined && (
+                <span class="dim">
+                  {' '}
+                  (begun {duration(Math.max(0, shownAt.value - call.since), true)} ago
+                  {call.waiting > 0 && `, ${plural(call.waiting, 'call')} behind it`})
+                </span>
+              )}
             </>
           ))}
           {vote === null ? (
             <>
-              , which is <Sentence text={sentenceOf(last.status, last.text)} />
+              , which is <Sentence text={sentenceOf(last.status, withoutCall(last.text))} />
             </>
           ) : (
             ', which waits for:'
@@ -138,6 +147,11 @@ function Blockers({ of }: { readonly of: Chain }) {
       {vote !== null && <Vote of={vote} />}
     </>
   );
+}
+
+/** The link names the call, and the actor's page has the button that drops it. */
+function withoutCall(text: string): string {
+  return text.split('; it has been in call ')[0] ?? text;
 }
 
 /** The agents' obstacles for the descendant that holds the run up, if it has no agent. */

@@ -1,5 +1,5 @@
 /** Where a task has left its records, and what lets it go on. */
-import { operationText } from '../../../domain/divergence/divergence-text.ts';
+import { isUnreached, operationText } from '../../../domain/divergence/divergence-text.ts';
 import { withFleetOption } from '../../../lib/suggestions.ts';
 import type { Task } from '../../api/shapes.ts';
 import { Sentence } from '../../parts/sentence.tsx';
@@ -20,7 +20,7 @@ export function Diverged({ run, of }: { readonly run: RunTree; readonly of: NonN
           <span>since {clock(since, now)}</span>
         </header>
         <dl>
-          {expected !== null && (
+          {expected !== null && isUnreached(of) && (
             <>
               <dt>Not reached</dt>
               <dd class="bad">{operationText(expected)}</dd>

@@ -91,7 +91,7 @@ export function rowsOf(run: RunTree, view: View): RunRow[] {
     key,
     label: name ?? type,
     kind: name === undefined ? '' : type,
-    note: wordOf(status),
+    note: run.task.diverged === undefined ? wordOf(status) : 'diverged',
     state,
   };
   add({ ...root, from, to: to ?? view.now, workFrom: null, run, subject: { kind: 'run' } }, 0);

@@ -7,11 +7,12 @@ import { Json } from '../../parts/json.tsx';
 import { Nothing } from '../../parts/nothing.tsx';
 import { useFetched } from '../../state/fetched.ts';
 import { useKeys } from '../../state/keys.ts';
-import { go, route } from '../../state/route.ts';
+import { go, hrefOf, route } from '../../state/route.ts';
 import { shownAt } from '../../state/shown.ts';
 import { CallForm } from '../actor/call-form.tsx';
 import { CallHistory, CurrentCall, Reminders, WaitingCalls } from '../actor/call-lists.tsx';
 import { currentCallOf, isActor, runOfCall } from '../actor/calls.ts';
+import { RejectedCalls } from '../actor/rejections.tsx';
 import { useLast } from '../machines/last.ts';
 import { instanceHref } from '../machines/route-id.ts';
 import { Chances } from '../tasks/chances.tsx';
@@ -80,6 +81,7 @@ export function RunPage({ id }: { readonly id: string }) {
         <Heading run={run} why={why} problem={problem} />
         <div class="beside">
           {call !== undefined && <CurrentCall run={run} call={call} />}
+          {isActor(task) && <RejectedCalls task={task} />}
           {task.status === 'failed' && <Failed run={run} rows={rows} />}
           {task.diverged !== undefined && <Diverged run={run} of={task.diverged} />}
           {task.status === 'suspended' && task.diverged === undefined && rows.length > 0 && (
@@ -134,6 +136,9 @@ function Back() {
   );
 }
 
+/** These facts say nothing about an actor's calls. */
+const notOfActors: ReadonlySet<string> = new Set(['Queue time', 'Statechart']);
+
 function Heading(props: {
   readonly run: RunTree;
   readonly why: Explanation | null;
@@ -152,7 +157,10 @@ function Heading(props: {
               task.task_type
             ) : (
               <>
-                <span class="dim">{task.task_type}</span> {name}
+                <a class="dim" href={hrefOf({ view: 'types', id: task.task_type })}>
+                  {task.task_type}
+                </a>{' '}
+                {name}
               </>
             )}
             {isActor(task) && <small class="kind-of-run">actor</small>}
@@ -172,7 +180,7 @@ function Heading(props: {
       </div>
       <dl class="run-facts">
         {factsOf(task)
-          .filter(([label]) => label !== 'Name')
+          .filter(([label]) => label !== 'Name' && !(isActor(task) && notOfActors.has(label)))
           .map(([label, value]) => (
             <div key={label}>
               <dt>{label}</dt>

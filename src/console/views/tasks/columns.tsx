@@ -32,6 +32,7 @@ interface Shape {
   readonly hasVersions: boolean;
   readonly hasGroups: boolean;
   readonly hasPriorities: boolean;
+  readonly hasRunTimes: boolean;
   /** No panel is beside it. */
   readonly isWide: boolean;
 }
@@ -46,6 +47,7 @@ export function useColumns(rows: readonly Task[], key: string, isWide: boolean):
       hasVersions: false,
       hasGroups: false,
       hasPriorities: false,
+      hasRunTimes: false,
     }),
     [key],
   );
@@ -55,11 +57,12 @@ export function useColumns(rows: readonly Task[], key: string, isWide: boolean):
   seen.hasVersions ||= rows.some(({ version }) => version !== undefined);
   seen.hasGroups ||= rows.some(({ group }) => group !== undefined);
   seen.hasPriorities ||= rows.some(({ priority }) => priority !== rows[0]?.priority);
+  seen.hasRunTimes ||= rows.some(({ run_ms: ms }) => ms !== undefined);
   return useMemo(() => columnsOf({ ...seen, isWide }), [...Object.values(seen), isWide]);
 }
 
 function columnsOf(shape: Shape): readonly Column<Task>[] {
-  const { hasRuns, hasStates, hasSteps, hasVersions, hasGroups, hasPriorities, isWide } = shape;
+  const { hasRuns, hasStates, hasSteps, hasVersions, hasGroups, hasPriorities, hasRunTimes, isWide } = shape;
   const all: readonly (Column<Task> | false)[] = [
     { area: 'status', head: 'Status', width: 152, cell: (task) => <Standing task={task} /> },
     { area: 'type', head: 'Type', width: 120, cell: (task) => <TypeName task={task} /> },
@@ -103,8 +106,16 @@ function columnsOf(shape: Shape): readonly Column<Task>[] {
       isNumber: true,
       cell: ({ submitted_at: at }) => <Age at={at} />,
     },
-    isWide && { head: 'Waited', width: 80, isNumber: true, cell: ({ waiting_ms: ms }) => durationText(ms) },
-    isWide && { head: 'Ran', width: 96, isNumber: true, cell: ({ run_ms: ms }) => durationText(ms) },
+    // Runs are followed by their time in a state, and their reasons need the room.
+    isWide &&
+      !hasRuns && {
+        head: 'Waited',
+        width: 80,
+        isNumber: true,
+        cell: ({ waiting_ms: ms }) => durationText(ms),
+      },
+    isWide &&
+      hasRunTimes && { head: 'Ran', width: 96, isNumber: true, cell: ({ run_ms: ms }) => durationText(ms) },
   ];
   return all.filter((column) => column !== false);
 }
@@ -155,7 +166,7 @@ function Reason({ task }: Props) {
   );
   return (
     <>
-      {text}
+      <span title={text}>{text}</span>
       {status === 'running' && progress !== null && <Share of={progress.share} />}
     </>
   );

@@ -4,7 +4,7 @@ import { read } from '../../api/request.ts';
 import type { Agent, Page, Statechart, TypeSummary } from '../../api/shapes.ts';
 import {
   CodeFilter,
-  DivergedFilter,
+  FlagFilter,
   LinkedFilters,
   SelectFilter,
   StayFilter,
@@ -29,9 +29,11 @@ interface Props {
   readonly codes: readonly string[];
   /** The list shows a diverged task. */
   readonly hasDiverged: boolean;
+  /** The list shows a suspended task with an unread message. */
+  readonly hasUnread: boolean;
 }
 
-export function Filters({ byStatus, byType, total, groups, tags, codes, hasDiverged }: Props) {
+export function Filters({ byStatus, byType, total, groups, tags, codes, hasDiverged, hasUnread }: Props) {
   const { filter } = route.value;
   const crew = useCrew();
   const states = useStates(filter['type']);
@@ -66,7 +68,12 @@ export function Filters({ byStatus, byType, total, groups, tags, codes, hasDiver
         {tags.length > 0 && filter['tag'] === undefined && (
           <TextFilter name="Tag" of="tag" values={tags} hint="A whole tag, such as customer:42" />
         )}
-        {(hasDiverged || filter['diverged'] !== undefined) && <DivergedFilter />}
+        {(hasDiverged || filter['diverged'] !== undefined) && (
+          <FlagFilter name="Divergence" of="diverged" any="Diverged or not" only="Only diverged" />
+        )}
+        {(hasUnread || filter['unread'] !== undefined) && (
+          <FlagFilter name="Unread messages" of="unread" any="Any messages" only="With unread messages" />
+        )}
         {(filter['status'] === 'failed' || filter['code'] !== undefined) && <CodeFilter values={codes} />}
         <LinkedFilters
           names={{

@@ -2,7 +2,7 @@
 import { departureText } from '../../../domain/divergence/divergence-text.ts';
 import { errorText } from '../../../domain/base/error-text.ts';
 import type { Limit, Overview, Task, Status } from '../../api/shapes.ts';
-import { clock, count, duration } from '../../parts/wording.ts';
+import { clock, count, duration, plural } from '../../parts/wording.ts';
 import { countedScopeOf, scopesOf } from '../../../domain/limits/scopes.ts';
 
 const glyphs = {
@@ -49,7 +49,8 @@ interface FleetFacts {
 
 export function reasonOf(task: Task, facts: FleetFacts): string {
   const { overview, now } = facts;
-  if (task.diverged !== undefined) return departureText(task.diverged);
+  if (task.diverged !== undefined)
+    return `since ${clock(task.diverged.since, now)}, ${departureText(task.diverged)}`;
   const lifetime = lifetimeText(task, now);
   if (lifetime !== null) return lifetime;
   switch (task.status) {
@@ -77,10 +78,11 @@ export function lifetimeText({ cleanup, successor, diverged }: Task, now: number
 }
 
 function suspendedText({ waiting }: Task, now: number): string {
-  const { note = null, states = [], wake_at: wakeAt = null } = waiting ?? {};
+  const { note = null, states = [], wake_at: wakeAt = null, unread = 0, actor } = waiting ?? {};
   const until = wakeAt === null ? '' : `until ${clock(wakeAt, now)}`;
+  const held = unread === 0 ? '' : plural(unread, actor === undefined ? 'unread message' : 'open call');
   // An instance's note repeats its states, which have a column of their own.
-  return [states.length > 0 ? '' : (note ?? ''), until].filter((part) => part !== '').join(', ');
+  return [held, states.length > 0 ? '' : (note ?? ''), until].filter((part) => part !== '').join(', ');
 }
 
 function pendingText(task: Task, { overview, limits = [], now }: FleetFacts): string {

@@ -49,6 +49,7 @@ function TaskList({ onRun }: { readonly onRun: (id: string) => void }) {
           byType={statistics?.by_type ?? nothing}
           total={total}
           hasDiverged={rows.some(({ diverged }) => diverged !== undefined)}
+          hasUnread={rows.some(({ status, waiting }) => status === 'suspended' && (waiting?.unread ?? 0) > 0)}
           groups={[...new Set(rows.flatMap(({ group }) => group ?? []))]}
           tags={[...new Set(rows.flatMap(tagsIn))]}
           codes={[...new Set(rows.flatMap(({ error }) => (error === undefined ? [] : codesOf(error))))]}

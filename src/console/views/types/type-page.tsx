@@ -1,10 +1,10 @@
-/** The page of one task type: where its tasks are, which step is slow or fails, and how its versions compare. */
+/** The page of one task type: what it has done over time, where its tasks are, which step is slow or fails, and how its versions compare. */
 import { removalTexts } from '../../../domain/versions/version-text.ts';
 import type { ComponentChildren } from 'preact';
 import { isWait } from '../../../domain/workflows/step-kinds.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import type { TypeSummary } from '../../api/shapes.ts';
 import { SelectFilter } from '../../parts/filter-fields.tsx';
-import { Icon } from '../../parts/icon.tsx';
 import { Nothing } from '../../parts/nothing.tsx';
 import { ReportTable, type ReportColumn } from '../../parts/report-table.tsx';
 import { count, duration, plural } from '../../parts/wording.ts';
@@ -13,24 +13,35 @@ import { hrefOf, route } from '../../state/route.ts';
 import { overview, shownAt } from '../../state/shown.ts';
 import { routeIdOf } from '../machines/route-id.ts';
 import type { Filter } from '../tasks/filter.ts';
+import { ActorTables } from './actor-tables.tsx';
+import { ListLink, percent, timeColumns } from './cells.tsx';
+import { TypeChart, useTypeHistory } from './type-chart.tsx';
 
 type Step = TypeSummary['steps'][number];
 type Version = TypeSummary['versions'][number];
 
 export function TypePage() {
   const type = route.value.id ?? '';
-  const { onVersion } = route.value.filter;
+  const { onVersion = '' } = route.value.filter;
   const { data, problem } = useFetched<TypeSummary>(
     `types/${encodeURIComponent(type)}`,
-    { on_version: onVersion },
+    { on_version: onVersion === '' ? null : onVersion },
     { pauseMs: SLOW_PAUSE_MS },
   );
-  const isMachine = overview.value?.runs.some((each) => each.type === type && each.is_machine) === true;
+  const runs = overview.value?.runs.find((each) => each.type === type);
+  const isMachine = runs?.is_machine === true;
+  const isActor = runs?.is_actor === true || (data?.methods ?? data?.blocked) !== undefined;
+  const failed = sumOf(data?.versions ?? [], (each) => each.failed);
   return (
     <div class="report">
       <header>
         <h1>{type}</h1>
-        {data !== null && <ListLink filter={{ type, status: 'all' }}>{plural(data.total, 'task')}</ListLink>}
+        {data !== null && (
+          <ListLink filter={{ type, status: 'all' }}>
+            {plural(data.total, isActor ? 'actor' : 'task')}
+          </ListLink>
+        )}
+        {failed > 0 && <ListLink filter={{ type, status: 'failed' }}>{`${count(failed)} failed`}</ListLink>}
         {isMachine && (
           <a class="accent" href={hrefOf({ view: 'machines', id: routeIdOf(type) })}>
             Statechart
@@ -38,37 +49,81 @@ export function TypePage() {
         )}
       </header>
       {(data === null || problem !== null) && <Nothing class="region" isKnown={false} problem={problem} />}
-      {data !== null && !isMachine && <Steps summary={data} onVersion={onVersion ?? ''} />}
-      {data !== null && <Versions summary={data} />}
+      {data !== null && <Report key={type} summary={data} {...{ isActor, isMachine, onVersion }} />}
     </div>
   );
 }
 
-function Steps({ summary, onVersion }: { readonly summary: TypeSummary; readonly onVersion: string }) {
+interface ReportProps {
+  readonly summary: TypeSummary;
+  readonly isActor: boolean;
+  readonly isMachine: boolean;
+  readonly onVersion: string;
+}
+
+function Report({ summary, isActor, isMachine, onVersion }: ReportProps) {
   const { task_type: type, steps, sampled, unreadable, versions } = summary;
+  const history = useTypeHistory(type);
   const lacking =
     unreadable === 0 ? '' : ` ${plural(unreadable, 'task')} could not be read from the value stream.`;
+  const hasVersions = versions.length > 1 || onVersion !== '';
+  const control = hasVersions && (
+    <SelectFilter
+      name="Version"
+      of="onVersion"
+      values={versions.map(({ version }) => String(version))}
+      isNamed
+    />
+  );
+  // An actor keeps only the steps of its current call.
+  const hasSteps = !isActor && !isMachine && (steps.length + unreadable > 0 || onVersion !== '');
   return (
     <>
-      <Findings steps={steps} />
-      <ReportTable
-        title="Steps"
-        note={`Tries and durations are of the latest ${plural(sampled, 'task')}.${lacking}`}
-        empty={`No steps were found.${lacking}`}
-        control={
-          (versions.length > 1 || onVersion !== '') && (
-            <SelectFilter
-              name="Version"
-              of="onVersion"
-              values={versions.map(({ version }) => String(version))}
-              isNamed
-            />
-          )
-        }
-        columns={stepColumns({ type, onVersion })}
-        rows={steps}
-        keyOf={({ step }) => step ?? ''}
-      />
+      <p class="findings">
+        <Held summary={summary} isActor={isActor} />
+        {hasSteps && <Findings steps={steps} />}
+      </p>
+      <TypeChart history={history} isActor={isActor} />
+      {isActor && (
+        <ActorTables summary={summary} busiest={history.data?.of_type?.busiest ?? []} control={control} />
+      )}
+      {hasSteps && (
+        <ReportTable
+          title="Steps"
+          note={`In the order in which runs take them. Failed tries and durations are of the latest ${plural(sampled, 'task')}.${lacking}`}
+          empty={`No steps were found.${lacking}`}
+          control={control}
+          columns={stepColumns({ type, onVersion })}
+          rows={steps}
+          keyOf={({ step }) => step ?? ''}
+        />
+      )}
+      {(hasVersions || !(hasSteps || isActor)) && <Versions summary={summary} />}
+    </>
+  );
+}
+
+/** The unread messages of an actor are its calls, which the table of blocked actors covers. */
+function Held({ summary, isActor }: Pick<ReportProps, 'summary' | 'isActor'>) {
+  const { task_type: type, diverged, unread } = summary;
+  return (
+    <>
+      {diverged !== undefined && (
+        <>
+          <ListLink
+            filter={{ type, diverged: 'true' }}
+          >{`${plural(diverged, 'run has', 'runs have')} diverged`}</ListLink>{' '}
+          from the code.{' '}
+        </>
+      )}
+      {unread !== undefined && !isActor && (
+        <>
+          <ListLink filter={{ type, unread: 'true' }}>
+            {`${plural(unread, 'waiting run holds', 'waiting runs hold')} an unread message`}
+          </ListLink>
+          .{' '}
+        </>
+      )}
     </>
   );
 }
@@ -84,7 +139,7 @@ function Findings({ steps }: { readonly steps: readonly Step[] }) {
   const slowest = highest(({ kind, duration_ms: ms }) => (isWait(kind) ? 0 : (ms?.p95 ?? 0)));
   const failing = highest(({ failed_tries: tries }) => tries);
   return (
-    <p class="findings">
+    <>
       {fatal && (
         <>
           {plural(fatal.failed, 'task')} failed at <b>{fatal.step}</b>.{' '}
@@ -105,7 +160,7 @@ function Findings({ steps }: { readonly steps: readonly Step[] }) {
           The most tries fail at <b>{failing.step}</b>.
         </>
       )}
-    </p>
+    </>
   );
 }
 
@@ -140,11 +195,11 @@ function stepColumns(scope: Filter): ReportColumn<Step>[] {
           ? null
           : linked(row, waiters(row), duration(shownAt.value - row.oldest_at, true), 'longest at'),
     },
-    { head: 'Running', cell: (row) => tasks(row, 'running', {}) },
-    { head: 'Failed tasks', cell: (row) => tasks(row, 'failed', { status: 'failed' }) },
-    { head: 'Tries', cell: ({ tries }) => (tries === 0 ? null : count(tries)) },
+    { head: 'Running', isOptional: true, cell: (row) => tasks(row, 'running', {}) },
+    { head: 'Failed tasks', isOptional: true, cell: (row) => tasks(row, 'failed', { status: 'failed' }) },
     {
       head: 'Failed tries',
+      isOptional: true,
       cell: ({ tries, failed_tries: failed }) =>
         failed === 0 ? null : `${count(failed)} (${percent(failed / tries)})`,
     },
@@ -193,41 +248,5 @@ function Versions({ summary }: { readonly summary: TypeSummary }) {
       rows={versions}
       keyOf={({ version }) => version}
     />
-  );
-}
-
-function timeColumns<Row>(head: string, timesOf: (row: Row) => Step['duration_ms']): ReportColumn<Row>[] {
-  return (['p50', 'p95'] as const).map((quantile) => ({
-    head: `${head} ${quantile}`,
-    cell: (row) => {
-      const times = timesOf(row);
-      return times && duration(times[quantile], true);
-    },
-  }));
-}
-
-function percent(share: number): string {
-  return share > 0 && share < 0.01 ? '< 1 %' : `${Math.round(100 * share)} %`;
-}
-
-/** `about` completes the text for a screen reader. */
-function ListLink({
-  filter,
-  about,
-  children,
-}: {
-  readonly filter: Filter;
-  readonly about?: string;
-  readonly children: string;
-}) {
-  const isFailed = filter['status'] === 'failed';
-  return (
-    <a
-      class={isFailed ? 'bad' : 'accent'}
-      href={hrefOf({ view: 'tasks', filter })}
-      aria-label={about === undefined ? undefined : `${children} ${about}`}
-    >
-      {isFailed && <Icon of="failed" />} {children}
-    </a>
   );
 }

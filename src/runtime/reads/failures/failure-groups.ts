@@ -8,11 +8,15 @@ import {
 } from '../../../domain/tasks/filters.ts';
 import { rootCauseOf } from '../../../domain/tasks/root-cause.ts';
 import { truncated } from '../../../lib/cut-text.ts';
-import type {
-  FailureGroup,
-  FailuresQuery,
-  FailuresView,
-  RejectedActor,
+import { begunVersion } from '../../../domain/versions/task-versions.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import {
+  PLACES_MAX,
+  PLACES_SAMPLE,
+  type FailureGroup,
+  type FailuresQuery,
+  type FailuresView,
+  type RejectedActor,
 } from '../../../wire/views/failures.ts';
 import { PAGE_ITEMS } from '../../../wire/views/views.ts';
 import type { Cut } from '../paging/cursor.ts';
@@ -43,6 +47,8 @@ interface Tally {
   count: number;
   first: Failure;
   readonly last: Failure;
+  /** Its latest failures, if a scan has selected them. Otherwise they are those of its cause in the range of time. */
+  readonly sample?: Failure[];
 }
 
 interface Tallies {
@@ -60,9 +66,11 @@ export function failuresView(catalog: Catalog, query: FailuresQuery, now: number
   const all = [...tasks.tallies, ...calls].sort(byWeight);
   const listed = all.slice(0, limit);
   const actorsListed = all.length === 1 ? limit : 0;
+  const sampleOf = ({ sample, last }: Tally): readonly Failure[] =>
+    sample ?? catalog.failures.scope(choice)?.groups.get(last.cause)?.latest(choice, PLACES_SAMPLE) ?? [];
   const groups = cut(
     listed.map((each) =>
-      'group' in each ? callsView(catalog.state, each, actorsListed, cut) : groupView(each),
+      'group' in each ? callsView(catalog.state, each, actorsListed, cut) : groupView(each, sampleOf(each)),
     ),
   );
   const [count, unawaited] = [sumOf(calls, (each) => each.count), sumOf(calls, (each) => each.unawaited)];
@@ -123,21 +131,36 @@ function scan(latest: readonly Failure[], available: number, choice: ResolvedCho
     if (isMatch || choice.search === undefined || !needsRead(failure.task.spec.payload)) examined += 1;
     if (!isMatch) continue;
     total += 1;
-    const known = tallies.get(failure.cause);
-    if (known === undefined) tallies.set(failure.cause, { count: 1, first: failure, last: failure });
-    else Object.assign(known, { count: known.count + 1, first: failure });
+    const known = getOrMake(tallies, failure.cause, () => ({
+      count: 0,
+      first: failure,
+      last: failure,
+      sample: [],
+    }));
+    Object.assign(known, { count: known.count + 1, first: failure });
+    if (known.count <= PLACES_SAMPLE) known.sample?.push(failure);
   }
   return { tallies: [...tallies.values()], total, isComplete: examined === available };
 }
 
-function groupView({ count, first, last }: Tally): FailureGroup {
+function groupView({ count, first, last }: Tally, sample: readonly Failure[]): FailureGroup {
   return {
     cause: last.cause,
     count,
     firstAt: first.at,
     lastAt: last.at,
     ...exampleOf(last.task, last.error),
+    places: placesOf(sample),
   };
+}
+
+function placesOf(failures: readonly Failure[]): NonNullable<FailureGroup['places']> {
+  const places = new Map<string, { step: string | null; version: number | null; count: number }>();
+  for (const { task, step } of failures) {
+    const version = begunVersion(task);
+    getOrMake(places, `${version} ${step ?? ''}`, () => ({ step, version, count: 0 })).count += 1;
+  }
+  return [...places.values()].sort((a, b) => b.count - a.count).slice(0, PLACES_MAX);
 }
 
 function callsView(

@@ -3,6 +3,8 @@ import type { TaskError } from '../../../domain/base/events.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import type { TaskChoice, TimeRange } from '../../../domain/tasks/filters.ts';
 import { causeIdOf, codesOf } from '../../../domain/tasks/root-cause.ts';
+import { recordedStepsOf } from '../../../domain/workflows/current-steps.ts';
+import { foldedName } from '../../../domain/workflows/step-names.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { Facet } from '../indexes/facet.ts';
 import { byTime, Timeline } from './timeline.ts';
@@ -15,6 +17,8 @@ export interface Failure {
   readonly at: number;
   readonly error: TaskError;
   readonly cause: string;
+  /** The folded name of the step that failed. */
+  readonly step: string | null;
 }
 
 /** The failures of one type or with one code, of both, or all failures. */
@@ -126,5 +130,6 @@ function scopeKeysOf({ task: { spec }, error }: Failure): string[] {
 function failureOf(task: Task): Failure | null {
   const { status, error, endedAt, ordinal, spec } = task;
   if (status !== 'failed' || error === null || endedAt === null) return null;
-  return { task, ordinal, at: endedAt, error, cause: causeIdOf(spec.type, error) };
+  const [step = null] = recordedStepsOf(task).map(foldedName);
+  return { task, ordinal, at: endedAt, error, cause: causeIdOf(spec.type, error), step };
 }

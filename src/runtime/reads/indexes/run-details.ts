@@ -1,5 +1,5 @@
 /**
- * The part of the catalog that indexes steps, versions and blocked actors. A compressed task must be decompressed to tell them, so this part is built
+ * The part of the catalog that indexes steps, versions, unread messages and blocked actors. A compressed task must be decompressed to tell them, so this part is built
  * only once it is asked for, and other lists never wait for it.
  */
 import type { FleetState, Task } from '../../../domain/base/state.ts';
@@ -8,6 +8,9 @@ import { idOf, readable, type StoredTask } from '../../../domain/fleet/task-tabl
 import { versionFilters } from '../../../domain/tasks/filters.ts';
 import { listedVersionsOf, type ListedVersions } from '../../../domain/versions/task-versions.ts';
 import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
+import { factsOfCompressed } from '../../../domain/fleet/compressed-tasks.ts';
+import { waitsWithUnread } from '../../../domain/workflows/workflow-state.ts';
+import { Bitmap } from '../../../lib/bitmap.ts';
 import { BlockMap } from '../../../lib/block-map.ts';
 import { Facet } from './facet.ts';
 import { StepIndex } from './step-index.ts';
@@ -30,8 +33,10 @@ export class RunDetails {
     startVersion: new Facet<number>(),
     ranVersion: new Facet<number>(),
   };
-  /** The ordinals of the actors in which a call waits for another, in the order in which that began. */
-  readonly blockedActors = new Set<number>();
+  /** The tasks that the filter `unread` selects. */
+  readonly withUnread = new Bitmap();
+  /** By ordinal: the types of the actors in which a call waits for another, in the order in which that began. */
+  readonly blockedActors = new Map<number, string>();
   readonly #state: FleetState;
   /** By ordinal: the versions under which a task is indexed, unless none of them is above the first. */
   readonly #versions = new BlockMap<ListedVersions>();
@@ -57,8 +62,10 @@ export class RunDetails {
   /** `task` is undefined if it was dropped. */
   touch(ordinal: number, task: Task | undefined): void {
     this.steps.touch(ordinal, task);
-    if (task !== undefined && isBlockedByCall(task)) this.blockedActors.add(ordinal);
+    if (task !== undefined && isBlockedByCall(task)) this.blockedActors.set(ordinal, task.spec.type);
     else this.blockedActors.delete(ordinal);
+    if (task !== undefined && waitsWithUnread(task)) this.withUnread.set(ordinal);
+    else this.withUnread.clear(ordinal);
     this.#setVersions(ordinal, task === undefined ? {} : listedVersionsOf(task));
   }
 
@@ -74,9 +81,13 @@ export class RunDetails {
   }
 }
 
-/** Whether the shape alone shows that the task has run with the first version, and is at no step. */
+/** Whether the shape alone shows that the task has run with the first version, is at no step, and waits with no unread message. */
 function hasNoDetails(stored: StoredTask): boolean {
   if (!(stored instanceof CompressedTask)) return false;
   const { isVersioned, status, states } = stored.shape;
-  return !isVersioned && (status === 'completed' || (status === 'suspended' && states.length > 0));
+  if (isVersioned) return false;
+  return (
+    status === 'completed' ||
+    (status === 'suspended' && states.length > 0 && !factsOfCompressed(stored).hasUnread)
+  );
 }

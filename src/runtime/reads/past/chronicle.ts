@@ -28,6 +28,8 @@ export interface HistoryQuery {
   /** Default: now, as the ledger's last entry says. */
   readonly to?: number;
   readonly steps?: number;
+  /** Adds the figures of this task type. */
+  readonly type?: string;
 }
 
 export const STEPS = 120;
@@ -76,6 +78,7 @@ export class Chronicle {
       from: span.from,
       stepMs: span.stepMs,
       figures: this.#figures.over(span),
+      ...(query.type !== undefined && this.#ofType(query.type, span, state)),
       terms: termViews(state.terms).filter(
         ({ startedAt, endedAt }) => startedAt < end && (endedAt ?? Infinity) > span.from,
       ),
@@ -84,6 +87,18 @@ export class Chronicle {
       oldest,
       newest: state.sequence === 0 ? null : { sequence: state.sequence, at: state.at },
     };
+  }
+
+  #ofType(type: string, span: Span, state: FleetState): Pick<HistoryView, 'ofType'> {
+    const figures = this.#figures.byType.over(type, span, state);
+    const deployments = this.#moments.deployments
+      .all()
+      .filter(
+        (each) =>
+          each.type === type && each.at >= span.from && each.at < span.from + span.steps * span.stepMs,
+      )
+      .map(({ version, previousVersion, at }) => ({ version, previousVersion, at }));
+    return figures === null ? {} : { ofType: { ...figures, deployments } };
   }
 
   /** Searches what has been read so far. With `isExhaustive`, first waits until that is the whole retained ledger. */
@@ -224,7 +239,7 @@ function placeOf({ sequence, at }: FleetState): EntryPlace | null {
 }
 
 /** Aligns the span to multiples of `STEP_MS`, with no more steps than requested. */
-function spanOf({ from, to, steps }: Required<HistoryQuery>): Span {
+function spanOf({ from, to, steps }: Required<Omit<HistoryQuery, 'type'>>): Span {
   const start = Math.floor(from / STEP_MS) * STEP_MS;
   const stepMs = Math.max(1, Math.ceil((to - start) / steps / STEP_MS)) * STEP_MS;
   return { from: start, stepMs, steps: Math.max(1, Math.ceil((to - start) / stepMs)) };

@@ -5,6 +5,7 @@
 import type { Entry } from '../../../domain/base/events.ts';
 import { currentAttempt, type FleetState, type Task } from '../../../domain/base/state.ts';
 import type { HistoryView } from '../../../wire/views/history.ts';
+import { TypeFigures } from './type-figures.ts';
 import { waitedMsOf, wasSuspended } from '../../../domain/tasks/durations.ts';
 
 export const STEP_MS = 5_000;
@@ -33,11 +34,14 @@ export interface Span {
 }
 
 export class Figures {
+  readonly byType = new TypeFigures();
   /** By bucket number since 1970. */
   readonly #steps = new Map<number, Step>();
 
   /** `state`: after the entry. */
-  add({ at, events }: Entry, state: FleetState): void {
+  add(entry: Entry, state: FleetState): void {
+    const { at, events } = entry;
+    this.byType.add(entry, state);
     const step = this.#stepOf(at);
     step.entries += 1;
     step.firstAt = Math.min(step.firstAt, at);

@@ -3,6 +3,7 @@ import type { Task } from '../../../domain/base/state.ts';
 import { failureName, isStepKind, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { foldedName } from '../../../domain/workflows/step-names.ts';
 import type { DurableValue } from '../../../domain/workflows/workflow-state.ts';
+import { inCommonOrder } from '../../../lib/common-order.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import {
@@ -24,8 +25,6 @@ class Tally {
   failed = 0;
   tries = 0;
   failedTries = 0;
-  /** The most other steps that came before it in any task. */
-  position: number | null = null;
   readonly durations = new DurationHistogram();
 }
 
@@ -44,12 +43,10 @@ export function stepSummaries(
     catalog.latest({ type, onVersion, status: 'open' }, STEP_SAMPLE),
   ].map((tasks) => sampleOf(source, tasks, 0.5));
   const sampled = samples.flatMap(({ tasks }) => tasks);
-  if (!source.cold.hasMissed) {
-    for (const task of sampled) measure(task, tallyOf);
-    countCurrent(catalog, type, onVersion, tallyOf);
-  }
+  const paths = source.cold.hasMissed ? [] : sampled.map((task) => measure(task, tallyOf));
+  if (!source.cold.hasMissed) countCurrent(catalog, type, onVersion, tallyOf);
   return {
-    steps: rowsOf(tallies),
+    steps: rowsOf(tallies, paths),
     sampled: sampled.length,
     unreadable: sumOf(samples, (each) => each.unreadable),
   };
@@ -75,12 +72,13 @@ function countCurrent(catalog: Catalog, type: string, version: number | undefine
       for (const step of new Set(names.map(foldedName))) tallyOf(step).running += 1;
 }
 
-function measure({ durable, attempts }: Task, tallyOf: TallyOf): void {
-  const seen = new Set<Tally>();
+/** Returns the task's steps in the order in which it first took them. */
+function measure({ durable, attempts }: Task, tallyOf: TallyOf): Set<string> {
+  const seen = new Set<string>();
   const count = (name: string, failedTries: number): Tally => {
-    const tally = tallyOf(foldedName(name));
-    if (!seen.has(tally)) tally.position = Math.max(tally.position ?? 0, seen.size);
-    seen.add(tally);
+    const step = foldedName(name);
+    const tally = tallyOf(step);
+    seen.add(step);
     tally.tries += failedTries;
     tally.failedTries += failedTries;
     return tally;
@@ -104,6 +102,7 @@ function measure({ durable, attempts }: Task, tallyOf: TallyOf): void {
   // A try whose error ends the attempt leaves no record.
   for (const { blame } of attempts)
     if (blame?.step !== undefined && blame.isStored !== true) count(blame.step, 1);
+  return seen;
 }
 
 /** A wait that has timed out counts, and one that the handler has given up does not. */
@@ -113,18 +112,19 @@ function hasResult({ tookMs, journal }: DurableValue): boolean {
 }
 
 /** The most used steps get a row each, and the others share the last. */
-function rowsOf(tallies: ReadonlyMap<string | null, Tally>): StepSummary[] {
+function rowsOf(tallies: ReadonlyMap<string | null, Tally>, paths: readonly Set<string>[]): StepSummary[] {
   const useOf = ({ waiting, running, failed, tries }: Tally): number => waiting + running + failed + tries;
-  const placeOf = ({ position }: Tally): number => position ?? tallies.size;
   const named = new Map(
     [...tallies]
       .filter(([step]) => step !== null)
       .sort(([a, one], [b, other]) => useOf(other) - useOf(one) || (String(a) < String(b) ? -1 : 1))
-      .slice(0, STEP_ROWS_MAX)
-      .sort(([, one], [, other]) => placeOf(one) - placeOf(other)),
+      .slice(0, STEP_ROWS_MAX),
   );
   const others = [...tallies].flatMap(([step, tally]) => (named.has(step) ? [] : tally));
-  const rows = Array.from(named, ([step, tally]) => rowOf(step, tally.kind, [tally]));
+  const rows = inCommonOrder([...named.keys()], paths).map((step) => {
+    const tally = named.get(step) as Tally;
+    return rowOf(step, tally.kind, [tally]);
+  });
   return others.length === 0 ? rows : [...rows, rowOf(null, null, others)];
 }
 

@@ -13,6 +13,7 @@ import { isInNoStep, progressOf, runningStepsOf } from '../../heartbeats/progres
 import { announcementsIn } from '../../heartbeats/announcements.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import type { QueriesSource } from '../queries-source.ts';
+import { blockingCallView } from '../statistics/blocked-actors.ts';
 import { currentCallOf } from '../../../domain/workflows/current-call.ts';
 
 /** The pending tasks that one explanation examines. */
@@ -57,7 +58,9 @@ export function explanationOf(
   const blockers = blockersOf(state, task, isUnplaceable).map(({ task: each, key }) => {
     const { id, type, options } = each.spec;
     const { status, text } = explained(each);
-    return { id, type, name: options?.name ?? null, key, status, text };
+    const current = isDiverged(each) ? null : currentCallOf(each);
+    const call = current && { call: blockingCallView(current) };
+    return { id, type, name: options?.name ?? null, key, status, text, ...call };
   });
   return { ...explained(task), ...(blockers.length > 0 && { blockers }) };
 }
