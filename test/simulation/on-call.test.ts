@@ -41,6 +41,14 @@ test.each([
   await fleet.named('order', 'early').send({ type: 'paid' });
   await pass(10_000);
   expect(await unread()).toEqual(['old', 'patient']);
+  // A message that comes early is unread only until the run gets to it.
+  await fleet.submit({ type: 'order', name: 'paid-early', payload: 'bob' });
+  await fleet.named('order', 'paid-early').send({ type: 'paid' });
+  await pass(1_000);
+  expect(await unread()).toContain('paid-early');
+  await fleet.retry((await fleet.actor(account, 'bob').current()).id, { skip: true, call: 2 });
+  await pass(10_000);
+  expect(await unread()).toEqual(['old', 'patient']);
   expect((await fleet.cancelMany({ type: 'order', unread: true }, { dryRun: true })).count).toBe(2);
 });
 
