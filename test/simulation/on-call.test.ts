@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { departureText } from '../../src/domain/divergence/divergence-text.ts';
 import { placesText } from '../../src/domain/tasks/failure-places.ts';
-import { inCommonOrder } from '../../src/lib/common-order.ts';
+import { inMergedOrder } from '../../src/lib/merged-order.ts';
 import { silentLog as log } from '../../src/runtime/messaging/log.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { account, orderCode, playShop } from '../support/on-call-shop.ts';
@@ -58,7 +58,7 @@ test.each([
   ['runs that contradict each other', 'abc', ['abc', 'acb', 'acb'], 'acb'],
   ['a step that no run has recorded', 'xba', ['a-b'], 'abx'],
 ])('the order of steps, with %s', (_, steps, runs, expected) => {
-  expect(inCommonOrder(steps.split(''), runs).join('')).toBe(expected);
+  expect(inMergedOrder(steps.split(''), runs).join('')).toBe(expected);
 });
 
 test('the places of a group say how many of its failures they cover', () => {

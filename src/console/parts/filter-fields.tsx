@@ -41,8 +41,8 @@ export function SelectFilter({ name, of, values, isNamed = false }: Field & { re
   );
 }
 
-/** For a filter that is either set or not. `any` and `only` name the two choices. */
-export function FlagFilter({ name, of, any, only }: Record<'name' | 'of' | 'any' | 'only', string>) {
+/** For a filter that is either set or not. `all` and `only` name the two choices. */
+export function FlagFilter({ name, of, all, only }: Record<'name' | 'of' | 'all' | 'only', string>) {
   const chosen = route.value.filter[of] ?? '';
   return (
     <select
@@ -51,7 +51,7 @@ export function FlagFilter({ name, of, any, only }: Record<'name' | 'of' | 'any'
       value={chosen}
       onChange={({ currentTarget }) => narrow({ [of]: currentTarget.value })}
     >
-      <option value="">{any}</option>
+      <option value="">{all}</option>
       <option value="true">{only}</option>
     </select>
   );

@@ -69,10 +69,10 @@ export function Filters({ byStatus, byType, total, groups, tags, codes, hasDiver
           <TextFilter name="Tag" of="tag" values={tags} hint="A whole tag, such as customer:42" />
         )}
         {(hasDiverged || filter['diverged'] !== undefined) && (
-          <FlagFilter name="Divergence" of="diverged" any="Diverged or not" only="Only diverged" />
+          <FlagFilter name="Divergence" of="diverged" all="Diverged or not" only="Only diverged" />
         )}
         {(hasUnread || filter['unread'] !== undefined) && (
-          <FlagFilter name="Unread messages" of="unread" any="Any messages" only="With unread messages" />
+          <FlagFilter name="Unread messages" of="unread" all="Any messages" only="With unread messages" />
         )}
         {(filter['status'] === 'failed' || filter['code'] !== undefined) && <CodeFilter values={codes} />}
         <LinkedFilters

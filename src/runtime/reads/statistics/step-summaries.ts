@@ -3,7 +3,7 @@ import type { Task } from '../../../domain/base/state.ts';
 import { failureName, isStepKind, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { foldedName } from '../../../domain/workflows/step-names.ts';
 import type { DurableValue } from '../../../domain/workflows/workflow-state.ts';
-import { inCommonOrder } from '../../../lib/common-order.ts';
+import { inMergedOrder } from '../../../lib/merged-order.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import {
@@ -121,7 +121,7 @@ function rowsOf(tallies: ReadonlyMap<string | null, Tally>, paths: readonly Set<
       .slice(0, STEP_ROWS_MAX),
   );
   const others = [...tallies].flatMap(([step, tally]) => (named.has(step) ? [] : tally));
-  const rows = inCommonOrder([...named.keys()], paths).map((step) => {
+  const rows = inMergedOrder([...named.keys()], paths).map((step) => {
     const tally = named.get(step) as Tally;
     return rowOf(step, tally.kind, [tally]);
   });

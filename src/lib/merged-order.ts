@@ -4,7 +4,7 @@
  * Orders `items` so that each comes after those that precede it in the sequences. Of pairs that contradict each other, the more frequent
  * wins. Items that no sequence has come last, and ties keep their order. A sequence has no item twice. The cost is cubic in `items` at worst.
  */
-export function inCommonOrder<Item>(items: readonly Item[], sequences: Iterable<Iterable<Item>>): Item[] {
+export function inMergedOrder<Item>(items: readonly Item[], sequences: Iterable<Iterable<Item>>): Item[] {
   const nodes = items.map((item, index) => ({
     item,
     bit: 1n << BigInt(index),
