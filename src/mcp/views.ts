@@ -163,7 +163,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [WorkflowSchema, untrustedFields('states', 'unread')],
   [StepSchema, untrustedFields('name', 'kind', 'summary')],
   [ChildSchema, untrustedFields('key')],
-  [BlockerSchema, untrustedFields('name', 'key', 'text')],
+  [BlockerSchema, untrustedFields('name', 'key', 'text', 'call')],
   [task.payloadPreview, untrustedFields('text')],
   [task.resultPreview, untrustedFields('text')],
   [ProgressViewSchema, untrustedFields('note')],
