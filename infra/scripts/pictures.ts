@@ -127,8 +127,8 @@ async function takeFleet(): Promise<void> {
     for (let order = 0; order < 3; order += 1)
       for (const type of ['checkout', 'invoice', 'shipment']) await first.fleet.submit({ type });
     await until(async () => (await first.fleet.tasks({ status: 'running' })).total === 9);
-    const crop = { width: 1000, selector: '.leading, .map' };
-    for (const picture of inBothSchemes('fleet', { address: '#/overview', crop }))
+    const crop = { width: 1000, selector: '.lead, .map' };
+    for (const picture of inBothSchemes('fleet', { address: '#/fleet', crop }))
       await take(picture, http.url, null);
   } finally {
     release();

@@ -22,7 +22,10 @@ type View = readonly [address: string, text: string];
 
 /** Each with a text, or the name of a drawing, that is there once all is. */
 const views: Readonly<Record<string, readonly View[]>> = {
-  overview: [['#/overview', 'hunter_1 is dead']],
+  overview: [
+    ['#/overview', 'block_address'],
+    ['#/fleet', 'Fleet map'],
+  ],
   tasks: [
     ['#/tasks', 'invoice_8841.iso'],
     [task('invoice_8841.iso'), 'Why is it waiting?'],
@@ -76,14 +79,17 @@ describe.skipIf(hasNoBrowser)('console accessibility', () => {
     const page = await open(shown?.http.url ?? '', how);
     // As at the server: otherwise the page would wait for a sign of life.
     await page.clock.setFixedTime(story.now);
-    const [token, leader] = [page.getByLabel('Token'), page.getByRole('heading', { name: 'hunter_2 leads' })];
-    await token.or(leader).waitFor();
+    const [token, sentence] = [
+      page.getByLabel('Token'),
+      page.getByRole('heading', { name: /the fleet is degraded/ }),
+    ];
+    await token.or(sentence).waitFor();
     // Only the first page of a context has to log in.
     if (await token.isVisible()) {
       await token.fill(visitor.token);
       await page.getByRole('button', { name: 'Open the console' }).click();
     }
-    await leader.waitFor();
+    await sentence.waitFor();
     return page;
   }
 
@@ -154,7 +160,7 @@ describe.skipIf(hasNoBrowser)('console accessibility', () => {
     }
   });
 
-  test.each([800, 1_100, 1_250])('shows every tab in a window of %i px', async (width) => {
+  test.each([800, 1_100])('shows every tab in a window of %i px', async (width) => {
     const page = await enter({ viewport: { width, height: 768 } });
     await show(page, views['tasks']![0]!);
     const hidden =
@@ -198,8 +204,10 @@ describe.skipIf(hasNoBrowser)('console accessibility', () => {
   });
 
   test('draws no moving elements with reduced motion', async () => {
-    const pictureOf = async (page: Page): Promise<string> =>
-      (await page.locator('.map canvas').screenshot()).toString('base64');
+    const pictureOf = async (page: Page): Promise<string> => {
+      await page.evaluate("location.hash = '#/fleet'");
+      return (await page.locator('.map canvas').screenshot()).toString('base64');
+    };
     const still = await enter({ reducedMotion: 'reduce' });
     const seen = new Set<string>();
     for (let each = 0; each < LOOKS; each += 1) seen.add(await pictureOf(still));

@@ -64,14 +64,17 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
     await expect(actor.call('withdraw', { amount: 80 })).rejects.toThrow('insufficient');
     await actor.send('deposit', 1, { everyMs: DAY_MS, reminder: 'interest' });
     const page = await open();
-    const type = regionOf(page, 'Workflows, actors and machines').getByRole('row', {
+    const type = regionOf(page, 'Types').getByRole('row', {
       name: /account\s*actor/,
     });
+    await type.getByText('3 calls').waitFor();
+    await type.getByRole('link', { name: '1 rejected calls of account' }).waitFor();
     await type.getByRole('link', { name: '1', exact: true }).click();
-    await page
-      .getByRole('row', { name: /account\s*actor/ })
-      .getByText('alice')
-      .click();
+    await regionOf(page, 'Actor types').getByRole('link', { name: 'account', exact: true }).waitFor();
+    const alice = page.getByRole('row', { name: /^alice idle/ });
+    await alice.waitFor();
+    expect(await faultsOn(page)).toEqual([]);
+    await alice.click();
     await showsBalance(page, 45);
     await callsIn(page, 'History').toEqual([
       'withdraw {"amount":80} rejected',

@@ -184,3 +184,9 @@ export function withVisitor(words: readonly string[], settings: Settings = {}): 
 export function saysThat(page: Page, text: RegExp): Promise<void> {
   return page.locator('[aria-live=polite]', { hasText: text }).waitFor({ state: 'attached' });
 }
+
+/** Opens a page of the tab Fleet, with two clicks. */
+export async function openInFleet(page: Page, name: string): Promise<void> {
+  await page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: 'Fleet' }).click();
+  await page.getByRole('navigation', { name: 'Fleet' }).getByRole('link', { name }).click();
+}

@@ -7,7 +7,7 @@ import { makeToken } from '../../src/http/access/tokens.ts';
 import type { Handler } from '../../src/index.ts';
 import { freePort } from '../support/free-port.ts';
 import { faultsOn } from './accessibility.ts';
-import { hasNoBrowser, saysThat, withVisitor } from './console-session.ts';
+import { hasNoBrowser, openInFleet, saysThat, withVisitor } from './console-session.ts';
 
 interface Listed {
   readonly statistics: { readonly by_status: Readonly<Record<string, number>> };
@@ -25,23 +25,69 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
   test('opens every view of a new fleet without errors', async () => {
     const page = await open();
     await saysThat(page, /healthy, agent_\d leads/);
-    for (const view of [
-      'Tasks',
-      'Failures',
-      'Agents',
-      'Schedules',
-      'Limits',
-      'Votes',
-      'Elections',
-      'Events',
-      'Statecharts',
-      'Storage',
-      'Overview',
-    ]) {
-      await page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: view }).click();
-      await page.locator(`[aria-current=page]`, { hasText: view }).waitFor();
-      expect(await faultsOn(page), view).toEqual([]);
+    for (const [row, views] of [
+      ['Views', ['Tasks', 'Actors', 'Machines', 'Failures', 'Schedules', 'Overview', 'Fleet']],
+      ['Fleet', ['Agents', 'Elections', 'Votes', 'Limits', 'Events', 'Storage', 'Protocol', 'Map']],
+    ] as const) {
+      const tabs = page.getByRole('navigation', { name: row });
+      expect(await tabs.getByRole('link').count()).toBe(views.length);
+      for (const view of views) {
+        await tabs.getByRole('link', { name: view }).click();
+        await tabs.locator(`[aria-current=page]`, { hasText: view }).waitFor();
+        await page.locator('main h1').first().waitFor({ state: 'attached' });
+        await expect.poll(() => page.locator('.loading').count()).toBe(0);
+        expect(await faultsOn(page), view).toEqual([]);
+      }
     }
+  });
+
+  test('keeps the addresses and the shortcuts of earlier releases', async () => {
+    const page = await open();
+    await saysThat(page, /agent_\d leads/);
+    const current = () =>
+      expect.poll(async () =>
+        (await page.locator('[aria-current=page]').allInnerTexts()).join().replaceAll(/[\s\d]/g, ''),
+      );
+    for (const [address, key, tabs] of [
+      ['tasks', 't', 'Tasks'],
+      ['failures', 'f', 'Failures'],
+      ['agents', 'a', 'Fleet,Agents'],
+      ['schedules', 's', 'Schedules'],
+      ['limits', 'l', 'Fleet,Limits'],
+      ['votes', 'v', 'Fleet,Votes'],
+      ['elections', 'e', 'Fleet,Elections'],
+      ['events', 'h', 'Fleet,Events'],
+      ['machines', 'm', 'Machines'],
+      ['actors', 'c', 'Actors'],
+      ['fleet', 'p', 'Fleet,Map'],
+      ['storage', null, 'Fleet,Storage'],
+      ['machines/election', null, 'Fleet,Protocol'],
+      ['schedules/.pause', null, 'Fleet,Limits'],
+      ['types/echo', null, 'Tasks'],
+    ] as const) {
+      await page.evaluate(`location.hash = '#/${address}'`);
+      await current().toBe(tabs);
+      if (key === null) continue;
+      for (const each of ['g', 'o']) await page.keyboard.press(each);
+      await current().toBe('Overview');
+      for (const each of ['g', key]) await page.keyboard.press(each);
+      await current().toBe(tabs);
+    }
+  });
+
+  test('draws an identifier as it is written', async () => {
+    await submit({ task_type: 'echo', target: 'ch_1900x9->a' });
+    const page = await open('#/tasks?status=all');
+    const target = page.getByText('ch_1900x9->a');
+    await target.waitFor();
+    await page.evaluate('document.fonts.ready');
+    // A ligature or an alternate would have another width than the same letters without them.
+    const widths = await target.evaluate((element) => {
+      const before = element.getBoundingClientRect().width;
+      element.style.fontFeatureSettings = '"calt" 0, "liga" 0';
+      return new Set([before, element.getBoundingClientRect().width]).size;
+    });
+    expect(widths).toBe(1);
   });
 
   test('submits a task from a form and shows it complete', async () => {
@@ -156,7 +202,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     await page.getByRole('listitem').filter({ hasText: 'a new rule set' }).getByRole('button').click();
     await page.getByRole('alertdialog', { name: 'Resume type:echo?' }).getByText('Confirm resume').click();
     await page.getByRole('heading', { name: 'Paused', exact: true }).waitFor({ state: 'detached' });
-    await page.getByRole('link', { name: 'Events', exact: true }).click();
+    await openInFleet(page, 'Events');
     await page.getByRole('row', { name: /type:echo was resumed/ }).waitFor();
     await page.getByRole('row', { name: /type:echo was paused a new rule set/ }).waitFor();
   });
@@ -182,7 +228,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     await page.getByRole('row', { name: /not a tenant/ }).waitFor({ state: 'detached' });
     await page.getByRole('row', { name: /paused order .*type:echo is paused/ }).waitFor();
 
-    await page.getByRole('link', { name: 'Limits', exact: true }).click();
+    await openInFleet(page, 'Limits');
     await page.getByRole('button', { name: 'Resume type:echo' }).click();
     await page.getByRole('button', { name: 'Confirm resume' }).click();
     await expect.poll(() => call(`tasks/${held}`)).toMatchObject({ status: 'completed' });
@@ -356,7 +402,8 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
       ['Votes', /\/proposals\?/],
     ] as const) {
       const listed = page.waitForResponse(list);
-      await page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: view }).click();
+      if (view === 'Votes') await openInFleet(page, view);
+      else await page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: view }).click();
       const text = await (await listed).text();
       expect(text).toContain('_preview');
       expect(text).not.toContain(data.note);
@@ -389,7 +436,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     const cancel = page.getByRole('button', { name: 'Cancel' });
     expect(await cancel.getAttribute('title')).toBe('Requires a token with the operate scope');
     expect(await cancel.isEnabled()).toBe(false);
-    await page.getByRole('link', { name: 'Limits', exact: true }).click();
+    await openInFleet(page, 'Limits');
     await page.getByRole('link', { name: 'Pause work' }).click();
     const pause = page.getByRole('button', { name: 'Pause', exact: true, disabled: true });
     expect(await pause.getAttribute('title')).toBe('Requires a token with the admin scope');

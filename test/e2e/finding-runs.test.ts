@@ -21,18 +21,16 @@ describe.skipIf(hasNoBrowser)('finding runs', () => {
   afterAll(() => night.close());
   const namesOn = (page: Page) => page.locator('td[data-area=name]').allTextContents();
 
-  test('the overview opens with failures and schedules, and lists workflows and machines above the map', async () => {
+  test('the overview opens with a sentence about the failures, then lists them, and then the types in one table', async () => {
     const page = await open();
     const attention = page.getByRole('region', { name: 'Needs attention' });
     await attention.getByRole('link', { name: 'payout-eu failed' }).waitFor();
     await attention.getByText('amount must be positive').waitFor();
-    const orders = page
-      .getByRole('region', { name: 'Workflows, actors and machines' })
-      .getByRole('row', { name: /^order/ });
+    const orders = page.getByRole('region', { name: 'Types' }).getByRole('row', { name: /^order/ });
     await orders.getByRole('link', { name: '299', exact: true }).waitFor();
-    const tops = await Promise.all(
-      [attention, orders, page.locator('.map')].map((each) => each.boundingBox()),
-    );
+    expect(await page.getByRole('table').count()).toBe(1);
+    const sentence = page.getByRole('heading', { name: /^\d+ tasks? ha(s|ve) failed.* the fleet is/ });
+    const tops = await Promise.all([sentence, attention, orders].map((each) => each.boundingBox()));
     expect(tops.map((box) => box?.y)).toEqual(tops.map((box) => box?.y ?? 0).sort((a, b) => a - b));
     expect(await faultsOn(page)).toEqual([]);
     await attention.getByRole('link', { name: 'Schedule nightly-report failed' }).click();

@@ -9,7 +9,7 @@ import { patientSettings as settings } from '../support/patient-settings.ts';
 import { orderHandler, pay, placeOrders } from '../support/shop.ts';
 import { until } from '../support/until.ts';
 import { faultsOn } from './accessibility.ts';
-import { hasNoBrowser, withVisitor } from './console-session.ts';
+import { hasNoBrowser, openInFleet, withVisitor } from './console-session.ts';
 import { coldTasksAt } from './one-run-night.ts';
 
 describe.skipIf(hasNoBrowser).each([
@@ -75,7 +75,7 @@ describe.skipIf(hasNoBrowser).each([
   const openType = async (how?) => {
     const page = await open('', how);
     await page
-      .getByRole('region', { name: 'Workflows, actors and machines' })
+      .getByRole('region', { name: 'Types' })
       .getByRole('link', { name: 'order', exact: true })
       .click();
     await page.getByRole('region', { name: 'Steps' }).waitFor();
@@ -147,7 +147,7 @@ describe.skipIf(hasNoBrowser).each([
 
   test('what uses the storage, on a phone', async () => {
     const page = await open('', { viewport: { width: 390, height: 844 } });
-    await page.getByRole('link', { name: 'Storage' }).click();
+    await openInFleet(page, 'Storage');
     await page
       .getByRole('region', { name: 'Value stream' })
       .getByText(/left until large payloads/)

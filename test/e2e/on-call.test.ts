@@ -12,7 +12,7 @@ import { freePort } from '../support/free-port.ts';
 import { withServer } from '../support/nats-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 import { faultsOn } from './accessibility.ts';
-import { hasNoBrowser, saysThat, withReader } from './console-session.ts';
+import { hasNoBrowser, openInFleet, saysThat, withReader } from './console-session.ts';
 
 const ZONE = 'Europe/Berlin';
 /** Each is submitted, assigned and completed. */
@@ -141,8 +141,15 @@ async function askCommands({ run, victim, killedAt }: Night): Promise<void> {
 }
 
 async function askAboutTypes(page: Page): Promise<void> {
-  const types = page.getByRole('region', { name: 'Task types' });
-  await types.getByText('Slowest: ').waitFor();
+  const types = page.getByRole('region', { name: 'Types' });
+  await expect
+    .poll(() =>
+      types
+        .getByRole('row', { name: /^render/ })
+        .locator('[data-head="Ran p95"]')
+        .textContent(),
+    )
+    .toMatch(/\d s$/);
   await types.getByRole('link', { name: '12 failed tasks of charge' }).waitFor();
   await types.getByRole('button', { name: 'Pause type:mail' }).click();
   await page.getByRole('button', { name: 'Confirm pause' }).click();
@@ -152,7 +159,7 @@ async function askAboutTypes(page: Page): Promise<void> {
 }
 
 async function askAboutFailures(page: Page, { reaches }: Night): Promise<void> {
-  await page.getByRole('link', { name: 'Causes' }).click();
+  await page.getByRole('link', { name: '12 failed tasks of charge' }).click();
   await page.getByRole('heading', { name: '12 failed tasks, 2 causes' }).waitFor();
   await page.getByRole('link', { name: /^9 charge connect ECONNREFUSED/ }).click();
   const example = page.getByRole('complementary', { name: 'charge' });
@@ -172,12 +179,12 @@ async function askAboutFailures(page: Page, { reaches }: Night): Promise<void> {
 async function askAboutHistory(page: Page, { victim, killedAt }: Night): Promise<void> {
   const main = page.locator('main');
   const shows = (text: string | RegExp): Promise<void> => main.getByText(text).first().waitFor();
-  await page.getByRole('link', { name: 'Events', exact: true }).click();
+  await openInFleet(page, 'Events');
   await page.getByRole('link', { name: 'Incidents' }).click();
   for (const text of [`${victim} leads`, `${victim} is dead`, /NATS was down for/]) await shows(text);
   expect(await faultsOn(page)).toEqual([]);
 
-  await page.getByRole('link', { name: 'Elections' }).click();
+  await openInFleet(page, 'Elections');
   await shows(/without a leader\. NATS was down for/);
   await page.getByRole('region', { name: 'NATS outages' }).waitFor();
   expect(await faultsOn(page)).toEqual([]);

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { freePort } from '../support/free-port.ts';
 import { probingSettings } from '../support/patient-settings.ts';
 import { faultsOn } from './accessibility.ts';
-import { hasNoBrowser, saysThat, withVisitor } from './console-session.ts';
+import { hasNoBrowser, openInFleet, saysThat, withVisitor } from './console-session.ts';
 
 describe.skipIf(hasNoBrowser)('the console during outages', () => {
   // When all agents are gone, only their silence tells the server that nobody leads.
@@ -47,7 +47,7 @@ describe.skipIf(hasNoBrowser)('the console during outages', () => {
 
   test('shows the next leader; the time rail returns to the dead one, and Esc to the present', async () => {
     const { leader, agents } = fleet();
-    const page = await open();
+    const page = await open('#/fleet');
     await saysThat(page, new RegExp(`${leader} leads`));
     let loads = 0;
     page.on('load', () => (loads += 1));
@@ -56,11 +56,15 @@ describe.skipIf(hasNoBrowser)('the console during outages', () => {
     const anotherLeads = new RegExp(`(?!${leader})agent_\\d leads`);
     await saysThat(page, anotherLeads);
 
+    await page
+      .getByRole('contentinfo', { name: 'Timeline' })
+      .getByText(/took over$/)
+      .waitFor({ state: 'attached' });
     await dragBackTo(page, leader);
     await page.getByRole('heading', { name: `${leader} led` }).waitFor();
     await page.getByRole('status').getByText('Viewing the past').waitFor();
     expect(await page.locator('main').getByRole('button', { disabled: false }).count()).toBe(0);
-    await page.getByRole('link', { name: 'Elections' }).click();
+    await openInFleet(page, 'Elections');
     await page.getByRole('button', { name: 'Start an election', disabled: true }).waitFor();
 
     await page.keyboard.press('Escape');
@@ -77,7 +81,10 @@ describe.skipIf(hasNoBrowser)('the console during outages', () => {
 /** With the handle of the time rail, to the beginning of the term: there it snaps to the moment. */
 async function dragBackTo(page: Page, leader: string): Promise<void> {
   const rail = page.getByRole('contentinfo', { name: 'Timeline' });
-  const term = await rail.getByText(`${leader} led`).locator('..').last().boundingBox();
+  const term = await rail
+    .getByTitle(new RegExp(`^Term \\d+: ${leader}$`))
+    .last()
+    .boundingBox();
   const handle = await rail.getByRole('slider').boundingBox();
   if (term === null || handle === null) throw new Error('the time rail has no such term, or no handle');
   const y = handle.y + handle.height / 2;

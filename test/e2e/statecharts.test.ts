@@ -6,7 +6,7 @@ import { connectFleet } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
 import { conclave } from '../support/command.ts';
 import { faultsOn } from './accessibility.ts';
-import { hasNoBrowser, withVisitor } from './console-session.ts';
+import { hasNoBrowser, openInFleet, withVisitor } from './console-session.ts';
 
 const alert = defineMachine(
   'alert',
@@ -123,9 +123,9 @@ describe.skipIf(hasNoBrowser)('the Statecharts view', () => {
       viewport: { width: 1_280, height: 720 },
       context: { hasTouch: true },
     });
-    await page.getByRole('heading', { name: /leads/ }).waitFor();
+    await page.getByRole('heading', { name: /the fleet is/i }).waitFor();
     expect(page.workers()).toEqual([]);
-    await page.getByRole('link', { name: 'Statecharts' }).click();
+    await openInFleet(page, 'Protocol');
     await page.getByRole('link', { name: /^coordinator/ }).click();
     const chart = page.getByRole('img', { name: 'The statechart coordinator, in state term.leading' });
     await page.getByRole('link', { name: /^State Pending, \d+ tasks?$/ }).waitFor();

@@ -1,9 +1,9 @@
 /** The fleet map without a page: where its bands run, what travels on them, and agents as textures of squares. */
 import { describe, expect, it } from 'vitest';
-import { middlesOf, scaleOf, weave, type Strand } from '../../src/console/views/overview/bands.ts';
-import { grouped, sparkOf } from '../../src/console/views/overview/spark.ts';
-import { grainOf, stairOf, type Kind } from '../../src/console/views/overview/stair.ts';
-import { Traffic, type Road } from '../../src/console/views/overview/traffic.ts';
+import { middlesOf, scaleOf, weave, type Strand } from '../../src/console/views/fleet/bands.ts';
+import { grouped, sparkOf } from '../../src/console/views/fleet/spark.ts';
+import { grainOf, stairOf, type Kind } from '../../src/console/views/fleet/stair.ts';
+import { Traffic, type Road } from '../../src/console/views/fleet/traffic.ts';
 
 const flow = (from: number, to: number, perMinute: number): Strand => ({
   key: `${from}-${to}`,

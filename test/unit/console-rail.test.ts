@@ -94,15 +94,28 @@ describe('markers on the rail', () => {
     expect(marks.map(({ summary }) => summary)).toEqual(['b, and 1 more', 'a']);
   });
 
-  it('a death and an election keep their place and label among failures', () => {
+  it('a death keeps its place and label among failures, and an election has no mark', () => {
     const failures = Array.from({ length: 100 }, (_, i) => line(i, i * 10, 'bad', 'charge failed'));
     const elected = { ...line(200, 500, 'good', 'bob leads'), kind: 'leader.elected' };
     const died = { ...line(201, 502, 'bad', 'ada is dead'), kind: 'agent.died' };
-    const mark = marksOf([...failures, elected, died], frame, 1_000).find((each) => each.line === died);
-    expect(mark).toMatchObject({
-      hasLabel: true,
-      summary: expect.stringMatching(/^bob leads, ada is dead, and/) as string,
-    });
+    const marks = marksOf([...failures, elected, died], frame, 1_000);
+    expect(marks.find((each) => each.line === died)).toMatchObject({ label: 'after' });
+    expect(marks.filter(({ summary }) => summary.includes('bob'))).toEqual([]);
+  });
+
+  it('a failure keeps its label before a lesser event, and has it on the left at the end of the rail', () => {
+    const failed = (at: number): Line => line(at, at, 'bad', 'order failed');
+    const marks = marksOf([failed(100), line(130, 130), failed(990)], frame, 1_000);
+    expect(marks.map(({ summary, label }) => [summary, label])).toEqual([
+      ['order failed, and 1 more', 'after'],
+      ['order failed', 'before'],
+    ]);
+  });
+
+  it('a deployment and the failure that follows it both have a label', () => {
+    const deployed = { ...line(1, 500, 'good', 'order v2 deployed'), kind: 'version.deployed' };
+    const marks = marksOf([deployed, line(2, 505, 'bad', 'order failed')], frame, 1_000);
+    expect(marks.map(({ label }) => label)).toEqual(['before', 'after']);
   });
 
   it('a death just before an outage gets a mark beside it', () => {
@@ -113,7 +126,7 @@ describe('markers on the rail', () => {
 
   it('labels appear only where they fit', () => {
     const marks = marksOf([line(1, 100, 'good', 'sandbox_1 left'), line(2, 150)], frame, 1_000);
-    expect(marks.map(({ hasLabel }) => hasLabel)).toEqual([false, true]);
+    expect(marks.map(({ label }) => label)).toEqual([null, 'after']);
   });
 
   it('show who led, and how long there was no leader', () => {
@@ -139,6 +152,11 @@ describe('markers on the rail', () => {
       [2, 0.5, 1],
     ]);
     expect(shown(900).at(-1)).toEqual([null, 0.9, 1]);
+    const changes = (all: readonly Term[]) =>
+      termSpansOf(all, { frame, vacantSince: null }).flatMap((each) => (each.isChange ? each.key : []));
+    expect(changes([term(1, 100, 0), term(2, 500, 0), { ...term(3, 700, 0), leader: 'agent_2' }])).toEqual([
+      '2',
+    ]);
   });
 
   it('show full hours in local time', () => {

@@ -1,4 +1,4 @@
-/** The fleet's state in a few words, for headlines. */
+/** The fleet's state in a few words. */
 import type { Status } from '../api/shapes.ts';
 
 export function isAllPaused({ pauses }: Pick<Status, 'pauses'>): boolean {

@@ -6,14 +6,16 @@ import { opened } from './dialogs.ts';
 const letters: Readonly<Record<string, View>> = {
   o: 'overview',
   t: 'tasks',
-  f: 'failures',
-  a: 'agents',
-  s: 'schedules',
-  l: 'limits',
-  v: 'votes',
-  e: 'elections',
-  h: 'events',
+  c: 'actors',
   m: 'machines',
+  f: 'failures',
+  s: 'schedules',
+  p: 'fleet',
+  a: 'agents',
+  e: 'elections',
+  v: 'votes',
+  l: 'limits',
+  h: 'events',
 };
 
 /** In groups, as `?` shows them. */
@@ -23,9 +25,7 @@ export const keysShown: readonly (readonly [string, readonly (readonly [string, 
     [
       ['/', 'find a name, a task, an agent or a time'],
       ['?', 'show these shortcuts'],
-      ...Object.entries(letters).map(
-        ([letter, view]) => [`g ${letter}`, view === 'machines' ? 'statecharts' : view] as const,
-      ),
+      ...Object.entries(letters).map(([letter, view]) => [`g ${letter}`, view] as const),
     ],
   ],
   [

@@ -1,6 +1,6 @@
-/** Layout of the time rail: notable events, leader terms, hour marks and activity bars. */
+/** Layout of the time rail: notable events, changes of leader, hour marks and activity bars. */
 import { MINUTE_MS } from '../../lib/duration.ts';
-import { landmarkRank } from '../../wire/views/landmarks.ts';
+import { DEPLOYED, landmarkRank } from '../../wire/views/landmarks.ts';
 import type { Line, Term } from '../api/shapes.ts';
 import { placeOf, type Frame } from '../state/time-scale.ts';
 
@@ -10,8 +10,8 @@ export interface Mark {
   readonly line: Line;
   /** Names the group's landmarks, and counts its other events. */
   readonly summary: string;
-  /** Whether there is space for its label. */
-  readonly hasLabel: boolean;
+  /** The side of its icon on which there is space for its label, or null. */
+  readonly label: 'after' | 'before' | null;
 }
 
 /** In pixels: the minimum distance between icons, the width of a letter, and that of an icon with its margins. */
@@ -23,7 +23,8 @@ const NAMED_MAX = 5;
 const weights = { bad: 3, warn: 2, good: 1, plain: 0 } as const;
 
 /**
- * Merges events that would overlap into one mark. Landmarks are placed first, so other events never hide them or their labels.
+ * Merges events that would overlap into one mark. Landmarks, such as deployments and deaths, are placed first, and then
+ * failures. Lesser events hide neither them nor their labels. An election has no mark, since the line below shows it.
  * `width` is the rail's width in pixels.
  */
 export function marksOf(moments: readonly Line[], frame: Frame, width: number): readonly Mark[] {
@@ -32,7 +33,7 @@ export function marksOf(moments: readonly Line[], frame: Frame, width: number): 
     moments.flatMap(({ kind, about }) => (kind === 'proposal.decided' ? about?.id : [])),
   );
   const lines = moments
-    .filter(({ at }) => at >= frame.from && at <= frame.to)
+    .filter(({ at, kind }) => at >= frame.from && at <= frame.to && kind !== 'leader.elected')
     .filter(({ kind, about }) => kind !== 'proposal.opened' || !decided.has(about?.id))
     .sort((a, b) => landmarkRank(b) - landmarkRank(a) || weights[b.tone] - weights[a.tone]);
   const groups: Group[] = [];
@@ -44,13 +45,19 @@ export function marksOf(moments: readonly Line[], frame: Frame, width: number): 
     else groups.push({ place: free, line, merged: [] });
   }
   groups.sort((a, b) => a.place - b.place);
+  /** Where the previous mark ends, in pixels. */
+  let taken = 0;
   return groups.map(({ place, line, merged }, index) => {
-    const room = ((groups[index + 1]?.place ?? 1) - place) * width;
+    const [x, needed] = [place * width, labelWidth(line)];
+    const fitsAfter = (groups[index + 1]?.place ?? 1) * width - x > needed;
+    // The latest events are at the right end, so those that matter may have their labels on the left.
+    const label = fitsAfter ? 'after' : importanceOf(line) > 0 && x - taken > needed ? 'before' : null;
+    taken = fitsAfter ? x + needed : x;
     const landmarks = merged.filter((each) => landmarkRank(each) > 0).slice(0, NAMED_MAX);
     const rest = merged.length - landmarks.length;
     const texts = [line, ...landmarks].sort((a, b) => a.sequence - b.sequence).map(({ text }) => text);
     const summary = [...texts, ...(rest > 0 ? [`and ${rest} more`] : [])].join(', ');
-    return { place, line, summary, hasLabel: room > labelWidth(line) };
+    return { place, line, summary, label };
   });
 }
 
@@ -60,7 +67,11 @@ interface Group {
   readonly merged: Line[];
 }
 
-/** The group whose icon is in the way, or whose label is, unless the line is a landmark too. */
+function importanceOf(line: Line): number {
+  return landmarkRank(line) > 0 ? 2 : line.tone === 'bad' ? 1 : 0;
+}
+
+/** The group whose icon is in the way or, if it is more important than the line, whose label is. */
 function groupAt(
   groups: readonly Group[],
   { place, line }: Omit<Group, 'merged'>,
@@ -68,18 +79,19 @@ function groupAt(
 ): Group | undefined {
   return groups.find((group) => {
     const distance = Math.round((place - group.place) * width);
-    const yields = landmarkRank(group.line) > 0 && landmarkRank(line) === 0;
-    return distance > -APART && distance < (yields ? labelWidth(group.line) + 1 : APART);
+    const yields = importanceOf(group.line) > importanceOf(line);
+    // The failures that follow a deployment matter most, so it keeps the space for its label on the left.
+    const ahead = group.line.kind === DEPLOYED ? -distance : distance;
+    return ahead > -APART && ahead < (yields ? labelWidth(group.line) + 1 : APART);
   });
 }
 
-/** A death, pause or outage moves aside instead of merging with another kind. An election still has its term below. */
+/** A landmark or a failure moves aside instead of merging with another kind. */
 function placeBeside(
   covering: Group,
   { groups, line, width }: { readonly groups: readonly Group[]; readonly line: Line; readonly width: number },
 ): number | undefined {
-  if (landmarkRank(line) === 0 || line.kind === 'leader.elected' || line.kind === covering.line.kind)
-    return undefined;
+  if (importanceOf(line) === 0 || line.kind === covering.line.kind) return undefined;
   const place = covering.place + (line.at < covering.line.at ? -APART : APART) / width;
   return place >= 0 && place <= 1 && groupAt(groups, { place, line }, width) === undefined
     ? place
@@ -97,8 +109,8 @@ export interface TrackTerm {
   readonly to: number;
   /** Null for a period without a leader. */
   readonly term: Term | null;
-  /** Whether this is the current term. */
-  readonly isNow: boolean;
+  /** Another agent led before, and the change is within the rail. */
+  readonly isChange: boolean;
 }
 
 /** Minimum width of a period without a leader, as a share of the rail. */
@@ -112,14 +124,21 @@ export function termSpansOf(
   const termSpans: TrackTerm[] = [];
   for (const [index, term] of terms.entries()) {
     const next = terms[index + 1];
-    const isNow = next === undefined && vacantSince === null;
+    const isChange =
+      term.started_at >= frame.from && term.term > 1 && terms[index - 1]?.leader !== term.leader;
     const end = next === undefined ? vacantSince : next.started_at - next.vacancy_ms;
     const from = placeOf(term.started_at, frame);
     const until = next === undefined ? 1 : placeOf(next.started_at, frame);
     const to = end === null ? until : Math.min(placeOf(end, frame), until - VACANCY_MIN);
-    if (to > from) termSpans.push({ key: String(term.term), from, to, term, isNow });
+    if (to > from) termSpans.push({ key: String(term.term), from, to, term, isChange });
     if (until > to)
-      termSpans.push({ key: `after ${term.term}`, from: Math.max(from, to), to: until, term: null, isNow });
+      termSpans.push({
+        key: `after ${term.term}`,
+        from: Math.max(from, to),
+        to: until,
+        term: null,
+        isChange: false,
+      });
   }
   return termSpans;
 }

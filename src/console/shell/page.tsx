@@ -10,6 +10,7 @@ import { route, type View } from '../state/route.ts';
 import { Agents } from '../views/agents/agents.tsx';
 import { Elections } from '../views/elections/elections.tsx';
 import { Events } from '../views/events/events.tsx';
+import { headlineOf } from '../views/overview/headline.ts';
 import { OverviewPage } from '../views/overview/overview.tsx';
 import { Tasks } from '../views/tasks/tasks.tsx';
 import { Votes } from '../views/votes/votes.tsx';
@@ -28,6 +29,8 @@ const pages: Readonly<Record<View, FunctionComponent>> = {
   overview: OverviewPage,
   tasks: Tasks,
   failures: lazyView(async () => (await import('../views/failures/failures.tsx')).Failures),
+  actors: lazyView(async () => (await import('../views/actors/actors.tsx')).Actors),
+  fleet: lazyView(async () => (await import('../views/fleet/fleet.tsx')).FleetPage),
   agents: Agents,
   schedules: lazyView(async () => (await import('../views/schedules/schedules.tsx')).Schedules),
   limits: lazyView(async () => (await import('../views/schedules/schedules.tsx')).Limits),
@@ -50,7 +53,7 @@ export function Page() {
   useEffect(() => {
     document.documentElement.toggleAttribute('data-moving', isMoving.value);
   }, [isMoving.value]);
-  const title = status === undefined ? null : `${status.fleet}: ${healthText(status)}`;
+  const title = overview.value && `${overview.value.status.fleet}: ${headlineOf(overview.value).brief}`;
   useEffect(() => {
     if (title !== null) document.title = title;
   }, [title]);

@@ -1,4 +1,4 @@
-/** The time rail: notable events, ledger activity and leaders over time. Moving its handle shows the fleet at that moment. */
+/** The time rail: failures, deployments and other notable events over the ledger's activity. Moving its handle shows the fleet at that moment. */
 import { useMemo, useRef, useState } from 'preact/hooks';
 import { offsetText } from '../../lib/parse/local-time.ts';
 import { Icon } from '../parts/icon.tsx';

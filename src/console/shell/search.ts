@@ -131,11 +131,12 @@ function matching(names: readonly string[], text: string): readonly string[] {
   return found.sort((a, b) => a.length - b.length || (a < b ? -1 : 1)).slice(0, EACH);
 }
 
-function findingOf({ task_id: id, task_type: type, name, target, status, waiting }: Task): Finding {
+function findingOf({ task_id: id, task_type: type, name, target, status, waiting, diverged }: Task): Finding {
   const where = status === 'suspended' && waiting !== undefined && waiting.states.length > 0;
-  const standing = where ? waiting.states.join(', ') : status.replace('_', ' ');
+  const standing =
+    diverged !== undefined ? 'diverged' : where ? waiting.states.join(', ') : status.replace('_', ' ');
   return {
-    glyph: markOf({ status }, false).glyph,
+    glyph: markOf({ status, ...(diverged && { diverged }) }, false).glyph,
     text: name ?? `${type} ${target ?? id}`,
     kind: name === undefined ? standing : `${type}, ${standing}`,
     to: { view: 'tasks', id },

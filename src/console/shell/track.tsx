@@ -64,7 +64,7 @@ export function Track({ keys }: { readonly keys: Keys }) {
 function Drawing({ frame: shownFrame, width }: { readonly frame: Frame; readonly width: number }) {
   const shown = history.value;
   if (shown === null) return null;
-  const { entries } = shown.figures;
+  const { entries, failed } = shown.figures;
   const leader = live.value?.leader;
   const vacantSince = leader?.is_there === false ? leader.since : null;
   const { at: moment } = stand.value;
@@ -77,6 +77,7 @@ function Drawing({ frame: shownFrame, width }: { readonly frame: Frame; readonly
         aria-hidden="true"
       >
         <path d={barsOf(entries, BARS)} />
+        <path class="failed" d={barsOf(failed, BARS)} />
       </svg>
       {termSpansOf(shown.terms, { frame: shownFrame, vacantSince }).map((termSpan) => (
         <Led key={termSpan.key} termSpan={termSpan} />
@@ -110,33 +111,32 @@ function Drawing({ frame: shownFrame, width }: { readonly frame: Frame; readonly
   );
 }
 
-function Led({ termSpan: { from, to, term, isNow } }: { readonly termSpan: TrackTerm }) {
-  const tone = term === null ? 'gap' : isNow && time.value !== 'past' ? 'now' : '';
+function Led({ termSpan: { from, to, term, isChange } }: { readonly termSpan: TrackTerm }) {
   return (
-    <div class={`reign ${tone}`} style={{ '--from': percent(from), '--to': percent(to) }}>
-      {term !== null && (
-        <span>
-          term {term.term}, {term.leader} {isNow ? 'leads' : 'led'}
-        </span>
-      )}
+    <div
+      class={term === null ? 'reign gap' : 'reign'}
+      style={{ '--from': percent(from), '--to': percent(to) }}
+      title={term === null ? 'No leader' : `Term ${term.term}: ${term.leader}`}
+    >
+      {isChange && <span>{term?.leader} took over</span>}
     </div>
   );
 }
 
 function Happened({ mark, isLater }: { readonly mark: Mark; readonly isLater: boolean }) {
-  const { place, line, summary: label, hasLabel } = mark;
+  const { place, line, summary, label } = mark;
   return (
     <a
       class={`moment ${colourOf(line)} ${isLater ? 'after' : ''}`}
       style={{ '--at': percent(place) }}
       href={hrefOf({ ...route.value, at: line.sequence })}
-      title={`${clock(line.at, ledgerNow.value)} ${label}`}
-      aria-label={label}
+      title={`${clock(line.at, ledgerNow.value)} ${summary}`}
+      aria-label={summary}
       // Keyboard users reach the marks through the handle instead.
       tabIndex={-1}
     >
       <Icon of={glyphOf(line)} />
-      {hasLabel && <span>{line.text}</span>}
+      {label !== null && <span class={`text-${label}`}>{line.text}</span>}
     </a>
   );
 }

@@ -7,7 +7,9 @@ import { computed, signal } from '@preact/signals';
 export const views = [
   'overview',
   'tasks',
+  'actors',
   'failures',
+  'fleet',
   'agents',
   'schedules',
   'limits',

@@ -55,10 +55,15 @@ const ReasonSchema = Closed({
 });
 
 const ConcernSchema = Closed({
-  kind: words(['failures', 'schedule', 'vote', 'stuck', 'capacity'], 'what it is about'),
+  kind: words(
+    ['failures', 'diverged', 'rejections', 'schedule', 'vote', 'stuck', 'capacity'],
+    'what it is about',
+  ),
   text: Text('what is wrong: schedule `nightly` failed'),
   detail: Type.Optional(Text('the error, the question or the remedy')),
-  since: Type.Optional(Time('when it last happened; for stuck runs, when the first entered its state')),
+  since: Type.Optional(
+    Time('when it last happened; for stuck or diverged runs, since when the first has been so'),
+  ),
   until: Type.Optional(Time('when it expires')),
   view: words(['tasks', 'failures', 'schedules', 'votes'], 'where to find details'),
   id: Type.Optional(Text('id of the task or proposal, or name of the schedule, if there is exactly one')),
@@ -67,6 +72,7 @@ const ConcernSchema = Closed({
       type: Type.Optional(Text('a task type')),
       status: Type.Optional(Text('a task status')),
       state: Type.Optional(Text('a state')),
+      diverged: Type.Optional(Text('true, if only diverged tasks are meant')),
       sort: Type.Optional(Text('the order of the list')),
       since: Type.Optional(Text('how far back it looks')),
     }),
@@ -79,6 +85,7 @@ const RunsSchema = Closed({
   isMachine: Flag('whether it has a statechart'),
   isActor: Type.Optional(Flag('present if its tasks are actors')),
   open: Count('runs that have not ended'),
+  diverged: Type.Optional(Count('open runs that cannot follow their code; absent if none')),
   failed: Count('retained runs that failed'),
   completed: Count('retained runs that completed'),
   oldestAt: Nullable(Type.Number(), 'when the open run that has waited longest entered its state'),
@@ -218,7 +225,7 @@ export const OverviewSchema = Described('summary of the fleet', {
   attention: Type.Array(
     ConcernSchema,
     described(
-      'what else needs a person: failures of the last day, schedules, votes, stuck runs and capacity',
+      'what else needs a person: failures and rejected calls of the last day, diverged runs, schedules, votes, stuck runs and capacity',
     ),
   ),
   runs: Type.Array(

@@ -3,15 +3,12 @@ import { statesIn, type ChartGraph, type ChartState } from '../../../lib/chart-g
 import type { Machine, Status } from '../../api/shapes.ts';
 import { diagramOf, innerId, type Diagram, type DiagramSource } from './diagram.ts';
 import type { Position } from './lit.ts';
+import { kinds, ledgerKinds } from './own-kinds.ts';
 
 export type MachineKind = Machine['kind'];
 export type OwnShapes = Readonly<
   Record<MachineKind, ChartGraph & { readonly regions: readonly ChartState[] }>
 >;
-
-export const processKinds = ['agent', 'election', 'coordinator'] as const;
-export const ledgerKinds = ['member', 'task', 'proposal'] as const;
-export const kinds = [...processKinds, ...ledgerKinds];
 
 function sourceOf(shapes: OwnShapes, kind: MachineKind): DiagramSource {
   const chart = shapes[kind];

@@ -1,6 +1,6 @@
 /** One of Conclave's own statecharts, with one instance of it. */
 import { useMemo } from 'preact/hooks';
-import type { Agent, Machine, Proposal, Statechart, Task } from '../../api/shapes.ts';
+import type { Agent, Machine, Proposal, Task } from '../../api/shapes.ts';
 import { duration } from '../../parts/wording.ts';
 import { useFetched } from '../../state/fetched.ts';
 import { hrefOf, route } from '../../state/route.ts';
@@ -11,19 +11,14 @@ import { wordsOf } from './labels.ts';
 import { causeOf, labelOf, type Move } from './lit.ts';
 import { Moves, Next, Offers, Section, SelectedState } from './machine-aside.tsx';
 import { offerOf, pathOf, useOffers } from './offers.ts';
-import { ledgerKinds, ownCounts, positionOf, statusOf, type MachineKind } from './own-charts.ts';
+import { ownCounts, positionOf, statusOf, type MachineKind } from './own-charts.ts';
+import { ledgerKinds } from './own-kinds.ts';
 import { ownDiagrams, ownShapes } from './own-shapes.ts';
-import { Picks } from './picks.tsx';
+import { OwnPicks } from './picks.tsx';
 
 const innerTask = innerId('task', '');
 
-export function OwnMachine({
-  kind,
-  charts,
-}: {
-  readonly kind: MachineKind;
-  readonly charts: readonly Statechart[];
-}) {
+export function OwnMachine({ kind }: { readonly kind: MachineKind }) {
   const { filter } = route.value;
   const diagram = ownDiagrams[kind];
   const isAgents = pathOf(kind) === 'agents';
@@ -56,7 +51,7 @@ export function OwnMachine({
   const none = isAgents ? 'No agent is running this statechart.' : `No ${kind}s yet.`;
   return (
     <div class="sheet machines">
-      <Picks charts={charts} open={kind} agent={isAgents ? (of ?? null) : null} machine={machine} />
+      <OwnPicks open={kind} agent={isAgents ? (of ?? null) : null} machine={machine} />
       <section class="canvas">
         <h1>
           {kind} {!isAgents || kind === 'member' || name === '' ? name : `of ${name}`}

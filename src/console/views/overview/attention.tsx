@@ -1,29 +1,34 @@
-/** What needs a person in the user's work, beyond the reasons of the fleet's health. */
+/** What needs a person: the reasons of the fleet's health, then the troubles of the user's work. */
 import type { Overview } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
 import { capitalised, clock, duration } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
 import { shownAt, time } from '../../state/shown.ts';
+import { Why } from './reason.tsx';
 
 type Concern = Overview['attention'][number];
 
 const marks: Readonly<Record<Concern['kind'], { readonly of: Glyph; readonly tone: string }>> = {
   failures: { of: 'failed', tone: 'bad' },
+  diverged: { of: 'none', tone: 'bad' },
+  rejections: { of: 'failed', tone: 'bad' },
   schedule: { of: 'scheduled', tone: 'bad' },
   vote: { of: 'ballot', tone: 'warn' },
   stuck: { of: 'suspended', tone: 'warn' },
   capacity: { of: 'attention', tone: 'warn' },
 };
 
-export function Attention({ fleet: { attention, is_past: isPast } }: { readonly fleet: Overview }) {
-  if (attention.length === 0) return null;
+export function Attention({ fleet }: { readonly fleet: Overview }) {
+  const { reasons, attention, is_past: isPast } = fleet;
+  if (reasons.length + attention.length === 0) return null;
   return (
-    <section aria-labelledby="attention">
-      <h2 id="attention" class="headline">
-        {isPast ? 'Needed attention' : 'Needs attention'}
-      </h2>
-      <ul class="reasons concerns">
+    <section class="attention" aria-labelledby="attention">
+      <h2 id="attention">{isPast ? 'Needed attention' : 'Needs attention'}</h2>
+      <ul class="reasons">
+        {reasons.map((reason, index) => (
+          <Why key={index} reason={reason} fleet={fleet} />
+        ))}
         {attention.map((concern) => (
           <Row key={`${concern.text} ${concern.id ?? ''}`} concern={concern} />
         ))}
@@ -55,5 +60,5 @@ function whenText({ kind, since, until }: Concern): string {
   if (time.value === 'stale') return clock(at, now);
   if (until !== undefined) return `${duration(Math.max(0, until - now), true)} left`;
   const age = duration(Math.max(0, now - at), true);
-  return kind === 'stuck' ? `for ${age}` : `${age} ago`;
+  return kind === 'stuck' || kind === 'diverged' ? `for ${age}` : `${age} ago`;
 }

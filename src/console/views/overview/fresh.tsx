@@ -1,6 +1,5 @@
 /** The getting-started page for an empty fleet: three commands, and where their effects will appear. */
 import { Command } from '../../parts/command.tsx';
-import { Ghost } from '../../parts/ghost.tsx';
 import { Icon } from '../../parts/icon.tsx';
 
 const steps = [
@@ -12,12 +11,12 @@ const steps = [
   {
     title: 'Submit a task.',
     line: 'conclave submit scan --target 192.168.1.100 --wait',
-    then: 'The task appears as a square under Tasks, then moves to the agent.',
+    then: 'The task appears under Tasks, and its type on this page.',
   },
   {
     title: 'Start a vote.',
     line: `conclave propose policy_change --data '{"threshold":0.95}' --wait`,
-    then: 'The ballots appear beside the agents.',
+    then: 'The vote appears under Fleet, Votes.',
   },
 ] as const;
 
@@ -40,25 +39,6 @@ export function Fresh({ name }: { readonly name: string }) {
           </li>
         ))}
       </ol>
-      <Ghost>
-        <text x="24" y="17">
-          Tasks
-        </text>
-        <text x="624" y="17">
-          Agents{' '}
-        </text>
-        <text x="808" y="17" text-anchor="end">
-          Votes
-        </text>
-        {[8, 608, 822].map((x, index) => (
-          <g key={x}>
-            <circle class="no" cx={x} cy="13" r="8" />
-            <text class="small strong" x={x} y="17" text-anchor="middle">
-              {[2, 1, 3][index]}
-            </text>
-          </g>
-        ))}
-      </Ghost>
     </div>
   );
 }

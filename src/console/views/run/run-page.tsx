@@ -17,7 +17,6 @@ import { useLast } from '../machines/last.ts';
 import { instanceHref } from '../machines/route-id.ts';
 import { Chances } from '../tasks/chances.tsx';
 import { Output } from '../tasks/output.tsx';
-import { taskHref } from '../tasks/task-link.ts';
 import { Actions, factsOf, Holds, Standing, Values } from '../tasks/task-panel.tsx';
 import { BlockerChances, Failed, Waiting } from './cause.tsx';
 import { RowPanel } from './row-panel.tsx';
@@ -129,9 +128,10 @@ export function RunPage({ id }: { readonly id: string }) {
 }
 
 function Back() {
+  const { view, filter } = route.value;
   return (
-    <a class="back" href={taskHref(null)}>
-      <Icon of="back" /> Tasks
+    <a class="back" href={hrefOf({ view, filter: { ...filter, row: '' } })}>
+      <Icon of="back" /> {view === 'actors' ? 'Actors' : 'Tasks'}
     </a>
   );
 }

@@ -158,7 +158,7 @@ export function Standing({ task }: Props) {
   );
 }
 
-function Reason({ task }: Props) {
+export function Reason({ task }: Props) {
   const { progress, status } = task;
   const text = useText(
     () => reasonOf(task, { overview: overview.value, limits: knownLimits.value, now: shownAt.value }),
@@ -182,7 +182,7 @@ export function Share({ of }: { readonly of: number }) {
 }
 
 /** The time since `at`. While disconnected, shows that time instead. */
-function Age({ at }: { readonly at: number }) {
+export function Age({ at }: { readonly at: number }) {
   const text = useText(
     () =>
       time.value === 'stale' ? clock(at, shownAt.value) : duration(Math.max(0, shownAt.value - at), true),

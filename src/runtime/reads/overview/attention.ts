@@ -2,6 +2,7 @@
  * What needs a person in the user's work, although the fleet may be healthy, and the rows of workflows, actors and machines. A problem that
  * is among the reasons of the fleet's health is not repeated. It iterates over types, states and schedules, never over tasks.
  */
+import { given } from '../../../domain/base/fields.ts';
 import type { FleetState, Proposal } from '../../../domain/base/state.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { problemWith } from '../../../domain/health/reasons.ts';
@@ -15,6 +16,7 @@ import type { StatusView } from '../../../wire/views/views.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import { oldestIn, type Lane } from '../indexes/run-index.ts';
 import { hasActors } from '../indexes/actor-types.ts';
+import { divergedRows, type DivergedTypes } from './diverged.ts';
 import { failureRows, rejectionRows } from './failure-rows.ts';
 import { kindOf } from '../../../domain/base/task-kind.ts';
 import { blockingCalls } from './blocking-calls.ts';
@@ -27,6 +29,7 @@ interface Sources {
   readonly state: FleetState;
   readonly status: StatusView;
   readonly catalog: Catalog;
+  readonly diverged: DivergedTypes;
   readonly problems: readonly WorkProblem[];
   /** Open proposals, the one that expires first in front. */
   readonly proposals: readonly Proposal[];
@@ -54,6 +57,7 @@ export function attentionRows(sources: Sources): Concern[] {
   const { unhandled, handled } = failureRows(sources);
   return [
     ...limited(unhandled, 'error', { view: 'failures' }),
+    ...limited(divergedRows(sources), 'diverged type', { view: 'tasks', filter: { diverged: 'true' } }),
     ...limited(rejectionRows(sources), 'rejection', { view: 'failures' }),
     ...limited(failingSchedules(sources), 'schedule', { view: 'schedules' }),
     ...limited(expiringVotes(sources), 'vote', { view: 'votes' }),
@@ -126,7 +130,7 @@ function stuckIn(
     if (status === 'suspended' && kindOf(task) === 'actor' && durable?.call === undefined) continue;
     // A call that blocks others has a row of its own.
     if (isBlockedByCall(task)) continue;
-    // A diverged task is among the reasons for `degraded`.
+    // A diverged task has a row of its own, or is among the reasons for `degraded`.
     if (durable?.divergence !== undefined) continue;
     // A task that waits for a child is stuck only because that child is.
     if (dueAt === null && (durable?.open ?? 0) === 0) stuck.push({ spec, since });
@@ -159,7 +163,11 @@ function capacity({ status, problems }: Sources): Concern[] {
 const STATES_SHOWN = 4;
 
 /** The types with the most open runs, by name. */
-export function runRows({ state, catalog }: Pick<Sources, 'state' | 'catalog'>): RunRow[] {
+export function runRows({
+  state,
+  catalog,
+  diverged,
+}: Pick<Sources, 'state' | 'catalog' | 'diverged'>): RunRow[] {
   // The overview does not wait for the index of steps.
   const hasSteps = catalog.buildDetails();
   const rows = Array.from(catalog.runs.types, (type) => {
@@ -176,6 +184,7 @@ export function runRows({ state, catalog }: Pick<Sources, 'state' | 'catalog'>):
     .map(({ lanes, ...row }) => ({
       ...row,
       ...(hasSteps && busiestSteps(catalog, row.type)),
+      ...given({ diverged: diverged.get(row.type)?.count }),
       isMachine: state.statecharts.has(row.type),
       ...(hasActors(catalog, row.type) && { isActor: true }),
       oldestAt: lanes.reduce<number | null>(

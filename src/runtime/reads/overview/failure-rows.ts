@@ -69,7 +69,7 @@ export function rejectionRows({ state, at }: Sources): Concern[] {
     .calls.filter(({ unawaited }) => unawaited > 0)
     .sort((a, b) => b.lastAt - a.lastAt)
     .map(({ group: { cause, type, method }, unawaited, lastAt }) => ({
-      kind: 'failures',
+      kind: 'rejections',
       text: `\`${type}\` rejected ${counted(unawaited, 'call')} of \`${method}\` that nobody awaited`,
       since: lastAt,
       view: 'failures',

@@ -1,6 +1,6 @@
 /**
  * Builds the fleet overview from a state and the agents' heartbeats. A historical overview is built the same way, without
- * heartbeats. It iterates over the agents, but never over the tasks.
+ * heartbeats. It iterates over the agents, but over no tasks other than the diverged ones.
  */
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { HealthFacts } from '../../../domain/health/reasons.ts';
@@ -13,6 +13,7 @@ import type { ReceivedHeartbeat } from '../../heartbeats/roster.ts';
 import type { TypeStatistics } from '../statistics/type-statistics.ts';
 import type { Seen } from '../views/views.ts';
 import { attentionRows, runRows } from './attention.ts';
+import { divergedTypes } from './diverged.ts';
 import type { Flows } from './flows.ts';
 import { electionPart, type ReceivedNews } from './election.ts';
 import { leaderPart } from './leader.ts';
@@ -75,8 +76,10 @@ export function overviewOf(sight: OverviewSources): OverviewView {
   const flows = sight.flows.read(at);
   const { hasLeader } = status;
   const leader = leaderPart(state, members, standing);
+  const diverged = divergedTypes(state);
   const work = workRows({
     state,
+    diverged,
     at: sight.at,
     catalog,
     flows,
@@ -95,8 +98,13 @@ export function overviewOf(sight: OverviewSources): OverviewView {
     at,
     status,
     reasons: reasonLines({ ...sight, survey, standing, verb }),
-    attention: attentionRows({ ...sight, problems: sight.facts.problems ?? [], proposals: byDeadline }),
-    runs: runRows(sight),
+    attention: attentionRows({
+      ...sight,
+      diverged,
+      problems: sight.facts.problems ?? [],
+      proposals: byDeadline,
+    }),
+    runs: runRows({ state, catalog, diverged }),
     leader,
     election: hasLeader ? null : electionPart(state, leader, sight.heard),
     work,

@@ -10,6 +10,7 @@ import { requirementOf, type Requirement } from '../../../domain/placement/pendi
 import { WORK_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
 import type { Catalog, TypeCounts } from '../indexes/catalog.ts';
 import type { TypeOutcomes, TypeStatistics } from '../statistics/type-statistics.ts';
+import type { DivergedTypes } from './diverged.ts';
 import type { Flow } from './flows.ts';
 import type { Able } from './survey.ts';
 
@@ -20,6 +21,7 @@ export interface Workshop {
   /** Ledger time. */
   readonly at: number;
   readonly catalog: Catalog;
+  readonly diverged: DivergedTypes;
   readonly flows: readonly Flow[];
   readonly types: TypeStatistics;
   readonly able: readonly Able[];
@@ -35,6 +37,7 @@ interface Work extends Readonly<TypeOutcomes> {
   readonly perMinute: number;
   /** Number of pending tasks that no agent could take. */
   readonly stuck: number;
+  readonly diverged: number;
 }
 
 /** Maximum types in the aggregate row that are searched for the oldest task. */
@@ -49,7 +52,7 @@ export function workRows(shop: Workshop): WorkRow[] {
   return [...own, restRow(sorted.slice(WORK_SHOWN - 1), shop)];
 }
 
-function worksOf({ catalog, flows, unmet, types, at }: Workshop): Work[] {
+function worksOf({ catalog, flows, unmet, types, diverged, at }: Workshop): Work[] {
   const perMinute = new Map<string | null, number>();
   for (const flow of flows) perMinute.set(flow.type, (perMinute.get(flow.type) ?? 0) + flow.perMinute);
   const stuck = new Map<string, number>();
@@ -61,6 +64,7 @@ function worksOf({ catalog, flows, unmet, types, at }: Workshop): Work[] {
     ...types.outcomes(type, at),
     perMinute: perMinute.get(type) ?? 0,
     stuck: stuck.get(type) ?? 0,
+    diverged: diverged.get(type)?.count ?? 0,
   }));
 }
 
@@ -75,7 +79,10 @@ function urgencyOf({ counts, perMinute, stuck, completed, failed }: Work): numbe
     : 2 + Math.floor(Math.log2(perMinute));
 }
 
-function workRow({ type, counts, perMinute, stuck, completed, failed }: Work, shop: Workshop): WorkRow {
+function workRow(
+  { type, counts, perMinute, stuck, diverged, completed, failed }: Work,
+  shop: Workshop,
+): WorkRow {
   const { pending, awaiting_approval: held, scheduled, suspended } = counts;
   const oldest = pending > 0 ? shop.catalog.oldest(type, 'pending') : undefined;
   const oldestHeld = held > 0 ? shop.catalog.oldest(type, 'awaiting_approval') : undefined;
@@ -91,7 +98,7 @@ function workRow({ type, counts, perMinute, stuck, completed, failed }: Work, sh
     perMinute,
     completed,
     failed,
-    ...reasonFor({ pending, held, stuck, oldest, scheduled, suspended }, shop),
+    ...reasonFor({ pending, held, stuck, oldest, scheduled, suspended, diverged }, shop),
   };
 }
 
@@ -116,7 +123,15 @@ function restRow(works: readonly Work[], shop: Workshop): WorkRow {
     completed: sumOf(works, ({ completed }) => completed),
     failed: sumOf(works, ({ failed }) => failed),
     ...reasonFor(
-      { pending, held, stuck: sumOf(works, ({ stuck }) => stuck), oldest: oldest[0], scheduled, suspended },
+      {
+        pending,
+        held,
+        stuck: sumOf(works, ({ stuck }) => stuck),
+        oldest: oldest[0],
+        scheduled,
+        suspended,
+        diverged: sumOf(works, ({ diverged }) => diverged),
+      },
       shop,
     ),
   };
@@ -128,17 +143,20 @@ interface Waiting {
   readonly stuck: number;
   readonly scheduled: number;
   readonly suspended: number;
+  readonly diverged: number;
   readonly oldest: Task | undefined;
 }
 
 function reasonFor(
-  { pending, held, stuck, scheduled, suspended, oldest }: Waiting,
+  { pending, held, stuck, scheduled, suspended, diverged, oldest }: Waiting,
   shop: Workshop,
 ): Pick<WorkRow, 'state' | 'why'> {
   const { verb } = shop;
 
   if (pending + held === 0) {
-    const later = Object.entries({ scheduled, suspended }).filter(([, tasks]) => tasks > 0);
+    const later = Object.entries({ diverged, scheduled, suspended: suspended - diverged }).filter(
+      ([, tasks]) => tasks > 0,
+    );
     const why = later.map(([status, tasks]) => `${tasks} ${status}`).join(', ');
     return { state: 'flows', why: later.length === 0 ? 'none waiting' : why };
   }

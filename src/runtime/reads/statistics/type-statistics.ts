@@ -181,9 +181,11 @@ function byAttention(a: Row, b: Row): number {
   return b.failed - a.failed || rejected || load(b) - load(a) || (a.type < b.type ? -1 : 1);
 }
 
-function openOf(counts: Readonly<TypeCounts> | undefined): Pick<Row, 'pending' | 'running'> {
+function openOf(counts: Readonly<TypeCounts> | undefined): Pick<TypeView, 'open' | 'pending' | 'running'> {
   const { pending = 0, assigned = 0, running = 0, cancelling = 0 } = counts ?? {};
-  return { pending, running: assigned + running + cancelling };
+  const { awaiting_approval: held = 0, scheduled = 0, suspended = 0 } = counts ?? {};
+  const active = assigned + running + cancelling;
+  return { open: pending + active + held + scheduled + suspended, pending, running: active };
 }
 
 function outcomesIn(buckets: readonly Bucket[]): TypeOutcomes {

@@ -1,20 +1,16 @@
 /** Shows the leader and its term, or how long there has been none. */
-import { change } from '../../api/request.ts';
 import type { Overview } from '../../api/shapes.ts';
-import { ActButton } from '../../parts/act-button.tsx';
 import { Icon } from '../../parts/icon.tsx';
-import { ask } from '../../parts/question.tsx';
 import { clock, duration } from '../../parts/wording.ts';
 import { ledgerNow } from '../../state/live.ts';
 import { hrefOf } from '../../state/route.ts';
-import { forbids } from '../../state/session.ts';
 import { time } from '../../state/shown.ts';
 
 type Led = NonNullable<Overview['leader']>;
 
 export function Leader({ fleet }: { readonly fleet: Overview }) {
   const { leader, status } = fleet;
-  if (leader === null) return <div class="lead" />;
+  if (leader === null) return <h1 class="sr">Fleet</h1>;
   return leader.is_there ? (
     <TermSpan leader={leader} term={status.term} at={fleet.at} />
   ) : (
@@ -39,12 +35,10 @@ function TermSpan({
       : `for ${duration((isPast ? at : ledgerNow.value) - since)}`;
   return (
     <div class="lead">
-      <h2 class="headline">
+      <h1>
         <Icon of="leader" tone={isPast ? '' : 'accent'} />
-        <span>
-          {id} {isPast ? 'led' : 'leads'}
-        </span>
-      </h2>
+        {id} {isPast ? 'led' : 'leads'}
+      </h1>
       <p>
         Term {term}, {long}
       </p>
@@ -78,36 +72,13 @@ function Vacancy({ leader, fleet }: { readonly leader: Led; readonly fleet: Over
   const latest = fleet.election?.steps.at(-1)?.text;
   return (
     <div class="lead">
-      <h2 class="headline">{long}</h2>
+      <h1>
+        <Icon of="none" tone="bad" />
+        No leader {long}
+      </h1>
       {latest !== undefined && <p>{latest}</p>}
       {next !== null && latest === undefined && <p>{next} is next in line</p>}
       <p>The last change of leader took {duration(lastMs)}</p>
-      {!isPast && (
-        <p>
-          <ActButton why={forbids('admin')} onPress={() => askForElection(leader, fleet)}>
-            Start an election
-          </ActButton>
-        </p>
-      )}
     </div>
   );
-}
-
-function askForElection({ next }: Led, { status }: Overview): void {
-  ask({
-    title: 'Start an election?',
-    points: [
-      {
-        glyph: 'leader',
-        text: `The winner leads term ${status.term + 1}`,
-        more: next === null ? undefined : `probably ${next}`,
-      },
-      { glyph: 'running', text: 'Running tasks continue' },
-    ],
-    yes: 'Start an election',
-    no: 'Go back',
-    isGrave: false,
-    command: 'conclave elect',
-    act: () => change('POST', 'election/trigger', {}),
-  });
 }
