@@ -195,7 +195,7 @@ function stepColumns(scope: Filter): ReportColumn<Step>[] {
           ? null
           : linked(row, waiters(row), duration(shownAt.value - row.oldest_at, true), 'longest at'),
     },
-    { head: 'Running', isOptional: true, cell: (row) => tasks(row, 'running', {}) },
+    { head: 'Running', cell: (row) => tasks(row, 'running', {}) },
     { head: 'Failed tasks', isOptional: true, cell: (row) => tasks(row, 'failed', { status: 'failed' }) },
     {
       head: 'Failed tries',
