@@ -1,11 +1,10 @@
 /** A placeholder outline of the fleet map, shown before there is a fleet. */
-import type { ComponentChildren } from 'preact';
 
 const rows = [56, 96, 136];
 
-export function Ghost({ children }: { readonly children?: ComponentChildren }) {
+export function Ghost() {
   return (
-    <svg class="drawing ghost" viewBox={`0 ${children === undefined ? 24 : 0} 832 168`} aria-hidden="true">
+    <svg class="drawing ghost" viewBox="0 24 832 168" aria-hidden="true">
       <g class="shape">
         {rows.map((y) => (
           <g key={y}>
@@ -19,7 +18,6 @@ export function Ghost({ children }: { readonly children?: ComponentChildren }) {
         ))}
         <path d="M384 40V152" />
       </g>
-      {children}
     </svg>
   );
 }

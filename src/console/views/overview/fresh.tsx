@@ -1,4 +1,4 @@
-/** The getting-started page for an empty fleet: three commands, and where their effects will appear. */
+/** The getting-started page for an empty fleet: three commands, and where to see their effects. */
 import { Command } from '../../parts/command.tsx';
 import { Icon } from '../../parts/icon.tsx';
 

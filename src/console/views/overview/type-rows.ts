@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { Overview, TaskTypes } from '../../api/shapes.ts';
 import { useFetched } from '../../state/fetched.ts';
-import { overview } from '../../state/shown.ts';
+import { overview, pastProblem } from '../../state/shown.ts';
 import { useLast } from '../machines/last.ts';
 import type { TypeRow } from './places.ts';
 
@@ -34,7 +34,7 @@ export function useTypeRows(): TypeRows {
   const rows = data && fleet && rowsOf(data, fleet);
   return {
     rows,
-    problem: fetched.problem,
+    problem: pastProblem.value ?? fetched.problem,
     unlisted: Math.max(0, (data?.total ?? 0) - (rows?.length ?? 0)),
     countedSince: fetched.data && fetched.data.to - fetched.data.from < periodMs ? fetched.data.from : null,
     periodMs,
