@@ -50,7 +50,7 @@ test('the sentence begins with failed and diverged work, also in a healthy fleet
   });
   diverge('order-17');
   expect(headlineOf(overview({ health: 'degraded' }, { is_past: true })).sentence).toBe(
-    '2 tasks had failed and 1 task had diverged, and the fleet was degraded.',
+    '2 tasks had failed, 1 task had diverged, and the fleet was degraded.',
   );
   fleet.wait(DAY_MS + 1);
   expect(headlineOf(overview()).sentence).toBe('1 task has diverged, though the fleet is healthy.');

@@ -118,6 +118,12 @@ describe('markers on the rail', () => {
     expect(marks.map(({ label }) => label)).toEqual(['before', 'after']);
   });
 
+  it('a failure takes the space for its label from a lesser event', () => {
+    const text = 'a text of thirty-two characters.';
+    const marks = marksOf([line(1, 600, 'good', text), line(2, 950, 'bad', text)], frame, 1_000);
+    expect(marks.map(({ label }) => label)).toEqual([null, 'before']);
+  });
+
   it('a death just before an outage gets a mark beside it', () => {
     const died = { ...line(1, 499, 'bad'), kind: 'agent.died' };
     const outage = { ...line(2, 500, 'bad'), kind: 'broker.recovered' };

@@ -18,7 +18,8 @@ export interface Mark {
 const APART = 18;
 const LETTER = 5.9;
 const GLYPH = 28;
-const TEXT_MAX = 26;
+/** The style sheet cuts a longer label. */
+const TEXT_MAX = 32;
 const NAMED_MAX = 5;
 const weights = { bad: 3, warn: 2, good: 1, plain: 0 } as const;
 
@@ -45,19 +46,13 @@ export function marksOf(moments: readonly Line[], frame: Frame, width: number): 
     else groups.push({ place: free, line, merged: [] });
   }
   groups.sort((a, b) => a.place - b.place);
-  /** Where the previous mark ends, in pixels. */
-  let taken = 0;
+  const labels = labelsOf(groups, width);
   return groups.map(({ place, line, merged }, index) => {
-    const [x, needed] = [place * width, labelWidth(line)];
-    const fitsAfter = (groups[index + 1]?.place ?? 1) * width - x > needed;
-    // The latest events are at the right end, so those that matter may have their labels on the left.
-    const label = fitsAfter ? 'after' : importanceOf(line) > 0 && x - taken > needed ? 'before' : null;
-    taken = fitsAfter ? x + needed : x;
     const landmarks = merged.filter((each) => landmarkRank(each) > 0).slice(0, NAMED_MAX);
     const rest = merged.length - landmarks.length;
     const texts = [line, ...landmarks].sort((a, b) => a.sequence - b.sequence).map(({ text }) => text);
     const summary = [...texts, ...(rest > 0 ? [`and ${rest} more`] : [])].join(', ');
-    return { place, line, summary, label };
+    return { place, line, summary, label: labels[index] ?? null };
   });
 }
 
@@ -65,6 +60,26 @@ interface Group {
   readonly place: number;
   readonly line: Line;
   readonly merged: Line[];
+}
+
+/**
+ * A label follows its icon if there is space. That of a landmark or a failure may precede it instead, as at the right end, where the
+ * latest events are. Of two labels that want the same space, the more important gets it.
+ */
+function labelsOf(groups: readonly Group[], width: number): Mark['label'][] {
+  const labels: Mark['label'][] = [];
+  for (const [index, { place, line }] of groups.entries()) {
+    const [previous, next] = [groups[index - 1], groups[index + 1]];
+    const spareAfter = ((next?.place ?? 1) - place) * width - labelWidth(line);
+    const spareBefore = (place - (previous?.place ?? 0)) * width - labelWidth(line);
+    if (spareAfter > 0) labels.push('after');
+    else if (spareBefore <= 0 || importanceOf(line) === 0) labels.push(null);
+    else if (previous === undefined || labels.at(-1) !== 'after' || spareBefore > labelWidth(previous.line))
+      labels.push('before');
+    else if (importanceOf(line) > importanceOf(previous.line)) labels.splice(-1, 1, null, 'before');
+    else labels.push(null);
+  }
+  return labels;
 }
 
 function importanceOf(line: Line): number {

@@ -27,23 +27,25 @@ export function headlineOf(fleet: Overview): Headline {
     const sentence = `The fleet ${verb('has', 'had')} no leader, so no work ${verb('starts', 'started')}.`;
     return { sentence, brief: 'no leader', glyph: 'none', tone: 'bad' };
   }
-  const troubles = troublesOf(fleet, verb).slice(0, TROUBLES_MAX).join(' and ');
+  const troubles = troublesOf(fleet, verb).slice(0, TROUBLES_MAX);
   const sentence = `${capitalised(sentenceOf(status, troubles, verb))}.`;
   if (status.health === 'unhealthy') return { sentence, brief: 'unhealthy', glyph: 'attention', tone: 'bad' };
   if (isAllPaused(status)) return { sentence, brief: 'paused', glyph: 'pause', tone: 'warn' };
-  if (status.health === 'healthy' && troubles === '')
+  if (status.health === 'healthy' && troubles.length === 0)
     return { sentence, brief: 'healthy', glyph: 'completed', tone: '' };
   const brief = status.health === 'degraded' ? 'degraded' : `${verb('needs', 'needed')} attention`;
   return { sentence, brief, glyph: 'attention', tone: 'warn' };
 }
 
-function sentenceOf(status: Overview['status'], troubles: string, verb: InTense): string {
+function sentenceOf(status: Overview['status'], troubles: readonly string[], verb: InTense): string {
   const isHealthy = status.health === 'healthy';
   const pause = isAllPaused(status) ? 'paused' : status.pauses.length > 0 ? 'partly paused' : '';
   const state = pause === '' ? status.health : `${status.health} ${isHealthy ? 'but' : 'and'} ${pause}`;
   const fleet = `the fleet ${verb('is', 'was')} ${state}`;
-  if (troubles !== '') return `${troubles}, ${isHealthy && pause === '' ? 'though' : 'and'} ${fleet}`;
-  if (isHealthy && pause === '') return `${fleet}, and nothing ${verb('needs', 'needed')} attention`;
+  const isWell = isHealthy && pause === '';
+  if (troubles.length > 0)
+    return isWell ? `${troubles.join(' and ')}, though ${fleet}` : `${troubles.join(', ')}, and ${fleet}`;
+  if (isWell) return `${fleet}, and nothing ${verb('needs', 'needed')} attention`;
   const { running, assigned } = status.tasks.by_status;
   return `${fleet}, with ${plural(running + assigned, 'task')} running`;
 }

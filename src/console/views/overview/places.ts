@@ -35,7 +35,7 @@ export function placesOf(row: TypeRow): Place[] {
     { label: 'diverged', tasks: runs?.diverged ?? 0, filter: { diverged: 'true' }, isBad: true },
     // A failed actor has not ended for good: it keeps its state, and waits for a person.
     { ...inStatus('failed', isActor ? runs?.failed : 0), isBad: true },
-    ...(isStuck ? [{ ...pending, isBad: true }] : []),
+    ...(isStuck ? [{ ...pending, label: `pending: ${work.why}`, isBad: true }] : []),
     ...(states.length > 0
       ? states
       : [
