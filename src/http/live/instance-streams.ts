@@ -26,7 +26,7 @@ import { visibleTo } from '../access/write-only.ts';
 import type { Backend } from '../backend.ts';
 import { eventOf } from '../requests/server-sent-events.ts';
 import { shapes } from '../schemas/schemas.ts';
-import { snapshotsOf, snapshotsOfName, type Name, type Unseen } from './snapshot-readers.ts';
+import { snapshotsOf, snapshotsOfName, type ActorName, type UnseenSnapshot } from './snapshot-readers.ts';
 
 interface Reader {
   readonly request: FastifyRequest;
@@ -65,7 +65,11 @@ export class InstanceStreams {
   }
 
   /** The snapshots and events of each actor of the name in turn. Only events have ids, so a client resumes after the last of those. */
-  async *withEvents(reader: Reader, actor: Name, after: string | undefined): AsyncGenerator<string | Buffer> {
+  async *withEvents(
+    reader: Reader,
+    actor: ActorName,
+    after: string | undefined,
+  ): AsyncGenerator<string | Buffer> {
     const { eventWatches, replica } = this.#backend;
     const key = nameKeyOf(actor.type, actor.name);
     const changes = changesUntil(reader.signal);
@@ -94,7 +98,7 @@ export class InstanceStreams {
 
   async *#snapshotTexts(
     { request, signal }: Reader,
-    { snapshot, position }: Unseen,
+    { snapshot, position }: UnseenSnapshot,
     hasId: boolean,
   ): AsyncGenerator<string | Buffer> {
     const { queries, values, largeBodies } = this.#backend;

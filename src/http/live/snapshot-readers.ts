@@ -4,20 +4,20 @@ import type { InstanceAddress, StoredInstanceRecord } from '../../runtime/reads/
 import { isLast } from '../../wire/messages/instances.ts';
 import type { Backend } from '../backend.ts';
 
-export interface Name {
+export interface ActorName {
   readonly type: string;
   readonly name: string;
 }
 
 /** A snapshot with its position in the log. */
-export interface Unseen {
+export interface UnseenSnapshot {
   readonly snapshot: StoredInstanceRecord;
   readonly position: number;
 }
 
 interface Snapshots {
   /** Null if there is no new one. */
-  next(): Unseen | null;
+  next(): UnseenSnapshot | null;
   close(): void;
 }
 
@@ -40,11 +40,11 @@ export function snapshotsOf(
 }
 
 /** When a task has ended, it goes on with the next one of the name. The caller must learn by itself that there is one. */
-export function snapshotsOfName(backend: Backend, actor: Name, onChange: () => void): Snapshots {
+export function snapshotsOfName(backend: Backend, actor: ActorName, onChange: () => void): Snapshots {
   let current = snapshotsOf(backend, actor, onChange);
   /** The id of the task that has ended, or '' if it is no longer kept. */
   let ended: string | null = null;
-  const next = (): Unseen | null => {
+  const next = (): UnseenSnapshot | null => {
     if (ended !== null) {
       if ((backend.queries.namedTask(actor.type, actor.name) ?? ended) === ended) return null;
       current.close();
