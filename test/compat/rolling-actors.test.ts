@@ -105,7 +105,7 @@ test.skipIf(release === null)('a room keeps its events while an agent of 0.5.0 r
       state: () => ({ said: 0 }),
       methods: {
         say({ state, caller, emit }, text) {
-          emit?.(`${caller?.user}: ${text}`);
+          if (typeof emit === 'function') emit([caller?.user ?? 'nobody', text]);
           return (state.said += 1);
         },
       },
@@ -131,5 +131,10 @@ test.skipIf(release === null)('a room keeps its events while an agent of 0.5.0 r
   await older.leave();
   await host(current, 'last');
   expect(await oldClient.actor(roomOf(old), 'hall').call('say', 'three')).toBe(3);
-  await expect.poll(() => heard).toEqual(['ada: one', 'undefined: three']);
+  await expect
+    .poll(() => heard)
+    .toEqual([
+      ['ada', 'one'],
+      ['nobody', 'three'],
+    ]);
 });

@@ -127,7 +127,7 @@ describe('a backup', () => {
     const [url, target, dir] = [await newServer(), await newServer(), newFolder()];
     const room = defineActor('room', {
       state: () => ({}),
-      methods: { say: ({ caller, emit }, text) => emit(`${caller?.user}: ${text}`) },
+      methods: { say: ({ caller, emit }, text) => emit([caller?.user, text]) },
     });
     const options = { tasks: [room.handle()], settings: { coldAfterMs: 1, warmBytes: 1 } };
     const [agent, streams] = [await startAgent(url, options), await managerOf(url)];
@@ -147,7 +147,12 @@ describe('a backup', () => {
     const heard: unknown[] = [];
     cleanUp(fleet.actor(room, 'hall').on((event) => heard.push(event), { after: ids[0] }));
     await fleet.resume('type:room');
-    await expect.poll(() => heard).toEqual(['ada: two', 'bob: three']);
+    await expect
+      .poll(() => heard)
+      .toEqual([
+        ['ada', 'two'],
+        ['bob', 'three'],
+      ]);
   });
 
   test('is made again if the fleet purges between two streams', async () => {
