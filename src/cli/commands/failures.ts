@@ -6,7 +6,7 @@ import { placesText } from '../../domain/tasks/failure-places.ts';
 import { mapTaskFilters } from '../../domain/tasks/filters.ts';
 import type { FailureFilter, FailureGroup, FailuresView } from '../../index.ts';
 import { counted } from '../../lib/counted.ts';
-import { snakeCase } from '../../lib/snake-case.ts';
+import { kebabCase } from '../../lib/snake-case.ts';
 import { shellQuoted, withFleetOption } from '../../lib/suggestions.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
@@ -162,7 +162,7 @@ function timesOf({ since, until }: FailuresView): object {
 function flagsOf(choice: object): string {
   return Object.entries(choice)
     .map(([name, value]) => {
-      const flag = `--${snakeCase(name).replaceAll('_', '-')}`;
+      const flag = `--${kebabCase(name)}`;
       return value === true ? flag : `${flag} ${shellQuoted(String(value))}`;
     })
     .join(' ');

@@ -1,7 +1,7 @@
 /** The flags that select tasks, shared by `tasks`, `failures`, `cancel` and `retry`. */
 import type { Command } from 'commander';
 import { FILTER_TEXT_MAX, mapTaskFilters, type TaskFilterRow } from '../../domain/tasks/filters.ts';
-import { snakeCase } from '../../lib/snake-case.ts';
+import { kebabCase } from '../../lib/snake-case.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
 import { invalidField } from '../../domain/base/errors.ts';
@@ -10,7 +10,7 @@ import { integer, name, text, withDate, type Parser } from './values.ts';
 /** Adds a flag for each filter, and returns the command. */
 export function withTaskFilters(command: Command): Command {
   mapTaskFilters(({ value, placeholder, help }, filter) => {
-    const flag = snakeCase(filter).replaceAll('_', '-');
+    const flag = kebabCase(filter);
     if (value === 'flag') return command.option(`--${flag}`, `tasks ${help}`);
     return command.option(
       `--${flag} <${placeholder}>`,

@@ -1,7 +1,7 @@
 /** Task options as people enter and read them: the fields behind flags and forms, and the facts in the details of a task. */
 import { assertNever } from '../../lib/assert.ts';
 import { fullDuration } from '../../lib/duration.ts';
-import { snakeCase } from '../../lib/snake-case.ts';
+import { kebabCase } from '../../lib/snake-case.ts';
 import type { SingleKind, ValueKind } from './option-kinds.ts';
 import {
   taskOptions,
@@ -49,7 +49,7 @@ export function optionFieldsFor(surface: OptionSurface): readonly OptionField[] 
 }
 
 function flagOf(name: string): string {
-  return snakeCase(name.replace(/Ms$/, '')).replaceAll('_', '-');
+  return kebabCase(name.replace(/Ms$/, ''));
 }
 
 /** Collects the fields' values into options. `read` returns undefined for a field that was left out. */
