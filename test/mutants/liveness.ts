@@ -357,7 +357,7 @@ export const liveness: readonly Mutant[] = [
     rule: '6, reconciliation',
     breaks: 'a heartbeat that crosses a deferral costs the held results',
     file: 'src/runtime/leader/dispatch/reconcile.ts',
-    find: "if (task?.attempt === attempt && roomWaitOf(task) === 'held') return true;",
+    find: 'if (task !== undefined && holdsResults(task, { attempt })) return true;',
     replace: '',
     tests: of('unit/held-results', 'a late heartbeat aborts a deferred attempt unless it holds results (%s)'),
   },

@@ -34,6 +34,11 @@ export function isHeldName(name: string | undefined): boolean {
   return waitsByName.get(name) === 'held';
 }
 
+/** Whether the task waits for the results that this attempt's agent holds. The agent reports `returned` when it holds no more. */
+export function holdsResults(task: Task, { attempt }: { readonly attempt: number }): boolean {
+  return task.attempt === attempt && roomWaitOf(task) === 'held';
+}
+
 /** Whether the task began to wait because the value stream had no room. */
 export function waitsForStream(task: Task): boolean {
   return roomWaitOf(task) === 'held' && currentAttempt(task)?.error?.name !== roomWaitNames.held;

@@ -21,7 +21,7 @@ import type { WakeCondition } from '../workflows/workflows-model.ts';
 import { endCancelled, endCompleted } from '../tasks/end-task.ts';
 import { storableWake } from '../tasks/idle-actors.ts';
 import { endCleanup } from '../tasks/cleanup.ts';
-import { roomWaitOf } from '../capacity/room-wait.ts';
+import { holdsResults } from '../capacity/room-wait.ts';
 import { successorSpec } from '../versions/task-versions.ts';
 import { refusalOfUpload, storeValue, uploadWanted } from '../values/decide-values.ts';
 import { INLINE_RESULTS_BYTES_MAX } from '../base/workflow-bounds.ts';
@@ -124,11 +124,6 @@ function record(
     default:
       return assertNever(report);
   }
-}
-
-/** Whether the task waits for the results that this attempt's agent holds. The agent reports `returned` when it holds no more. */
-function holdsResults(task: Task, { attempt }: Attempt): boolean {
-  return task.attempt === attempt && roomWaitOf(task) === 'held';
 }
 
 /**

@@ -5,7 +5,7 @@
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import { interrupt, lose } from '../../../domain/tasks/decide-attempts.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
-import { roomWaitOf } from '../../../domain/capacity/room-wait.ts';
+import { holdsResults } from '../../../domain/capacity/room-wait.ts';
 import { mayBeUndelivered } from '../../../domain/placement/own-starts.ts';
 import { isResumable } from '../../../domain/tasks/late-results.ts';
 import {
@@ -112,7 +112,7 @@ function isHolder(state: FleetState, member: Member, id: TaskId, attempt: number
   if (member.lingering.has(attemptKey(id, attempt))) return true;
   const task = state.tasks.get(id);
   // A heartbeat may cross the deferral, and an abort would make the agent forget the results that it holds.
-  if (task?.attempt === attempt && roomWaitOf(task) === 'held') return true;
+  if (task !== undefined && holdsResults(task, { attempt })) return true;
   if (!member.held.has(id))
     return isResumable(state, { agent: member.id, incarnation: member.incarnation }, { id, attempt });
   return task !== undefined && currentAttempt(task)?.attempt === attempt;
