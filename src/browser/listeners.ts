@@ -9,7 +9,7 @@ export type StreamItem =
   | { readonly kind: 'emitted'; readonly id: string; readonly value: unknown }
   | { readonly kind: 'missed'; readonly id: string };
 
-interface Listener extends ListenOptions {
+interface Listener extends ListenOptions<RemoteError> {
   readonly onEvent: ActorListener<unknown>;
   readonly onStarted: () => void;
   /** It has had every event up to this one. Undefined until the server has said where "now" is. */
@@ -33,7 +33,7 @@ export class Listeners {
   }
 
   /** `needsStream`: the stream must be opened for it, because there is none, or that one is past its `after`. Throws `INVALID`. */
-  add(onEvent: ActorListener<unknown>, options: ListenOptions) {
+  add(onEvent: ActorListener<unknown>, options: ListenOptions<RemoteError>) {
     const { after } = options;
     if (typeof onEvent !== 'function') throw new RemoteError('INVALID', 'listener must be a function');
     if (after !== undefined && !isEventId(after))

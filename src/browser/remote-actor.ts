@@ -52,7 +52,7 @@ export interface RemoteSnapshot<Machine extends AnyStateMachine = AnyStateMachin
 export interface RemoteRequestSnapshot<
   Machine extends AnyStateMachine = AnyStateMachine,
 > extends RemoteSnapshot<Machine> {
-  /** What the action `reply` gave, or null. Undefined below ledger format 5. */
+  /** What the action `reply` gave, or null. */
   readonly answer?: unknown;
   /** The event has caused no transition. */
   readonly isIgnored?: boolean | undefined;
@@ -95,7 +95,10 @@ export interface RemoteActorHandle<Actor> {
   /** The latest known snapshot, whose `context` has those fields. It is empty until the actor exists. */
   readonly getSnapshot: () => ActorSnapshot<Actor>;
   /** Like `on` of the SDK. It needs the grant `events`, and shares one stream with `subscribe`. */
-  readonly on: (listener: ActorListener<EventOfActor<Actor>>, options?: ListenOptions) => StopListening;
+  readonly on: (
+    listener: ActorListener<EventOfActor<Actor>>,
+    options?: ListenOptions<RemoteError>,
+  ) => StopListening;
   /** Reports each change, until the actor ends. This page's next call continues with the new actor of the name. */
   readonly subscribe: (
     observer: Observer<ActorSnapshot<Actor>> | ((snapshot: ActorSnapshot<Actor>) => void) | undefined,
@@ -178,7 +181,7 @@ export function remoteActor(options: RemoteActorOptions): object {
       instance.expect(answered);
       return answered.answer;
     },
-    on: (listener: ActorListener<unknown>, listening: ListenOptions = {}): StopListening => {
+    on: (listener: ActorListener<unknown>, listening: ListenOptions<RemoteError> = {}): StopListening => {
       const { needsStream, started, tried, remove } = listeners.add(listener, listening);
       if (needsStream) instance.reopen();
       // So the listener hears this page's next call.

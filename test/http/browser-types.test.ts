@@ -1,7 +1,7 @@
 /** The types of a page's calls and requests. `make types` checks this file. */
 import { expectTypeOf, test } from 'vitest';
 import { z } from 'zod';
-import { remoteActor, remoteTask } from '../../src/browser/index.ts';
+import { remoteActor, remoteTask, type RemoteError } from '../../src/browser/index.ts';
 import { defineActor, defineTask } from '../../src/index.ts';
 
 const options = { url: '/', token: () => '' };
@@ -55,4 +55,10 @@ test("an actor's events are typed as JSON, or unknown without a schema", () => {
   const page = remoteActor<typeof room>(options);
   expectTypeOf(page.on).parameter(0).parameter(0).toEqualTypeOf<{ at: string }>();
   expectTypeOf(remoteActor<typeof account>(options).on).parameter(0).parameter(0).toBeUnknown();
+});
+
+test("a listener's onError gets a RemoteError", () => {
+  const { on } = remoteActor<typeof account>(options);
+  type OnError = NonNullable<NonNullable<Parameters<typeof on>[1]>['onError']>;
+  expectTypeOf<OnError>().parameter(0).toEqualTypeOf<RemoteError>();
 });
