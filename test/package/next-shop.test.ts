@@ -186,6 +186,15 @@ describe.skipIf(hasNoBrowser)('the shop', { timeout: 8 * PATIENCE_MS }, () => {
     expect([...errors, ...stranger.errors]).toEqual([]);
   });
 
+  test('exits if it starts before NATS, and does not stay up to answer with errors', async () => {
+    await build({ typescript: { ignoreBuildErrors: true } });
+    const words = [next, 'start', '--hostname', '127.0.0.1', '--port', String(port)];
+    const options = { cwd, env: offline, reject: false, all: true, timeout: PATIENCE_MS } as const;
+    const { exitCode, all } = await execa(process.execPath, words, options);
+    expect(all).toContain('NO_NATS');
+    expect(exitCode).toBe(1);
+  });
+
   test.each([
     ['Turbopack, with the package bundled', [], []],
     ['webpack, with the package bundled', ['--webpack'], []],

@@ -1,13 +1,14 @@
 'use client';
 import { remoteActor } from 'conclave/browser';
 import { useState, useSyncExternalStore, useTransition } from 'react';
-import { cartToken, startCheckout } from '../app/actions.ts';
+import { startCheckout } from '../app/actions.ts';
 import { catalog, price, products, totalOf, type Product } from '../shop/catalog.ts';
 import type { cart } from '../shop/types.ts';
+import { tokenFor } from './token.ts';
 
 /** Follows the cart's state, so every tab of the visitor shows the same. */
 export function Cart({ url, firstItems }: { url: string; firstItems: Product[] }) {
-  const [actor] = useState(() => remoteActor<typeof cart>({ url, token: cartToken }));
+  const [actor] = useState(() => remoteActor<typeof cart>({ url, token: tokenFor('cart') }));
   const [subscribe] = useState(() => (changed: () => void) => actor.subscribe(changed).unsubscribe);
   const snapshot = useSyncExternalStore(subscribe, actor.getSnapshot, actor.getSnapshot);
   const items = snapshot.context.items ?? firstItems;

@@ -1,12 +1,13 @@
 'use client';
 import { remoteActor } from 'conclave/browser';
 import { useEffect, useState, type SyntheticEvent } from 'react';
-import { loungeToken, recentLines } from '../app/actions.ts';
+import { recentLines } from '../app/actions.ts';
 import type { Line, lounge } from '../shop/types.ts';
+import { tokenFor } from './token.ts';
 
 /** The layout renders this, so its stream lasts from one page to the next. */
 export function Lounge({ url }: { url: string }) {
-  const [room] = useState(() => remoteActor<typeof lounge>({ url, token: loungeToken }));
+  const [room] = useState(() => remoteActor<typeof lounge>({ url, token: tokenFor('lounge') }));
   const [lines, setLines] = useState<Line[]>([]);
   const [problem, setProblem] = useState<string | null>(null);
 

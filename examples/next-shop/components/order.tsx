@@ -2,12 +2,12 @@
 import { remoteTask, type RemoteError } from 'conclave/browser';
 import Link from 'next/link';
 import { useEffect, useState } from 'react';
-import { orderToken } from '../app/actions.ts';
 import type { checkout, Progress } from '../shop/types.ts';
+import { tokenFor } from './token.ts';
 
 /** Shows the checkout's output from its start, also after a reload. */
 export function Order({ url, order }: { url: string; order: string }) {
-  const [task] = useState(() => remoteTask<typeof checkout>({ url, token: () => orderToken(order) }));
+  const [task] = useState(() => remoteTask<typeof checkout>({ url, token: tokenFor(`orders/${order}`) }));
   const [lines, setLines] = useState<Progress[]>([]);
   const [problem, setProblem] = useState<string | null>(null);
   /** How many lines there were when this page last sent a payment. */

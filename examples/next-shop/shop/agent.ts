@@ -8,4 +8,9 @@ await joinFleet({
   id: process.env.AGENT_ID ?? 'shop',
   slots: 10,
   tasks: [cartHandler, loungeHandler, checkoutHandler(services)],
+}).catch((error: unknown) => {
+  if (process.env.NODE_ENV === 'development') throw error;
+  // After an error here, `next start` stays up and answers every request with status 500. End it, so that its supervisor starts it again.
+  console.error(error);
+  process.exit(1);
 });
