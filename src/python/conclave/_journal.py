@@ -561,11 +561,7 @@ class Journal:
         names = {"expected": {"kind": expected.kind, "name": expected.name}}
         if instead is not None:
             names["instead"] = {"kind": instead.kind, "name": instead.name}
-        # The views show the names in place of the message, and two equal names would not say what has changed.
-        if names.get("instead") == names["expected"]:
-            self._end(divergence(self.attempt, what, {}))
-        else:
-            self._end(divergence(self.attempt, f"{what}; {REMEDY}", names))
+        self._end(divergence(self.attempt, f"{what}; {REMEDY}", names))
 
     def _suspension(self, until: float) -> Json:
         receives = [each.types for each in self._waiting if isinstance(each, Receive)]
