@@ -15,6 +15,6 @@ await visits.call('add', 1);
 const { count } = await visits.state();
 console.log(count);
 
-// Without this, the next run of the program would print 2.
+// Without this, the program would print 2 the next time.
 await visits.call('reset');
 await agent.leave();

@@ -22,7 +22,7 @@ export interface TaskTokenOptions {
   readonly ttlMs?: number | undefined;
   /** The types of messages that it may send, at most 64. `approval:*` matches by prefix. Default: none. */
   readonly send?: readonly string[] | undefined;
-  /** Identifies the visitor, as in `{ user: 'ada' }`, in at most 1 KiB of JSON that the page can read. Methods get it as `caller`. Its calls need ledger format 6. Default: `caller` is null. */
+  /** Identifies the visitor, as in `{ user: 'ada' }`, in at most 1 KiB of JSON that the page can read. Methods get it as `caller`. Default: `caller` is null. */
   readonly as?: object | undefined;
   /** Whether it may listen to the events of the actor. Needs `name`. Default false. */
   readonly events?: boolean | undefined;

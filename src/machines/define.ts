@@ -71,7 +71,7 @@ export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, O
   readonly errors?: ErrorClasses | undefined;
   /**
    * Makes a cancellation or expiry graceful: the machine gets `cancelEvent`, and has this long to reach a final state, at most a year.
-   * Needs ledger format 4. Default: an instance ends at once.
+   * Default: an instance ends at once.
    */
   readonly cleanupMs?: number | undefined;
   /** With `cleanupMs`: the event, or only its type. The `events` schema does not apply to it. Default none. */
@@ -194,7 +194,7 @@ export function defineMachine<
 
 /**
  * A task for `fleet.submit` that continues an actor which has run elsewhere, from the value of its `getPersistedSnapshot()`. There is
- * no input, so neither the `input` schema nor a function in `defaults` applies. Needs ledger format 5. Throws `INVALID` if the snapshot
+ * no input, so neither the `input` schema nor a function in `defaults` applies. Throws `INVALID` if the snapshot
  * does not fit the machine. The options are those of a task, and `rootId`: the `id` of that actor, if the snapshot has references to it.
  */
 export function fromSnapshot<Machine extends AnyStateMachine, Input, Event, Output>(

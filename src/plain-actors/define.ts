@@ -40,7 +40,7 @@ const marking: Marking = {
 
 /**
  * Defines a type of actors: objects that have a name, a durable state and methods. The calls to one name run one at a time, in order, and
- * each changes the state exactly once. A throw rejects only its own call. Needs ledger format 5. Throws `INVALID`.
+ * each changes the state exactly once. A throw rejects only its own call. Throws `INVALID`.
  */
 export function defineActor<
   State extends object,

@@ -30,7 +30,7 @@ export const stepFunctions = [
 export type AnyCaller = Readonly<Record<string, unknown>>;
 
 export interface CallerOption {
-  /** What the method gets as `caller`, such as `{ user: 'ada' }`: at most 1 KiB of JSON. Needs ledger format 6. Default: `caller` is null. */
+  /** What the method gets as `caller`, such as `{ user: 'ada' }`: at most 1 KiB of JSON. Default: `caller` is null. */
   readonly as?: object | undefined;
 }
 
@@ -45,7 +45,7 @@ export interface MethodContext<State = object, Caller = AnyCaller, Event = unkno
   readonly name: string;
   /** The `as` of this call, or of the task token that has made it. Null for any other call. */
   readonly caller: Caller | null;
-  /** Gives an event to the actor's listeners when this method has returned, and none if it throws. Use it outside steps. Needs ledger format 6. Throws `INVALID` or `TOO_LARGE`. */
+  /** Gives an event to the actor's listeners when this method has returned, and none if it throws. Use it outside steps. Throws `INVALID` or `TOO_LARGE`. */
   readonly emit: (event: Event) => void;
   /** The `version` that began this call, for guarding a new step. */
   readonly startVersion: number;
@@ -65,7 +65,7 @@ export interface ActorReminders {
 export interface ActorReminderOptions {
   /** Counted from when the method's changes are stored. */
   readonly delayMs: number;
-  /** Repeats the reminder at this interval, whatever its method throws, and is the default of `delayMs`. Times are skipped while its last call waits or runs. Needs ledger format 6. Default: once. */
+  /** Repeats the reminder at this interval, whatever its method throws, and is the default of `delayMs`. Times are skipped while its last call waits or runs. Default: once. */
   readonly everyMs?: number | undefined;
   /** The method to call. Default: the name of the reminder. */
   readonly method?: string | undefined;
@@ -152,7 +152,7 @@ export interface ActorDefinition<
   readonly migrate?:
     | ((old: never, fromVersion: number) => NoInfer<State> | Promise<NoInfer<State>>)
     | undefined;
-  /** Ends an actor, and discards its state, when it has had no call and no reminder for this long. An actor takes a changed value at its next call. Needs ledger format 6. Default: never. */
+  /** Ends an actor, and discards its state, when it has had no call and no reminder for this long. An actor takes a changed value at its next call. Default: never. */
   readonly idleMs?: number | undefined;
   /** Options for the task of each actor. Default `{ maxRetries: 5 }`. */
   readonly defaults?: NamedSendOptions['startOptions'];

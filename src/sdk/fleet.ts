@@ -181,7 +181,7 @@ export class Fleet {
   /**
    * Sends a task a message, and resolves with its reply, or throws the error that it was rejected with. It waits across elections and
    * reconnects; a timeout or abort does not withdraw the request. Throws like `send`; `Unanswered` if the task ends or fails first;
-   * `NOT_FOUND` if the answer is no longer kept; and `CONFLICT` below ledger format 5.
+   * and `NOT_FOUND` if the answer is no longer kept.
    */
   request(id: string, message: unknown, options: TaskRequestOptions = {}): Promise<unknown> {
     return requestById(this.#session, id, message, options);
@@ -308,7 +308,7 @@ export class Fleet {
   /**
    * Creates or replaces a schedule, which submits its task at each tick, and returns it with its next five ticks. Null removes it.
    * Setting the same schedule again changes nothing, so every process can do so at its start. Throws `INVALID`, for example for an
-   * unknown time zone or a date that never comes, `LIMIT_REACHED` above 1,000 schedules, and `CONFLICT` in ledger format 2.
+   * unknown time zone or a date that never comes, and `LIMIT_REACHED` above 1,000 schedules.
    */
   schedule(name: string, spec: ScheduleSpec, options?: OrderOptions): Promise<ScheduleView>;
   schedule(name: string, spec: ScheduleSpec | null, options?: OrderOptions): Promise<ScheduleView | null>;
@@ -443,8 +443,8 @@ export class Fleet {
   /**
    * Sets or replaces the limit of a type (`type:NAME`), a capability (`capability:NAME`), a group (`tenant:acme`), each group of a
    * kind (`tenant:*`) or all tasks (`*`). `null` removes it. A task starts only when every limit that applies to it has room.
-   * Repeating a call has no effect, so every process may declare its limits at start. Throws `INVALID`, `LIMIT_REACHED` beyond 1,000
-   * limits, and `CONFLICT` while the fleet is in ledger format 2.
+   * Repeating a call has no effect, so every process may declare its limits at start. Throws `INVALID`, or `LIMIT_REACHED` beyond
+   * 1,000 limits.
    */
   limit(name: string, limit: LimitSpec | null, options: OrderOptions = {}): Promise<void> {
     return setLimit(this.#session, name, limit, options);

@@ -192,7 +192,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   },
   failedTasksMax: {
     unit: 'tasks',
-    reason: 'Maximum retained failed plain tasks, in addition to `endedTasksMax`. Requires ledger format 3.',
+    reason: 'Maximum retained failed plain tasks, in addition to `endedTasksMax`.',
   },
   endedRunsMax: {
     unit: 'tasks',
@@ -215,7 +215,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   idempotencyWindowMs: {
     unit: 'ms',
     reason:
-      'How long an idempotency key stays valid after its task has ended, and at least after its message has. In ledger format 2: after the submit.',
+      'How long an idempotency key stays valid after its task has ended, and at least after its message has.',
   },
   requestKeysMax: {
     unit: 'keys',

@@ -1,6 +1,6 @@
 /**
  * A fleet's settings: their defaults and the constraints between them. `setting-notes.ts` gives each one's meaning, unit and
- * rationale, and docs/reference/limits.md is generated from it.
+ * rationale. A test compares the defaults with docs/reference/limits.md.
  */
 import { invalidFields, type FieldProblem } from '../base/errors.ts';
 import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-table.ts';

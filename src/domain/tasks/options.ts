@@ -78,9 +78,9 @@ export interface TaskOptionValues {
    * `defineTask`, else 1.
    */
   readonly minVersion?: number | undefined;
-  /** Set by `defineMachine`. Like `minVersion`, which overrides it, except that a fleet below ledger format 4 drops it. Default 1. */
+  /** Set by `defineMachine`. Like `minVersion`, which overrides it, except that an older fleet drops it instead of refusing the task. Default 1. */
   readonly machineVersion?: number | undefined;
-  /** Set by `defineMachine`: where the payload stands for values that JSON lacks. A fleet below ledger format 5 drops it. Default none. */
+  /** Set by `defineMachine`: where the payload stands for values that JSON lacks. Default none. */
   readonly inputMarks?: string | undefined;
   /** Set by a type with `values: 'exact'`. The task goes only to agents that support exact values. Default none. */
   readonly values?: 'exact' | undefined;
@@ -97,7 +97,7 @@ export interface TaskOptionValues {
   readonly keepOutput?: boolean | undefined;
   /** The task's trace, as a W3C Trace Context `traceparent`. Default: the active trace, if this client has `openTelemetry`. */
   readonly traceparent?: string | undefined;
-  /** The W3C `tracestate` that accompanies `traceparent`. A fleet in ledger format 2 drops it. Default: that of the active trace. */
+  /** The W3C `tracestate` that accompanies `traceparent`. Default: that of the active trace. */
   readonly tracestate?: string | undefined;
 }
 

@@ -111,7 +111,7 @@ export interface StableValues {
   readonly uuid: (name: string) => string;
   /**
    * `now()` returns the time of the start, or of the latest end of a step or wait, in milliseconds like `Date.now()`. It never decreases.
-   * Throws `INVALID` inside a step. Needs ledger format 6.
+   * Throws `INVALID` inside a step.
    */
   readonly now: () => number;
 }

@@ -11,7 +11,7 @@ const stepDefaults: StepDefaults = { retries: 5, backoff: { firstMs: 4_000 } };
 
 /**
  * Defines a type of workflows. It is `defineTask` with other defaults: `replay` is `'strict'`, `values` is `'exact'`, and `steps` is
- * merged over `{ retries: 5, backoff: { firstMs: 4000 } }`. Needs ledger format 6. Throws `INVALID`.
+ * merged over `{ retries: 5, backoff: { firstMs: 4000 } }`. Throws `INVALID`.
  *
  * ```ts
  * const order = defineWorkflow('order', { payload: z.object({ cart: z.string() }), errors: { CardDeclined } });

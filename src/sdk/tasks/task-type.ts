@@ -92,7 +92,7 @@ export interface TaskTypeOptions<
   readonly changed?: readonly string[] | undefined;
   /**
    * With `'exact'`, the results of its steps, and its payloads, messages, answers and results between typed ends, keep their dates, maps,
-   * sets, bytes, big integers and `undefined`. Needs ledger format 6. Default `'json'`, and `'exact'` in `defineWorkflow`.
+   * sets, bytes, big integers and `undefined`. Default `'json'`, and `'exact'` in `defineWorkflow`.
    */
   readonly values?: Values | undefined;
   /**

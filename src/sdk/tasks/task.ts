@@ -131,11 +131,11 @@ export interface ResultOptions {
 }
 
 export interface ReminderOptions {
-  /** Makes the message a reminder: the task gets it after this long, unless it has ended. Needs ledger format 5. Default: no delay. */
+  /** Makes the message a reminder: the task gets it after this long, unless it has ended. Default: no delay. */
   readonly delayMs?: number | undefined;
   /** With `delayMs` or `everyMs`: a name, by which a later reminder to the same task replaces this one, or `cancelReminder` removes it. Default none. */
   readonly reminder?: string | undefined;
-  /** With `reminder`: repeats it at this interval, which is also the default of `delayMs`. Times are skipped while its last message is unread. Needs ledger format 6. Default: once. */
+  /** With `reminder`: repeats it at this interval, which is also the default of `delayMs`. Times are skipped while its last message is unread. Default: once. */
   readonly everyMs?: number | undefined;
 }
 

@@ -21,7 +21,7 @@ export interface RunningTask<Payload = unknown> {
   readonly fencingToken: number;
   /**
    * Ledger sequence of this attempt's assignment. It grows from one attempt to the next, so a resource that refuses a lower token than
-   * it has seen refuses stale attempts. While the fleet is in ledger format 2, it equals `fencingToken`.
+   * it has seen refuses stale attempts.
    */
   readonly attemptToken: number;
   /** The payload. If the type has a schema, the schema's output. */

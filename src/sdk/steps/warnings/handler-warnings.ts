@@ -51,7 +51,7 @@ export class HandlerWarnings {
   cleanupWithoutTime(): void {
     if (this.#settle('cleanupMs'))
       this.#attempt.warn(
-        'a step has { cancellable: false }, but its task type has no cleanupMs, so a cancellation or an expiry runs no further step; give defineTask a cleanupMs',
+        'a step has { cancellable: false }, but its task type has no cleanupMs, so a cancellation or an expiry runs no further step; give the type a cleanupMs',
         { isAboutReplay: true },
       );
   }
