@@ -212,6 +212,14 @@ export function askAboutOneRun({ open, fleet, join, call }: Visitor, night: () =
     expect(await faultsOn(page)).toEqual([]);
   });
 
+  test('a retry from the failed step asks first, because it renews the key', async () => {
+    const { page, click } = await ask('payout-eu');
+    await click(page.getByRole('button', { name: 'Retry from this step: transfer' }));
+    await page.getByRole('alertdialog').getByText('with a new idempotency key').waitFor();
+    await page.getByRole('button', { name: 'Leave it' }).click();
+    expect(await night().client.task(night().ids['payout-eu'] ?? '')).toMatchObject({ status: 'failed' });
+  });
+
   test('run it again from step 3', async () => {
     const id = night().ids['payout-eu'] ?? '';
     const savedAt = async () =>

@@ -157,3 +157,21 @@ test('the overview and sorted lists read as many tasks with 2,000 instances as w
   const few = readsWith(1_000);
   expect(readsWith(2_000)).toBe(few);
 });
+
+test('a new cause is not hidden behind the larger ones of its type', () => {
+  const { fleet, attention } = stageOf();
+  for (const message of ['a', 'a', 'a', 'b', 'b', 'c', 'c', 'd', 'd', 'new']) {
+    fleet.wait(MINUTE_MS);
+    fleet.report(fleet.running('a', { type: 'order' }), {
+      kind: 'failed',
+      error: { message },
+      isFinal: true,
+    });
+  }
+  expect(attention().map(({ detail, text }) => detail ?? text)).toEqual([
+    'a',
+    'new',
+    'd',
+    'and 2 more errors',
+  ]);
+});

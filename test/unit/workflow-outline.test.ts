@@ -91,3 +91,16 @@ test.each([
 ])('the child with the key %s is called %s', (key, label) => {
   expect(childLabel({ key, type: 'book' })).toBe(label);
 });
+
+test("a failed step's tries include those of the task's retries, but none from before a repair", () => {
+  const record = { ...saved('charge', 'try', 300, null), startedAt: 200, endedAt: null, tries: 2 };
+  const attempts = [100, 400, 500, 600].map((endedAt) => ({
+    assignedAt: endedAt - 10,
+    endedAt,
+    error: { message: '503' },
+    blame: { step: 'charge' },
+  }));
+  expect(stepsOf([record], { status: 'failed', endedAt: 600, attempts }, 700)).toMatchObject([
+    { state: 'failed', summary: '5 tries: 503' },
+  ]);
+});

@@ -94,7 +94,7 @@ export function stepsOf(saved: readonly Saved[], owner: Owner, now: number): Wor
   ) {
     const known = steps.get(failed.name);
     const summary =
-      known === undefined ? failed.summary : `${triesText(saved, failed.name)}${failed.summary}`;
+      known === undefined ? failed.summary : `${triesText(saved, owner, failed.name)}${failed.summary}`;
     steps.set(failed.name, { ...(known ?? failed), state: 'failed', summary });
   }
   return [...steps.values()];
@@ -116,10 +116,12 @@ function unsaved(name: string): Pick<WorkflowStep, 'name' | 'kind' | 'isWait' | 
   return { name, kind: 'step', isWait: false, summary: '' };
 }
 
-/** The record of a step's tries does not count the one that ended the attempt. */
-function triesText(saved: readonly Saved[], step: string): string {
-  const { tries = 0 } = saved.find(({ name, kind }) => name === step && kind === recordKinds.try) ?? {};
-  return tries === 0 ? '' : `${tries + 1} tries: `;
+/** The record of a step's tries does not count those that ended an attempt: the last one, which each retry of the task repeats. */
+function triesText(saved: readonly Saved[], { attempts = [] }: Owner, step: string): string {
+  const { tries = 0, startedAt = 0 } =
+    saved.find(({ name, kind }) => name === step && kind === recordKinds.try) ?? {};
+  const last = attempts.filter(({ blame, endedAt }) => blame?.step === step && (endedAt ?? 0) >= startedAt);
+  return tries === 0 ? '' : `${tries + Math.max(1, last.length)} tries: `;
 }
 
 /** How many of the listed attempts were tries: one that ends in a wait is none. */

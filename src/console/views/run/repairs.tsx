@@ -94,5 +94,9 @@ function skipOf(task: Task, { messages, children }: Workflow): Pick<Retry, 'name
   const number = blame === undefined ? messages[0]?.number : blame.message;
   const isEnd = messages.some((each) => each.number === number && each.kind !== 'sent');
   if (number === undefined || isEnd) return null;
-  return { name: `Retry without message ${number}`, detail: 'The task never reads that message.' };
+  return {
+    name: `Retry without message ${number}`,
+    detail:
+      'The task goes on as if that message had never been sent, and may wait for another. Do this only if the message itself is wrong: a plain retry keeps it.',
+  };
 }

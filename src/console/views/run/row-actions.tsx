@@ -63,11 +63,13 @@ function rerunStep({ run: { task }, subject }: RunRow): string | null {
 function rerun({ run: { task, workflow }, label }: RunRow, from: string): Promise<void> {
   const isUnsaved =
     failedStep(task) === from && !workflow.saved.some(({ name, kind }) => name === from && kind !== 'try');
-  const detail = `${label} and every step that ended after it run again, with new keys. Their children are cancelled and submitted again, and their messages are read again.`;
+  const detail = isUnsaved
+    ? `${label} runs again with a new idempotency key, so it repeats any effect that a failed try has had. A plain retry keeps the key.`
+    : `${label} and every step that ended after it run again, with new keys. Their children are cancelled and submitted again, and their messages are read again.`;
   return retryTask(task, {
     request: { from },
     name: `Retry ${shortTitleOf(task)} from ${label}`,
-    detail: isUnsaved ? undefined : detail,
+    detail,
   });
 }
 

@@ -152,7 +152,7 @@ function Findings({ steps }: { readonly steps: readonly Step[] }) {
       )}
       {slowest && (
         <>
-          The slowest step is <b>{slowest.step}</b>.{' '}
+          Apart from waits, the slowest step is <b>{slowest.step}</b>.{' '}
         </>
       )}
       {failing && failing !== fatal && (

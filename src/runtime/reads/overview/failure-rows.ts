@@ -32,8 +32,9 @@ const TEXT_MAX = 120;
 const ranks = { withoutParent: 0, withFailedParent: 1, handled: 2 } as const;
 
 /**
- * `handled` are the failures of children whose parents have not failed. Each type's largest cause comes before any type's second, and
- * otherwise the latest comes first. A failure that is retried, or a day old, no longer counts. That of an actor is up to its machine.
+ * `handled` are the failures of children whose parents have not failed. Each type's largest cause comes first. Its newest comes
+ * second, so that old failures do not hide those of a deployment. Among causes in the same place, the one that failed last leads.
+ * A failure that is retried, or a day old, no longer counts. That of an actor is up to its machine.
  */
 export function failureRows({
   state,
@@ -54,7 +55,9 @@ export function failureRows({
       return { ...summary, rank };
     });
     causes.sort((a, b) => b.count - a.count || b.last.ordinal - a.last.ordinal);
-    return causes.map((each, place) => ({ ...each, place }));
+    const newest = causes.toSorted((a, b) => b.first.at - a.first.at)[0];
+    const ordered = new Set([...causes.slice(0, 1), ...(newest ? [newest] : []), ...causes]);
+    return Array.from(ordered, (each, place) => ({ ...each, place }));
   });
   groups.sort((a, b) => a.rank - b.rank || a.place - b.place || b.last.at - a.last.at);
   return {
