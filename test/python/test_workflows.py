@@ -260,22 +260,32 @@ def test_a_message_arrives_while_a_step_runs_and_cancels_it(app, serve, fleet):
 
 def test_a_message_that_came_before_a_deadline_wins_however_late_a_worker_is(app, cluster, fleet):
     @app.workflow()
-    async def deadline(ctx):
+    async def deadline(ctx, seconds: int):
         await ctx.receive("go", type="go")
-        return await ctx.receive("answer", timeout=2)
+        return await ctx.receive("answer", timeout=seconds)
 
-    with cluster.worker(app):
-        early, late = fleet.submit(deadline), fleet.submit(deadline)
-        for run in (early, late):
-            go(run)
-        due = [until(lambda run=run: run.info().get("waiting", {}).get("wakeAt")) for run in (early, late)]
-    early.send("in time")
-    is_in_time = time.time() * 1000 < due[0]
-    until(lambda: time.time() * 1000 > max(due) + 100)
+    def begin(seconds):
+        run = fleet.submit(deadline, seconds)
+        go(run)
+        until(lambda: (info := run.info())["status"] == "completed" or info.get("waiting", {}).get("wakeAt"))
+        return run
+
+    def is_suspended(run):
+        return run.info()["status"] == "suspended"
+
+    # Deadlines are in ledger time, which need not follow this machine's clock. So the first run shows that none has passed,
+    # and the last that all have. A machine that is too slow for the set-up repeats it with more time.
+    for seconds in (2, 8, 32):
+        with cluster.worker(app):
+            late, early, last = [begin(seconds) for _ in range(3)]
+        if is_suspended(late):
+            early.send("in time")
+            if is_suspended(late):
+                break
+    until(lambda: not is_suspended(last))
     late.send("too late")
     with cluster.worker(app):
-        assert result(late) is None
-        assert result(early) == "in time" or not is_in_time
+        assert [result(run) for run in (late, early, last)] == [None, "in time", None]
 
 
 def test_a_suspension_frees_local_resources_and_begins_nothing(app, serve, fleet):
