@@ -68,9 +68,10 @@ test('a retry has a dry run, and can repeat only the failed step', async () => {
     status: 'failed',
     plan: { repeats: ['charge', 'ship', 'refund'], total: 3 },
   });
-  expect((await run('retry', id, '--from', 'ship', '--dry-run')).stdout).toContain(
-    'would repeat ship, refund;',
-  );
+  const planned = await run('retry', id, '--from', 'ship', '--dry-run');
+  expect(planned.stdout).toContain('would repeat ship, refund;');
+  expect(planned.stderr).toContain('new idempotency keys');
+  expect((await run('retry', id, '--only', 'ship', '--dry-run')).stderr).not.toContain('idempotency');
   expect((await fleet.task(id)).attempt).toBe(1);
   expect((await run('retry', id, '--only', 'ship')).stderr).toMatch(/stays done.*refund/);
   await fleet.handle(id).outcome();

@@ -7,6 +7,8 @@ import {
 } from '../../domain/workflows/retry-consequences.ts';
 import type { Fleet, RetryOptions } from '../../index.ts';
 
+const NEW_KEYS = 'steps that run again get new idempotency keys, so even a failed one can repeat its effect';
+
 /** Call it before the retry, which forgets the steps. With `isDryRun` it leaves out the repeated ones, which the answer lists. */
 export async function retryWarnings(
   fleet: Fleet,
@@ -24,7 +26,9 @@ export async function retryWarnings(
     ranSinceFailure(run, (parent) => readRun(fleet, parent)).catch(unlessLeaderless),
   ]);
   const repeats = plan === null ? '' : repeatedSteps(run, plan);
+  const plansNewKeys = isDryRun && (fresh === true || from !== undefined);
   return [
+    ...(plansNewKeys ? [NEW_KEYS] : []),
     ...(since === null || since === '' ? [] : [`since the failure, ${since}; a retry does not undo that`]),
     ...(repeats === '' ? [] : [`these steps can run again: ${repeats}`]),
   ];
