@@ -55,8 +55,14 @@ export const documents: readonly string[] = [
     .map((name) => `docs/${name.split(sep).join('/')}`),
 ];
 
-/** A page of Markdown as `make check` wants it. */
+/** A generated page as `make check` wants it: its code is formatted like source files, and then its prose is wrapped. */
 export async function laidOut(page: string): Promise<string> {
   const { format } = await import('oxfmt');
-  return (await format('page.md', page, JSON.parse(textOf('.oxfmtrc.json')) as Record<string, unknown>)).code;
+  // The formatter's API does not apply overrides.
+  const { overrides, ...options } = JSON.parse(textOf('.oxfmtrc.json')) as {
+    overrides: { files: string[]; options: object }[];
+  };
+  const ofPages = overrides.find(({ files }) => files.includes('*.md'))?.options;
+  const { code } = await format('page.md', page, options);
+  return (await format('page.md', code, { ...options, ...ofPages })).code;
 }
