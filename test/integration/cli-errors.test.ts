@@ -287,6 +287,15 @@ describe('this machine', () => {
     });
   });
 
+  test('has a module in TypeScript, and no loader for it', async () => {
+    const module = file('typed.mts', 'enum Size { Small }\nexport const tasks = { scan: () => Size.Small };');
+    await expectAnswer({
+      words: ['check', module, '--servers', server().url, '--fleet', newFleet()],
+      says: ['module', "NODE_OPTIONS='--import tsx'"],
+      exitCode: 2,
+    });
+  });
+
   test('has an invalid token file', async () => {
     for (const [name, text, says] of [
       ['empty.json', '', 'not valid JSON'],

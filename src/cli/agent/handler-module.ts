@@ -49,8 +49,15 @@ async function load(path: string): Promise<Exports> {
     return (await import(pathToFileURL(resolve(path)).href)) as Exports;
   } catch (error) {
     const reason = oneLine(errorMessage(error));
-    throw invalidField('module', `must be a JavaScript module that can be loaded: ${reason}`, error);
+    const advice = needsLoader(error) ? "; for TypeScript, set NODE_OPTIONS='--import tsx'" : '';
+    throw invalidField('module', `must be a JavaScript module that can be loaded: ${reason}${advice}`, error);
   }
+}
+
+/** Node 20 reads no TypeScript, and later versions only the syntax that they can strip. */
+function needsLoader(error: unknown): boolean {
+  const { code } = Object(error) as Exports;
+  return code === 'ERR_UNKNOWN_FILE_EXTENSION' || code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX';
 }
 
 /** A message suffix that describes the first problem, or null if `tasks` is valid. */
