@@ -6,7 +6,12 @@ import { put, serialize } from '../values/serialize.ts';
 import { withoutActors, deserialize } from '../values/deserialize.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 
-const serializer = { referenceIn: () => undefined, losesClass: () => undefined, prefersJson: true } as const;
+const serializer = {
+  referenceIn: () => undefined,
+  losesClass: () => undefined,
+  prefersJson: true,
+  remedy: 'give a name or plain data',
+} as const;
 
 export function stored(value: unknown, field: string): Serialized {
   return serialize(value, field, serializer, []);

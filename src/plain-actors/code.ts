@@ -58,7 +58,12 @@ export function storedStateOf(
   const { value: context, marks } = serialize(
     state,
     'state',
-    { referenceIn: () => undefined, losesClass, refusesGetters: true },
+    {
+      referenceIn: () => undefined,
+      losesClass,
+      refusesGetters: true,
+      remedy: 'keep a name or plain data there',
+    },
     errors,
   );
   if (isDeeperThan(STATE_DEPTH_MAX, context))

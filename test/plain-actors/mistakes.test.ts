@@ -77,6 +77,13 @@ describe.each(Object.entries(hosts))('in %s', (_, actorWith) => {
     });
     await expect(one.call('go')).rejects.toThrow('state.cart.size is a getter');
   });
+
+  test('a function in the state is refused, without advice that is meant for machines', async () => {
+    const one = await actorWith(({ state }) => {
+      state.cart = { total: () => 1 };
+    });
+    await expect(one.call('go')).rejects.toThrow(/state.cart.total is a function.* plain data there$/);
+  });
 });
 
 const fail = () => Promise.reject(new TooLate());

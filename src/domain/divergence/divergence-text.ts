@@ -38,7 +38,7 @@ interface Remedied {
 export function rollbackRemedy({ type, version }: Remedied): string {
   if (version === FIRST_VERSION) return 'roll back or fix the code';
   const lowering = `conclave lower-version ${shellQuoted(type)} ${version - 1}`;
-  return `deploy a fix with at least version ${version}, or roll back and run \`${lowering}\``;
+  return `deploy a fix or an earlier build with at least version ${version}, or roll back to version ${version - 1} and run \`${lowering}\``;
 }
 
 /** The most common remedy comes first. Code and commands are in backticks. */
