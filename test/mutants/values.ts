@@ -57,10 +57,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     file: keeper,
     find: 'yield* this.#usable();\n    yield* this.#proveLeadership();',
     replace: 'yield* this.#usable();',
-    tests: of(
-      'integration/backup',
-      'is not harmed by a leader that outlives it, and has purged values since the backup',
-    ),
+    tests: stream('a leader that cannot append leaves a restored stream alone'),
   },
   {
     breaks: 'a value leaves the state with its first holder',

@@ -59,6 +59,20 @@ describe('collection', () => {
     expect(shelf.bytes).toBe(0);
   });
 
+  test('a leader that cannot append leaves a restored stream alone', async () => {
+    const { fleet, pass, shelf, ledger } = await valueFleet({ settings: { snapshotLookMs: 200 } });
+    const task = await fleet.submit({ type: 'length', payload: textOf(50_000), keepMs: SECOND });
+    await task.result();
+    const [backup, bytes] = [new Map(shelf.contents!.messages), shelf.bytes];
+    await pass(MINUTE);
+    expect(shelf.bytes).toBe(0);
+    // The ledger may have been restored too, and then needs what this leader has released.
+    ledger.receive = () => undefined;
+    shelf.restore({ ...shelf.contents!, messages: backup });
+    await pass(MINUTE);
+    expect(shelf.bytes).toBe(bytes);
+  });
+
   test('a leader whose release is not stored purges nothing', async () => {
     const { fleet, shelf, ledger, pass } = await valueFleet({
       settings: { endedTasksMs: SECOND, valueGraceMs: 1, snapshotLookMs: 200 },
