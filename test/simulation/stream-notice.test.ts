@@ -11,7 +11,7 @@ const room = defineActor('room', {
   methods: {
     write: ({ state }, text: string) => void (state.text = text),
     /** A change of the whole text cannot be stored as an edit. */
-    rewrite: ({ state }) => ((state.text = textOf(200_000, (state.views += 1))), state.views),
+    rewrite: ({ state }, bytes: number) => ((state.text = textOf(bytes, (state.views += 1))), state.views),
     view: ({ state }, _by: string) => (state.views += 1),
   },
 });
@@ -55,15 +55,15 @@ async function start(settings: JoinOptions['settings'] = {}) {
 
 describe('the rate of writing drops nothing:', () => {
   test('a busy actor with a large state costs its neighbours nothing', async () => {
-    const { fleet, pass, reasons, expectAllKept } = await start();
+    const { fleet, pass, reasons, expectAllKept, shelf, state } = await start();
     const busy = fleet.actor(room, 'busy');
-    await busy.call('write', textOf(40_000));
     // A fifth of the stream in each grace, for five graces.
     for (let i = 0; i < 50; i += 1) {
-      await busy.call('view', 'ann');
+      await busy.call('rewrite', 40_000);
       await pass(2 * SECOND);
       expect(await reasons()).toBe('');
     }
+    expect(shelf.bytes - state.liveValueBytes).toBeGreaterThan(0.15 * STREAM_BYTES);
     await expectAllKept();
   });
 
@@ -72,8 +72,8 @@ describe('the rate of writing drops nothing:', () => {
     const busy = fleet.actor(room, 'ann@example.com');
     await busy.call('write', textOf(200_000));
     const views = (async () => {
-      for (let i = 1; i < 12; i += 1) await busy.call('rewrite', undefined, { timeoutMs: HOUR });
-      return busy.call('rewrite', undefined, { timeoutMs: HOUR });
+      for (let i = 1; i < 12; i += 1) await busy.call('rewrite', 200_000, { timeoutMs: HOUR });
+      return busy.call('rewrite', 200_000, { timeoutMs: HOUR });
     })();
     await pass(10 * SECOND);
     const id = [...state.tasks.keys()].at(-1);
