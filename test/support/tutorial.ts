@@ -23,7 +23,8 @@ export function stepsOf(page: string): TutorialStep[] {
   for (const [, prose = '', language, text = ''] of page.matchAll(/([\s\S]*?)^```(\w*)\n([\s\S]*?)^```$/gm)) {
     if (/\n\nPress Ctrl-C/.test(prose)) steps.push({ kind: 'interrupt' });
     const last = steps.at(-1);
-    const paragraph = prose.trimEnd().split('\n\n').at(-1) ?? '';
+    // A paragraph may be wrapped at any space.
+    const paragraph = (prose.trimEnd().split('\n\n').at(-1) ?? '').replaceAll('\n', ' ');
     const [, edited, above = ''] = /Add this to `(.+?)`, above `(.+?)`:$/.exec(paragraph) ?? [];
     if (edited !== undefined) steps.push({ kind: 'insert', file: edited, text, above });
     else if (paragraph.endsWith('The service prints:')) steps.push({ kind: 'look', output: text });
@@ -33,7 +34,7 @@ export function stepsOf(page: string): TutorialStep[] {
       if (last?.kind !== 'run' || last.output !== undefined) throw new Error(`no command prints:\n${text}`);
       last.output = text;
     } else {
-      const [, file] = /\bas\s`([\w.-]+\.\w+)`/.exec(paragraph) ?? [];
+      const [, file] = /\bas `([\w.-]+\.\w+)`/.exec(paragraph) ?? [];
       if (file === undefined) throw new Error(`the page does not say where to save:\n${text}`);
       steps.push({ kind: 'save', file, text });
     }

@@ -19,6 +19,12 @@ test('rejects code that the reader is not told to save', () => {
   expect(() => stepsOf('For example:\n\n```ts\nscan();\n```\n')).toThrow('does not say where to save');
 });
 
+test('reads an instruction that is wrapped', () => {
+  expect(stepsOf('Add this to `a.ts`, above\n`await`:\n\n```ts\nscan();\n```\n')).toEqual([
+    { kind: 'insert', file: 'a.ts', text: 'scan();\n', above: 'await' },
+  ]);
+});
+
 test('rejects a placeholder that no command has printed', () => {
   expect(withValues('conclave task TASK', { TASK: '7' })).toBe('conclave task 7');
   expect(() => withValues('conclave task TASK', {})).toThrow('no command has printed TASK');
