@@ -315,7 +315,7 @@ const ofWorkflows: readonly Excess[] = [
     }),
   },
   {
-    limit: 'transitions of one actor for one event',
+    limit: 'transitions of one XState actor for one event',
     ...invalid,
     names: /10000 transitions/,
     exceed: machine((enqueue, times) => {
