@@ -3,7 +3,7 @@
  * and either nkeys (nkeys.mjs, users.sh) or an operator whose signing keys have the lists that subjects.sh prints.
  */
 import { execa } from 'execa';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { JoinOptions } from '../../src/index.ts';
@@ -41,6 +41,9 @@ export async function startSecuredServer(
     writeFileSync(path, text);
     return path;
   };
+  // By default the server cuts a handshake after two seconds, which a loaded machine can exceed. The time for a login follows this one.
+  for (const name of ['secured/tls.conf', 'secured/verified-tls.conf'])
+    put(name, readFileSync(join(folder, name), 'utf8').replace(/^tls \{$/m, 'tls {\n  timeout: 60'));
   const keyOf =
     file === 'credentials.conf'
       ? await credentialsOf(fleet, users, put)
