@@ -3,7 +3,6 @@
 import asyncio
 import json
 import threading
-import time
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import Literal
@@ -273,8 +272,8 @@ def test_a_message_that_came_before_a_deadline_wins_however_late_a_worker_is(app
     def is_suspended(run):
         return run.info()["status"] == "suspended"
 
-    # Deadlines are in ledger time, which need not follow this machine's clock. So the first run shows that none has passed,
-    # and the last that all have. A machine that is too slow for the set-up repeats it with more time.
+    # Deadlines are in ledger time, which need not follow this machine's clock. So the first run shows that none has
+    # passed, and the last that all have. A machine that is too slow for the set-up repeats it with more time.
     for seconds in (2, 8, 32):
         with cluster.worker(app):
             late, early, last = [begin(seconds) for _ in range(3)]
