@@ -1,6 +1,7 @@
 /** The questions about many runs: where they wait, which step is slow or fails, which version they have, and what they store. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { foldedName } from '../../src/domain/workflows/step-names.ts';
+import { stepsOf } from '../../src/domain/workflows/workflow-outline.ts';
 import { silentLog as log } from '../../src/runtime/messaging/log.ts';
 import { Queries } from '../../src/runtime/reads/queries.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
@@ -257,6 +258,32 @@ describe('while the leader builds its index', () => {
     ]);
   });
 });
+
+test.each([
+  ['send', ({ send }, id) => send('act', id, 'hello')],
+  ['start', ({ start }) => start('act', { type: 'other' })],
+  ['cancel', ({ cancel }, id) => cancel('act', id)],
+  ['cancelReminder', ({ cancelReminder }, id) => cancelReminder('act', id, 'later')],
+])(
+  'a %s that has had its effect is done, although its end is saved only with the next step',
+  async (kind, act) => {
+    const { fleet, pass } = await fleetWith({
+      other: (_task, { sleep }) => sleep('nap', 3_600_000),
+      flow: async ({ payload }, context) => {
+        await act(context, payload);
+        await new Promise((resolve) => context.signal.addEventListener('abort', resolve));
+      },
+    });
+    const other = await fleet.submit({ type: 'other' });
+    const { id } = await fleet.submit({ type: 'flow', payload: other.id });
+    await pass(1_000);
+    const { saved } = await fleet.workflow(id);
+    expect(saved).toMatchObject([{ name: 'act', endedAt: null }]);
+    expect(stepsOf(saved, await fleet.task(id), Infinity)).toMatchObject([
+      { kind, state: 'done', tookMs: null },
+    ]);
+  },
+);
 
 test('bad input names its field', async () => {
   const { fleet } = await fleetWith({});

@@ -82,6 +82,11 @@ export function hasEffect(kind: string | null | undefined): boolean {
   return isStepKind(kind) && stepKinds[kind].atReturn !== 'withdrawn';
 }
 
+/** Whether the leader performs it in the entry that stores its first record, as it does a `send`. So any record of it proves its effect. */
+export function isDoneOnceStored(kind: string | null | undefined): boolean {
+  return isStepKind(kind) && stepKinds[kind].atReturn === 'finished';
+}
+
 /** Whether its result is what someone outside has decided. */
 export function isAnswer(kind: string | undefined): boolean {
   return kind === 'receive' || kind === 'ask';

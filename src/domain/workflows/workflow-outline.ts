@@ -6,7 +6,7 @@ import { getOrMake } from '../../lib/get-or-make.ts';
 import { ACTOR_MESSAGE } from '../base/actor-tasks.ts';
 import { isRecord } from '../base/fields.ts';
 import type { JournalMark } from './workflows-model.ts';
-import { isStepKind, recordKinds, stepKinds, isWait, waitOf } from './step-kinds.ts';
+import { isDoneOnceStored, isStepKind, recordKinds, stepKinds, isWait, waitOf } from './step-kinds.ts';
 
 /** Enough of a value for one line, and for the leading fields of a wait's record. */
 export const OUTLINE_PREVIEW_LENGTH = 200;
@@ -182,7 +182,8 @@ function timesOf(
       (waitsFor === 'children' && valueLine(saved).includes('"failure":{"id"'));
     const state = mark === 'cancelled' || mark === 'withdrawn' ? 'unfinished' : hasFailed ? 'failed' : 'done';
     if (saved.endedAt !== null) return { state, startedAt, tookMs };
-    // The end of a sleep is saved only with the next step.
+    // The end of a `send` or a sleep is saved only with the next step.
+    if (isDoneOnceStored(kind)) return { state, startedAt, tookMs: null };
     if (waitsFor !== 'time') return open(startedAt);
   }
   if (waitsFor === 'time' && tookMs !== null) {
