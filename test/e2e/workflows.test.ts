@@ -1,6 +1,6 @@
 /** An operator follows a workflow on its page, goes to a child and back, sends a message, and looks at the past. */
 import { describe, expect, test } from 'vitest';
-import type { Handler } from '../../src/index.ts';
+import { DoNotRetry, type Handler } from '../../src/index.ts';
 import { lifetimeHandlers } from '../support/lifetime-handlers.ts';
 import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, withVisitor } from './console-session.ts';
@@ -75,6 +75,27 @@ describe.skipIf(hasNoBrowser)('the page of a workflow', () => {
     await steps.getByText('ship', { exact: true }).click();
     const tries = page.getByRole('list', { name: 'Tries' });
     await expect.poll(() => tries.getByText('503 from').count()).toBe(3);
+  });
+
+  test('retries without the message on which the run has failed, after asking', async () => {
+    const payment: Handler = async (_task, { receive }) => {
+      const { amount } = await receive('paid');
+      if (amount < 0) throw new DoNotRetry('the amount is negative');
+      return `booked ${amount}`;
+    };
+    await join({ id: 'till', capabilities: ['till'], tasks: { payment } });
+    const task = { task_type: 'payment', required_capabilities: ['till'] };
+    const { task_id: id } = await call<{ readonly task_id: string }>('tasks', task);
+    await call(`tasks/${id}/messages`, { message: { amount: -5 } });
+    const page = await open(`#/tasks/${id}`);
+    const [main, dialog] = [page.getByRole('main'), page.locator('dialog.ask')];
+    await main.getByRole('button', { name: 'Retry without message 1' }).click();
+    await dialog.getByText(`conclave retry ${id} --skip`).waitFor();
+    expect(await faultsOn(page)).toEqual([]);
+    await dialog.getByRole('button', { name: 'Retry', exact: true }).click();
+    await main.getByText('Send it a message').waitFor();
+    await call(`tasks/${id}/messages`, { message: { amount: 5 } });
+    await main.getByText('booked 5').first().waitFor();
   });
 
   test('names the step that is running', async () => {
