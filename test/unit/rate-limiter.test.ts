@@ -5,16 +5,17 @@ import { RateLimiter, type RateLimits, type RateVerdict } from '../../src/runtim
 function stage(limits: RateLimits) {
   let at = 0;
   const rateLimiter = new RateLimiter({ now: () => at }, limits);
+  rateLimiter.charge(null, 'submit', () => undefined);
   return {
     wait: (ms: number): void => {
       at += ms;
     },
     take: (from: string | null): RateVerdict => rateLimiter.take(from),
-    /** Sends up to this many messages while they are admitted. Each takes the given time. */
-    hearAll: (from: string | null, times: number, eachMs: number): number => {
+    /** Sends up to this many messages while they are admitted. Each takes the given time. Only `submit` has been used before. */
+    hearAll: (from: string | null, times: number, eachMs: number, operation = 'submit'): number => {
       for (let i = 0; i < times; i += 1) {
         if (rateLimiter.take(from) !== 'hear') return i;
-        rateLimiter.charge(from, () => {
+        rateLimiter.charge(from, operation, () => {
           at += eachMs;
         });
       }
@@ -51,6 +52,14 @@ it('slow messages exhaust a time budget of half a second, however few they are',
   expect(take('ada')).toBe('hear');
   wait(500);
   expect(take('mal')).toBe('hear');
+});
+
+it('nobody pays for the compilation that the first message of an operation causes', () => {
+  const { hearAll, take, wait } = stage({ perSecondMax: 1_000, busyMsMax: 800 });
+  expect(hearAll('ada', 1, 900, 'report')).toBe(1);
+  expect([take('ada'), take('bob')]).toEqual(['hear', 'hear']);
+  wait(100);
+  expect(hearAll('mal', 5, 600, 'report')).toBe(1);
 });
 
 it('all senders share a total budget, whatever names they claim', () => {

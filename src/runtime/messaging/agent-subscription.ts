@@ -31,7 +31,7 @@ export function hear<T>(
       if (admitted !== null) onMessage(admitted, from);
     };
     if (rateLimiter === undefined) look();
-    else rateLimiter.charge(from, look);
+    else rateLimiter.charge(from, operation, look);
   });
 }
 

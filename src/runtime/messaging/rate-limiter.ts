@@ -35,6 +35,7 @@ export class RateLimiter {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #limits: RateLimits;
   readonly #used = new Map<string | null, Used>();
+  readonly #usedOperations = new Set<string>();
   #busyMs = 0;
   #since = -Infinity;
 
@@ -56,8 +57,16 @@ export class RateLimiter {
     return used.refused <= REFUSALS_MAX ? 'refuse' : 'ignore';
   }
 
-  /** Processes an admitted message, and charges the elapsed time to its sender. */
-  charge(from: string | null, look: () => void): void {
+  /**
+   * Processes an admitted message, and charges the elapsed time to its sender. The first message of each operation is free: it makes the
+   * process compile a schema and code, which on a slow machine can take a sender's whole budget. `operation` must come from a fixed set.
+   */
+  charge(from: string | null, operation: string, look: () => void): void {
+    if (!this.#usedOperations.has(operation)) {
+      this.#usedOperations.add(operation);
+      look();
+      return;
+    }
     const startedAt = this.#clock.now();
     look();
     const ms = this.#clock.now() - startedAt;

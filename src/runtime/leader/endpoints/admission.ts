@@ -10,18 +10,23 @@ import type { Leader } from '../leader.ts';
 import { mayAnswer } from '../../messaging/respond.ts';
 
 /** `from` is the requesting agent, or null for a client or an unknown sender. */
-export type Admission = (message: Incoming, from: AgentId | null, look: () => void) => void;
+export type Admission = (
+  message: Incoming,
+  from: AgentId | null,
+  operation: string,
+  look: () => void,
+) => void;
 
 export function openAdmission(leader: Leader, limits: RateLimits): Admission {
   const { clock, rejections } = leader.options;
   const rateLimiter = new RateLimiter(clock, limits);
   const tooMuch = problem('LIMIT_REACHED', 'rate limit exceeded; retry later');
-  return (message, from, look) => {
+  return (message, from, operation, look) => {
     const sender = from ?? askerOf(message);
     const hearing = rateLimiter.take(sender);
     if (hearing !== 'hear') rejections.count(message.subject, tooMuch);
     if (hearing === 'ignore' || !mayAnswer(message, from, leader.options)) return;
-    if (hearing === 'hear') rateLimiter.charge(sender, look);
+    if (hearing === 'hear') rateLimiter.charge(sender, operation, look);
     else leader.requestQueue.refuse(message, tooMuch);
   };
 }

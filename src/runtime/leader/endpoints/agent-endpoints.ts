@@ -55,7 +55,7 @@ export function openAgentEndpoints(leader: Leader): Subscription[] {
   ) =>
     bus.subscribe(subjects.agent(operation, '*'), (message) => {
       const from = subjects.senderOf(message.subject);
-      enter(message, from, () => {
+      enter(message, from, operation, () => {
         if (operation === 'report' && from !== null && leader.values.serve(message, operation, from)) return;
         const admitted = admit(validator, message, settings.entryBytesMax);
         if (admitted.kind === 'ok' && from !== null) handle(leader, from, admitted.value, message);

@@ -191,7 +191,7 @@ export function clientEndpoints(leader: Leader): Endpoint[] {
     name,
     subject,
     handle: (message) => {
-      enter(message, null, () => {
+      enter(message, null, name, () => {
         if (message.data.length > bytesMax) {
           const text = `the request has ${message.data.length} bytes; the limit is ${bytesMax}; ${LARGE_VALUE_HINT}`;
           leader.requestQueue.reject(message, problem('TOO_LARGE', text));
