@@ -144,6 +144,15 @@ export const formatTable = [
       callKeys: "a message's key that outlasts a failure, and gives way in a shortage",
     },
   },
+  {
+    format: 7,
+    release: '0.7.0',
+    adds: {
+      causalKeys: 'step keys that derive from the cause and the input of a task or call',
+      holds: 'a restored fleet that is held until it is resumed',
+      boundedKeyExpiry: 'a bound on the keys that one entry renews or removes',
+    },
+  },
 ] as const satisfies readonly FormatRow[];
 
 type Row = (typeof formatTable)[number];

@@ -19,6 +19,7 @@ const conversions: Readonly<Record<FormatNumber, readonly ((state: FleetState) =
   4: [requeueEnded, adoptKeys],
   5: [countPromisesAsWaits],
   6: [],
+  7: [],
 };
 
 export function applyFormatRaised(state: FleetState, event: EventOf<'format.raised'>): void {

@@ -15,9 +15,11 @@ export interface RestoreMark {
   readonly backupAt: number;
   /** Who ran the restore, as far as the command knew. */
   readonly by: string;
+  /** Whether the fleet is to be held until all work is resumed. */
+  readonly hold?: true;
 }
 
-interface RestoreFields extends Omit<RestoreMark, 'at'> {
+interface RestoreFields extends Omit<RestoreMark, 'at' | 'hold'> {
   /** The mark's `at`. The entry is later, since it needs a leader and this format. */
   readonly restoredAt: number;
 }
