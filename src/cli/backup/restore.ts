@@ -43,6 +43,8 @@ export interface RestoreOptions {
   readonly replicas?: number;
   /** An empty one removes the backup's. Default: as in the backup. */
   readonly placement?: StreamPlacement;
+  /** Asks the leader to hold the restored fleet until all work is resumed. */
+  readonly hold?: true;
   /** Who restores, for the fleet's history. */
   readonly by: string;
 }
@@ -60,6 +62,8 @@ interface CheckedBackup {
 
 /** The first release that reads the archives which it writes as lists of messages. */
 const MESSAGE_ARCHIVES_FROM = '2.15.0';
+const HOLD_WARNING =
+  'electable agents of releases before 0.7.0 ignore --hold: if one of them leads, work and timers run at once, so stop or upgrade them';
 const POLL_MS = 250;
 /** How long a cluster may take to settle a stream. Replicas get another second for each MB. */
 const CLUSTER_PATIENCE_MS = 60_000;
@@ -78,8 +82,9 @@ export async function restore(job: Job, choices: RestoreOptions): Promise<Restor
     const at = Date.now();
     const backup = await checkBackup(job);
     await checkServer(job, backup.copies);
-    const mark = { id, at, backupAt: backup.at, by: choices.by };
+    const mark = { id, at, backupAt: backup.at, by: choices.by, ...given({ hold: choices.hold }) };
     const configured = { ...backup, copies: withConfigs(backup.copies, choices, mark) };
+    if (choices.hold) job.steps.warn(HOLD_WARNING);
     const replaced = await clearTarget(job);
     await writeStreams(job, configured, mark).catch((error: unknown) => {
       if (!(error instanceof ConclaveError)) throw error;

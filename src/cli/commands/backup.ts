@@ -41,6 +41,7 @@ export function addRestore(program: Command): void {
     ['agent.ledgerTags', '--ledger-tag <tag>', 'tag of the servers that hold the streams; may be repeated'],
   ])
     .option('--no-placement', "drop the backup's cluster and tags")
+    .option('--hold', "run no work and no timer until `conclave resume '*'`")
     .addHelpText('after', restoreHelp)
     .action(restoreFleet);
 }
@@ -58,7 +59,7 @@ async function backUpFleet(folder: string, _options: object, command: Command): 
 
 async function restoreFleet(
   folder: string,
-  options: { readonly placement: boolean },
+  options: { readonly placement: boolean; readonly hold?: true },
   command: Command,
 ): Promise<void> {
   const { isJson, login } = sharedOptionsOf(command);
@@ -70,6 +71,7 @@ async function restoreFleet(
   const choices = {
     by: identityOf(login),
     ...given({
+      hold: options.hold,
       replicas: configuration.value('agent.replicas'),
       placement: options.placement ? placement : {},
     }),
@@ -82,6 +84,7 @@ async function restoreFleet(
       ? []
       : [`replaced, since they held no work: ${report.replaced.join(', ')}`]),
     colors.green(`fleet ${report.fleet} is restored as of ${timeOf(report)}; start its agents`),
+    ...(options.hold ? ["the fleet is held: release it with `conclave resume '*'`"] : []),
   ]);
 }
 
