@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { ceilingRows, rows, summaryRows, type Row } from './rows.ts';
 
 /** The release that the working tree is compared with. */
-export const RELEASE = '0.5.0';
+export const RELEASE = '0.6.0';
 /** Workflows are also compared with the last release that had no cold storage, whose steps were the cheapest. */
 export const WORKFLOW_RELEASE = '0.3.0';
 

@@ -8,6 +8,7 @@ import * as ai from '../../src/ai/index.ts';
 import * as browser from '../../src/browser/index.ts';
 import { programOf } from '../../src/cli/command-line.ts';
 import { keyPaths } from '../../src/cli/config/keys.ts';
+import eslint from '../../src/eslint/index.ts';
 import * as conclave from '../../src/index.ts';
 import * as machines from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
@@ -22,6 +23,7 @@ const kinds = [
   'machines',
   'ai',
   'browser',
+  'lintRules',
   'types',
   'fleet',
   'agent',
@@ -62,6 +64,7 @@ beforeAll(async () => {
     machines: Object.keys(machines),
     ai: Object.keys(ai),
     browser: Object.keys(browser),
+    lintRules: Object.keys(eslint.rules),
     types: [
       ...exportedBy('index.ts'),
       ...exportedBy('simulation/index.ts').map((name) => `testing:${name}`),
@@ -100,7 +103,7 @@ function missing(names: string, present: readonly (string | undefined)[]): strin
   return names.split(' ').filter((name) => name !== '' && !present.includes(name));
 }
 
-describe.each(['0-1', '0-2', '0-3', '0-4', '0-5'])('release %s', (release) => {
+describe.each(['0-1', '0-2', '0-3', '0-4', '0-5', '0-6'])('release %s', (release) => {
   const surface = JSON.parse(
     readFileSync(new URL(`surface-${release}.json`, import.meta.url), 'utf8'),
   ) as Surface;

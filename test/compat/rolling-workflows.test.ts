@@ -1,4 +1,4 @@
-/** Real processes of releases 0.3.0 to 0.5.0 beside those of the working tree, with open workflows and machines. */
+/** Real processes of releases 0.3.0 to 0.6.0 beside those of the working tree, with open workflows and machines. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -15,6 +15,7 @@ const release = await oldRelease(OLD);
 const laterReleases = [
   { version: '0.4.0', oldFormat: 4, previous: await oldRelease('0.4.0') },
   { version: '0.5.0', oldFormat: 5, previous: await oldRelease('0.5.0') },
+  { version: '0.6.0', oldFormat: 6, previous: await oldRelease('0.6.0') },
 ];
 const server = withServer();
 const OPEN = { type: 'open' };

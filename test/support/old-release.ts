@@ -44,6 +44,12 @@ const releases = {
     index: 'dist/lib/index.cjs',
     command: 'dist/lib/command.cjs',
   },
+  '0.6.0': {
+    commit: 'ddfabb39',
+    build: ['rolldown/bin/cli.mjs', '-c', 'rolldown.config.ts'],
+    index: 'dist/lib/index.cjs',
+    command: 'dist/lib/command.cjs',
+  },
 } as const;
 
 export interface OldRelease {
