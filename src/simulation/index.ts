@@ -3,7 +3,7 @@ export type { SimulatedBroker } from './broker/broker.ts';
 export type { Fault, FaultRates } from './engine/faults.ts';
 export type { SimulatedHost } from './host.ts';
 export { SimulationFailed, type Constants } from './engine/laws.ts';
-export type { SimulatedLedger } from './broker/ledger.ts';
+export type { SimulatedBackup, SimulatedLedger } from './broker/ledger.ts';
 export {
   restlessPace,
   strikeKinds,

@@ -6,9 +6,9 @@
  * Handlers must not wait for real I/O, since virtual hours may pass meanwhile. Use `sleep` to wait in virtual time.
  */
 import { DEFAULT_FLEET } from '../sdk/options/defaults.ts';
-import { type HistoryReport, HistoryChecker } from '../domain/checks/history.ts';
+import type { HistoryReport } from '../domain/checks/history.ts';
 import { invalidField } from '../domain/base/errors.ts';
-import type { LedgerEvent, Entry } from '../domain/base/events.ts';
+import type { LedgerEvent } from '../domain/base/events.ts';
 import type { AgentId } from '../domain/base/ids.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import type { FleetNode } from '../runtime/node.ts';
@@ -39,9 +39,7 @@ import type { StrikeKind } from './nemesis.ts';
 import { trackedHandlers, trackedVote, trackedWhileLeading } from './tracked.ts';
 import { trouble, type TroubleOptions } from './trouble.ts';
 import { SimulatedWorld, type WorldOptions } from './world.ts';
-import { charts } from '../../actors/table.ts';
-import { recordOf } from '../wire/encoding/entry.ts';
-import type { SimulatedLedger } from './broker/ledger.ts';
+import { CheckedHistory } from './checked-history.ts';
 
 export interface SimulationOptions extends WorldOptions {
   /** A call fails if it is not answered within this much virtual time. Default: no limit, but a deadlock fails. */
@@ -196,25 +194,4 @@ async function joinOn({ world, hosts, wait }: Site, options: JoinOptions): Promi
   };
   const onMade = (agent: Agent, node: FleetNode): void => hosts.made(host, agent, node);
   return startAgent(tracked, { ports, profile, settings, log, wait, release, onMade });
-}
-
-/** Checks every entry of a fleet's ledger as the broker stores it, including entries that are later purged. */
-class CheckedHistory {
-  readonly #history = new HistoryChecker(charts);
-
-  /** Reads from the first entry, so construct it before anything is purged. */
-  constructor(ledger: SimulatedLedger, onEntry: (entry: Entry) => void) {
-    ledger.stream.consume(1, {
-      hear: ({ sequence, data }) => {
-        const record = recordOf(sequence, data);
-        this.#history.add(record);
-        if (record.entry !== null) onEntry(record.entry);
-      },
-      gone: () => undefined,
-    });
-  }
-
-  get report(): HistoryReport {
-    return this.#history.report();
-  }
 }

@@ -58,7 +58,9 @@ export class LedgerClient implements Ledger {
         else if (answer !== 'ready') end({ kind: 'broken', error: answer });
         else if (this.#isClosed) unavailable('closed');
         else if (!isOver) {
-          connection = new SimulatedLedgerConnection(this.#parts, link);
+          connection = new SimulatedLedgerConnection(this.#parts, link, () => {
+            this.#broker = ledger.broker;
+          });
           this.#open.add(connection);
           this.#broker = ledger.broker;
           end({ kind: 'opened', connection });

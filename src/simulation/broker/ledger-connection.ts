@@ -42,13 +42,16 @@ export class SimulatedLedgerConnection implements LedgerConnection {
   readonly #process: SimulatedProcess;
   readonly #ledger: SimulatedLedger;
   readonly #link: Link;
+  readonly #onBounds: () => void;
   readonly snapshots: Snapshots;
   readonly values: ValueStream = this.#valueStream();
   readonly #waiting = new Set<PendingRequest>();
   readonly #listeners: (() => void)[] = [];
   #isClosed = false;
 
-  constructor({ process, ledger, clock, random }: ConnectionParts, link: Link) {
+  /** `onBounds` is called before bounds are returned. On NATS, that reply also has the stream's configuration. */
+  constructor({ process, ledger, clock, random }: ConnectionParts, link: Link, onBounds: () => void) {
+    this.#onBounds = onBounds;
     this.#process = process;
     this.#ledger = ledger;
     this.#link = link;
@@ -101,7 +104,13 @@ export class SimulatedLedgerConnection implements LedgerConnection {
   }
 
   readBounds(done: (outcome: BoundsOutcome) => void): void {
-    this.#read(() => this.#ledger.readBounds(), done);
+    this.#read(
+      () => this.#ledger.readBounds(),
+      (outcome) => {
+        if (outcome.kind === 'bounds') this.#onBounds();
+        done(outcome);
+      },
+    );
   }
 
   purge(upTo: number, done: (outcome: PurgeOutcome) => void): void {

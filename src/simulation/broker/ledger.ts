@@ -12,6 +12,7 @@ import type { ReadFaults } from './read-faults.ts';
 import { SnapshotShelf } from './snapshot-shelf.ts';
 import { Stream, type Append, type StoredEntry } from './stream.ts';
 import { ValueShelf } from './value-shelf.ts';
+import type { RestoreMark } from '../../domain/restores/restores-model.ts';
 
 export interface AppendRequest extends Append {
   readonly hostId: string;
@@ -21,6 +22,11 @@ const streamNames = ['ledger', 'snapshots', 'values'] as const;
 
 /** One of a fleet's three streams. */
 export type SimulatedStreamName = (typeof streamNames)[number];
+
+export interface SimulatedBackup {
+  /** Replaces the fleet's streams, like `conclave restore`. Stop the agents first. A backup can be restored more than once. */
+  restore(options?: { readonly hold?: boolean }): void;
+}
 
 export class SimulatedLedger {
   readonly fleet: string;
@@ -33,6 +39,9 @@ export class SimulatedLedger {
   readonly #holds: Whose[] = [];
   #held: AppendRequest[] = [];
   #exists = false;
+  #restores = 0;
+  #restoreMark: RestoreMark | null = null;
+  readonly #backupListeners: (() => () => void)[] = [];
   #broken: Error | null = null;
 
   constructor(of: { fleet: string; laws: Laws }) {
@@ -72,6 +81,7 @@ export class SimulatedLedger {
       bytesMax: this.#laws.constants.ledgerBytesMax,
       fsync,
       faults: [],
+      ...(this.#restoreMark !== null && { restore: this.#restoreMark }),
     };
   }
 
@@ -167,7 +177,32 @@ export class SimulatedLedger {
 
   /** Deletes the stream and recreates it empty. */
   recreate(): void {
+    this.#restoreMark = null;
     this.stream.recreate();
+  }
+
+  /** Copies the fleet's three streams at this instant. */
+  backUp(): SimulatedBackup {
+    const backupAt = this.stream.wallNow;
+    const entries = [...this.entries];
+    const values = structuredClone(this.values.contents);
+    const others = [this.snapshots.backUp(), ...this.#backupListeners.map((listener) => listener())];
+    return {
+      restore: ({ hold = false } = {}) => {
+        this.#laws.scheduler.disturb();
+        this.#restores += 1;
+        const id = `restore-${this.#restores}`;
+        this.#restoreMark = { id, at: this.stream.wallNow, backupAt, by: '', ...(hold && { hold }) };
+        this.values.restore(structuredClone(values));
+        this.stream.restore(entries);
+        for (const restore of others) restore();
+      },
+    };
+  }
+
+  /** Calls the listener at each backup, and the function that it returns after each restore of that backup. */
+  onBackUp(listener: () => () => void): void {
+    this.#backupListeners.push(listener);
   }
 
   /** Limits the stream's size. An append beyond the limit ends as `unknown`, as on NATS. */

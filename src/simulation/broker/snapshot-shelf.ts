@@ -34,7 +34,7 @@ export class SnapshotShelf {
   readonly #stream: Stream;
   readonly #hazards: Hazards;
   /** Parts by snapshot name, then by chunk. A name without parts is removed. */
-  readonly #held = new Map<string, Map<SnapshotPart['chunk'], StoredPart>>();
+  #held = new Map<string, Map<SnapshotPart['chunk'], StoredPart>>();
   #bytes = 0;
 
   /** `stream` is the ledger's stream. */
@@ -96,6 +96,15 @@ export class SnapshotShelf {
       [...parts.keys()].map((chunk) => keyOf({ name, chunk })),
     );
     this.reads.damage(keys, share);
+  }
+
+  /** Copies the store, and returns the function that restores the copy. */
+  backUp(): () => void {
+    const [held, bytes] = [structuredClone(this.#held), this.#bytes];
+    return () => {
+      this.#held = structuredClone(held);
+      this.#bytes = bytes;
+    };
   }
 
   /** Handles a part from a connection. */

@@ -85,6 +85,12 @@ export class Stream {
     return this.#laws.scheduler.now < this.#silentUntilMs;
   }
 
+  /** The broker's wall clock. */
+  get wallNow(): number {
+    const { constants, scheduler } = this.#laws;
+    return Math.floor(constants.wallStartMs + scheduler.elapsed + this.clockSkewMs);
+  }
+
   get stored(): readonly StoredEntry[] {
     return this.#entries;
   }
@@ -115,15 +121,13 @@ export class Stream {
 
   bounds(): BoundsOutcome {
     const last = Math.max(Math.min(this.#first, this.last), this.last - this.#lag());
-    const { constants, scheduler } = this.#laws;
-    const serverAt = Math.floor(constants.wallStartMs + scheduler.elapsed + this.clockSkewMs);
     return {
       kind: 'bounds',
       first: this.#first,
       last,
       bytes: this.#bytes,
       bytesMax: this.#bytesMax,
-      serverAt,
+      serverAt: this.wallNow,
     };
   }
 
@@ -191,6 +195,16 @@ export class Stream {
     this.#first = 1;
     this.#bytes = 0;
     this.#record('recreated');
+    this.#dropConsumers();
+  }
+
+  /** Replaces the stream with these entries of a backup. */
+  restore(entries: readonly StoredEntry[]): void {
+    this.#dieFrom(0);
+    this.#entries = [...entries];
+    this.#first = entries[0]?.sequence ?? 1;
+    this.#bytes = sumOf(entries, ({ data }) => data.length);
+    this.#record(`restored up to ${this.last}`);
     this.#dropConsumers();
   }
 
