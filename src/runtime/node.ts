@@ -323,7 +323,7 @@ export class FleetNode {
     if (run === undefined) return null;
     const leadership = () => {
       const leader = this.isLeader && this.worker.isActive ? this.elector?.leader : null;
-      if (leader === null || leader === undefined) return null;
+      if (leader === null || leader === undefined || leader.state.hold !== null) return null;
       const { term, fencingToken } = leader.state;
       return { term, fencingToken, confirm: (done: () => void) => leader.verify(done) };
     };

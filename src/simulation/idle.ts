@@ -94,6 +94,7 @@ export class FleetIdlePolicy implements IdlePolicy {
   #describe(fleet: string): string {
     const leader = this.#leaderOf(fleet);
     if (leader === null) return `fleet ${fleet} has no leader`;
+    if (leader.state.hold !== null) return `fleet ${fleet} is held after a restore until resume('*')`;
     const open = [...leader.state.tasks.values()].filter((task) => !isEnded(task));
     if (open.length === 0) return `fleet ${fleet} has no open task`;
     const named = open.slice(0, TASKS_NAMED_MAX).map((task) => lineOf(task));

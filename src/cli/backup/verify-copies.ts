@@ -170,7 +170,7 @@ async function replayLedger(reader: CopyReader, snapshots: readonly CopiedSnapsh
     previous = { sequence, hash };
     if (sequence <= baseSequence) continue;
     try {
-      beginEntry(base.state, { sequence, term: entry.term, at: entry.at });
+      beginEntry(base.state, { sequence, term: entry.term, at: entry.at, events: entry.events });
       for (const event of entry.events) apply(base.state, event, leaderOf(entry), charts);
     } catch (error) {
       if (error instanceof NewerFormat) throw error;

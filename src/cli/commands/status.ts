@@ -77,6 +77,7 @@ function factsAbout(view: StatusView): Fact[] {
         ]),
     ['types', countsOf(tasks.byType)],
     ...(paused.length === 0 ? [] : [['paused', paused] as const]),
+    ...(view.hold === undefined ? [] : [['hold', holdText(view.hold)] as const]),
     ['throughput', paceText(tasks)],
     ['proposals', countsOf(proposals.byStatus)],
     [
@@ -87,6 +88,10 @@ function factsAbout(view: StatusView): Fact[] {
     ['ledger', ledgerText(view)],
     ['durability', durabilityText(view.durability)],
   ];
+}
+
+function holdText({ since, datedAt }: NonNullable<StatusView['hold']>): string {
+  return `since ${new Date(since).toISOString()}; new messages are dated at the backup, ${new Date(datedAt).toISOString()}`;
 }
 
 function ledgerText({ sequence, format }: StatusView): string[] {

@@ -34,6 +34,7 @@ const glyphs: Readonly<Record<string, Glyph>> = {
   'task.deleted': 'cancelled',
   'erasure.requested': 'cancelled',
   'fleet.restored': 'past',
+  'fleet.held': 'pause',
   'schedule.skipped': 'skipped',
   'version.deployed': 'deployed',
   'work.paused': 'pause',

@@ -2,7 +2,7 @@
 import { change } from '../api/request.ts';
 import type { Status } from '../api/shapes.ts';
 import { forbids } from '../state/session.ts';
-import { time } from '../state/shown.ts';
+import { overview, time } from '../state/shown.ts';
 import { ActButton } from './act-button.tsx';
 import { ask } from './question.tsx';
 import { clock } from './wording.ts';
@@ -21,6 +21,7 @@ export function pauseText({ since, until, by, reason }: Pause, now: number): str
 
 const pathOf = (name: string): string => `pauses/${encodeURIComponent(name)}`;
 const isSchedule = (name: string): boolean => name.startsWith('schedule:');
+const endsHold = (name: string): boolean => name === '*' && overview.value?.status.hold !== undefined;
 
 /** Returns the server's warnings, such as for a type that it does not know. */
 export async function pauseWork(name: string, reason = ''): Promise<readonly string[]> {
@@ -42,15 +43,20 @@ export function confirmPause(name: string, act: () => Promise<unknown> = () => p
   });
 }
 
+function resumeDetail(name: string): string {
+  if (isSchedule(name)) return 'It continues with its next tick. Ticks during the pause are not run.';
+  return endsHold(name)
+    ? 'This ends the hold after the restore, and overdue timers fire at once. Send the lost messages again first.'
+    : 'Waiting tasks will start, unless another pause or a limit holds them.';
+}
+
 function confirmResume(name: string): void {
   ask({
     title: `Resume ${scopeText(name)}?`,
-    detail: isSchedule(name)
-      ? 'It continues with its next tick. Ticks during the pause are not run.'
-      : 'Waiting tasks will start, unless another pause or a limit holds them.',
+    detail: resumeDetail(name),
     yes: 'Confirm resume',
     no: 'Keep it paused',
-    isGrave: false,
+    isGrave: endsHold(name),
     command: `conclave resume '${name}'`,
     act: () => change('DELETE', pathOf(name)),
   });

@@ -322,6 +322,8 @@ export interface EntryContext {
   readonly term: number;
   /** Ledger time; never decreases from entry to entry. */
   readonly at: number;
+  /** Required for a term-start. The leader begins its other entries before it knows their events. */
+  readonly events?: readonly LedgerEvent[];
 }
 
 /** One record of the ledger. */

@@ -113,7 +113,7 @@ export class HistoryChecker {
     this.#check(entry, sequence);
     this.#previous = record.hash;
     try {
-      beginEntry(this.#state, { sequence, term: entry.term, at: entry.at });
+      beginEntry(this.#state, { sequence, term: entry.term, at: entry.at, events: entry.events });
       for (const event of entry.events) this.#apply(event, entry, sequence);
     } catch (error) {
       if (error instanceof NewerFormat) this.#newerFormat = error;

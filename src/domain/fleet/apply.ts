@@ -37,7 +37,7 @@ const STOPPED_MS = 10_000;
 /** Applies a whole entry. The caller has checked genesis, term and chain. */
 export function applyEntry(state: FleetState, entry: Entry, sequence: number, charts: Charts): void {
   state.tasks.compress();
-  beginEntry(state, { sequence, term: entry.term, at: entry.at });
+  beginEntry(state, { sequence, term: entry.term, at: entry.at, events: entry.events });
   const author = leaderOf(entry);
   for (const event of entry.events) apply(state, event, author, charts);
 }
@@ -54,9 +54,14 @@ export function beginEntry(state: FleetState, context: EntryContext): void {
   expire(state.requests, context.at, (key, remembered) => {
     state.bytes.kept -= keyBytes(key, remembered);
   });
-  expireKeys(state);
+  if (!beginsHeldTerm(state, context)) expireKeys(state);
   expire(state.removed, context.at);
   if (state.limits.size > 0) sweepWindows(state);
+}
+
+/** The hold is not in the state yet, and must already keep the keys whose time has passed since the backup. */
+function beginsHeldTerm(state: FleetState, { term, events }: EntryContext): boolean {
+  return term > state.term && events?.some(({ type }) => type === 'fleet.held') === true;
 }
 
 /**

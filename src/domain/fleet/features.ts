@@ -31,6 +31,7 @@ import { noteEndedMessages } from '../keys/key-lifetimes.ts';
 import { roomsFeature } from '../rooms/series.ts';
 import { keysFeature } from '../keys/keys-feature.ts';
 import { restoresFeature } from '../restores/restores-feature.ts';
+import { holdFeature } from '../pauses/hold-feature.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
 const workflowsFeature: Feature<'durable'> = {
@@ -87,6 +88,7 @@ const features = Object.values({
   calls: callsFeature,
   keys: keysFeature,
   restores: restoresFeature,
+  hold: holdFeature,
   rooms: roomsFeature,
   divergence: divergenceFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });

@@ -24,6 +24,7 @@ import { failedActorsModel } from '../retention/failed-actors-model.ts';
 import { restoresModel } from '../restores/restores-model.ts';
 import { roomsModel } from '../rooms/rooms-model.ts';
 import { keysModel } from '../keys/keys-model.ts';
+import { holdModel } from '../restores/hold-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -46,6 +47,7 @@ const models = {
   calls: callsModel,
   keys: keysModel,
   restores: restoresModel,
+  hold: holdModel,
   rooms: roomsModel,
   divergence: divergenceModel,
 };

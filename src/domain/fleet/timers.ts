@@ -144,8 +144,9 @@ export class Timers {
     }
   }
 
-  /** Ledger time of the next timer; null when there is none. */
+  /** Ledger time of the next timer; null when there is none, or while the fleet is held after a restore. */
   nextAt(): number | null {
+    if (this.#state.hold !== null) return null;
     if (this.#held.canRelease) return this.#state.at;
     let at = Math.min(
       this.#heap.peek()?.timer.at ?? Infinity,
@@ -159,6 +160,7 @@ export class Timers {
 
   /** Removes and returns the earliest due timer, with drops last, or null. The caller must decide a returned drop. */
   takeDue(now: number): Timer | null {
+    if (this.#state.hold !== null) return null;
     if (this.#leftOutAt <= Math.min(now, this.#heap.peek()?.timer.at ?? Infinity)) this.#loadLeftOut(now);
     const released = this.#held.release();
     if (released !== null) this.#watchTask(this.#state.tasks.get(released), now);

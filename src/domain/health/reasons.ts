@@ -130,6 +130,7 @@ export const reasonTable = {
     advice: 'see `one ledger`',
     find: ({ duplicate }) => (duplicate === undefined ? [] : [{ text: duplicate }]),
   },
+  fleet_held: { ...byLeader, page: null },
   hung_handlers: { ...byLeader, page: 'agents', link: onlySubject },
   starved_tasks: {
     ...byLeader,

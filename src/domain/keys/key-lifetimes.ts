@@ -21,6 +21,7 @@ import type { MessagePlace, RequestKey } from '../base/request-fields.ts';
 import { dropAnswer, requestsTo } from '../answers/answer-tables.ts';
 import type { EventOf } from '../base/events.ts';
 import { lacksItsName } from '../workflows/names.ts';
+import { arrivalTime } from '../restores/hold.ts';
 
 type WorkId = TaskId | ProposalId;
 type KeyState = Omit<FleetState, 'bytes'>;
@@ -29,7 +30,7 @@ type KeyState = Omit<FleetState, 'bytes'>;
 export function liveKey(state: FleetState, key: string, at: number): Remembered | undefined {
   const known = state.keys.get(key);
   if (known === undefined || state.format < formatFor.keyLifetimes) return known;
-  return known.expiresAt > at || isOpen(state, known) ? known : undefined;
+  return known.expiresAt > arrivalTime(state, at) || isOpen(state, known) ? known : undefined;
 }
 
 /** Call in format 3, after the work of the key was added to the state. */
@@ -45,7 +46,7 @@ export function addKey(state: FleetState, key: string, remembered: Remembered): 
 /** Call at the start of each entry. */
 export function expireKeys(state: FleetState): void {
   for (const [key, remembered] of state.keys) {
-    if (remembered.expiresAt > state.at) return;
+    if (remembered.expiresAt > arrivalTime(state, state.at)) return;
     if (isOpen(state, remembered)) renew(state, key, remembered);
     else removeKey(state, key, remembered);
   }

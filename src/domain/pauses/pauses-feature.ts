@@ -2,6 +2,8 @@
 import type { Feature } from '../base/feature.ts';
 import { keepIncident } from '../incidents/keep-incident.ts';
 import { endPauseIfDue } from './timed-pauses.ts';
+import { EVERYTHING } from '../limits/scopes.ts';
+import { endHold } from './hold-feature.ts';
 
 export const pausesFeature: Feature<'pauses'> = {
   apply: {
@@ -14,6 +16,7 @@ export const pausesFeature: Feature<'pauses'> = {
     'work.resumed': (state, event) => {
       if (state.pauses.get(event.id)?.until === undefined) keepIncident(state, event);
       state.pauses.delete(event.id);
+      if (event.id === EVERYTHING) endHold(state);
     },
   },
   timers: [

@@ -45,6 +45,9 @@ export type Facts = Omit<Explanation, 'text'> &
   };
 
 export function explanationText(facts: Facts): string {
+  const { state, task } = facts;
+  // Every other text would promise a time or an agent.
+  if (state.hold !== null && task.endedAt === null) return heldText(task);
   if (isDiverged(facts.task)) return divergedText(facts);
   const deadline = cleanupDeadlineOf(facts.task);
   if (deadline !== null) {
@@ -57,6 +60,13 @@ export function explanationText(facts: Facts): string {
   if (expiry === null) return statusText(facts) + callText(facts);
   const left = span(expiry - facts.now);
   return `${statusText(facts)}; ${idleEndOf(facts.task) === null ? `it expires in ${left}` : `without a call, it ends in ${left} (idleMs), and its state goes`}`;
+}
+
+function heldText({ status, durable }: Task): string {
+  const { note = null, sent = 0 } = durable ?? {};
+  const wait = note === null ? '' : ` (${note})`;
+  const unread = sent === 0 ? '' : `, with ${counted(sent, 'unread message')}`;
+  return `is ${status.replace('_', ' ')}${wait}${unread}: the fleet is held after a restore, so no work starts and no timer fires; to go on: conclave resume '*'`;
 }
 
 /** The clause for the call that an actor is in, or an empty string. */

@@ -71,7 +71,7 @@ export function decideTicks(context: DecisionContext, name: string): void {
 export function settleTicks(context: DecisionContext, name: string): void {
   const { state, at } = context;
   const schedule = state.schedules.get(name);
-  if (schedule === undefined || isPaused(state, schedule)) return;
+  if (schedule === undefined || isPaused(state, schedule) || state.hold !== null) return;
   if (isBlocked(schedule))
     skipUntil(context, name, timeFor(schedule.timing, state.serverClock, at), 'overlap');
   else decideTicks(context, name);

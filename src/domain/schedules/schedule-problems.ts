@@ -29,6 +29,7 @@ export function clockProblem(
 }
 
 export function overdueSchedules(state: FleetState, at: number): WorkFinding | null {
+  if (state.hold !== null) return null;
   // Ticks that were missed before this term are about to be decided.
   if (at - state.leaderSince < OVERDUE_MS) return null;
   const names = [...state.schedules.values()]

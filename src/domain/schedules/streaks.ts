@@ -68,6 +68,7 @@ function hasSkippedOften(state: FleetState, schedule: Schedule, at: number, cale
 }
 
 function isHeld(state: FleetState, task: Task, at: number): boolean {
+  if (state.hold !== null) return true;
   if (task.status !== 'pending') return false;
   return pauseOfTask(state, task.spec) !== undefined || holdsOf(state, task, at).length > 0;
 }

@@ -5,6 +5,7 @@ import type { ProposalId } from '../base/ids.ts';
 import { isGate, type Ballot, type FleetState, type ProposalStatus } from '../base/state.ts';
 import { follow, type Chart, type EventGuards } from '../base/transitions.ts';
 import { ballotBytes, proposalBytes } from '../base/proposal.ts';
+import { arrivalTime } from '../restores/hold.ts';
 
 export type ProposalEvent = EventOf<'proposal.opened' | 'ballot.cast' | 'proposal.decided'>;
 
@@ -41,7 +42,8 @@ export function applyProposal(state: FleetState, event: ProposalEvent, chart: Ch
       const proposal = present(known, from.what);
       const ballots = event.isPerson ? proposal.peopleBallots : proposal.ballots;
       assert(!ballots.has(event.voter), `${event.voter} votes twice on ${id}`);
-      ballots.set(event.voter, { decision: event.decision, reason: event.reason, at: state.at });
+      const at = Math.max(proposal.openedAt, arrivalTime(state, state.at));
+      ballots.set(event.voter, { decision: event.decision, reason: event.reason, at });
       const bytes = ballotBytes(event.voter, event.reason);
       proposal.bytes += bytes;
       state.bytes.kept += bytes;

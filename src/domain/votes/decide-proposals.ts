@@ -23,6 +23,7 @@ import { weightOf } from './quorum.ts';
 import { isPresent, type FleetState, type Proposal } from '../base/state.ts';
 import { requireFormatOfProposal, requireFormatOfVoters } from '../formats/wide-input.ts';
 import { personToken } from '../../lib/person-token.ts';
+import { arrivalTime } from '../restores/hold.ts';
 
 /** A validated request to open a proposal. */
 export interface ProposalRequest extends Pick<ProposalSpec, 'type' | 'description' | 'data' | 'proposer'> {
@@ -177,7 +178,7 @@ export function decideBallot(context: DecisionContext, ballot: BallotRequest): V
   if (proposal.status !== 'open')
     return refused('PROPOSAL_CLOSED', `proposal ${ballot.proposal} is ${proposal.status}`);
   // The deadline's timer may fire late, for example after a period without a leader.
-  if (context.at >= proposal.spec.deadlineAt)
+  if (arrivalTime(context.state, context.at) >= proposal.spec.deadlineAt)
     return refused('PROPOSAL_CLOSED', `the deadline of proposal ${ballot.proposal} has passed`);
   const sender = context.asked?.by === voter ? {} : senderOf(context);
   context.emit({ type: 'ballot.cast', id: ballot.proposal, voter, isPerson, decision, reason, ...sender });

@@ -49,6 +49,7 @@ import { freeSlot } from './slotless.ts';
 import { addRequest, removeRequest } from '../answers/answer-tables.ts';
 import { given } from '../base/fields.ts';
 import type { RequestFields } from '../answers/answers-model.ts';
+import { arrivalTime } from '../restores/hold.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeWorkflow(
@@ -185,7 +186,7 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
   const message = {
     kind: 'sent',
     number,
-    at: state.at,
+    at: arrivalTime(state, state.at),
     type,
     data,
     ...(version !== undefined && { version }),
@@ -302,7 +303,12 @@ export function tellOwner(
   const child = owner?.durable?.children.get(key);
   if (owner === undefined || child?.id !== id || child.status !== 'open') return;
   changeWorkflow(state, owner, (durable) => {
-    const message = { ...endOf(durable), number: durable.numbered + 1, at: state.at, key };
+    const message = {
+      ...endOf(durable),
+      number: durable.numbered + 1,
+      at: arrivalTime(state, state.at),
+      key,
+    };
     setChild(durable, { ...child, status: message.status, message: message.number });
     deliver(state, ownerId, durable, message);
   });

@@ -9,6 +9,7 @@ import { latestOf } from './chains.ts';
 import { abandonDescendants } from './descendants.ts';
 import { stopChildren } from './stops.ts';
 import { isDiverged } from './workflow-state.ts';
+import { arrivalTime } from '../restores/hold.ts';
 
 export const lifetimeFeature: Feature<'lifetime'> = {
   apply: {
@@ -35,7 +36,8 @@ function applyCleanupStarted(state: FleetState, event: EventOf<'task.cleanupStar
   assert(!isEnded(task) && task.durable?.cleanup === undefined, 'only an open task cleans up, and only once');
   changeWorkflow(state, task, (durable) => {
     durable.cleanupMs ??= STOPPED_ACTOR_MS;
-    durable.cleanup = { ...cause, at: state.at, sequence: state.sequence, attempt: task.attempt };
+    const at = arrivalTime(state, state.at);
+    durable.cleanup = { ...cause, at, sequence: state.sequence, attempt: task.attempt };
   });
   task.changed = state.sequence;
   state.orphans.delete(id);

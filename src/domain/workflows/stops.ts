@@ -82,7 +82,7 @@ function settle(state: FleetState, stop: TreeStop): void {
   settle(state, { ...above, below: above.below - 1 });
 }
 
-function countCleanupFrom(state: FleetState, task: Task | undefined, countsFrom: number | null): void {
+export function countCleanupFrom(state: FleetState, task: Task | undefined, countsFrom: number | null): void {
   const cleanup = task?.durable?.cleanup;
   if (task === undefined || cleanup === undefined || isEnded(task)) return;
   changeWorkflow(state, task, (durable) => {

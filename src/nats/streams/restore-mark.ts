@@ -13,7 +13,9 @@ const PREFIX = 'conclave.restore.';
 /** The configuration with this mark in place of any earlier one. */
 export function withRestoreMark(config: StreamConfig, mark: RestoreMark): StreamConfig {
   const fields = Object.entries(mark).map(([name, value]) => [PREFIX + name, String(value)] as const);
-  return { ...config, metadata: { ...objectAt(config, 'metadata'), ...Object.fromEntries(fields) } };
+  // A backup has the mark of its own fleet's restore, whose optional fields this mark would not overwrite.
+  const others = Object.entries(objectAt(config, 'metadata')).filter(([name]) => !name.startsWith(PREFIX));
+  return { ...config, metadata: Object.fromEntries([...others, ...fields]) };
 }
 
 /** Null for a stream that `conclave restore` did not create. */
@@ -23,5 +25,6 @@ export function restoreMarkIn(config: StreamConfig): RestoreMark | null {
   const [at, backupAt] = [Number(metadata[`${PREFIX}at`]), Number(metadata[`${PREFIX}backupAt`])];
   const isWhole =
     typeof id === 'string' && typeof by === 'string' && [at, backupAt].every(Number.isSafeInteger);
-  return isWhole ? { id, at, backupAt, by } : null;
+  const hold = metadata[`${PREFIX}hold`] === 'true';
+  return isWhole ? { id, at, backupAt, by, ...(hold && { hold }) } : null;
 }

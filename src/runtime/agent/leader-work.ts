@@ -25,7 +25,7 @@ export interface LeaderWorkOptions {
   readonly random: Pick<Random, 'next'>;
   readonly log: Log;
   readonly settings: Pick<Settings, 'probeIntervalMs' | 'leaderSilenceMs'>;
-  /** The term that this process leads as a connected member, or null. */
+  /** The term that this process leads as a connected member, or null. It is also null while the fleet is held. */
   readonly leadership: () => CurrentTerm | null;
   readonly onReturned: () => void;
 }

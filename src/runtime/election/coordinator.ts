@@ -22,6 +22,7 @@ import type { Replica } from '../ledger/replica.ts';
 import type { Appender, WriteOutcome } from '../ledger/appender.ts';
 import { nameOf } from '../messaging/chart-record.ts';
 import type { LeaderParts } from '../leader/options.ts';
+import { holdEventsOf } from '../../domain/fleet/decide-restore.ts';
 
 export interface ProtocolCharts {
   readonly election: typeof electionMachine;
@@ -257,7 +258,7 @@ export class Coordinator {
           vacancyMs:
             state.leader === null ? durationMs : Math.round(Math.min(at - state.at, clock.now() - ledAt)),
         },
-        ...this.#initialFormat(),
+        ...this.#firstEvents(at),
       ],
     };
     this.#termStart = { entry, sequence, previousAt: state.at };
@@ -268,6 +269,13 @@ export class Coordinator {
       const isOver = outcome === 'committed' && this.#options.replica.state.sequence !== sequence;
       this.#actor.send({ type: `append.${isOver ? 'foreign' : outcome}` });
     });
+  }
+
+  /** A hold shares the entry of the term-start, so that no decision and no expiry of a key comes before it. */
+  #firstEvents(at: number): LedgerEvent[] {
+    const { replica, ledger } = this.#options;
+    const hold = holdEventsOf(replica.state, ledger.broker?.restore, at);
+    return hold.length > 0 ? hold : this.#initialFormat();
   }
 
   /**

@@ -40,7 +40,7 @@ import { cronCalendar } from '../reads/views/cron-calendar.ts';
 import { ServerClockWatch } from './watches/server-clock.ts';
 import { dropText, type DroppedMessage } from '../../domain/messages/messages-model.ts';
 import { decideFollowUps, hasFollowUps } from '../../domain/tasks/decide-follow-ups.ts';
-import { decideRestore } from '../../domain/restores/restores-feature.ts';
+import { decideRestore } from '../../domain/fleet/decide-restore.ts';
 import { LeaderRoom } from './watches/room.ts';
 import { LeaderValues } from './values/leader-values.ts';
 
@@ -349,6 +349,7 @@ export class Leader {
       this.values.trimLogs(context);
       this.retention.trimKeys();
       if (hasFollowUps(this.state)) decideFollowUps(context, () => this.committer.room);
+      if (this.state.hold !== null) return;
       if (this.retention.isFull) return;
       this.room.call();
       this.#mailboxWaits.call(context, () => this.committer.room);

@@ -462,6 +462,12 @@ export const StatusViewSchema = Described('fleet status', {
     }),
     described('active pauses, oldest first'),
   ),
+  hold: Type.Optional(
+    Described('present while the fleet is held after a restore, which lasts until * is resumed', {
+      since: Time('when the hold began'),
+      datedAt: Time('the time of the backup, at which new messages are dated'),
+    }),
+  ),
   tasks: Described('tasks', {
     total: Count('kept'),
     byStatus: CountsOf(taskStatuses, 'by status'),

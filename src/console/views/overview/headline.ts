@@ -27,6 +27,10 @@ export function headlineOf(fleet: Overview): Headline {
     const sentence = `The fleet ${verb('has', 'had')} no leader, so no work ${verb('starts', 'started')}.`;
     return { sentence, brief: 'no leader', glyph: 'none', tone: 'bad' };
   }
+  if (status.hold !== undefined) {
+    const sentence = `The fleet ${verb('is', 'was')} held after a restore.`;
+    return { sentence, brief: 'held', glyph: 'pause', tone: status.health === 'unhealthy' ? 'bad' : 'warn' };
+  }
   const troubles = troublesOf(fleet, verb).slice(0, TROUBLES_MAX);
   const sentence = `${capitalised(sentenceOf(status, troubles, verb))}.`;
   if (status.health === 'unhealthy') return { sentence, brief: 'unhealthy', glyph: 'attention', tone: 'bad' };

@@ -26,6 +26,7 @@ import { MailWatch } from './mail-watch.ts';
 import { RequestWindow } from '../../messaging/request-window.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
+import { EVERYTHING } from '../../../domain/limits/scopes.ts';
 
 export interface DispatchOptions extends InboxCaller, Omit<ComposeOptions, 'bus'> {
   /** That of this process. Another process may hold the same id, and then its work must go through NATS. */
@@ -50,9 +51,12 @@ export class Dispatch {
   /** Ends the wait of an actor for its turn, even if no further entry is committed. */
   readonly #turnTimer: Timeout;
   #isStopped = false;
+  /** Whether the committed state has a hold. The assignments in a backup may be for a process that is still there. */
+  #isHeld: boolean;
 
   constructor(options: DispatchOptions) {
-    this.#options = options;
+    this.#options = { ...options, isHeld: () => this.#isHeld };
+    this.#isHeld = options.state.hold !== null;
     this.mailWatch = new MailWatch(options.state);
     this.#actorOrder = new ActorOrder(options.state);
     this.#turnTimer = new Timeout(options.clock);
@@ -98,6 +102,14 @@ export class Dispatch {
         break;
       case 'proposal.opened':
         this.#askForVotes(event.proposal.id);
+        break;
+      case 'fleet.held':
+        this.#isHeld = true;
+        break;
+      case 'work.resumed':
+        if (event.id !== EVERYTHING || !this.#isHeld) break;
+        this.#isHeld = false;
+        for (const id of this.#boxes.keys()) this.#ready.add(id);
         break;
       case 'member.left':
       case 'member.died':

@@ -10,6 +10,7 @@ import { featuresFor } from '../../../domain/formats/agent-features.ts';
 import type { RequestWindow } from '../../messaging/request-window.ts';
 import { cancellationOf } from './assignments.ts';
 import { largeIn } from '../../../wire/encoding/json-text.ts';
+import { arrivalTime } from '../../../domain/restores/hold.ts';
 
 /** What one agent has yet to acknowledge. */
 export interface Outbox {
@@ -176,7 +177,7 @@ export function voteRequest(state: FleetState, agent: AgentId, id: ProposalId): 
     description,
     data: data ?? null,
     proposer,
-    deadlineMs: deadlineAt - state.at,
+    deadlineMs: deadlineAt - Math.max(proposal.openedAt, arrivalTime(state, state.at)),
     ...(task !== null && large && { largePayload: { task, ...large } }),
   };
 }

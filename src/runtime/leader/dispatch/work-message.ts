@@ -48,6 +48,8 @@ export interface ComposeOptions extends Pick<InboxCaller, 'bus'> {
   readonly versionsOf?: VersionsOf;
   /** Default: the fleet's format. */
   readonly reachableFormat?: () => number;
+  /** Whether assignments must wait, because the fleet is held. Default: false. */
+  readonly isHeld?: () => boolean;
   /** Whether the task's recall from the value stream is not committed yet. */
   readonly isRecalling?: (id: TaskId) => boolean;
   /** The texts of an assigned task's bases, once it is no longer being recalled. */
@@ -119,6 +121,7 @@ function compose(
   const mustWait = (taskId: TaskId): boolean => {
     const task = state.tasks.get(taskId);
     return (
+      options.isHeld?.() === true ||
       taskId === later ||
       // A retried child's result can arrive with the assignment itself.
       (task?.durable?.large !== undefined && featuresOf(member)?.includes('largeValues') !== true) ||

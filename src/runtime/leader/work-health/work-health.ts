@@ -36,6 +36,7 @@ import { isOversizedState } from '../../../domain/capacity/ledger-size.ts';
 import { failedActorsProblem } from '../../../domain/retention/failed-actors.ts';
 import { shortLivedKeys } from '../../../domain/capacity/key-shortage.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
+import { holdProblem } from '../../../domain/restores/hold.ts';
 
 export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly clock: Pick<Clock, 'now' | 'ledgerClock'>;
@@ -97,6 +98,7 @@ export class WorkHealth {
     const stream = this.#options.stream?.check();
     const inspected = this.#options.inspected?.();
     const findings: Record<LeaderCause, WorkFinding | null> = {
+      fleet_held: holdProblem(fleet, state),
       hung_handlers: this.#hung.check(state, now),
       starved_tasks: this.#starved.check(now, at),
       failing_tasks: this.#failing.check(at),

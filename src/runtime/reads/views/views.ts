@@ -334,6 +334,7 @@ export function statusView(state: FleetState, of: StatusFacts): StatusView {
       by,
       reason,
     })),
+    ...(state.hold !== null && { hold: { since: state.hold.since, datedAt: state.hold.datedAt } }),
     tasks: {
       total: state.tasks.size,
       byStatus: { ...counts.tasks },

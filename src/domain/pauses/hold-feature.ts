@@ -1,0 +1,41 @@
+/** How the hold of a restored fleet begins and ends, and the checks that nothing ran meanwhile. */
+import type { LedgerEvent } from '../base/events.ts';
+import type { Feature } from '../base/feature.ts';
+import { isEnded, type FleetState } from '../base/state.ts';
+import { EVERYTHING } from '../limits/scopes.ts';
+import { countCleanupFrom } from '../workflows/stops.ts';
+
+/** Call when all work is resumed. A task that was cancelled during the hold could not clean up yet, so its `cleanupMs` counts from now. */
+export function endHold(state: FleetState): void {
+  const { hold } = state;
+  if (hold === null) return;
+  state.hold = null;
+  // A task that is cleaning up is never compressed.
+  for (const task of state.tasks.uncompressed()) {
+    const cleanup = isEnded(task) ? undefined : task.durable?.cleanup;
+    if (cleanup !== undefined && cleanup.sequence >= hold.sequence && cleanup.countsFrom !== null)
+      countCleanupFrom(state, task, state.at);
+  }
+}
+
+function problemIfHeld({ hold }: FleetState, { type }: LedgerEvent): string | null {
+  return hold === null ? null : `${type} is recorded while the fleet is held`;
+}
+
+export const holdFeature: Feature<'hold'> = {
+  apply: {
+    'fleet.held': (state, { datedAt }) => {
+      state.hold = { sequence: state.sequence, since: state.at, datedAt };
+    },
+  },
+  checkState: ({ hold, pauses }, check) => {
+    if (hold === null) return;
+    check(pauses.has(EVERYTHING), 'the fleet is held, and has no pause that could be resumed');
+    check(hold.datedAt <= hold.since, 'the hold dates messages in the future');
+  },
+  checkHistory: {
+    'fleet.held': problemIfHeld,
+    'task.assigned': problemIfHeld,
+    'schedule.ticked': problemIfHeld,
+  },
+};
