@@ -58,7 +58,7 @@ async function siteOf(options = {}) {
   return site;
 }
 
-const workflowOf = (replay, run) => defineWorkflow('order', { replay }).handle(run);
+const workflowOf = (replay, run) => (replay === 'strict' ? defineWorkflow : defineTask)('order').handle(run);
 const withTimeout = async (_, { receive }) =>
   (await receive('payment', { timeoutMs: HOUR })) === null ? 'cancelled' : 'shipped';
 const withRace = (_, { receive, sleep }) =>
