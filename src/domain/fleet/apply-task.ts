@@ -18,6 +18,7 @@ import type { AttemptEnd, Blame, EventOf, Loss, StatusKeepingEvent, TaskError } 
 import type { EventAbout } from './event-table.ts';
 import {
   moveMessageKey,
+  removeExpiredKeysOf,
   restartMessageWindowsOf,
   restartWindowsOf,
   reviewMessageKeysOf,
@@ -54,6 +55,7 @@ import { settleSkipped, settleUnanswered } from '../workflows/apply-requests.ts'
 import { restartIdleTime } from '../tasks/idle-actors.ts';
 import { forgetReminders, resumeReminders } from '../messages/messages-feature.ts';
 import { keepStart, startAfresh } from '../workflows/start-time.ts';
+import { endStatuses, isOneOf } from '../base/statuses.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
 export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
@@ -83,6 +85,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   const status = follow(chart, taskGuards, from, event) as TaskStatus;
   if (event.type === 'task.assigned' && task.durable !== undefined) renewEnds(state, task);
   const wasEnded = isEnded(task);
+  if (wasEnded || isOneOf(endStatuses, status)) removeExpiredKeysOf(state, task);
   if (wasEnded) removeEnded(state, task);
   measuredStep(state, task, event);
   state.counts.tasks[task.status] -= 1;

@@ -8,6 +8,9 @@
  * for its window, and a caller's own key lives with its recipient, unless `capacity/key-shortage.ts` drops it.
  *
  * `state.keys` stays in order of expiry: a key moves to the end when its work ends, and when it would expire while its work is open.
+ *
+ * After a long stop every key is overdue. From format 7 on, one entry visits only some of them, and the leader writes more entries. So
+ * decisions ask `liveKey`, whose answer does not depend on the visit. A visit leaves a compressed task compressed.
  */
 import { keyBytes } from '../base/bytes.ts';
 import { formatFor } from '../base/format-table.ts';
@@ -16,17 +19,22 @@ import { chainOf, type ProposalId, type TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Remembered, type Task } from '../base/state.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { KEYED_MESSAGES_KEPT } from '../base/workflow-bounds.ts';
-import { latestIdOf, latestOf } from '../workflows/chains.ts';
+import { latestIdOf, peekLatestOf } from '../workflows/chains.ts';
 import type { MessagePlace, RequestKey } from '../base/request-fields.ts';
 import { dropAnswer, requestsTo } from '../answers/answer-tables.ts';
 import type { EventOf } from '../base/events.ts';
 import { lacksItsName } from '../workflows/names.ts';
 import { arrivalTime } from '../restores/hold.ts';
+import { present } from '../../lib/assert.ts';
+import { deleteKey, firstKey } from '../../lib/map-queue.ts';
+
+/** The overdue keys that the start of one entry renews or removes. Replay depends on it, so only a new format can change it. */
+export const KEY_VISITS_MAX = 1_000;
 
 type WorkId = TaskId | ProposalId;
 type KeyState = Omit<FleetState, 'bytes'>;
 
-/** The key, unless it has expired by `at`. Expired keys are removed only by the next entry, and an idle fleet writes none. */
+/** The key, unless it has expired by `at`. Expired keys are removed only by later entries, and an idle fleet writes none. */
 export function liveKey(state: FleetState, key: string, at: number): Remembered | undefined {
   const known = state.keys.get(key);
   if (known === undefined || state.format < formatFor.keyLifetimes) return known;
@@ -45,17 +53,36 @@ export function addKey(state: FleetState, key: string, remembered: Remembered): 
 
 /** Call at the start of each entry. */
 export function expireKeys(state: FleetState): void {
-  for (const [key, remembered] of state.keys) {
-    if (remembered.expiresAt > arrivalTime(state, state.at)) return;
+  const visitsMax = state.format >= formatFor.boundedKeyExpiry ? KEY_VISITS_MAX : Infinity;
+  for (let visits = 0; visits < visitsMax; visits += 1) {
+    const key = firstOverdueKey(state, state.at);
+    if (key === undefined) return;
+    const remembered = present(state.keys.get(key), 'an overdue key');
     if (isOpen(state, remembered)) renew(state, key, remembered);
     else removeKey(state, key, remembered);
+  }
+}
+
+/** The next key that an entry at ledger time `at` would renew or remove, if there is one. */
+export function firstOverdueKey(state: FleetState, at: number): string | undefined {
+  const key = firstKey(state.keys);
+  if (key === undefined) return undefined;
+  return present(state.keys.get(key), 'the first key').expiresAt > arrivalTime(state, at) ? undefined : key;
+}
+
+/** Call before a task ends or is retried. Either would revive those of its keys that have expired, and that no entry has visited yet. */
+export function removeExpiredKeysOf(state: FleetState, task: Task): void {
+  if (state.format < formatFor.boundedKeyExpiry || firstOverdueKey(state, state.at) === undefined) return;
+  for (const key of [...(state.keysByWork.get(task.spec.id) ?? []), ...sortedKeysOf(state, task)]) {
+    const known = state.keys.get(key);
+    if (known !== undefined && liveKey(state, key, state.at) === undefined) removeKey(state, key, known);
   }
 }
 
 /** A key of an earlier format learns here that its message has ended. The time of that is unknown, so it is taken to be now. */
 function renew(state: FleetState, key: string, remembered: Remembered): void {
   const message = state.format >= formatFor.callKeys ? messageOf(remembered) : undefined;
-  const task = message && remembered.ended === undefined ? latestOf(state, message.id) : undefined;
+  const task = message && remembered.ended === undefined ? peekLatestOf(state, message.id) : undefined;
   if (task !== undefined) review(state, task, key);
   restartWindow(state, key);
 }
@@ -216,7 +243,7 @@ function unlinkMessage({ keysByRecipient }: KeyState, remembered: Remembered): v
 }
 
 export function removeKey(state: FleetState, key: string, remembered: Remembered): void {
-  state.keys.delete(key);
+  deleteKey(state.keys, key);
   state.bytes.kept -= keyBytes(key, remembered);
   const ticket = remembered.receipts?.[0]?.ticket;
   if (ticket !== undefined) dropAnswer(state, state.keyedAnswers, ticket);
@@ -233,7 +260,7 @@ export function removeKey(state: FleetState, key: string, remembered: Remembered
 function restartWindow({ keys, at }: FleetState, key: string): void {
   const known = keys.get(key);
   if (known?.windowMs === undefined || known.expiresAt === at + known.windowMs) return;
-  keys.delete(key);
+  deleteKey(keys, key);
   keys.set(key, { ...known, expiresAt: at + known.windowMs });
 }
 
@@ -243,7 +270,7 @@ function isOpen(state: FleetState, remembered: Remembered): boolean {
   const message = state.format >= formatFor.messageKeys ? messageOf(remembered) : undefined;
   if (message !== undefined) return isMessageOpen(state, remembered, message);
   return idsIn(remembered.tasks).some((id) => {
-    const task = latestOf(state, id);
+    const task = peekLatestOf(state, id);
     return task !== undefined && !isEnded(task);
   });
 }
@@ -254,7 +281,7 @@ function isMessageOpen(
   { id, number }: MessagePlace,
 ): boolean {
   if (ended !== undefined && isGenerated === true) return false;
-  const task = latestOf(state, id);
+  const task = peekLatestOf(state, id);
   if (task === undefined) return false;
   if (state.format >= formatFor.callKeys && ended === undefined)
     return !isEnded(task) || isStillNeeded(state, task, number);
@@ -270,7 +297,7 @@ function canEnd({ tasks, proposals }: KeyState, id: WorkId): boolean {
 }
 
 function createdAt({ tasks, proposals }: FleetState, id: WorkId): number | undefined {
-  return tasks.get(id as TaskId)?.submittedAt ?? proposals.get(id as ProposalId)?.openedAt;
+  return tasks.head(id as TaskId)?.submittedAt ?? proposals.get(id as ProposalId)?.openedAt;
 }
 
 function workOf(state: KeyState, { tasks, proposal }: Remembered): WorkId[] {

@@ -1,6 +1,6 @@
 /** How keys are dropped, and the checks that no key can end while it is needed. */
 import type { Feature } from '../base/feature.ts';
-import { latestOf } from '../workflows/chains.ts';
+import { peekLatestOf } from '../workflows/chains.ts';
 import { isStillNeeded, messageOf, removeKey } from './key-lifetimes.ts';
 import { KEY_LIFE_WANTED_MS } from './keys-model.ts';
 
@@ -26,7 +26,7 @@ export const keysFeature: Feature<'keys'> = {
       const message = messageOf(remembered);
       if (ended === undefined || message === undefined) continue;
       listed -= 1;
-      const task = latestOf(state, message.id);
+      const task = peekLatestOf(state, message.id);
       const what = `the key of message ${message.number} to task ${message.id}`;
       check(state.keysByType.get(ended.type)?.keys.has(key) === true, `${what}: is not listed by its type`);
       check(task === undefined || !isStillNeeded(state, task, message.number), `${what}: can end too early`);

@@ -13,6 +13,14 @@ export function latestOf(state: ChainState, id: TaskId): Task | undefined {
   return chain === undefined ? undefined : state.tasks.get(chain.latest);
 }
 
+/** `latestOf` for reading only: a compressed task is returned as a copy, and stays compressed. */
+export function peekLatestOf(state: ChainState, id: TaskId): Task | undefined {
+  const task = state.tasks.peek(id);
+  if (task !== undefined && task.durable?.successor === undefined) return task;
+  const chain = chainWith(state, id);
+  return chain === undefined ? undefined : state.tasks.peek(chain.latest);
+}
+
 /** The task with this id or, once that has been dropped, its latest successor. */
 export function keptOrLatest(state: ChainState, id: TaskId): Task | undefined {
   return state.tasks.get(id) ?? latestOf(state, id);
@@ -20,7 +28,7 @@ export function keptOrLatest(state: ChainState, id: TaskId): Task | undefined {
 
 /** The id of `latestOf`, or the given one if there is no such task. */
 export function latestIdOf(state: ChainState, id: TaskId): TaskId {
-  return state.chains.size === 0 ? id : (latestOf(state, id)?.spec.id ?? id);
+  return keptSuccessorOf(state, id) === undefined ? id : (peekLatestOf(state, id)?.spec.id ?? id);
 }
 
 /** The id of the latest task of this one's chain, if that is another task and is kept. It decompresses nothing. */

@@ -15,6 +15,7 @@ import { IDEMPOTENCY_HEADER, SEQUENCE_HEADER } from './headers.ts';
 import { OWN_WRITE_WAIT_MS } from './limits.ts';
 import { GENERATED_KEY_PREFIX } from '../../lib/generated-key-prefix.ts';
 import { personToken } from '../../lib/person-token.ts';
+import { liveKey } from '../../domain/keys/key-lifetimes.ts';
 
 /** Longest idempotency key that the fleet accepts. */
 const KEY_LENGTH_MAX = 255;
@@ -64,7 +65,7 @@ export function writesOf(parts: { readonly caller: Caller; readonly readReplica:
       await readReplica.reach(sequence, OWN_WRITE_WAIT_MS);
       return value;
     },
-    isKnownKey: (key) => readReplica.state.keys.has(key),
+    isKnownKey: (key) => liveKey(readReplica.state, key, readReplica.state.at) !== undefined,
     async barrier(request) {
       return (await ask(request, 'barrier', {})).sequence;
     },

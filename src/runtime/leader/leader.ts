@@ -345,6 +345,7 @@ export class Leader {
   #place(): void {
     this.whileLeading('placing', () => {
       if (this.requestQueue.isSettling) return;
+      this.retention.visitOverdueKeys();
       const context = this.context();
       this.values.trimLogs(context);
       this.retention.trimKeys();

@@ -6,8 +6,9 @@ import { isFullOfResults } from '../../../domain/retention/task-retention.ts';
 import { areKeysShort, decideKeyDrops } from '../../../domain/capacity/key-shortage.ts';
 import { AwaitedResults } from '../dispatch/awaited-results.ts';
 import type { WatchingLeader } from './member-watch.ts';
+import { firstOverdueKey } from '../../../domain/keys/key-lifetimes.ts';
 
-type RetainingLeader = Pick<WatchingLeader, 'options' | 'state' | 'context' | 'whileLeading'>;
+type RetainingLeader = Pick<WatchingLeader, 'options' | 'state' | 'committer' | 'context' | 'whileLeading'>;
 
 export class LeaderRetention {
   readonly awaited: AwaitedResults;
@@ -16,9 +17,12 @@ export class LeaderRetention {
   #blockedAt = -Infinity;
   /** The same for `trimKeys`. */
   #keysBlockedAt = -Infinity;
+  /** Ledger time of the latest entry that has an event. */
+  #eventAt: number;
 
   constructor(leader: RetainingLeader) {
     this.#leader = leader;
+    this.#eventAt = leader.state.at;
     this.awaited = new AwaitedResults(leader.options.clock, leader.state);
   }
 
@@ -29,9 +33,19 @@ export class LeaderRetention {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
+    this.#eventAt = this.#leader.state.at;
     if (event.type === 'tasks.dropped') this.awaited.dropped(event.ids);
     else if (event.type === 'task.completed' && event.successor !== undefined)
       this.awaited.continued(event.id, event.successor);
+  }
+
+  /**
+   * Call before an entry is sent. Adds an empty entry while earlier ones have left overdue keys. Keys that become due during these
+   * entries do not count, or many keys with a short window would keep an idle leader writing for ever.
+   */
+  visitOverdueKeys(): void {
+    const { state, committer } = this.#leader;
+    if (firstOverdueKey(state, this.#eventAt) !== undefined) committer.afterFreshCommit(() => undefined);
   }
 
   /** Call before an entry is sent. A refused request also makes an entry, so its next try finds the room. */
@@ -46,6 +60,7 @@ export class LeaderRetention {
     const context = leader.context();
     // Only the start of an entry removes the keys that have expired, and those may be all that is too much.
     if (context.at > leader.state.at) return;
+    if (firstOverdueKey(leader.state, context.at) !== undefined) return;
     if (!decideKeyDrops(context)) this.#keysBlockedAt = clock.now();
   }
 
