@@ -20,6 +20,7 @@ import {
   bytesOf,
   derivedUuid,
   journalOf,
+  scopeOfCall,
   type ActorCall,
   type OmittedWork,
   type StepOutcome,
@@ -326,7 +327,7 @@ class ActorAttempt {
     const startVersion = Math.min(code.version, (this.#isResumed ? stored?.version : undefined) ?? Infinity);
     const { freshGeneration } = attempt;
     const uuid = (name: string): string =>
-      derivedUuid({ task: task.id, freshGeneration, call: call.number }, name);
+      derivedUuid({ freshGeneration, ...scopeOfCall(task.id, call) }, name);
     // Without a guard, the call has begun no step, and any journal is that of a later call.
     const now = (): number =>
       (guard === null ? undefined : this.#journal?.now(call.at)) ?? Math.floor(call.at);
@@ -360,18 +361,19 @@ class ActorAttempt {
   }
 
   /** The journal lets no step begin before the earlier calls are stored, since this one may act on the state that they have left. */
-  #beginSteps({ number }: Call, state: object): StepGuard {
+  #beginSteps(call: Call, state: object): StepGuard {
     const { code, task, context, attempt, batch } = this.#parts;
     const { replay, changed, errors, values } = code;
+    const scope = scopeOfCall(task.id, call);
     const journal = journalOf(context, {
-      keyPrefix: `${task.id}-${number}`,
+      keyPrefix: `${scope.task}-${scope.call}`,
       replay,
       changed,
       errors,
       values,
       steps: code.steps,
     });
-    const first = this.#isResumed ? null : { call: number, ...batch.take() };
+    const first = this.#isResumed ? null : { call: call.number, ...batch.take() };
     const steps = journal.beginCall(first, (error) => {
       this.#mistake = { error };
       this.#abandonMethod?.(error);

@@ -112,7 +112,7 @@ const domainOrder = [
   ['versions', 'output', 'retention'],
   'capacity',
   'cold',
-  'keys',
+  ['keys', 'step-keys'],
   'workflows',
   ['answers', 'statecharts', 'incidents', 'restores', 'leadership', 'rooms'],
   'tags',

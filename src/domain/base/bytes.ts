@@ -29,6 +29,7 @@ export function taskBytes(task: Task): number {
   if (spec.parent !== undefined) bytes += valueBytes(spec.parent);
   if (durable !== undefined) bytes += workflowBytes(durable);
   if (task.versions !== undefined) bytes += bytesInSnapshot.versions;
+  if (task.keySeed !== undefined) bytes += bytesInSnapshot.keySeed;
   if ((task.addedTags ?? task.inheritedTags) !== undefined)
     bytes += valueBytes(task.addedTags) + valueBytes(task.inheritedTags);
   if (task.logs !== undefined) bytes += logBytes(task);
@@ -163,7 +164,8 @@ export function workflowGrowth(before: WorkflowMeasure, durable: Workflow): numb
 
 function countedBytes(durable: Workflow): number {
   const fixed = bytesInSnapshot.workflow + (durable.enteredAt === undefined ? 0 : bytesInSnapshot.enteredAt);
-  return fixed + durable.savedBytes - durable.movedBytes + durable.sentBytes + durable.otherBytes;
+  const counts = durable.effectCounts === undefined ? 0 : valueBytes(durable.effectCounts);
+  return fixed + counts + durable.savedBytes - durable.movedBytes + durable.sentBytes + durable.otherBytes;
 }
 
 function growthOf(before: unknown, after: unknown): number {

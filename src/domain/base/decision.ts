@@ -45,6 +45,8 @@ export interface DecisionContext {
   readonly mailboxWaits?: MailboxWaitKeeper;
   /** Evaluates cron expressions. Required by decisions about schedules. */
   readonly calendar?: Calendar;
+  /** Default: no task or call gets a seed for its step keys. */
+  readonly seeding?: Seeding;
   /** The latest reading of the NATS server's clock in this term. Default: none yet. */
   readonly clockReading?: ClockReading | null;
   /** Logs a dropped message once the decision is committed. Below format 4, the ledger has no event for it. */
@@ -53,6 +55,14 @@ export interface DecisionContext {
   logUnfinishedCleanup?(task: Task, reason: string): void;
   /** Marks the start of a separate decision, which may go into another entry. `bytes` adds to its estimated size. */
   mayBreak?(bytes?: number): void;
+}
+
+/** See `src/domain/step-keys/seeds.ts`. */
+export interface Seeding {
+  /** In base64url. */
+  readonly sha256: (text: string) => string;
+  /** Random. A restore ends the term, and within a term no call number repeats, so all of its calls can share one salt. */
+  readonly termSalt: string;
 }
 
 /** What a task needs and a full fleet does not have. */

@@ -194,6 +194,8 @@ interface EventFields extends FeatureEventFields {
     readonly predecessor?: TaskId;
     /** It inherits the tags of this task, which has started it or is its parent. Format 5. */
     readonly tagsFrom?: TaskId;
+    /** See `Task`. Format 7. */
+    readonly keySeed?: string;
   };
   'task.approved': OfTask & { readonly notBefore: number | null };
   'task.due': OfTask;
@@ -203,6 +205,8 @@ interface EventFields extends FeatureEventFields {
     readonly version?: number;
     /** The agent's highest version of the type, if that is another one. It only marks deployments. Format 6. */
     readonly agentVersion?: number;
+    /** What is assigned for the first time loses its seed: see `step-keys/choice.ts`. Format 7. */
+    readonly dropsSeeds?: true;
   };
   /** An operator has lowered the version that the task needs. Its status stays. */
   'task.lowered': OfTask & Asked & { readonly version: number };

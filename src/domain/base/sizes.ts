@@ -12,6 +12,8 @@ export const bytesInSnapshot = {
   attempt: 110,
   /** The versions that have run a task. */
   versions: 50,
+  /** The seed of a task or call, with the name of its field. */
+  keySeed: 25,
   key: 20,
   /** What each of the fields of format 6 adds to the key of a message, without the name of its type. */
   generatedKey: 15,

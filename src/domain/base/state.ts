@@ -95,6 +95,8 @@ export interface Task {
   freshGeneration?: number;
   /** Ledger time of that retry, or of a late first assignment: see `workflows/start-time.ts`. Format 6. */
   startAt?: number;
+  /** What its step keys derive from in place of its id: see `step-keys/seeds.ts`. Format 7. */
+  keySeed?: string;
   /** Its latest manual retry came with that of its parent. Format 4. */
   isRetriedWithParent?: true;
   status: TaskStatus;

@@ -56,6 +56,7 @@ import { restartIdleTime } from '../tasks/idle-actors.ts';
 import { forgetReminders, resumeReminders } from '../messages/messages-feature.ts';
 import { keepStart, startAfresh } from '../workflows/start-time.ts';
 import { endStatuses, isOneOf } from '../base/statuses.ts';
+import { dropNewSeeds } from '../step-keys/choice.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
 export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
@@ -145,6 +146,7 @@ function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Char
     endedAt: null,
     changed: state.sequence,
   };
+  if (event.keySeed !== undefined) task.keySeed = event.keySeed;
   const source = event.tagsFrom ?? event.predecessor;
   if (source !== undefined) inheritTags(task, present(state.tasks.get(source), 'task ', source));
   state.tasks.set(spec.id, task);
@@ -162,7 +164,7 @@ function measuredStep(state: FleetState, task: Task, event: Parameters<typeof st
   const { type } = event;
   const isRoutine =
     task.cold === undefined &&
-    (type === 'task.assigned' ||
+    ((type === 'task.assigned' && event.dropsSeeds !== true) ||
       type === 'task.started' ||
       type === 'task.suspended' ||
       type === 'task.woken');
@@ -313,6 +315,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
   if (member.status !== 'alive')
     throw new InvariantBroken(`task ${task.spec.id} assigned to a member that is ${member.status}`);
   if (mustRunAlone(task)) member.apart = task.spec.id;
+  if (event.dropsSeeds === true) dropNewSeeds(task);
   noteAssigned(task, event.version);
   keepStart(state, task);
   task.attempt = event.attempt;
@@ -336,6 +339,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
   if (task.durable !== undefined) {
     moveCallWindow(state, task, task.durable);
     task.durable.shown = task.durable.numbered;
+    if (task.durable.assignedUpTo !== undefined) delete task.durable.assignedUpTo;
     task.durable.commit = 0;
   }
   if (state.limits.size > 0) recordStart(state, task.spec);

@@ -88,6 +88,7 @@ const addedFields = [
   'inheritedTags',
   'freshGeneration',
   'startAt',
+  'keySeed',
 ] as const satisfies readonly (keyof Task)[];
 
 function addedOf(task: Task): object | undefined {

@@ -34,6 +34,7 @@ import {
 import { backlogAt, backlogKeyOf } from '../tasks/backlogs.ts';
 import { nextIn, routeOf, type Route } from './routes.ts';
 import { storeMessage, valuesOfMessage } from '../values/decide-values.ts';
+import { seedOfReminder } from '../step-keys/seeds.ts';
 
 /** The messages of one report. */
 export interface Sending {
@@ -133,9 +134,11 @@ export function releaseNext(context: DecisionContext, key: string): void {
   const delivery = started(context, next, route);
   const hasLarge = largeValuesNeededBy(valuesOfMessage(next)).length > 0;
   const { recipient } = delivery;
-  const unread = next.everyMs === undefined ? undefined : nextNumberOf(context.state, recipient);
+  const number = nextNumberOf(context.state, recipient);
+  const unread = next.everyMs === undefined ? undefined : number;
+  const keySeed = seedOfReminder(context, next, context.state.backlogs.get(key)?.messages ?? [], number);
   context.emit({ ...release, ...(hasLarge && { recipient }), ...given({ unread }) });
-  store(context, delivery);
+  store(context, delivery, keySeed);
 }
 
 function canDelay(context: DecisionContext): boolean {
@@ -148,7 +151,7 @@ function messageOf(
   outgoing: AddressedMessage,
   at: number,
 ): DelayedMessage<RequestValue> {
-  const { to, type, data, start, once } = outgoing;
+  const { to, type, data, start, once, keySeed } = outgoing;
   const minVersion = neededVersionOf(state, outgoing, sender);
   return {
     id: sender.spec.id,
@@ -156,7 +159,7 @@ function messageOf(
     messageType: type,
     data,
     at,
-    ...given({ start: start ?? undefined, once }),
+    ...given({ start: start ?? undefined, once, keySeed }),
     ...(minVersion > FIRST_VERSION && { minVersion }),
   };
 }
@@ -177,10 +180,10 @@ function started(
   return { recipient: createTask(context, start as TaskRequest<DecidedValue>), message: rest };
 }
 
-function store(context: DecisionContext, { recipient, message }: Delivery): void {
+function store(context: DecisionContext, { recipient, message }: Delivery, keySeed = message.keySeed): void {
   const { id: from, messageType, data, marks, as, start, once, reminder, minVersion: version } = message;
   const optional = given({ start: once === true ? undefined : start, version, marks, as, reminder });
-  emitMessage(context, recipient, { messageType, data, ...optional, from });
+  emitMessage(context, recipient, { keySeed }, { messageType, data, ...optional, from });
 }
 
 function delay(

@@ -38,6 +38,8 @@ interface Content<Value = LedgerValue> extends Envelope {
   readonly everyMs?: number;
   /** Only of a client's reminder: see `SentMessage`. Format 6. */
   readonly as?: string;
+  /** Never of a reminder, whose seed follows from its times: see `CallSeed`. Format 7. */
+  readonly keySeed?: string;
 }
 
 /** A decision also routes a message in this shape, before its values are stored. */

@@ -8,6 +8,8 @@ import type { QuietRoom, Room } from './rooms.ts';
 
 export interface AgentClass {
   readonly ability: Ability;
+  /** No heartbeat of these agents has arrived, so `ability` has only what any agent can do. */
+  readonly isUnheard: boolean;
   readonly fullRoles: readonly RunningRole[];
   readonly rooms: KeyedHeap<Room>;
   /** The same agents, ordered for tasks that must run alone. */
@@ -16,7 +18,8 @@ export interface AgentClass {
   readonly unsorted: Map<AgentId, Room>;
 }
 
-export function takesNow({ ability, fullRoles }: AgentClass, requirement: Requirement): boolean {
+export function takesNow({ ability, fullRoles, isUnheard }: AgentClass, requirement: Requirement): boolean {
+  if (isUnheard && requirement.needsHeartbeat === true) return false;
   if (requirement.role !== undefined && fullRoles.includes(requirement.role)) return false;
   return canTake(ability, requirement) && !isHeldBack(ability, requirement);
 }

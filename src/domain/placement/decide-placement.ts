@@ -10,6 +10,7 @@ import { ruleText } from '../limits/limits-model.ts';
 import { exceededLimitOf } from '../limits/limits.ts';
 import { costOf } from '../limits/scopes.ts';
 import { endFailed } from '../tasks/cleanup.ts';
+import { mayHaveNewSeeds } from '../step-keys/choice.ts';
 
 /** `room` returns how many more events fit in the open entry. `placement` must observe the events that `context` emits. */
 export function decidePlacement(context: DecisionContext, placement: Placement, room: () => number): void {
@@ -19,7 +20,7 @@ export function decidePlacement(context: DecisionContext, placement: Placement, 
       ({ id, agent }) => {
         // The task's timer may not have been handled yet.
         const task = context.state.tasks.get(id) as Task;
-        if (!expireIfDue(context, task)) assign(context, task, agent);
+        if (!expireIfDue(context, task)) assign(context, placement, task, agent);
       },
       context.at,
     );
@@ -32,13 +33,15 @@ export function decidePlacement(context: DecisionContext, placement: Placement, 
   placement.offers.make(context.at, room, (task, agent) => {
     if (expireIfDue(context, task)) return;
     context.emit({ type: 'task.woken', id: task.spec.id, cause: 'offer' });
-    assign(context, task, agent);
+    assign(context, placement, task, agent);
   });
 }
 
-function assign(context: DecisionContext, task: Task, agent: AgentId): void {
+function assign(context: DecisionContext, { seedSupport }: Placement, task: Task, agent: AgentId): void {
   const versions = assignedVersions(context, task, agent);
   const event = { type: 'task.assigned', id: task.spec.id, agent, attempt: task.attempt + 1 } as const;
+  if (mayHaveNewSeeds(task) && !seedSupport.isUnanimous(task.spec.type))
+    Object.assign(event, { dropsSeeds: true });
   context.emit(versions === null ? event : { ...event, ...versions });
 }
 

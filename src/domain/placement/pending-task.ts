@@ -8,9 +8,12 @@ import type { TaskSpec } from '../base/events.ts';
 import { maxPayloadFor } from './message-size.ts';
 import type { Attempt, FleetState, Pause, Task } from '../base/state.ts';
 import { featuresFor, featureForValue, type AgentFeature } from '../formats/agent-features.ts';
+import { seedsRequire, type SeededTask } from '../step-keys/choice.ts';
 
 /** What placement reads of a task's durable state. */
-type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs' | 'large' | 'hasMarks'> & Versioned['durable'];
+type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs' | 'large' | 'hasMarks'> &
+  Versioned['durable'] &
+  SeededTask['durable'];
 
 /** The feature that an agent needs to continue from this state, if any. */
 function workflowFeatureOf({ spec, durable, cold }: Changing): 'durable' | 'journal' | null {
@@ -24,7 +27,7 @@ function needsExactValues({ spec, durable }: Changing): boolean {
   return spec.options?.values !== undefined || durable?.hasMarks === true;
 }
 
-export interface PendingTask extends Versioned, Pick<Task, 'cold' | 'segments' | 'addedTags'> {
+export interface PendingTask extends Versioned, SeededTask, Pick<Task, 'cold' | 'segments' | 'addedTags'> {
   readonly spec: TaskSpec;
   readonly durable?: Kept;
   readonly ordinal: number;
@@ -39,6 +42,8 @@ export interface Requirement {
   readonly maxPayload?: number;
   /** The features that the agent must have announced. Absent if none. */
   readonly features?: readonly AgentFeature[];
+  /** The agent's features must be known, whichever they are. */
+  readonly needsHeartbeat?: true;
   /** The only agent that may take the task. Absent if any may. */
   readonly agent?: string;
   /** The version of the type that the agent needs. Absent if any will do. */
@@ -55,6 +60,7 @@ export interface Requirement {
 
 /** The parts of a task from which its requirement can change. */
 type Changing = Versioned &
+  SeededTask &
   Pick<Task, 'cold' | 'segments' | 'addedTags'> & {
     readonly spec: Partial<Pick<TaskSpec, 'parent'>>;
     readonly durable?: Kept;
@@ -75,6 +81,8 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
   if (task.durable?.large !== undefined && !features.includes('largeValues')) features.push('largeValues');
   if (spec.options?.fromSnapshot === true) features.push('snapshotStarts');
   if (needsExactValues(task)) features.push('exactValues');
+  const forSeeds = seedsRequire(task);
+  if (forSeeds === 'feature') features.push('causalKeys');
   const role = runningRoleOf(spec);
   const requirement = {
     type: spec.type,
@@ -83,6 +91,7 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
     ...(spec.options?.agent === undefined ? {} : { agent: spec.options.agent }),
     ...(version > FIRST_VERSION && { version }),
     ...(ranVersion(task) > FIRST_VERSION && { needsAnnounced: true as const }),
+    ...(forSeeds === 'heartbeat' && { needsHeartbeat: true as const }),
     ...(role !== undefined && { role }),
     ...(decliners.length > 0 && { decliners }),
     ...(needsStream(task) && { isCold: true as const }),
@@ -98,10 +107,12 @@ function needsStream({ cold, segments }: Changing): boolean {
 /** The part of the signature that can change while the task is pending. Empty for a plain task. */
 export function variantOf(task: Changing): string {
   const { spec, durable, versions, cold } = task;
-  if ((durable ?? versions ?? cold ?? spec.options ?? spec.parent) === undefined) return '';
+  if ((durable ?? versions ?? cold ?? task.keySeed ?? spec.options ?? spec.parent) === undefined) return '';
   const [feature, version, decliners] = [workflowFeatureOf(task), neededVersion(task), declinersOf(task)];
   const needs = feature === null ? '' : `>${feature}${durable?.large === undefined ? '' : '>large'}`;
-  const featured = `${needs}${needsStream(task) ? '>cold' : ''}${needsExactValues(task) ? '>exact' : ''}`;
+  const forSeeds = seedsRequire(task);
+  const seeded = forSeeds === null ? needs : `${needs}>${forSeeds}`;
+  const featured = `${seeded}${needsStream(task) ? '>cold' : ''}${needsExactValues(task) ? '>exact' : ''}`;
   const announced = ranVersion(task) > FIRST_VERSION ? '!' : '';
   const versioned = version === FIRST_VERSION ? featured : `${featured}>v${version}${announced}`;
   return decliners.length === 0 ? versioned : `${versioned}>not ${decliners.join()}`;

@@ -42,6 +42,7 @@ import type { PlacementOptions } from './placement-options.ts';
 import { changesRequirement, endsWait } from './queue-changes.ts';
 import { fullRolesOf, runningRoleOf } from '../base/actor-tasks.ts';
 import { close, nextOf, takesNow, type AgentClass } from './agent-class.ts';
+import { SeedSupport } from './seed-support.ts';
 
 export interface Placed {
   readonly id: TaskId;
@@ -66,6 +67,8 @@ const RESIDENT_ATTEMPTS = 64;
 
 export class Placement {
   readonly offers: Offers;
+  /** Up to date while tasks are placed or offered. */
+  readonly seedSupport = new SeedSupport();
   readonly #state: FleetState;
   readonly #options: PlacementOptions;
   readonly #waiting = new Queues();
@@ -452,6 +455,7 @@ export class Placement {
     const before = this.#classOf.get(id);
     if (before !== undefined && before !== now) close(before, id);
     this.#refreshIsolation(id, member);
+    this.seedSupport.update(id, member, this.#options.featuresOf);
     if (member === undefined || now === undefined) {
       this.#classOf.delete(id);
       return;
@@ -491,15 +495,18 @@ export class Placement {
     const { profile } = member;
     const { maxPayloadOf, featuresOf, versionsOf } = this.#options;
     const maxPayload = maxPayloadOf === undefined ? Infinity : (maxPayloadOf(member) ?? RECEIVABLE_BYTES);
-    const features = featuresOf === undefined ? undefined : (featuresOf(member) ?? []);
+    const announced = featuresOf?.(member);
+    const isUnheard = announced === null;
+    const features = isUnheard ? [] : announced;
     const versions = versionsOf === undefined ? undefined : (versionsOf(member) ?? []);
     const holding = this.#options.holdingOf?.(member);
     const fullRoles = fullRolesOf(member);
-    const key = `${classKeyOf(profile, { maxPayload, features, versions, holding })}|${fullRoles.join()}`;
+    const key = `${classKeyOf(profile, { maxPayload, features, versions, holding })}|${fullRoles.join()}|${isUnheard}`;
     let found = this.#classes.get(key);
     if (found === undefined) {
       found = {
         ability: { ...abilityOf(profile), maxPayload, features, versions, holding },
+        isUnheard,
         fullRoles,
         rooms: new KeyedHeap(isRoomier),
         quiet: new KeyedHeap(isQuieter),

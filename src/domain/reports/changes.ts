@@ -65,10 +65,14 @@ export interface ChildRequest {
   readonly cancellable?: false | 'awaited';
   /** If its name or idempotency key is in use, it fails alone. */
   readonly settled?: true;
+  /** Names the step that starts it. No other child or start of the task, or of its call, has the same. */
+  readonly cause?: string;
 }
 
 export interface ReportedMessage extends OutgoingMessage {
   readonly to: Address | { readonly child: string };
+  /** As for a child. */
+  readonly cause?: string;
 }
 
 /** Validated. No two values have the same name. */

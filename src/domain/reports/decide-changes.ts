@@ -46,14 +46,16 @@ import { cancelReminder } from '../tasks/reminders.ts';
 import { mayBeDelayed } from './sends.ts';
 import { withStaleReminders } from './stale-reminders.ts';
 import { cancelOther, loggedAwait } from './other-tasks.ts';
+import { withSeeds } from './seeded-changes.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
   context: DecisionContext,
   task: Task,
-  changes: TaskChanges,
+  reported: TaskChanges,
   commit?: number,
 ): void {
+  const changes = withSeeds(context, task, reported);
   const { id } = task.spec;
   context.mailboxWaits?.delete(id);
   if (changes.tags !== undefined) {
@@ -95,6 +97,7 @@ export function emitChanges(
     endsCall: changes.endsCall,
     calls: unlessEmpty(endedCallsOf(context, task, changes, taken)),
     emitted: changes.emitted && emittedIn(context, task, changes.emitted, taken),
+    counted: changes.counted,
     isActor: changes.isActor,
     note: changes.note,
     states: changes.states,

@@ -16,6 +16,8 @@ import {
 } from './schedule.ts';
 import { isCron, timeFor } from '../base/schedule-time.ts';
 import type { Tick } from '../base/request-fields.ts';
+import { given } from '../base/fields.ts';
+import { seedOfTick } from '../step-keys/seeds.ts';
 
 export function isPaused({ pauses }: FleetState, { name }: Schedule): boolean {
   return pauses.has(SCHEDULE_PREFIX + name);
@@ -82,7 +84,8 @@ export function submitFor(context: DecisionContext, schedule: Schedule, tick: Ti
   const task = taskOf(schedule);
   const voterBytes = task.approval === null ? 0 : context.state.members.size * bytesInEntry.namedVoter;
   context.mayBreak?.(bytesInEntry.tick + schedule.bytes + voterBytes);
-  return submitTick(context, task, tick);
+  const keySeed = seedOfTick(context, tick, schedule.timing, task);
+  return submitTick(context, { ...task, ...given({ keySeed }) }, tick);
 }
 
 export function taskOf<Payload>({ task }: ScheduleDefinition<Payload>): TaskRequest<Payload> {

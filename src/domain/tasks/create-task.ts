@@ -25,6 +25,8 @@ export interface TaskRequest<Payload = RequestValue> extends Omit<
   readonly approval: ProposalRequest | null;
   /** The task whose tags it inherits, if that has any. */
   readonly tagsFrom?: TaskId;
+  /** See `Task`. */
+  readonly keySeed?: string;
 }
 
 export function tasksLimitOf({ state, settings }: DecisionContext, count: number): string | null {
@@ -66,6 +68,7 @@ export function createTask(
   const event: EventOf<typeof type> = by === undefined ? { type, task: spec } : { type, task: spec, by };
   if (naming !== undefined) Object.assign(event, naming);
   if (request.tagsFrom !== undefined) Object.assign(event, { tagsFrom: request.tagsFrom });
+  if (request.keySeed !== undefined) Object.assign(event, { keySeed: request.keySeed });
   context.emit(
     key === null ? event : { ...event, key: rememberedKey(context, { key, digest, isIdempotency: true }) },
   );

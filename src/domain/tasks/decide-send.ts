@@ -39,6 +39,8 @@ import type { RequestFields } from '../answers/answers-model.ts';
 import { kindOf } from '../base/task-kind.ts';
 import { backlogAt } from './backlogs.ts';
 import { cancelReminder, hasReminder, refusalOfReminders, remindersKeyOf } from './reminders.ts';
+import { callSeedFor, type MessageCause } from '../step-keys/seeds.ts';
+import { present } from '../../lib/assert.ts';
 
 /** A validated message. */
 export interface OutgoingMessage extends VersionFields {
@@ -58,6 +60,8 @@ export interface OutgoingMessage extends VersionFields {
   readonly reminder?: string;
   /** Makes a named reminder repeat. */
   readonly everyMs?: number;
+  /** Only from a task: see `CallSeed`. */
+  readonly keySeed?: string;
 }
 
 export interface AddressedMessage extends OutgoingMessage {
@@ -350,7 +354,7 @@ export function store(
     });
     return { id, number: 0, isStarted: task === null };
   }
-  const number = emitMessage(context, id, {
+  const number = emitMessage(context, id, outgoing, {
     messageType: type,
     ...storableMarks(context, outgoing),
     ...(outgoing.as !== undefined && { as: outgoing.as }),
@@ -385,13 +389,15 @@ export function nextNumberOf({ tasks }: FleetState, id: TaskId): number {
 export function emitMessage(
   context: DecisionContext,
   id: TaskId,
+  cause: MessageCause,
   fields: Omit<EventOf<'task.messaged'>, 'type' | 'id' | 'number' | 'data' | 'start'> & {
     readonly data: DecidedValue;
     readonly start?: Start<DecidedValue>;
   },
 ): number {
   const number = nextNumberOf(context.state, id);
-  context.emit({ type: 'task.messaged', id, number, ...storeMessage(context, fields) });
+  const seed = callSeedFor(context, present(context.state.tasks.get(id), 'task ', id), cause);
+  context.emit({ type: 'task.messaged', id, number, ...storeMessage(context, fields), ...seed });
   return number;
 }
 

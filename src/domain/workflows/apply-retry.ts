@@ -60,6 +60,9 @@ function forget(state: FleetState, durable: WorkflowState, discards: Discards): 
   const forgotten = isAll ? new Set(saved.keys()) : forgottenBy(saved, discards);
   if (discards.from !== undefined && state.format >= formatFor.messageRepairs)
     for (const name of overdueSleeps(saved, forgotten, state.at)) forgotten.add(name);
+  // The forgotten steps may start the same children again, which must not get the keys of the earlier ones.
+  if (forgotten.size > 0 && state.format >= formatFor.causalKeys)
+    durable.repairs = (durable.repairs ?? 0) + 1;
   const isForgotten = (key: string): boolean => isAll || isForgottenKey(key, forgotten, saved);
   for (const child of children.values()) {
     if (!isForgotten(child.key)) continue;

@@ -50,6 +50,8 @@ import { addRequest, removeRequest } from '../answers/answer-tables.ts';
 import { given } from '../base/fields.ts';
 import type { RequestFields } from '../answers/answers-model.ts';
 import { arrivalTime } from '../restores/hold.ts';
+import { noEffects, withEffects } from './effect-counts.ts';
+import { bytesInSnapshot } from '../base/sizes.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeWorkflow(
@@ -90,7 +92,10 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
         Object.assign({ at: state.at }, storedValueOf(durable, value), withEarlierErrors(durable, value)),
       );
     }
+    if (event.shown !== undefined && durable.seeded > 0) durable.assignedUpTo ??= durable.shown;
     durable.shown = event.shown ?? durable.shown;
+    if (event.counted !== undefined)
+      durable.effectCounts = withEffects(durable.effectCounts ?? noEffects, event.counted);
     if (event.late !== undefined) {
       durable.late = { name: event.late, attempt: task.attempt };
       if (task.status === 'suspended' && !isDiverged(task)) state.waking.add(id);
@@ -118,6 +123,11 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
     if (event.call !== undefined) beginCall(state, durable, event.call);
     if (event.freesSlot === true) freeSlot(state, task);
   });
+  // The keys of an actor belong to its calls.
+  if (event.isActor === true && task.keySeed !== undefined) {
+    delete task.keySeed;
+    addGrowth(state, task, -bytesInSnapshot.keySeed);
+  }
 }
 
 /** The call may have effects from now on, so the next actor of the name must not run it again if this one is cancelled. */
@@ -137,6 +147,7 @@ export function endCall(state: FleetState, durable: WorkflowState): void {
       if (message.kind !== 'sent') removeMessage(durable, message);
   for (const value of durable.saved.values())
     if (value.kind !== recordKinds.machine) removeValue(durable, value);
+  if (durable.repairs !== undefined) delete durable.repairs;
   delete durable.callAt;
   delete durable.call;
 }
@@ -195,6 +206,8 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     ...(reminder !== undefined && { reminder }),
     ...(request !== undefined && { isRequest: true as const }),
     ...(start !== undefined && { start }),
+    ...(event.keySeed !== undefined && { keySeed: event.keySeed }),
+    ...(event.keySalt !== undefined && { keySalt: event.keySalt }),
   } as const;
   if (request !== undefined) addRequest(state, { id, number, ...request });
   changeWorkflow(state, task, (durable) => {

@@ -89,6 +89,9 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   idleUntil: column.added(),
   callAt: column.added(),
   droppedIn: column.added(),
+  assignedUpTo: column.added(),
+  repairs: column.added(),
+  effectCounts: column.added(),
 });
 
 export const workflowRow: RowCodec<WorkflowState> = {

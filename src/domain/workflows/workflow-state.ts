@@ -13,9 +13,10 @@ import type { StoredBallot } from './ask-ballots.ts';
 import { ENDED_CHILDREN_KEPT } from '../base/workflow-bounds.ts';
 import { largeValueNeededBy, type LargeValue, type NoValue, type StoredValue } from '../base/stored-value.ts';
 import { movedBytes, storedBytes } from '../base/stored-bytes.ts';
-import type { Decline, JournalEntry, NamedValue, Start, WakeCondition } from './workflows-model.ts';
+import type { CallSeed, Decline, JournalEntry, NamedValue, Start, WakeCondition } from './workflows-model.ts';
 import type { Cleanup } from './lifetime-model.ts';
 import type { AnswerStatus } from '../answers/answers-model.ts';
+import type { EffectCounts } from './effect-counts.ts';
 
 export interface DurableValue extends NamedValue<StoredValue> {
   /** Ledger time at which it was saved. */
@@ -29,7 +30,7 @@ interface Stored {
   readonly at: number;
 }
 
-export interface SentMessage extends Stored {
+export interface SentMessage extends Stored, CallSeed {
   readonly kind: 'sent';
   readonly type: string | null;
   /** A retry makes a message of the saved value that has read it, after `lackedByRetry` has had a stub replaced. */
@@ -113,6 +114,8 @@ export interface Totals {
   journaled: number;
   /** Unread messages that have a `version`. */
   versioned: number;
+  /** Unread messages that have a seed or a salt. */
+  seeded: number;
   /** Bytes of names, keys and fixed fields. */
   otherBytes: number;
   /** By hash: the large values among the saved values and messages. Absent if there are none. */
@@ -203,6 +206,12 @@ export interface WorkflowState extends Totals {
   window?: CallWindow;
   /** Only while the `idleMs` of its `wake` counts: the ledger time at which that runs out. Format 6. */
   idleUntil?: number;
+  /** `shown` at the latest assignment, if that attempt has since fetched calls with seeds. Format 7, like the fields below. */
+  assignedUpTo?: number;
+  /** How many manual retries have discarded records of the task, or of its current call. */
+  repairs?: number;
+  /** Replaced, never changed in place. */
+  effectCounts?: EffectCounts;
 }
 
 const none: readonly never[] = [];
@@ -229,6 +238,7 @@ export function emptyWorkflow(): WorkflowState {
     open: 0,
     journaled: 0,
     versioned: 0,
+    seeded: 0,
     otherBytes: 0,
   };
 }
@@ -334,6 +344,20 @@ export function removeMessage(durable: WorkflowState, message: StoredMessage): v
 /** Keeps an unread message from going to the next task of the name. */
 export function removeStart(durable: WorkflowState, message: SentMessage): void {
   const { start: _, ...kept } = message;
+  replaceMessage(durable, message, kept);
+}
+
+/** A salt counts as a seed. */
+export function hasSeed(message: StoredMessage): boolean {
+  return message.kind === 'sent' && (message.keySalt ?? message.keySeed) !== undefined;
+}
+
+export function removeSeed(durable: WorkflowState, message: SentMessage): void {
+  const { keySeed: _seed, keySalt: _salt, ...kept } = message;
+  replaceMessage(durable, message, kept);
+}
+
+function replaceMessage(durable: WorkflowState, message: SentMessage, kept: SentMessage): void {
   countMessage(durable, message, -1);
   durable.mailbox.set(message.number, kept);
   countMessage(durable, kept, 1);
@@ -382,6 +406,7 @@ export function totalsOf({ saved, mailbox, children, past }: Omit<WorkflowState,
     open: 0,
     journaled: 0,
     versioned: 0,
+    seeded: 0,
     otherBytes: 0,
   };
   for (const value of saved.values()) countValue(totals, value, 1);
@@ -435,6 +460,10 @@ function countMessage(totals: Totals, message: StoredMessage, sign: Sign): void 
   if (isSent && message.version !== undefined) totals.versioned += sign;
   if (message.kind === 'child') countLarge(totals, message.result, sign, sign);
   if (!isSent) return;
+  if (hasSeed(message)) {
+    totals.seeded += sign;
+    totals.otherBytes += sign * bytesInSnapshot.keySeed;
+  }
   countLarge(totals, message.data, sign, 0);
   countLarge(totals, message.start?.payload, sign, 0);
 }

@@ -153,6 +153,12 @@ export interface Decline {
 export type WakeCause = (typeof wakeCauses)[number];
 export const wakeCauses = ['time', 'message', 'child', 'name', 'cleanup', 'offer'] as const;
 
+/** What the step keys of an actor's call derive from: see `step-keys/seeds.ts`. A call has at most one of the two. Format 7. */
+export interface CallSeed {
+  readonly keySeed?: string;
+  readonly keySalt?: string;
+}
+
 type OfAttempt = { readonly id: TaskId; readonly attempt: number };
 
 export interface WorkflowEvents {
@@ -201,6 +207,8 @@ export interface WorkflowEvents {
     readonly calls?: readonly LoggedCall[];
     /** The events of those calls. Format 6. */
     readonly emitted?: Emitted;
+    /** The joined fingerprints of the report's children and messages that name no cause: see `effect-counts.ts`. Format 7. */
+    readonly counted?: string;
     /** Comes with the first state of an actor. Format 5. */
     readonly isActor?: true;
     /** It requests the outcome of task `id`. The event has the `result` if that is in a segment, which `apply` cannot read. Format 5. */
@@ -221,7 +229,7 @@ export interface WorkflowEvents {
   };
   'task.woken': { readonly id: TaskId; readonly cause: WakeCause };
   /** A message was sent to the task, which from format 4 on may have failed. The ends of children and votes become messages without an event. */
-  'task.messaged': {
+  'task.messaged': CallSeed & {
     readonly id: TaskId;
     readonly number: number;
     readonly messageType: string | null;

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any, Protocol
 
 from ._connection import INLINE_BYTES_MAX, download, is_upload_gone, with_message_uploads, with_upload
+from ._keys import CROCKFORD, key_id
 from ._output import Output, Try
 from ._reports import Reports
 from ._stored_errors import reported_error, stored_error
@@ -15,7 +16,6 @@ from .errors import ConclaveError, DoNotRetry, RetryLater, field_of
 
 _THROWN_BYTES_MAX = 65_536
 _LARGE_FIELDS = {"sent": "data", "child": "result"}
-_CROCKFORD = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
 
 class Stale(Exception):
@@ -37,10 +37,12 @@ class Attempt:
         self.link = link
         self.assignment = assignment
         self.id: str = assignment["id"]
+        self.key_id = key_id(assignment)
         self.number: int = assignment["attempt"]
         self.name = {"id": self.id, "attempt": self.number}
         self.durable: Json = assignment.get("durable", {"saved": [], "messages": [], "open": []})
-        self.format: int = work.get("reachableFormat") or work.get("format", 0)
+        self.ledger_format: int = work.get("format", 0)
+        self.format: int = work.get("reachableFormat") or self.ledger_format
         #: Ledger time up to which the assignment has every message.
         self.assigned_at: float = self.durable.get("at", work.get("at", 0))
         is_stored = assignment.get("keepOutput", is_workflow or "name" in assignment) and self.format >= 4
@@ -69,7 +71,7 @@ class Attempt:
         """Unless the assignment says otherwise, a task has begun at the time in its id."""
         if "startAt" in self.assignment:
             return float(self.assignment["startAt"])
-        return sum(_CROCKFORD.find(digit) << 5 * place for place, digit in enumerate(reversed(self.id[:10])))
+        return sum(CROCKFORD.find(digit) << 5 * place for place, digit in enumerate(reversed(self.id[:10])))
 
     def abort(self) -> None:
         if not self.is_aborted:

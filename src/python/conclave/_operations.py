@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from . import _loop
 from ._connection import log
+from ._keys import cause_field
 from ._mailbox import Mailbox
 from ._outbox import Change
 from ._output import Try, current_try
@@ -159,7 +160,7 @@ class Step(Operation):
 
     def _try(self, journal: "Journal") -> None:
         attempt = journal.attempt
-        task = attempt.id if journal.generation == 0 else f"{attempt.id}.{journal.generation}"
+        task = attempt.key_id if journal.generation == 0 else f"{attempt.key_id}.{journal.generation}"
         current = self._current = Try(self.name, f"{task}/{self.name}", self._failures + 1, attempt.now())
         attempt.running_steps[self.name] = current
         context = self._context.copy()
@@ -381,7 +382,11 @@ class Call(Keyed):
     def start(self, journal: "Journal") -> None:
         if not self.is_under_way(journal.mailbox):
             journal.mailbox.open.add(self.name)
-            journal.record_open(self, self._value(), changes={"children": [{"key": self.name, "task": self.task}]})
+            child: Json = {"key": self.name, "task": self.task}
+            # A child that replaces an earlier one must not name the same cause.
+            if self.record is None:
+                child |= cause_field(journal.attempt.ledger_format, f"0 {self.name}")
+            journal.record_open(self, self._value(), changes={"children": [child]})
         journal.wait(self)
 
     def end_wait(self, journal: "Journal") -> End:
@@ -433,7 +438,8 @@ class Request(Keyed):
             journal.finish(self, failed_end(error, journal.attempt.now()))
 
         journal.mailbox.open.add(self.name)
-        journal.send(self, value, {"sends": [self.send | {"request": {"key": self.name}}]}, refused)
+        send = self.send | {"request": {"key": self.name}} | cause_field(journal.attempt.ledger_format, self.name)
+        journal.send(self, value, {"sends": [send]}, refused)
 
     def end_wait(self, journal: "Journal") -> End:
         end = self.arrival(journal.mailbox)

@@ -10,6 +10,7 @@ from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypedDict, TypeVar, TypeVarTuple, Unpack, overload
 
 from ._awaits import Awaits, must_be_awaited
+from ._keys import key_id
 from ._operations import Call, Operation, Receive, Reply, Request, Sleep, Step, Tries, rejection
 from ._output import current_try
 from ._stored_errors import cut
@@ -127,6 +128,7 @@ class Context:
         self._handler = handler
         self._host = host
         self._awaits = Awaits()
+        self._key_id = key_id(assignment)
         self._fresh_generation = assignment.get("freshGeneration", 0)
         self._successor: Successor | None = None
         self.id: str = assignment["id"]
@@ -172,7 +174,7 @@ class Context:
         """An id that every attempt derives alike from the task and `name`. It is no secret."""
         if not isinstance(name, str) or not name:
             raise invalid("name", 'of uuid must be a string that is not empty, as in ctx.uuid("payment")')
-        digest = hashlib.sha256(encode([self.id, self._fresh_generation, 0, name])).digest()
+        digest = hashlib.sha256(encode([self._key_id, self._fresh_generation, 0, name])).digest()
         return uuid.UUID(bytes=digest[:16], version=4)
 
     async def _perform(self, operation: Operation) -> Any:

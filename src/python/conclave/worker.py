@@ -31,7 +31,17 @@ from .app import App
 from .errors import ConclaveError, invalid, milliseconds
 from .tasks import Duration
 
-_FEATURES = ["durable", "journal", "divergence", "output", "largeValues", "exactValues", "wideNames", "anyKeys"]
+_FEATURES = [
+    "durable",
+    "journal",
+    "divergence",
+    "output",
+    "largeValues",
+    "exactValues",
+    "wideNames",
+    "anyKeys",
+    "causalKeys",
+]
 #: In seconds: how long an attempt runs before its start is reported, and how long its output outlasts it.
 _STARTED_AFTER = 0.25
 _OUTPUT_KEPT = 60

@@ -9,7 +9,7 @@ import type { MemberEvent } from '../../domain/members/apply-member.ts';
 import { decidePlacement } from '../../domain/placement/decide-placement.ts';
 import { MailboxWaits } from '../../domain/messages/mailbox-waits.ts';
 import { decideTimer } from '../../domain/fleet/decide-time.ts';
-import type { DecisionContext } from '../../domain/base/decision.ts';
+import type { DecisionContext, Seeding } from '../../domain/base/decision.ts';
 import { eventTable } from '../../domain/fleet/event-table.ts';
 import type { Asked, Entry, HandoverReason, LedgerEvent } from '../../domain/base/events.ts';
 import { Placement } from '../../domain/placement/placement.ts';
@@ -43,6 +43,7 @@ import { decideFollowUps, hasFollowUps } from '../../domain/tasks/decide-follow-
 import { decideRestore } from '../../domain/fleet/decide-restore.ts';
 import { LeaderRoom } from './watches/room.ts';
 import { LeaderValues } from './values/leader-values.ts';
+import { seedingOf } from './seeding.ts';
 
 export class Leader {
   readonly options: LeaderOptions;
@@ -65,6 +66,7 @@ export class Leader {
   readonly listIndex = new ListIndex(this);
   readonly #ledgerWatch: LedgerWatch;
   readonly #serverClock = new ServerClockWatch(this);
+  #seeding: Seeding | undefined;
   readonly #feed: Feed;
   readonly #ownStarts = new OwnStarts(this);
   readonly #formatWatch: FormatWatch;
@@ -183,6 +185,7 @@ export class Leader {
       excessBytes,
       at: this.committer.at,
       calendar: cronCalendar,
+      seeding: (this.#seeding ??= seedingOf(this.state)),
       clockReading: this.#serverClock.reading,
       randomness: () => random.next(),
       healthOf: (id) => roster.healthOf(id),

@@ -18,7 +18,7 @@ export interface Definition extends ChangedCodeOptions {
   readonly hasPayloadSchema?: boolean;
   /** The default schema of `receive`. */
   readonly messages?: StandardSchema | undefined;
-  /** What the keys of its steps begin with. Default: the task's id. */
+  /** What the keys of its steps begin with. Default: `keyIdOf` the task. */
   readonly keyPrefix?: string;
   readonly answers?: AnswerSchemas | undefined;
 }

@@ -36,6 +36,7 @@ export {
 export { misuse, nowInStep } from './journal/names.ts';
 export { checkedOptions, checkedStepOptions, schemaCheck } from './kinds/options.ts';
 export { checkStepDefaults, libraryStep } from '../options/step-defaults.ts';
+export { scopeOfCall } from './key-scope.ts';
 export { derivedUuid } from './uuid.ts';
 export { bytesOf } from './kinds/parts.ts';
 export { inBackground } from './kinds/waits.ts';

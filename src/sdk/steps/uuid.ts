@@ -4,6 +4,7 @@ import { invalidField } from '../../domain/base/errors.ts';
 
 /** What a name's value depends on. */
 export interface UuidScope {
+  /** The task's id, or what `key-scope.ts` derives in its place. */
   readonly task: string;
   /** See `Task.freshGeneration`. */
   readonly freshGeneration: number;

@@ -29,6 +29,7 @@ import { formatFor } from '../../domain/base/format-table.ts';
 import { passPackedPayload } from '../../values/typed-values.ts';
 import type { StableValues } from './steps.ts';
 import { derivedUuid } from './uuid.ts';
+import { keyIdOf } from './key-scope.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
@@ -60,6 +61,8 @@ function addSteps(
   let made: Journal | undefined;
   let definition: Definition = {};
   let mode: ReplayMode | undefined;
+  let derivedId: string | undefined;
+  const keyId = (): string => (derivedId ??= keyIdOf(taskId, workflowOf(context).keySeed));
   const journal = (): Journal =>
     (made ??= new Journal(
       workflowOf(context),
@@ -69,7 +72,7 @@ function addSteps(
     ));
   const steps: Untyped & StableValues & TakesDefinition & { readonly [journalKey]: () => Journal } = {
     save: (name, value) => save(journal(), name, value),
-    step: (name, fn, options) => step(journal(), definition.keyPrefix ?? taskId, name, fn, options),
+    step: (name, fn, options) => step(journal(), definition.keyPrefix ?? keyId(), name, fn, options),
     sleep: (name, ms, options) => sleep(journal(), name, ms, options),
     call: (name, tasks, options) => call(journal(), name, tasks, options),
     ask: (name, proposal, options) => ask(journal(), name, proposal, options),
@@ -84,7 +87,7 @@ function addSteps(
     continueAsNew: (payload) => continueAsNew(journal(), payload),
     now: () => journal().now(workflowOf(context).startAt),
     uuid: (name) =>
-      derivedUuid({ task: taskId, freshGeneration: workflowOf(context).freshGeneration, call: 0 }, name),
+      derivedUuid({ task: keyId(), freshGeneration: workflowOf(context).freshGeneration, call: 0 }, name),
     [definitionKey]: (given, handed = context) => {
       if (given.values === 'exact') beginExactly(workflowOf(context));
       definition = given;

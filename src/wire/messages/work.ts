@@ -174,6 +174,8 @@ export const AssignmentSchema = Type.Object({
   startAt: Type.Optional(Type.Number()),
   /** The `generation` that its latest retry with `fresh` began. Default 0. */
   freshGeneration: Type.Optional(Count),
+  /** What the task's step keys derive from in place of its id. Only to an agent with the feature `causalKeys`. */
+  keySeed: Type.Optional(Type.String()),
   /** The task's option of that name. */
   keepOutput: Type.Optional(Type.Boolean()),
   /** Id of the task that submitted this one as its child. */

@@ -102,6 +102,8 @@ const settled = Type.Optional(Type.Literal(true));
 const childCancellable = Type.Optional(Type.Union([Type.Literal(false), Type.Literal('awaited')]));
 /** The child is an actor of a statechart: see `ActorRole`. Format 4. */
 const actor = Type.Optional(Type.Enum([...actorRoles]));
+/** Names the step that starts a task or sends a message, for the seed of its step keys: see `ChildRequest`. Only in format 7. */
+const cause = Type.Optional(Label);
 /** A value's place in the history of its workflow: see `JournalEntry`. A task that has one goes only to agents with the feature `journal`. */
 const journalFields = {
   after: Count,
@@ -203,14 +205,14 @@ export const ChangesSchema = Closed({
   /** A key is unique among the task's open children and votes. */
   children: Type.Optional(
     Type.Array(
-      Closed({ key: Label, task: SubmittedTaskSchema, cancellable: childCancellable, actor, settled }),
+      Closed({ key: Label, task: SubmittedTaskSchema, cancellable: childCancellable, actor, settled, cause }),
     ),
   ),
   /** Like `cancel`, but after `children` have started and `sends` are stored. Format 4. */
   stop: Type.Optional(Type.Array(Label)),
   votes: Type.Optional(Type.Array(Closed({ key: Label, proposal: ProposeSchema, cancellable }))),
   /** Tasks without a parent. For each, the task gets a `started` message with the same key. Format 4. */
-  starts: Type.Optional(Type.Array(Closed({ key: Label, task: SubmittedTaskSchema }))),
+  starts: Type.Optional(Type.Array(Closed({ key: Label, task: SubmittedTaskSchema, cause }))),
   /** A message to a child that has ended is dropped. */
   sends: Type.Optional(
     Type.Array(
@@ -220,6 +222,7 @@ export const ChangesSchema = Closed({
         ...uploadFields,
         ...versionFields,
         ...reminderFields,
+        cause,
         /** With `orStart`: a name whose task has ended and is still kept gives `ALREADY_ENDED`. */
         once: Type.Optional(Type.Literal(true)),
         /** It is between a statechart and an actor, and so may have the reserved type `xstate.actor`. */
@@ -320,7 +323,7 @@ export const WakeSchema = Closed({
 });
 export type Wake = Shown<typeof WakeSchema>;
 
-const cause = {
+const errorCause = {
   message: Type.String(),
   name: Type.Optional(Type.String()),
   code: Type.Optional(Type.String()),
@@ -348,6 +351,8 @@ export const MessageSchema = Type.Union([
     as: Type.Optional(Type.String()),
     reminder: Type.Optional(Type.String()),
     isRequest: Type.Optional(Type.Boolean()),
+    keySeed: Type.Optional(Type.String()),
+    keySalt: Type.Optional(Type.String()),
     large,
   }),
   Type.Object({
@@ -359,7 +364,7 @@ export const MessageSchema = Type.Union([
     result: Type.Optional(Type.Unknown()),
     answer: Type.Optional(Type.Enum([...answerStatuses])),
     large,
-    error: Type.Optional(Type.Object({ ...cause, causes: Type.Optional(Type.Array(Type.Object(cause))) })),
+    error: Type.Optional(Type.Object({ ...errorCause, causes: Type.Optional(Type.Array(Type.Object(errorCause))) })),
   }),
   Type.Object({
     kind: Type.Literal('vote'),

@@ -187,6 +187,10 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     setListener(this.#running, listener, this.#host.drainedMs() >= 0);
   }
 
+  get keySeed(): string | undefined {
+    return this.#running.assignment.keySeed;
+  }
+
   get freshGeneration(): number {
     return this.#running.assignment.freshGeneration ?? 0;
   }

@@ -78,6 +78,8 @@ export interface WorkflowAttempt {
   readonly generation: number;
   /** The generation that its latest retry with `fresh` began, or 0. */
   readonly freshGeneration: number;
+  /** What its step keys derive from, unless that is its id. */
+  readonly keySeed?: string | undefined;
   /** Ledger time at which the task began, which is the same in every attempt. */
   readonly startAt: number;
   readonly saved: ReadonlyMap<string, SavedValue>;

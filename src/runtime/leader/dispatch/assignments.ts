@@ -87,6 +87,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   const startAt = lateStartOf(task);
   if (startAt !== undefined) assignment.startAt = startAt;
   if (task.freshGeneration !== undefined) assignment.freshGeneration = task.freshGeneration;
+  if (task.keySeed !== undefined) assignment.keySeed = task.keySeed;
   const charts = knownDigests(draft.state, type, now);
   if (charts !== undefined) assignment.charts = charts;
   const instance = instanceInputOf(task, draft);

@@ -120,6 +120,7 @@ function sizeOf(item: Item): number {
       valueBytes(item.type) +
       valueBytes(item.reminder) +
       valueBytes(item.as) +
+      valueBytes(item.keySeed ?? item.keySalt) +
       storedBytes(item.data) +
       Buffer.byteLength(item.marks ?? '')
     );
@@ -150,7 +151,7 @@ function largeField(
 function messageFor(format: Format, message: StoredMessage): MailboxMessage {
   switch (message.kind) {
     case 'sent': {
-      const { kind, number, at, type, data, marks, as, reminder, isRequest } = message;
+      const { kind, number, at, type, data, marks, as, reminder, isRequest, keySeed, keySalt } = message;
       return {
         kind,
         number,
@@ -162,6 +163,8 @@ function messageFor(format: Format, message: StoredMessage): MailboxMessage {
         ...(as !== undefined && { as }),
         ...(reminder !== undefined && { reminder }),
         ...(isRequest && { isRequest }),
+        ...(keySeed !== undefined && { keySeed }),
+        ...(keySalt !== undefined && { keySalt }),
       };
     }
     case 'child':

@@ -121,6 +121,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
     sends: sends.map((send, i): ReportedMessage => ({
       to: send.to as ReportedMessage['to'],
       ...readOutgoing(send, `sends.${i}.`, source),
+      ...(send.cause !== undefined && { cause: send.cause }),
       ...(send.request &&
         given({ request: requestFrom(id, send.request.key), cancellable: send.request.cancellable })),
     })),

@@ -34,6 +34,7 @@ import { childErrorOf } from '../../../values/errors/child-error.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { marksFor, receivedExactly } from '../../../values/typed-values.ts';
 import { EncodedValue } from '../../../wire/encoding/encoded-value.ts';
+import { causeField } from '../key-scope.ts';
 
 type Child = NonNullable<Changes['children']>[number];
 
@@ -60,7 +61,7 @@ export function call(
     const isList = Array.isArray(given);
     const tasks = isList ? [...(given as readonly TaskInput[])] : [given as TaskInput];
     const described = { ...options, journal, name, tasks, isList };
-    const { input, readAhead } = readOnce(() => childrenOf(described, indexes(0, tasks.length)));
+    const { input, readAhead } = readOnce(() => childrenOf(described, indexes(0, tasks.length), 0));
     return {
       ...waitFields(options, 'call'),
       readAhead,
@@ -114,7 +115,8 @@ async function run(call: Call, operation: Operation, allChildren: () => Promise<
   for (;;) {
     if (record.submitted > 0 && record.submitted < record.count) await storeRound(call, operation, record);
     const due = journal.cancelledAt(operation) === null ? dueOf(call, record) : [];
-    const children = all === null ? await childrenOf(call, due) : due.map((i) => all[i] as Child);
+    const children =
+      all === null ? await childrenOf(call, due, record.submitted) : due.map((i) => all[i] as Child);
     // Another call may have taken the room while the schemas were awaited.
     const room = OPEN_CHILDREN_MAX - journal.mailbox.open.size;
     if (operation.isOpen) submit(call, operation, record, { children: children.slice(0, room), due });
@@ -348,8 +350,11 @@ function withRestoredError({ id, status, error, thrown }: ChildFailure): ChildOu
   return error === undefined ? { id, status } : { id, status, error: childErrorOf(error, thrown) };
 }
 
-/** Copies all tasks first, because the handler may change them while a schema is awaited. Throws `INVALID`. */
-async function childrenOf(call: Call, places: readonly number[]): Promise<Child[]> {
+/**
+ * Copies all tasks first, because the handler may change them while a schema is awaited. A child at a position below `submitted` replaces
+ * an earlier one, so it must not name the same cause. Throws `INVALID`.
+ */
+async function childrenOf(call: Call, places: readonly number[], submitted: number): Promise<Child[]> {
   const fieldOf = (i: number): string => (call.isList ? `tasks.${i}` : 'task');
   const copies = places.map((i) => ({
     i,
@@ -363,6 +368,7 @@ async function childrenOf(call: Call, places: readonly number[]): Promise<Child[
     key: keyOf(call, i),
     task,
     ...exempt,
+    ...(i >= submitted && causeField(call.journal.attempt, `${i} ${call.name}`)),
     ...(mayFailAlone(call, task) && { settled: true as const }),
   }));
 }

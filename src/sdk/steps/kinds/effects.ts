@@ -32,6 +32,7 @@ import {
   receivedExactly,
   sentExactly,
 } from '../../../values/typed-values.ts';
+import { causeField } from '../key-scope.ts';
 
 type Outgoing = NonNullable<Changes['sends']>[number];
 
@@ -52,7 +53,8 @@ export function start(
       const earlier = mailbox.starts.get(name);
       mailbox.starts.delete(name);
       const read = earlier === undefined ? {} : { read: [earlier.number] };
-      const refused = await stored(journal, operation, { starts: [{ key: name, task }], ...read });
+      const starts = [{ key: name, task, ...causeField(journal.attempt, operation.name) }];
+      const refused = await stored(journal, operation, { starts, ...read });
       if (refused !== null) return refused;
     }
     // A fetch that is under way may have been answered before the commit.
@@ -101,12 +103,12 @@ export function send(
       checkInput: input,
       recipient: recipientOf(to),
     };
-    return effect(journal, fields, async () => {
+    return effect(journal, fields, async (operation) => {
       const outgoing = await input();
       await journal.requireExactValues([outgoing, outgoing.orStart]);
       const format = reminder?.everyMs === undefined ? formatFor.reminders : formatFor.repeatingReminders;
       if (reminder !== null) await journal.requireFormat(format, `reminder ${name}`);
-      return { sends: [{ ...outgoing, ...reminder }] };
+      return { sends: [{ ...outgoing, ...reminder, ...causeField(journal.attempt, operation.name) }] };
     });
   });
 }
@@ -156,11 +158,11 @@ export function cancelReminder(
 function effect(
   journal: Journal,
   fields: Pick<Behaviour, 'cancellable' | 'needsOrder' | 'readAhead' | 'checkInput' | 'recipient'>,
-  changesOf: () => Promise<Changes>,
+  changesOf: (operation: Operation) => Promise<Changes>,
 ): Omit<Behaviour, 'kind'> {
   const run = async (operation: Operation): Promise<End> => {
     if (operation.saved === undefined) {
-      const changes = await changesOf();
+      const changes = await changesOf(operation);
       const refused = await stored(journal, operation, changes);
       if (refused !== null) return refused;
       const { reminder } = changes.sends?.[0] ?? changes.cancelReminders?.[0] ?? {};

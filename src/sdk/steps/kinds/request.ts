@@ -23,6 +23,7 @@ import { bytesOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import { isTaskType } from '../../tasks/task-type.ts';
 import { marksFor, receivedExactly } from '../../../values/typed-values.ts';
+import { causeField } from '../key-scope.ts';
 
 /** The record of a request that has no answer yet. */
 interface Waiting {
@@ -72,7 +73,7 @@ export function request(
     changesOf: async (fields) => {
       const outgoing = await input();
       await journal.requireExactValues([outgoing, outgoing.orStart]);
-      return { sends: [{ ...outgoing, request: fields }] };
+      return { sends: [{ ...outgoing, request: fields, ...causeField(journal.attempt, fields.key) }] };
     },
     resultOf: async (answer) =>
       await receivedExactly(schema, { json: replyIn(answer), marks: marksFor(type, answer) }, 'answer'),

@@ -1,0 +1,89 @@
+/** Gives the children, starts and messages of a report their seeds: see `src/domain/step-keys/seeds.ts`. */
+import type { DecisionContext } from '../base/decision.ts';
+import type { Task } from '../base/state.ts';
+import { kindOf } from '../base/task-kind.ts';
+import { canSeed, hashOfValue, inputOfTask, seedOf, type SeedingContext } from '../step-keys/seeds.ts';
+import { isReminder } from '../tasks/decide-send.ts';
+import { taskAt } from '../tasks/recipients.ts';
+import { FINGERPRINT_LENGTH, noEffects, positionOf, withEffects } from '../workflows/effect-counts.ts';
+import { hasSeed } from '../workflows/workflow-state.ts';
+import type { ChildRequest, ReportedMessage, TaskChanges } from './changes.ts';
+
+interface SeededChanges extends TaskChanges {
+  /** See `task.saved`. */
+  readonly counted?: string;
+}
+
+type SeedFor = (cause: string | undefined, input: readonly unknown[]) => string;
+
+/** Call before any of the changes is emitted, since they may end the call that has caused them. */
+export function withSeeds(context: DecisionContext, task: Task, changes: TaskChanges): SeededChanges {
+  const { children, starts, sends } = changes;
+  if (children.length + sends.length + (starts?.length ?? 0) === 0 || !canSeed(context)) return changes;
+  const run = runOf(task, changes);
+  if (run === null) return changes;
+  let counts = task.durable?.effectCounts ?? noEffects;
+  let counted = '';
+  const seedFor: SeedFor = (cause, input) => {
+    if (cause !== undefined) return seedOf(context, [run, cause, input]);
+    const fingerprint = seedOf(context, input).slice(0, FINGERPRINT_LENGTH);
+    const position = positionOf(counts, fingerprint);
+    counts = withEffects(counts, fingerprint);
+    counted += fingerprint;
+    return seedOf(context, [run, position, input]);
+  };
+  const seeded = {
+    ...changes,
+    children: children.map((each) => seededTask(context, 'child', each, seedFor)),
+    ...(starts && { starts: starts.map((each) => seededTask(context, 'start', each, seedFor)) }),
+    sends: sends.map((each) => seededMessage(context, each, seedFor)),
+  };
+  return counted === '' ? seeded : { ...seeded, counted };
+}
+
+/**
+ * Identifies the run of a task or call within which each cause occurs once. A repair begins another, since it repeats causes on purpose.
+ * Null for a call without a seed or salt: a lost call may have had its number, so its children are safer with their ids.
+ */
+function runOf(
+  { spec, keySeed, generation = 0, durable }: Task,
+  changes: TaskChanges,
+): readonly unknown[] | null {
+  const repairs = [generation, durable?.repairs ?? 0];
+  const number = changes.call ?? durable?.call;
+  if (number === undefined) return [keySeed ?? spec.id, repairs];
+  const call = durable?.mailbox.get(number);
+  if (call?.kind !== 'sent' || !hasSeed(call)) return null;
+  return [call.keySeed ?? [spec.id, number, call.keySalt], repairs];
+}
+
+/** A statechart's promises and listeners have no steps. */
+function seededTask(
+  context: SeedingContext,
+  kind: 'child' | 'start',
+  request: ChildRequest,
+  seedFor: SeedFor,
+): ChildRequest {
+  const { task, cause, actor } = request;
+  if (actor === 'promise' || actor === 'listener') return request;
+  return { ...request, task: { keySeed: seedFor(cause, [kind, inputOfTask(context, task)]), ...task } };
+}
+
+/** The recipient counts by its type and name, since its id may be new after a restore. A reminder gets its own seed when it is due. */
+function seededMessage(
+  context: SeedingContext,
+  outgoing: ReportedMessage,
+  seedFor: SeedFor,
+): ReportedMessage {
+  const { to, start, cause, data } = outgoing;
+  if ('child' in to || (isReminder(outgoing) && start === null)) return outgoing;
+  const recipient = taskAt(context.state, { to });
+  const isActor = recipient !== undefined && kindOf(recipient) === 'actor';
+  // The events of a statechart to its parent, and those of its listeners, are not counted.
+  if ('id' in to && cause === undefined && !isActor) return outgoing;
+  const address = 'id' in to ? [recipient?.spec.type, recipient?.spec.options?.name] : [to.type, to.name];
+  const keySeed = seedFor(cause, ['message', address, hashOfValue(context, data)]);
+  if (start === null || isActor) return { keySeed, ...outgoing };
+  const startSeed = seedOf(context, [keySeed, inputOfTask(context, start)]);
+  return { keySeed, ...outgoing, start: { keySeed: startSeed, ...start } };
+}

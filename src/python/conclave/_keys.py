@@ -1,0 +1,23 @@
+"""What step keys and UUIDs derive from. It must agree with `src/sdk/steps/key-scope.ts`, and never change."""
+
+import hashlib
+
+from ._values import Json
+
+#: The alphabet of task ids.
+CROCKFORD = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+#: The ledger format from which a report may name causes.
+_CAUSES_FORMAT = 7
+
+
+def key_id(assignment: Json) -> str:
+    """The task's id or, if the leader has given it a seed, a text of the same length and alphabet."""
+    if "keySeed" not in assignment:
+        return str(assignment["id"])
+    digest = hashlib.sha256(assignment["keySeed"].encode()).digest()
+    return "0" + "".join(CROCKFORD[byte % 32] for byte in digest[:25])
+
+
+def cause_field(ledger_format: int, cause: str) -> Json:
+    """Names the cause of a child or message in a report. A leader of an earlier format may refuse the field."""
+    return {"cause": cause} if ledger_format >= _CAUSES_FORMAT else {}
