@@ -44,6 +44,7 @@ import { steadyLoad } from './steady-load.ts';
 import { streams } from './streams.ts';
 import { requests } from './requests.ts';
 import { requestsInFlight } from './requests-in-flight.ts';
+import { stepKeys } from './step-keys.ts';
 import { rooms } from './rooms.ts';
 import { actorLifetimes } from './actor-lifetimes.ts';
 import { plainActors } from './plain-actors.ts';
@@ -88,6 +89,7 @@ export const mutants: readonly Mutant[] = [
   ...callCosts,
   ...callKeys,
   ...rooms,
+  ...stepKeys,
   ...plainActors,
   ...actorLifetimes,
   ...callCounts,

@@ -364,7 +364,9 @@ export const MessageSchema = Type.Union([
     result: Type.Optional(Type.Unknown()),
     answer: Type.Optional(Type.Enum([...answerStatuses])),
     large,
-    error: Type.Optional(Type.Object({ ...errorCause, causes: Type.Optional(Type.Array(Type.Object(errorCause))) })),
+    error: Type.Optional(
+      Type.Object({ ...errorCause, causes: Type.Optional(Type.Array(Type.Object(errorCause))) }),
+    ),
   }),
   Type.Object({
     kind: Type.Literal('vote'),
