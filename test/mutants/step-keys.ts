@@ -101,4 +101,20 @@ export const stepKeys: readonly Mutant[] = [
     replace: 'number = 1',
     tests: keys('work that has begun with a seed keeps it, and does not go to that agent'),
   },
+  {
+    rule,
+    breaks: 'an agent that has not been heard gets a seed',
+    file: 'src/domain/placement/agent-class.ts',
+    find: 'isUnheard &&',
+    replace: 'false &&',
+    tests: keys('a task with a seed waits for the first heartbeat of its agent'),
+  },
+  {
+    rule,
+    breaks: 'a fetched call waits for a newer agent',
+    file: 'src/domain/step-keys/choice.ts',
+    find: 'assignedUpTo ?? shown',
+    replace: 'shown',
+    tests: keys('that agent gets a call which its previous attempt has only fetched'),
+  },
 ];

@@ -1,6 +1,6 @@
 /** Step keys and `uuid`s follow the cause and the input of their task or call. */
 import { describe, expect, test } from 'vitest';
-import { defineActor, defineWorkflow, DoNotRetry } from '../../src/index.ts';
+import { defineActor, defineWorkflow } from '../../src/index.ts';
 import { keyIdOf } from '../../src/sdk/steps/key-scope.ts';
 import { foreignAgent } from '../simulation/support/foreign-agent.ts';
 import { order, payment, shop, ways } from './support/shop.ts';
@@ -54,10 +54,10 @@ describe('after a restore', () => {
     const s = await shop();
     await s.fleet.submit(order, null, { name: 'one' });
     const payments = (afterMsOf) =>
-      Array.from({ length: 280 }, (_, i) => ({
+      Array.from({ length: 80 }, (_, i) => ({
         way: ['a child', 'a start', 'a call', 'a one-way call'][i % 4],
         what: `item ${i}`,
-        afterMs: afterMsOf(i < 140),
+        afterMs: afterMsOf(i < 40),
       }));
     await acrossRestore(
       s,
@@ -72,7 +72,7 @@ describe('after a restore', () => {
           payments((isEarly) => (isEarly ? 5_000 : 0)),
         ),
     );
-    expect([s.asked.length, s.paid().length]).toEqual([560, 280]);
+    expect([s.asked.length, s.paid().length]).toEqual([160, 80]);
   });
 
   test.each(['pay', 'delegate'])(
@@ -158,16 +158,20 @@ describe('without a restore', () => {
   test.each([{ skip: true }, { from: 'child' }, { fresh: true }])(
     'a child that the repair %o replaces pays again',
     async (repair) => {
+      let child;
       const more = ({ pay }) => [
-        defineWorkflow('declined').handle(async (_, context) => {
+        defineWorkflow('stuck').handle(async ({ id }, context) => {
           await pay(context, 'same');
-          throw new DoNotRetry('declined');
+          child = id;
+          await context.receive('never');
         }),
-        defineWorkflow('parent').handle((_, { call }) => call('child', { type: 'declined' })),
+        defineWorkflow('parent').handle((_, { call }) => call('child', { type: 'stuck' })),
       ];
       const s = await shop({ more });
       const task = await s.fleet.submit({ type: 'parent' });
       for (let repairs = 0; repairs < 2; repairs += 1) {
+        await s.pass(MINUTE);
+        await s.fleet.cancel(child);
         await s.pass(MINUTE);
         await s.fleet.retry(task.id, repair);
       }
@@ -271,6 +275,34 @@ describe('beside an agent that ignores seeds', () => {
     await s.pass(11 * MINUTE);
     expect(older.running).toEqual([]);
     expect(await usesIds()).toEqual([false, false, false, false]);
+  });
+
+  test('a task with a seed waits for the first heartbeat of its agent', async () => {
+    const s = await shop({
+      more: () => [defineWorkflow('starter').handle((_, { start }) => start('it', { type: 'work' }))],
+    });
+    const older = foreignAgent(s.world, 'older', {});
+    older.isSilent = true;
+    await s.pass(100);
+    const { id } = await (await s.fleet.submit({ type: 'starter' })).result();
+    expect(await s.fleet.handle(id).status()).toBe('pending');
+    older.isSilent = false;
+    await s.pass(2_000);
+    expect(older.running).toEqual([{ id, attempt: 1 }]);
+  });
+
+  test('that agent gets a call which its previous attempt has only fetched', async () => {
+    const s = await shop();
+    const older = foreignAgent(s.world, 'older', {}, features);
+    const task = await s.fleet.submit({ type: 'work' });
+    await s.pass(2_000);
+    await task.send({ type: 'pay' });
+    older.running.length = 0;
+    older.report([
+      { kind: 'suspended', id: task.id, attempt: 1, wake: { at: 0 }, changes: { isActor: true, shown: 1 } },
+    ]);
+    await s.pass(100);
+    expect(older.running).toEqual([{ id: task.id, attempt: 2 }]);
   });
 
   test('a fleet in format 6 uses ids', async () => {

@@ -3,7 +3,6 @@
  * `src/python/conclave/_keys.py` must agree with them.
  */
 import { hash } from 'node:crypto';
-import { formatFor } from '../../domain/base/format-table.ts';
 import { ALPHABET, ID_LENGTH } from '../../domain/base/ids.ts';
 import type { CallSeed } from '../../domain/workflows/workflows-model.ts';
 import type { UuidScope } from './uuid.ts';
@@ -20,14 +19,6 @@ export function scopeOfCall(
 ): Pick<UuidScope, 'task' | 'call'> {
   if (keySeed !== undefined) return { task: idFrom(keySeed), call: 0 };
   return { task: keySalt === undefined ? actorId : idFrom(`${actorId} ${keySalt}`), call: number };
-}
-
-/** The field that names the cause of a child, start or message in a report. A leader of an earlier format may refuse it. */
-export function causeField(
-  { format }: { readonly format: number },
-  cause: string,
-): { readonly cause: string } | null {
-  return format >= formatFor.causalKeys ? { cause } : null;
 }
 
 /** It begins with 0 as every task id does, and so is a valid ULID too. */

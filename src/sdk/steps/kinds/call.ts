@@ -18,7 +18,7 @@ import {
   type SavedOutcome,
 } from './call-record.ts';
 import { ChildFailed } from '../../../values/errors/child-failed.ts';
-import { checkPayload, messageOf } from './input.ts';
+import { causeField, checkPayload, messageOf } from './input.ts';
 import type { Journal } from '../journal/journal.ts';
 import { changed, misuse } from '../journal/names.ts';
 import type { End, Operation, StepOutcome, OpenWait } from '../journal/operation.ts';
@@ -34,7 +34,6 @@ import { childErrorOf } from '../../../values/errors/child-error.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { marksFor, receivedExactly } from '../../../values/typed-values.ts';
 import { EncodedValue } from '../../../wire/encoding/encoded-value.ts';
-import { causeField } from '../key-scope.ts';
 
 type Child = NonNullable<Changes['children']>[number];
 

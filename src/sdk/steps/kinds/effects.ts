@@ -9,7 +9,7 @@ import type { TaskInput } from '../../tasks/task.ts';
 import { VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
 import { Continuation } from '../continuation.ts';
 import { failedEnd } from '../journal/ends.ts';
-import { checkPayload, messageOf } from './input.ts';
+import { causeField, checkPayload, messageOf } from './input.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { End, Operation, Behaviour } from '../journal/operation.ts';
 import { checkedOptions, flagCheck } from './options.ts';
@@ -32,7 +32,6 @@ import {
   receivedExactly,
   sentExactly,
 } from '../../../values/typed-values.ts';
-import { causeField } from '../key-scope.ts';
 
 type Outgoing = NonNullable<Changes['sends']>[number];
 

@@ -11,6 +11,7 @@ import type { TaskInput } from '../../tasks/task.ts';
 import { checkSentPayload, markingKey } from '../../../values/marking.ts';
 import type { Journal } from '../journal/journal.ts';
 import { isExact } from '../../../values/typed-values.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
 
 const taskValidator = validatorFor(TaskSchema);
 
@@ -56,4 +57,12 @@ export async function checkPayload(
   const type = typeOf(given);
   if (type !== null && type.payload !== null)
     await checkSentPayload(type, copy.payload ?? null, copy, `${field}.payload`);
+}
+
+/** The field that names the cause of a child, start or message in a report. A leader of an earlier format may refuse it. */
+export function causeField(
+  { format }: { readonly format: number },
+  cause: string,
+): { readonly cause: string } | null {
+  return format >= formatFor.causalKeys ? { cause } : null;
 }

@@ -23,7 +23,7 @@ import { bytesOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import { isTaskType } from '../../tasks/task-type.ts';
 import { marksFor, receivedExactly } from '../../../values/typed-values.ts';
-import { causeField } from '../key-scope.ts';
+import { causeField } from './input.ts';
 
 /** The record of a request that has no answer yet. */
 interface Waiting {
