@@ -126,6 +126,8 @@ describe('a snapshot', () => {
     attempt: (input) => -growth(input, ofTask({ attempts: [] })) - input.name.length,
     versions: (input) =>
       growth(input, ofTask({ versions: { start: 1, ran: 2, ranBefore: 1, loweredTo: null } })),
+    keySeed: (input) =>
+      growth(input, ofTask({ generation: 1 }), ofTask({ generation: 1, keySeed: 'A'.repeat(16) })),
     key: (input) => growth(input, key(input)) - utf8(input.label) - digest.length,
     generatedKey: (input) =>
       growth(input, key(input, { receipts: [] }), key(input, { receipts: [], isGenerated: true })),

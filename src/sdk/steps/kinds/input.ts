@@ -1,4 +1,4 @@
-/** Checks the tasks and proposals that a handler passes to a wait, so that the error names the argument. */
+/** Prepares the tasks and proposals that a handler passes to a wait, and checks them so that an error names the argument. */
 import { errorOf, invalidField, renamed } from '../../../domain/base/errors.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import { VALUE_DEPTH_MAX, type PlainOptions } from '../../../wire/encoding/plain.ts';
