@@ -43,8 +43,8 @@ export function continuedFleet(store: ReturnType<typeof withStore>, name: string
     ran,
     noteRun: (what: string, key?: string) => void ran.set(what, key),
     /** The leader has no handlers. Resolves when it has raised the format. */
-    startLeader: async (): Promise<Fleet> => {
-      const { fleet } = await join({ id: 'leader' });
+    startLeader: async (more: JoinOptions['settings'] = {}): Promise<Fleet> => {
+      const { fleet } = await join({ id: 'leader', settings: { ...settings, ...more } });
       await expect.poll(async () => (await fleet.status()).format?.current).toBe(FORMAT_LATEST);
       return fleet;
     },

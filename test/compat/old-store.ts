@@ -8,14 +8,19 @@ import { startPrivateServer, type PrivateServer } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { binary } from '../support/nats-server.ts';
 
-/** `commit` is that of the release which wrote the store. The returned functions work inside tests and hooks. */
-export function withStore(commit: string) {
+/** `commit` is that of the release which wrote the archive. A backup's server starts empty. Use the result inside tests and hooks. */
+export function withStore(commit: string, kind: 'store' | 'backup' = 'store') {
   let storeDir: string;
   let server: PrivateServer;
 
   beforeAll(async () => {
     storeDir = mkdtempSync(join(tmpdir(), 'conclave-store-'));
-    await execa('tar', ['-xzf', join(import.meta.dirname, `stores/store-${commit}.tar.gz`), '-C', storeDir]);
+    await execa('tar', [
+      '-xzf',
+      join(import.meta.dirname, `stores/${kind}-${commit}.tar.gz`),
+      '-C',
+      storeDir,
+    ]);
     server = await startPrivateServer({ binary, storeDir, syncAlways: false });
   });
   afterAll(async () => {
@@ -25,6 +30,8 @@ export function withStore(commit: string) {
 
   return {
     addressOf: (fleet: string) => ({ servers: server.url, fleet, log: silentLog }),
+    /** Where a file or folder of the archive is. */
+    pathOf: (name: string) => join(storeDir, name),
     /** What the release showed of the fleet before it stopped. */
     expectedOf: (fleet: string) =>
       JSON.parse(readFileSync(join(storeDir, 'expected.json'), 'utf8')).fleets[fleet],

@@ -92,8 +92,8 @@ class Cluster(contextlib.ExitStack):
         self.callback(process.kill)
         return process
 
-    def agent(self, id, *mode):
-        process = self.start([*NODE, HERE / "agent.mjs", self.url, id, *mode], stdout=subprocess.PIPE)
+    def agent(self, id, *mode, program="agent.mjs"):
+        process = self.start([*NODE, HERE / program, self.url, id, *mode], stdout=subprocess.PIPE)
         assert process.stdout.readline() == "joined\n"
         return process
 
