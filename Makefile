@@ -31,7 +31,7 @@ MINUTES ?= 5
 # ROUNDS is the number of turns of each contestant. Its default is 5 for `bench`, 1 for `bench-short`, 3 for `bench-backup`,
 # and 7 for `bench-python`.
 
-.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-python python-release test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-python bench-console pictures graph release-notes release-image
+.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-previous test-python python-release test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-python bench-console pictures graph release-notes release-image
 
 help:
 	@awk 'BEGIN { FS = ":.*## " } /^##@ / { printf "\n%s\n", substr($$0, 5) } /^[a-z0-9-]+:.*## / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -95,8 +95,11 @@ test-long: build dist/lib/index.d.cts ## run the other tests of CI: chaos, long 
 	@infra/scripts/setup-chromium.sh
 	TESTS=long $(vitest)
 
-test-release: build ## run what CI leaves to a release: the package, commands, browsers, other versions, limits, deployment files, schemathesis and bench-short
-	$(MAKE) -j1 --keep-going release-tests python-release schemathesis bench-short
+test-previous: build ## run the previous release's tests of workflows, actors, machines, AI and examples against the working tree (minutes; FILES)
+	node --import ./test/support/typescript.mjs test/previous/run.ts $(VITEST_FLAGS) $(FILES)
+
+test-release: build ## run what CI leaves to a release: the package, commands, browsers, other versions, limits, deployment files, test-previous, schemathesis and bench-short
+	$(MAKE) -j1 --keep-going release-tests test-previous python-release schemathesis bench-short
 
 # The tools come first, because on two cores a build beside the tests starves them. A test whose tool cannot be had prints SKIPPED.
 release-tests: build dist/lib/index.d.cts

@@ -52,6 +52,9 @@ const releases = {
   },
 } as const;
 
+/** The release whose tests and declarations `test/previous` checks against the working tree. */
+export const PREVIOUS_RELEASE = '0.6.0';
+
 export interface OldRelease {
   /** Path of the package's main module. */
   readonly index: string;
@@ -61,18 +64,37 @@ export interface OldRelease {
 
 /** Builds the release on first use. Prints `SKIPPED` and returns null if the clone lacks its commit. */
 export async function oldRelease(version: keyof typeof releases): Promise<OldRelease | null> {
-  const { commit, build, index, command } = releases[version];
+  const { build, index, command } = releases[version];
   const folder = join(cache, version);
   if (!existsSync(folder)) {
-    if ((await execa('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root, reject: false })).failed) {
-      process.stdout.write(
-        `SKIPPED: this clone lacks commit ${commit} (release ${version}); run git fetch --unshallow\n`,
-      );
-      return null;
-    }
+    const commit = await commitOf(version);
+    if (commit === null) return null;
     await makeOnce(folder, (cwd) => buildIn(cwd, commit, build));
   }
   return { index: join(folder, index), command: join(folder, command) };
+}
+
+/** Like `oldRelease`, but also builds the type declarations. Returns the folder of the package. */
+export async function oldDeclarations(version: typeof PREVIOUS_RELEASE): Promise<string | null> {
+  if ((await oldRelease(version)) === null) return null;
+  const cwd = join(cache, version);
+  // The script does nothing if they are built.
+  await execa(process.execPath, ['infra/scripts/build.mjs', 'types'], { cwd });
+  return cwd;
+}
+
+/** Prints `SKIPPED` and returns null if the clone lacks the release's commit. */
+export async function commitOf(version: keyof typeof releases): Promise<string | null> {
+  const { commit } = releases[version];
+  const { failed } = await execa('git', ['cat-file', '-e', `${commit}^{commit}`], {
+    cwd: root,
+    reject: false,
+  });
+  if (!failed) return commit;
+  process.stdout.write(
+    `SKIPPED: this clone lacks commit ${commit} (release ${version}); run git fetch --unshallow\n`,
+  );
+  return null;
 }
 
 async function buildIn(

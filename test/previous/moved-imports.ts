@@ -1,0 +1,6 @@
+/**
+ * Private exports that the previous release's tests import, and that have since moved or been renamed. Empty this at each release.
+ *
+ * Each former file lists the files that have its exports now, as in `'src/old.ts': { 'src/new.ts': ['kept', 'renamed as former'] }`.
+ */
+export const movedImports: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {};
