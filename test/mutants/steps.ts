@@ -89,7 +89,7 @@ export const steps: readonly Mutant[] = [
     rule: 'workflows, failures',
     breaks: 'a replay goes on from a stored failure in another way',
     file: 'src/sdk/steps/journal/sequencer.ts',
-    find: 'this.replay?.restoredFailure?.(operation, saved, outcome.error);',
+    find: 'this.replay?.restoredFailure(operation, saved, outcome.error);',
     replace: 'void saved;',
     tests: of(
       'workflows/failures',

@@ -368,3 +368,42 @@ test('a simulation does not skip to the end of a task while its replay stalls', 
   expect(await fleet.check(code())).toMatchObject({ ok: false, counts: { ...none, diverges: 1 } });
   expect(effects).toEqual([]);
 });
+
+describe.each([
+  ['its timeout', { type: 'paid', timeoutMs: MINUTE }, { type: 'paid' }, 'has timed out', null],
+  ['its message', { type: 'paid' }, { type: 'settled' }, 'has taken a message', { type: 'paid' }],
+])('a receive whose new options rule out %s', (_name, first, later, reason, recorded) => {
+  const strict = { replay: 'strict' };
+  async function received(goOn) {
+    const simulation = await opened(
+      async (context) => {
+        const got = await context.receive('payment', context.isNew ? later : first);
+        await goOn(context);
+        return got;
+      },
+      { before: strict },
+    );
+    await simulation.tasks[0].send({ type: 'paid' });
+    await simulation.pass(MINUTE);
+    return simulation;
+  }
+
+  test('leaves the check undecided, and the running task goes on with the record', async () => {
+    const { fleet, code, agent, worker, tasks } = await received(({ wait }) => wait());
+    expect((await fleet.check(code(strict, false))).counts).toEqual({ ...none, follows: 1 });
+    expect(await fleet.check(code(strict))).toMatchObject({
+      ok: true,
+      counts: { ...none, undecided: 1 },
+      groups: [{ reason: expect.stringContaining(`receive payment ${reason}`) }],
+    });
+    await agent.leave();
+    await worker('new', [code(strict)]);
+    await tasks[0].send({ type: 'go' });
+    expect(await tasks[0].result()).toEqual(recorded);
+  });
+
+  test('does not hide a later divergence', async () => {
+    const { fleet, code } = await received(({ act, wait, isNew }) => act(isNew ? 'bill' : 'pay').then(wait));
+    expect(await fleet.check(code(strict))).toMatchObject({ ok: false, counts: { ...none, diverges: 1 } });
+  });
+});

@@ -146,17 +146,23 @@ export class TaskReplay implements CheckListener {
     // Node.js reports the rejections of the last turn before this timer fires.
     clock.expectRejections?.();
     clock.setTimeout(() => {
-      this.#resolve(this.#withStray(result));
+      this.#resolve(this.#withDoubts(result));
       this.#owner.leftBecause = over;
       this.#asHandler(() => this.#owner.abort?.abort(over));
     }, 0);
   }
 
-  /** An unhandled error would end an agent's process, so such a task cannot be said to go on. */
-  #withStray(result: ReplayFinding | Skip): ReplayFinding | Skip {
-    if (this.#stray === undefined || typeof result === 'string') return result;
+  /**
+   * A task cannot be said to go on if an unhandled error would end its agent's process, or if its handler gets a value that the code does
+   * not expect.
+   */
+  #withDoubts(result: ReplayFinding | Skip): ReplayFinding | Skip {
+    const reason =
+      this.#stray === undefined
+        ? this.#rule?.contradiction
+        : `the handler leaves an error unhandled: ${this.#stray}`;
+    if (reason === undefined || typeof result === 'string') return result;
     if (result.verdict === 'diverges' || result.verdict === 'refused') return result;
-    const reason = `the handler leaves an error unhandled: ${this.#stray}`;
     return { ...result, verdict: 'undecided', expected: null, instead: null, reason };
   }
 

@@ -213,7 +213,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   /** An interruption or a deferral ends only the attempt, and says nothing about the code's path. */
   #isEndHeld(outcome: StepOutcome): boolean {
     const isDeferred = 'error' in outcome && deferralOf(outcome.error) !== null;
-    return this.#isActive && !isDeferred && this.#handler.replay?.holdsEnd?.(outcome) === true;
+    return this.#isActive && !isDeferred && this.#handler.replay?.holdsEnd(outcome) === true;
   }
 
   #fail(thrown: unknown): void {
@@ -225,7 +225,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
       return;
     }
     this.releaseSaves();
-    this.#handler.replay?.stopped?.(false);
+    this.#handler.replay?.stopped(false);
     const isOrdinary =
       attempt.interruption === null && attempt.cancellation === null && deferralOf(thrown) === null;
     const warning = warningOfCutOff([...work.operations].filter(({ scope }) => scope === null));
@@ -393,10 +393,10 @@ export class Lifecycle implements Supervisor, ScopeListener {
     attempt.isReplaying = false;
     // An actor's driver checks its methods by itself, and a cancelled handler may end anywhere.
     const isChecked = this.onMistake === null && attempt.cancellation === null;
-    if (refusal === null) this.#handler.replay?.stopped?.(isChecked);
+    if (refusal === null) this.#handler.replay?.stopped(isChecked);
     else void attempt.fail(refusal);
     if (refusal !== null || work.operations.size === 0) return;
-    this.#handler.replay?.release?.();
+    this.#handler.replay?.release();
     for (const each of work.operations)
       if (each.behaviour.isBackground === true) this.scopes.drop(each, lost);
     const own = [...work.operations].filter(({ scope }) => scope === null);

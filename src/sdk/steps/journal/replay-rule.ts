@@ -58,6 +58,7 @@ export interface Doubt {
   readonly expected: NamedOperation | null;
 }
 
+/** Every hook is required, so that each rule has to answer a new one. A hook that does nothing says why. */
 export interface ReplayRule {
   readonly history: History;
   /** The highest order that has been delivered, apart from those of added work. */
@@ -82,9 +83,9 @@ export interface ReplayRule {
   /** Whether a step or a new operation must not run yet, or a wait must not be withdrawn yet. */
   holds(operation: Operation): boolean;
   /** The operation is no longer held. */
-  starting?(operation: Operation): void;
+  starting(operation: Operation): void;
   /** The code withdraws a wait. */
-  withdrawing?(): void;
+  withdrawing(): void;
 
   // What it gets.
 
@@ -110,30 +111,30 @@ export interface ReplayRule {
   /** The handler has had its time. Returns the error that ends the attempt, or null if another turn gets further. */
   endStall(waiting: readonly Operation[]): Error | null;
   /** How long to wait, before a suspension for these waits, for the work that ran beside them. */
-  graceBeside?(waits: readonly Operation[]): number;
+  graceBeside(waits: readonly Operation[]): number;
   /** The task suspends for these waits. Returns values to store with that. */
   suspending(waits: readonly Operation[]): Value[];
   /** The error for work that is held outside a stall, or null. `instead` is the first such work. */
-  refusal?(instead: NamedOperation | null): Error | null;
+  refusal(instead: NamedOperation | null): Error | null;
 
   // When it ends.
 
   /** The handler has returned or thrown. While this is true, its end takes no effect, and turns go on. */
-  holdsEnd?(outcome: StepOutcome): boolean;
+  holdsEnd(outcome: StepOutcome): boolean;
   /** The end is about to take effect. `result` is what the handler has returned, if it has. */
-  refusalToEnd?(instead: NamedOperation | null, result?: unknown): Error | null;
+  refusalToEnd(instead: NamedOperation | null, result?: unknown): Error | null;
   /** The code has got as far as it will in this attempt. `hasReturned`: the handler has, so it will get no further in any. */
-  stopped?(hasReturned: boolean): void;
+  stopped(hasReturned: boolean): void;
   /** The scope's function has ended, so missing work can no longer change its outcome. */
-  release?(): void;
+  release(): void;
   /** The first record ahead that has had an effect or an answer, and that the code has left out. */
-  omitted?(): RecordedWork | undefined;
+  omitted(): RecordedWork | undefined;
 
   // What the kinds of step and the libraries suspect.
 
-  doubt?(doubt: Doubt): void;
+  doubt(doubt: Doubt): void;
   /** The handler is to get a recorded end that its code rules out. `what` says why. */
-  ruledOut?(record: string, what: string): void;
+  ruledOut(record: string, what: string): void;
   /** The code is to get the stored failure of a step as this error. */
-  restoredFailure?(operation: Operation, saved: SavedValue, error: unknown): void;
+  restoredFailure(operation: Operation, saved: SavedValue, error: unknown): void;
 }

@@ -50,14 +50,14 @@ export class Scopes {
       return null;
     const sequencer = this.sequencerOf(scope);
     const { replay } = sequencer;
-    replay?.stopped?.(false);
+    replay?.stopped(false);
     const warning = warningOfOpenInnerSteps(scope);
     if (warning !== null) this.#parts.attempt.warn(warning);
     // The record of a handled failure shows a later outer step that the name has been used.
     if (this.#parts.recorder.isOrdered && this.#parts.names.hasSpareRoom)
       this.#parts.failures.storeHandled(scope);
     else this.#parts.failures.forget(scope);
-    replay?.release?.();
+    replay?.release();
     return sequencer.refusalToEnd();
   }
 
@@ -70,7 +70,7 @@ export class Scopes {
     for (const each of scope.inner)
       if (each.state === 'held' || each.state === 'replaying') this.drop(each, error);
     failures.forget(scope);
-    this.#inner?.get(scope)?.replay?.release?.();
+    this.#inner?.get(scope)?.replay?.release();
     const running = scope.state === 'abandoned' ? [] : scope.inner.filter(({ isOpen }) => isOpen);
     scope.state = 'abandoned';
     if (running.length > 0)

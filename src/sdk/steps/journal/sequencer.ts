@@ -116,7 +116,7 @@ export class ScopeSequencer {
 
   /** Call when the scope's code has ended. `result` is what the handler has returned, if it has. */
   refusalToEnd(result?: unknown): Error | null {
-    return this.replay?.refusalToEnd?.(this.#firstHeld, result) ?? null;
+    return this.replay?.refusalToEnd(this.#firstHeld, result) ?? null;
   }
 
   /** Call when the attempt has another mode. A rule cannot take over open work, so returns false if there is any. */
@@ -191,7 +191,7 @@ export class ScopeSequencer {
     const { attempt, cancellation } = this.#parts;
     const { behaviour, saved } = operation;
     operation.state = 'running';
-    this.replay?.starting?.(operation);
+    this.replay?.starting(operation);
     if (operation.isAdded && cancellation.timeFor(operation) !== null && this.replay?.hasResultAhead === true)
       cancellation.addedBefore(operation);
     if (saved === undefined && cancellation.timeFor(operation) !== null) void this.park(operation, notBegun);
@@ -220,7 +220,7 @@ export class ScopeSequencer {
   /** A withdrawal cancels children, and so is an effect. */
   withdrawIfAborted(operation: Operation): void {
     if (operation.state !== 'waiting' || operation.behaviour.signal?.aborted !== true) return;
-    if (operation.behaviour.isBackground !== true) this.replay?.withdrawing?.();
+    if (operation.behaviour.isBackground !== true) this.replay?.withdrawing();
     if (this.#isHeld(operation)) this.#held.push(operation);
     else this.#withdraw(operation);
     this.schedule();
@@ -380,13 +380,13 @@ export class ScopeSequencer {
   /** New work is held by a doubt, which only plain I/O or a running step can still resolve. */
   #awaitResolution(): void {
     if (!this.#hasWaited(this.#ends.hasRunningStep ? UNPROMPTED_GRACE_MS : GRACE_MS)) this.#watch();
-    else void this.#parts.work.fail(this.replay?.refusal?.(this.#firstHeld), this.#scope?.operation);
+    else void this.#parts.work.fail(this.replay?.refusal(this.#firstHeld), this.#scope?.operation);
   }
 
   #rest(waits: OpenWaits): void {
     // With background waits alone, the handler is busy with plain I/O.
     const isBusy = this.#isBusy || this.#openCount === this.#backgroundCount;
-    if (isBusy || !this.#hasWaited(this.replay?.graceBeside?.(waits.operations) ?? 0)) this.#watch();
+    if (isBusy || !this.#hasWaited(this.replay?.graceBeside(waits.operations) ?? 0)) this.#watch();
     else this.#listener.idle?.(waits.conditions());
   }
 
@@ -464,7 +464,7 @@ export class ScopeSequencer {
     )
       this.#parts.failures.replayed(operation, saved, outcome.error, this.replay !== null);
     if ('error' in outcome && kind === recordKinds.failure)
-      this.replay?.restoredFailure?.(operation, saved, outcome.error);
+      this.replay?.restoredFailure(operation, saved, outcome.error);
     this.#lateWork.replayed(operation, saved);
     this.latestEndAt = Math.max(this.latestEndAt, recordedTimeOf(saved));
     this.#deliver({ operation, outcome, order, record, isReplayed: true });

@@ -23,7 +23,7 @@ export function suspend(parts: JournalParts, handler: ScopeSequencer, waits: rea
   };
   for (const { name, behaviour } of operations)
     if (behaviour.signal !== undefined) watchTimeouts(behaviour.signal, () => late.timedOut(name));
-  handler.replay?.stopped?.(false);
+  handler.replay?.stopped(false);
   late.suspending();
   void attempt.suspend(changes, wakeOf(waits, mailbox.open));
 }

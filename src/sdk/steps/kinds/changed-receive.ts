@@ -41,7 +41,7 @@ export function checkRecordedEnd(
     what = `receive ${name} has taken a message whose type it no longer waits for`;
   else return;
   attempt.warn(`${what}; guard that change with startVersion`, { isAboutReplay: true });
-  scopes.handler.replay?.ruledOut?.(name, what);
+  scopes.handler.replay?.ruledOut(name, what);
 }
 
 export function isWanted(taken: string | null, type: string | readonly string[]): boolean {

@@ -95,6 +95,11 @@ export class LenientRule extends Replay implements ReplayRule {
     return this.divergence.refusal(instead);
   }
 
+  /** A handler may end without its recorded work. `stopped` warns of that. */
+  holdsEnd(): boolean {
+    return false;
+  }
+
   /** The handler's end is a decision like a new step. */
   refusalToEnd(instead: NamedOperation | null, result?: unknown): Error | null {
     if (this.#outer === undefined) this.divergence.beganNew();

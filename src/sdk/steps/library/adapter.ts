@@ -64,7 +64,7 @@ export class JournalAdapter implements LibraryJournal {
       recordedNext: () => recordedNext(journal),
       wasRunning: (step) => history.begunBy(step) !== undefined,
       require: (name, error) =>
-        replay.doubt?.({ isResolved: () => hasBegun(journal, name), error: () => error, expected: { name } }),
+        replay.doubt({ isResolved: () => hasBegun(journal, name), error: () => error, expected: { name } }),
       waive: (prefix) => {
         for (const { name, order } of history.entries)
           if (order < Infinity && name.startsWith(prefix)) history.claim(name, 'done');
@@ -129,7 +129,7 @@ export class JournalAdapter implements LibraryJournal {
       end: async () => {
         await lifecycle.returned(null);
         attempt.supervisor = null;
-        const omitted = scopes.handler.replay?.omitted?.();
+        const omitted = scopes.handler.replay?.omitted();
         return omitted === undefined ? null : { kind: omitted.saved.kind, name: omitted.name };
       },
     };

@@ -18,6 +18,8 @@ export interface CheckListener {
 }
 
 export class CheckingRule extends StrictRule {
+  /** Why the code rules out a recorded end that the handler gets, for the first such end. */
+  contradiction: string | undefined;
   readonly #listener: CheckListener;
   readonly #exemptions: Exemptions;
   /** The operations without a recorded end that the strict rule would let go on while the replay is behind. */
@@ -80,6 +82,11 @@ export class CheckingRule extends StrictRule {
     if (waiting === undefined) return super.endStall();
     this.#listener.adds(named(waiting));
     return null;
+  }
+
+  /** The replay goes on, because it may still find that the task diverges. */
+  override ruledOut(_record: string, what: string): void {
+    this.contradiction ??= what;
   }
 
   /** Tells the listener, if no record is missing. */

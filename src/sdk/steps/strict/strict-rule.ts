@@ -155,6 +155,14 @@ export class StrictRule implements ReplayRule {
     return this.isInDoubt && !this.#passing.has(operation) && operation.behaviour.isBackground !== true;
   }
 
+  starting(): void {
+    // `beganNew` has already decided whether the operation may pass.
+  }
+
+  withdrawing(): void {
+    // `holds` delays a withdrawal while a record is missing, so it cannot be a decision on a wrong path.
+  }
+
   next(): ClaimedEnd | null {
     const first = this.#claims.peek();
     if (first === undefined || this.#blockerOf(first.operation, first.entry.order) === undefined)
@@ -224,6 +232,11 @@ export class StrictRule implements ReplayRule {
     return diverged(what, expected, instead, this.#end);
   }
 
+  /** Missing work stalls the replay, so `stall` has given it its time before any suspension. */
+  graceBeside(): number {
+    return 0;
+  }
+
   /** Marks the open waits that `changed` has let the code leave out. */
   suspending(): Value[] {
     if (this.isInDoubt) return [];
@@ -232,10 +245,41 @@ export class StrictRule implements ReplayRule {
       .map(dormantRecordOf);
   }
 
+  /** Work is held only while a record is missing. That is a stall, whose error comes from `endStall`. */
+  refusal(): null {
+    return null;
+  }
+
   /** Another branch may still be on its way to what is missing, as it was when the recorded run ended. */
   holdsEnd(outcome: StepOutcome): boolean {
     this.#end ??= outcome;
     return this.isInDoubt;
+  }
+
+  /** `holdsEnd` has already made the handler's end wait for every required record. */
+  refusalToEnd(): null {
+    return null;
+  }
+
+  stopped(): void {
+    // Omitted work has either made the task diverge or is exempt, so there is nothing to warn of.
+  }
+
+  release(): void {
+    // The records stay required after the handler's function has ended: see `holdsEnd`.
+  }
+
+  /** The code can leave out only exempt work. */
+  omitted(): undefined {
+    return undefined;
+  }
+
+  doubt(): void {
+    // Only the records decide. A replay that leaves the recorded path misses one of them.
+  }
+
+  ruledOut(_record: string, _what: string): void {
+    // A running task goes on with its recorded end, and the wait logs a warning. It diverges only if it then misses a record.
   }
 
   restoredFailure({ name }: Operation, saved: SavedValue, error: unknown): void {
