@@ -6,6 +6,7 @@ import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import { RetryLater } from '../../../runtime/agent/attempts/retry-later.ts';
+import { merged } from './merged-changes.ts';
 
 /**
  * - `lazily`: with the next write.
@@ -122,15 +123,4 @@ export class PendingChanges {
     const shown = changes.read === undefined ? undefined : this.#options.shown();
     return shown === undefined ? changes : { ...changes, shown };
   }
-}
-
-/** Lists are joined, and a value replaces an earlier one of its name. */
-function merged(items: readonly Changes[]): Changes {
-  if (items.length <= 1) return items[0] ?? {};
-  const all: Changes = Object.assign({}, ...items) as Changes;
-  for (const list of ['values', 'read', 'cancel', 'children', 'votes', 'answers', 'accepted'] as const)
-    if (all[list] !== undefined)
-      Object.assign(all, { [list]: items.flatMap((each): readonly unknown[] => each[list] ?? []) });
-  if (all.values === undefined) return all;
-  return { ...all, values: [...new Map(all.values.map((each) => [each.name, each])).values()] };
 }
