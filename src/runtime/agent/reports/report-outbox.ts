@@ -2,6 +2,11 @@
  * Delivers an agent's reports to the leader in batches, retrying until answered, and acts on the answers. `report-queue.ts` chooses
  * the reports of each request.
  */
+import {
+  divergenceForOlderLeader,
+  explainOlderLeader,
+  reportsForOlderLeader,
+} from '../../../compat/older-reports.ts';
 import { errorKinds, problem as problemWith, type Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { bytesInMessage } from '../../../domain/base/sizes.ts';
@@ -19,7 +24,7 @@ import type { Attempts } from '../attempts/attempts.ts';
 import type { HeldResults } from '../workflows/held-results.ts';
 import { withoutEdits } from './edited-changes.ts';
 import { ReportQueue, unsettledIn, type Batch, type ReportQueueOptions } from './report-queue.ts';
-import { explainOlderLeader, failureFor, isOutcome, type AgentReport } from './reports.ts';
+import { failureFor, isOutcome, type AgentReport } from './reports.ts';
 import type { Shortage } from './shortage.ts';
 import type { AgentDependencies } from '../../messaging/dependencies.ts';
 import { Timeout } from '../../messaging/timeout.ts';
@@ -221,9 +226,7 @@ export class ReportOutbox {
       if (held.keepOutcome(report, problem, this.#types.get(id))) return [];
       return [withOutput(failureFor(report, explainOlderLeader(problem), shortage))];
     }
-    // A leader of an earlier release has taken over since the assignment.
-    if (report.kind === 'diverged')
-      return [this.#options.withOutput({ kind: 'failed', id, attempt, error: report.error, isFinal: false })];
+    if (report.kind === 'diverged') return [this.#options.withOutput(divergenceForOlderLeader(report))];
     if (kind === 'saved') this.#options.attempts.answered(id, attempt, explainOlderLeader(problem));
     else
       this.#options.log.warn(
@@ -256,22 +259,10 @@ export class ReportOutbox {
       sendAgain(unsettledIn(failed));
       return;
     }
-    // A 0.2.0 leader does not know the field, nor a 0.3.0 leader its `unsaved`. Readers still get the output from this agent.
-    const unknown = problem?.fields?.find(({ field }) => /^reports\.\d+\.output(\.unsaved)?$/.test(field));
-    const known =
-      unknown === undefined
-        ? batch
-        : batch.map(unknown.field.endsWith('output') ? withoutOutput : withoutUnsaved);
-    if (known.some((report, i) => report !== batch[i])) {
-      sendAgain(known);
-      return;
-    }
-    if (problem?.code === 'INVALID' && batch.some((report) => 'retryLater' in report)) {
-      this.#options.log.warn(
-        { reason: problem.message },
-        'the leader runs an older release, so RetryLater uses a retry',
-      );
-      sendAgain(batch.map(withoutRetryLater));
+    const older = problem === null ? null : reportsForOlderLeader(batch, problem);
+    if (older !== null) {
+      if (older.warning !== undefined) this.#options.log.warn({ reason: problem?.message }, older.warning);
+      sendAgain(older.reports);
       return;
     }
     const isForGood =
@@ -282,21 +273,4 @@ export class ReportOutbox {
     if (isForGood) this.#batchMax = Math.max(1, Math.ceil(batch.length / 2));
     if (problem?.code === 'NOT_A_MEMBER') this.#options.onUnknown();
   }
-}
-
-function withoutOutput(report: AgentReport): AgentReport {
-  if (!('output' in report)) return report;
-  const { output: _, ...rest } = report;
-  return rest;
-}
-
-function withoutUnsaved(report: AgentReport): AgentReport {
-  if (!('output' in report) || report.output.unsaved === undefined) return report;
-  return { ...report, output: { pieces: report.output.pieces } };
-}
-
-function withoutRetryLater(report: AgentReport): AgentReport {
-  if (report.kind !== 'failed') return report;
-  const { retryLater: _, ...failure } = report;
-  return failure;
 }

@@ -1,5 +1,5 @@
 /** The reports that an agent sends, and what becomes of one that the leader refuses. */
-import { errorKinds, problem, type Problem } from '../../../domain/base/errors.ts';
+import { errorKinds, type Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { ReportMessage } from '../../../wire/messages/work.ts';
@@ -41,14 +41,4 @@ export function failureFor(report: AgentReport, { code, message }: Problem, shor
   return errorKinds[code].isRetryable
     ? { ...failure, retryLater: { afterMs: shortage.postpone() } }
     : failure;
-}
-
-/** A 0.2.0 leader rejects the new kinds and fields of reports as invalid. Returns any other problem unchanged. */
-export function explainOlderLeader(refusal: Problem): Problem {
-  const isUnknown = refusal.fields?.some(({ field }) => /^reports\.\d+\.(kind|changes)$/.test(field));
-  if (refusal.code !== 'INVALID' || isUnknown !== true) return refusal;
-  return problem(
-    'CONFLICT',
-    'the leader runs release 0.2.0, which cannot save values or suspend tasks: upgrade every electable agent',
-  );
 }
