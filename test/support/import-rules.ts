@@ -178,6 +178,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'node:',
   ],
   'src/simulation/': [
+    'type:src/nats/streams/',
     ...belowSdk,
     ...belowAdapters,
     'src/plain-actors/',

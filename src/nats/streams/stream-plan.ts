@@ -1,9 +1,12 @@
-/** Chooses the size and replicas of a new fleet's two streams from the account's limits, or explains why they do not fit. */
+/** Chooses the size and replicas of the streams that a new fleet needs from the account's limits, or explains why they do not fit. */
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes, MIB } from '../../domain/capacity/ledger-size.ts';
 import { limitsOf, usableReplicas, type AccountLimits } from './account.ts';
 import type { JetStreamFault } from '../errors.ts';
 import type { ApiFault, Json } from './jetstream-api.ts';
 import type { StreamConfig, DesiredStream } from './stream-config.ts';
+import { streamTable } from './stream-table.ts';
+
+const STREAMS_NEEDED = Object.values(streamTable).filter(({ isNeededAtStart }) => isNeededAtStart).length;
 
 export interface StreamPlan {
   readonly kind: 'plan';
@@ -28,8 +31,8 @@ export function planStreams({ desired, account, snapshots }: PlanFacts): StreamP
     const others = usable.length === 0 ? '' : `, only for ${usable.join(' and ')}`;
     return fault('noTier', `the account has no JetStream tier for ${replicas} replicas${others}`);
   }
-  if (limits !== undefined && limits.streamsFree < (snapshots === null ? 2 : 1)) {
-    const reason = `a fleet needs 2 streams, and the account has ${limits.streamsFree} of ${limits.streamsMax} left`;
+  if (limits !== undefined && limits.streamsFree < STREAMS_NEEDED - (snapshots === null ? 0 : 1)) {
+    const reason = `a fleet needs ${STREAMS_NEEDED} streams, and the account has ${limits.streamsFree} of ${limits.streamsMax} left`;
     return fault('tooManyStreams', reason);
   }
   if (snapshots !== null) {
@@ -46,15 +49,16 @@ export function planStreams({ desired, account, snapshots }: PlanFacts): StreamP
 /** The default if it fits. Otherwise half of the free storage stays free, for other fleets and streams. */
 function fittingBytes({ bytesFree, streamBytesMax }: AccountLimits): number {
   const wanted = Math.min(LEDGER_BYTES_DEFAULT, streamBytesMax);
-  const bytes = 2 * wanted <= bytesFree ? wanted : Math.floor(bytesFree / 4 / MIB) * MIB;
+  const bytes =
+    STREAMS_NEEDED * wanted <= bytesFree ? wanted : Math.floor(bytesFree / 2 / STREAMS_NEEDED / MIB) * MIB;
   return Math.max(LEDGER_BYTES_MIN, bytes);
 }
 
 function shortageOf({ bytesFree, streamBytesMax }: AccountLimits, bytesMax: number): ApiFault | null {
-  const needed = `a fleet needs 2 streams of ${mebibytes(bytesMax)}`;
+  const needed = `a fleet needs ${STREAMS_NEEDED} streams of ${mebibytes(bytesMax)}`;
   if (bytesMax > streamBytesMax)
     return fault('streamTooLarge', `${needed}, and the account allows ${mebibytes(streamBytesMax)} for each`);
-  if (2 * bytesMax > bytesFree)
+  if (STREAMS_NEEDED * bytesMax > bytesFree)
     return fault('noStorage', `${needed}, and the account has room for ${mebibytes(bytesFree)}`);
   return null;
 }

@@ -18,6 +18,10 @@ interface StreamRow {
   readonly bytesMin: number;
   /** Whether it is written while it has fewer replicas than the ledger. The fleet is degraded in either case. */
   readonly toleratesFewerReplicas: boolean;
+  /** Whether a new fleet cannot start without it. Such streams are created together, with one size. */
+  readonly isNeededAtStart: boolean;
+  /** The prefix of the subject to which it moves when its ledger is superseded. Null if it can stay. */
+  readonly supersededBelow: ((fleet: string) => string) | null;
 }
 
 /** In the order of a backup: snapshots must not be newer than the ledger, and the ledger must not name values that the copy lacks. */
@@ -30,6 +34,8 @@ export const streamTable = {
     bytesMin: LEDGER_BYTES_MIN,
     // Without a new snapshot nothing is purged, so the history keeps the ledger's replicas.
     toleratesFewerReplicas: false,
+    isNeededAtStart: true,
+    supersededBelow: (fleet) => `_conclave.${fleet}.snapshots`,
   },
   ledger: {
     title: 'ledger stream',
@@ -38,6 +44,9 @@ export const streamTable = {
     subject: ({ ledger }) => ledger,
     bytesMin: LEDGER_BYTES_MIN,
     toleratesFewerReplicas: false,
+    isNeededAtStart: true,
+    // Operators may publish there, so `doctor` can find the stream.
+    supersededBelow: (fleet) => `_conclave.${fleet}.inbox`,
   },
   values: {
     title: 'value stream',
@@ -46,6 +55,9 @@ export const streamTable = {
     subject: ({ values }, id) => values(id),
     bytesMin: 1,
     toleratesFewerReplicas: true,
+    isNeededAtStart: false,
+    // Its subject has its own id, so it captures nothing of another ledger's fleet.
+    supersededBelow: null,
   },
 } as const satisfies Record<string, StreamRow>;
 

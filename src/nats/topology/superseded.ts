@@ -7,12 +7,13 @@ import { RECOVERY_GUIDE } from '../../wire/ledger-id.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { callApi, isFault, objectAt, whyNot } from '../streams/jetstream-api.ts';
 import type { ApiOutcome, Json, SendRequest } from '../streams/jetstream-api.ts';
+import { ledgerLast, streamTable } from '../streams/stream-table.ts';
 
+/** No agent can have this id. */
 const marker = '~superseded';
 
-/** Below `inbox`, where operators may publish, so that `doctor` can find the stream. No agent can have this id. */
 export function supersededSubject(fleet: string): string {
-  return `_conclave.${fleet}.inbox.${marker}`;
+  return `${streamTable.ledger.supersededBelow(fleet)}.${marker}`;
 }
 
 export function isSuperseded(config: Json): boolean {
@@ -28,13 +29,15 @@ export function supersededError(stream: string): ConclaveError {
   );
 }
 
-/** Moves both of a fleet's streams. Resolves with the reason if one of them still captures the fleet's subjects. */
+/** Moves a fleet's streams, the ledger first. Resolves with the reason if one of them still captures the fleet's subjects. */
 export async function supersede(request: SendRequest, fleet: string): Promise<string | null> {
-  const { stream, snapshotStream } = subjectsOf(fleet);
-  return (
-    (await moveStream(request, stream, supersededSubject(fleet))) ??
-    (await moveStream(request, snapshotStream, `_conclave.${fleet}.snapshots.${marker}`))
-  );
+  for (const kind of ledgerLast.toReversed()) {
+    const { name, supersededBelow } = streamTable[kind];
+    if (supersededBelow === null) continue;
+    const reason = await moveStream(request, name(subjectsOf(fleet)), `${supersededBelow(fleet)}.${marker}`);
+    if (reason !== null) return reason;
+  }
+  return null;
 }
 
 async function moveStream(request: SendRequest, stream: string, subject: string): Promise<string | null> {

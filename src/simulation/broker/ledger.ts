@@ -5,6 +5,7 @@
  */
 import type { Broker } from '../../domain/health/durability.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
+import type { StreamKind } from '../../nats/streams/stream-table.ts';
 import type { AppendOutcome, BoundsOutcome, PurgeOutcome, EntryOutcome, Unavailable } from '../../ports.ts';
 import type { Laws } from '../engine/laws.ts';
 import { Hazards, take, type Whose } from './hazards.ts';
@@ -18,10 +19,34 @@ export interface AppendRequest extends Append {
   readonly hostId: string;
 }
 
-const streamNames = ['ledger', 'snapshots', 'values'] as const;
+/** One of a fleet's streams. */
+export type SimulatedStreamName = StreamKind;
 
-/** One of a fleet's three streams. */
-export type SimulatedStreamName = (typeof streamNames)[number];
+interface SimulatedStreamRow {
+  readonly reads: (ledger: SimulatedLedger) => ReadFaults;
+  readonly damage: (ledger: SimulatedLedger, share: number) => void;
+}
+
+/** The read faults of each row of `streamTable`. The order decides which random numbers each stream draws. */
+const simulatedStreams: Readonly<Record<StreamKind, SimulatedStreamRow>> = {
+  ledger: {
+    reads: ({ stream }) => stream.reads,
+    damage: ({ stream, entries }, share) =>
+      stream.reads.damage(
+        entries.map(({ sequence }) => sequence),
+        share,
+      ),
+  },
+  snapshots: {
+    reads: ({ snapshots }) => snapshots.reads,
+    damage: ({ snapshots }, share) => snapshots.damageReplica(share),
+  },
+  values: {
+    reads: ({ values }) => values.reads,
+    damage: ({ values }, share) => values.reads.damage(values.contents?.messages.keys() ?? [], share),
+  },
+};
+const streamNames = Object.keys(simulatedStreams) as StreamKind[];
 
 export interface SimulatedBackup {
   /** Replaces the fleet's streams, like `conclave restore`. Stop the agents first. A backup can be restored more than once. */
@@ -146,7 +171,7 @@ export class SimulatedLedger {
   /** The broker cannot load any message of these streams until `recoverReads`, as when it has no file descriptors. Default: all. */
   failReads(streams: readonly SimulatedStreamName[] = streamNames): void {
     this.#hazards.record(`reads fail: ${streams.join(', ')}`);
-    for (const kind of streams) this.#readsOf(kind).fail();
+    for (const kind of streams) simulatedStreams[kind].reads(this).fail();
   }
 
   recoverReads(): void {
@@ -158,16 +183,12 @@ export class SimulatedLedger {
   /** About `share` of the messages that these streams hold now cannot be loaded until `leaveDamagedReplica`. Default: all streams. */
   damageReplica(share: number, streams: readonly SimulatedStreamName[] = streamNames): void {
     this.#hazards.record(`a replica is damaged: ${streams.join(', ')}`);
-    const sequences = this.entries.map(({ sequence }) => sequence);
-    if (streams.includes('ledger')) this.stream.reads.damage(sequences, share);
-    if (streams.includes('snapshots')) this.snapshots.damageReplica(share);
-    if (streams.includes('values'))
-      this.values.reads.damage(this.values.contents?.messages.keys() ?? [], share);
+    for (const kind of streamNames) if (streams.includes(kind)) simulatedStreams[kind].damage(this, share);
   }
 
   /** Moves the leadership of every stream to a healthy replica. */
   leaveDamagedReplica(): void {
-    for (const kind of streamNames) this.#readsOf(kind).moveLeadership();
+    for (const kind of streamNames) simulatedStreams[kind].reads(this).moveLeadership();
   }
 
   /** Drops the newest entries although they were acknowledged, as a power cut does on a broker without fsync. */
@@ -274,10 +295,6 @@ export class SimulatedLedger {
       this.stream.purgeBelow(upTo + 1);
       return { kind: 'purged', first: this.stream.first };
     });
-  }
-
-  #readsOf(kind: SimulatedStreamName): ReadFaults {
-    return { ledger: this.stream, snapshots: this.snapshots, values: this.values }[kind].reads;
   }
 
   #propose(append: AppendRequest): void {
