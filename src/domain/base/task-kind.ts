@@ -10,7 +10,8 @@ import type { Task } from './state.ts';
  * - `machine`: an instance of a statechart, which continues from its stored state.
  * - `actor`: made by `defineActor`. It continues from its stored state, and its messages are calls.
  */
-export type TaskKind = 'plain' | 'workflow' | 'machine' | 'actor';
+export const taskKinds = ['plain', 'workflow', 'machine', 'actor'] as const;
+export type TaskKind = (typeof taskKinds)[number];
 
 /**
  * Only a handler knows what it is, so an actor or a machine counts as a plain task or a workflow until it has stored its first state.

@@ -12,6 +12,7 @@ import {
   taskStatuses,
   weightings,
 } from '../../domain/base/statuses.ts';
+import { taskKinds } from '../../domain/base/task-kind.ts';
 import { withViewedOptions } from '../messages/task-options.ts';
 
 /** The deeply read-only type of a schema. */
@@ -200,6 +201,9 @@ const taskFields = {
   diverged: Type.Optional(DivergedSchema),
   waiting: Type.Optional(
     Described('only of a task that has saved, suspended or been sent a message', {
+      kind: Type.Optional(
+        words(taskKinds, 'what it is; a machine or an actor is known once it has stored a state'),
+      ),
       note: Nullable(Type.String(), 'where it stands, in its own words'),
       wakeAt: Nullable(Type.Number(), 'when it wakes at the latest; null unless suspended until a time'),
       unread: Count('messages that it was sent and has not read'),

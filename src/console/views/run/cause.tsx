@@ -181,7 +181,7 @@ function conditionsOf(
       `The end of ${children === 'all' ? 'all' : 'one of'} ${count(open)} open children`,
     ]);
   if (messages === 'any')
-    conditions.push(['message', (waiting?.states.length ?? 0) > 0 ? 'An event' : 'Any message']);
+    conditions.push(['message', waiting?.kind === 'machine' ? 'An event' : 'Any message']);
   else if (messages.length > 0) conditions.push(['message', `A message of type ${messages.join(' or ')}`]);
   if (at !== undefined) conditions.push(['scheduled', `${clock(at, now)}, in ${duration(at - now)}`]);
   return conditions;

@@ -28,7 +28,7 @@ export class RunLoader {
   async load(id: string, load: Load): Promise<RunTree> {
     const path = `tasks/${encodeURIComponent(id)}`;
     const task = await read<Task>(path, { ...load.moment, exact: true, previews: true }, load.abort);
-    const isInstance = (task.waiting?.states.length ?? 0) > 0;
+    const isInstance = task.waiting?.kind === 'machine';
     const query = { limit: EVENTS_SHOWN, preview: OUTLINE_PREVIEW_LENGTH };
     const [workflow, history] = await Promise.all([
       this.#workflow(task, load),

@@ -116,7 +116,7 @@ export function RunPage({ id }: { readonly id: string }) {
         ) : (
           <div class="beside">
             {loud !== task && <Output task={task} />}
-            {workflow.states.length > 0 && <Context id={task.task_id} title="Context" />}
+            {task.waiting?.kind === 'machine' && <Context id={task.task_id} title="Context" />}
             <Values task={task} />
             <SendMessage task={task} wake={workflow.wake} />
           </div>
@@ -170,7 +170,7 @@ function Heading(props: {
           </p>
         </div>
         <div class="pair">
-          {workflow.states.length > 0 && (
+          {task.waiting?.kind === 'machine' && (
             <a class="button" href={instanceHref(task)}>
               Chart and history
             </a>

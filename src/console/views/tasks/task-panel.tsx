@@ -284,11 +284,11 @@ export function Actions({ task }: { readonly task: Task }) {
 
 /** The link from a task to its statechart: its machine's if it is an instance, otherwise that of every task. */
 function ChartLink({ task }: { readonly task: Task }) {
-  const states = task.waiting?.states ?? [];
+  const { kind, states = [] } = task.waiting ?? {};
   const lifecycle = hrefOf({ view: 'machines', id: 'task', filter: { of: task.task_id } });
   return (
-    <a class="accent" href={states.length === 0 ? lifecycle : instanceHref(task)}>
-      {states.length === 0 ? 'task lifecycle' : states.join(', ')}
+    <a class="accent" href={kind === 'machine' ? instanceHref(task) : lifecycle}>
+      {kind === 'machine' ? states.join(', ') || 'its machine' : 'task lifecycle'}
     </a>
   );
 }

@@ -58,13 +58,15 @@ export function wrongAddress({ id, type, name }: Addressed): FieldProblem[] {
 
 export function waitingView(task: Task): NonNullable<TaskView['waiting']> {
   const { status, dueAt, durable } = task;
+  const kind = kindOf(task);
   return {
+    kind,
     note: durable?.note ?? null,
     wakeAt: status === 'suspended' ? dueAt : null,
     unread: durable?.sent ?? 0,
     openChildren: durable?.open ?? 0,
     states: durable?.states ?? [],
-    ...(kindOf(task) === 'actor' && { actor: { call: durable?.call ?? null } }),
+    ...(kind === 'actor' && { actor: { call: durable?.call ?? null } }),
   };
 }
 

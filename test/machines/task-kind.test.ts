@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import { createMachine } from 'xstate';
+import { defineActor, defineWorkflow } from '../../src/index.ts';
+import { defineMachine } from '../../src/machines/index.ts';
+import { DAY, stage } from '../simulation/support/workflow-stage.ts';
+
+test('the view of a task says what it is, also for a machine without states', async () => {
+  const { fleet, worker, pass } = await stage({});
+  const counter = defineActor('counter', { state: () => ({}), methods: { touch() {} } });
+  await worker('host', [
+    counter.handle(),
+    defineWorkflow('order').handle((_, { receive }) => receive('go')),
+    defineMachine('door', createMachine({ initial: 'shut', states: { shut: {} } })).handle(),
+    defineMachine('flat', createMachine({ on: { touch: {} } })).handle(),
+  ]);
+  await fleet.submitMany(['order', 'door', 'flat'].map((type) => ({ type })));
+  await fleet.actor(counter, 'one').call('touch');
+  await pass(DAY);
+
+  const { tasks } = await fleet.tasks();
+  expect(Object.fromEntries(tasks.map(({ type, waiting }) => [type, waiting.kind]))).toEqual({
+    counter: 'actor',
+    order: 'workflow',
+    door: 'machine',
+    flat: 'machine',
+  });
+});
