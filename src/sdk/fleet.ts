@@ -415,7 +415,7 @@ export class Fleet {
     return sendAdminCommand(this.#session, 'pause', name, options);
   }
 
-  /** Undoes `pause` for a pause name, or `drain` for an agent id. Throws `NOT_FOUND`. */
+  /** Undoes `pause` for a pause name, or `drain` for an agent id. `*` also ends the hold after a restore. Throws `NOT_FOUND`. */
   resume(name: string, options: OrderOptions = {}): Promise<void> {
     return sendAdminCommand(this.#session, 'resume', name, options);
   }

@@ -8,6 +8,8 @@ import { answers } from './answers.ts';
 import { callCounts } from './call-counts.ts';
 import { caches } from './caches.ts';
 import { callKeys } from './call-keys.ts';
+import { hold } from './hold.ts';
+import { overdueKeys } from './overdue-keys.ts';
 import { divergence } from './divergence.ts';
 import { failures } from './failures.ts';
 import { formats } from './formats.ts';
@@ -88,6 +90,8 @@ export const mutants: readonly Mutant[] = [
   ...caches,
   ...callCosts,
   ...callKeys,
+  ...overdueKeys,
+  ...hold,
   ...rooms,
   ...stepKeys,
   ...plainActors,

@@ -83,6 +83,10 @@ export const sentences: Readonly<Record<string, string>> = {
   'tasks, late results': 'A result counts until a later attempt is assigned, unless its handler was aborted.',
   'tasks, tokens': '`attemptToken` grows from one attempt to the next.',
   'tasks, retention': 'Results evict neither failed tasks nor outcomes that a client waits for.',
+  'restores, hold':
+    'A held fleet starts nothing and fires no timer, and what it is told is dated at the backup.',
+  'tasks, overdue keys':
+    'One entry visits a bounded number of overdue keys, and the others answer as if it had visited them.',
   'tasks, keys': 'An idempotency key lives while its task is open, and for the window after its end.',
   caches: 'An attempt gets exactly the saved values of the ledger, whatever its agent has kept.',
   '6, settings': 'Values are configurable, and their relations checked.',

@@ -144,9 +144,9 @@ export class Timers {
     }
   }
 
-  /** Ledger time of the next timer; null when there is none, or while the fleet is held after a restore. */
+  /** Ledger time of the next timer; null when there is none. */
   nextAt(): number | null {
-    if (this.#state.hold !== null) return null;
+    if (this.#isFleetHeld) return null;
     if (this.#held.canRelease) return this.#state.at;
     let at = Math.min(
       this.#heap.peek()?.timer.at ?? Infinity,
@@ -160,7 +160,7 @@ export class Timers {
 
   /** Removes and returns the earliest due timer, with drops last, or null. The caller must decide a returned drop. */
   takeDue(now: number): Timer | null {
-    if (this.#state.hold !== null) return null;
+    if (this.#isFleetHeld) return null;
     if (this.#leftOutAt <= Math.min(now, this.#heap.peek()?.timer.at ?? Infinity)) this.#loadLeftOut(now);
     const released = this.#held.release();
     if (released !== null) this.#watchTask(this.#state.tasks.get(released), now);
@@ -176,6 +176,11 @@ export class Timers {
     }
     const at = this.#decided.takeDue(now);
     return at === null ? null : { kind: 'proposals.drop', at };
+  }
+
+  /** No timer is due during the hold after a restore. The index still follows the events. */
+  get #isFleetHeld(): boolean {
+    return this.#state.hold !== null;
   }
 
   /** The timer that replaces a due one, until an event changes it. */
