@@ -27,7 +27,7 @@ async function siteOf(options = {}) {
       return sim.joinFleet({ id, slots: 8, ...options, ...more });
     },
     /** Kills every agent, and starts another one after `meanwhile`. */
-    async restart(meanwhile = () => undefined, more = {}) {
+    async restart(meanwhile = () => Promise.resolve(), more = {}) {
       await site.fleet?.close();
       for (const id of running) sim.hostOf(id).crash();
       running.clear();
