@@ -1,6 +1,8 @@
 /** The panel of one task, for a version that was rolled back and for large values. */
 import { describe, expect, test } from 'vitest';
+import { createMachine } from 'xstate';
 import { defineTask } from '../../src/index.ts';
+import { defineMachine } from '../../src/machines/index.ts';
 import { changedOrder } from '../support/changed-order.ts';
 import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, withVisitor } from './console-session.ts';
@@ -41,6 +43,22 @@ describe.skipIf(hasNoBrowser)('the task panel', () => {
     await page.getByText(`conclave retry ${id} --from label`).waitFor();
     expect(await faultsOn(page)).toEqual([]);
     await page.getByRole('button', { name: 'Retry', exact: true }).waitFor();
+  });
+
+  test('shows the context of a machine that has no child states', async () => {
+    const tally = defineMachine('tally', createMachine({ context: { votes: 17 }, on: { vote: {} } }));
+    await join({ id: 'teller', capabilities: ['teller'], tasks: [tally.handle()] });
+    const { task_id: id } = await call<{ task_id: string }>('tasks', {
+      task_type: 'tally',
+      required_capabilities: ['teller'],
+    });
+    await expect
+      .poll(() => call(`tasks/${id}`))
+      .toMatchObject({ status: 'suspended', waiting: { kind: 'machine' } });
+    const page = await open(`#/tasks/${id}`);
+    await page.getByRole('link', { name: 'Chart and history' }).waitFor();
+    await page.getByText('votes').first().waitFor();
+    expect(await faultsOn(page)).toEqual([]);
   });
 
   test('shows the start and the size of a large value, with a link to the whole', async () => {

@@ -16,11 +16,8 @@ import {
   decideJoin,
   decideLeave,
 } from '../../src/domain/members/decide-members.ts';
-import {
-  decideBallot,
-  decidePropose,
-  type ProposalRequest,
-} from '../../src/domain/votes/decide-proposals.ts';
+import { decideBallot, decidePropose } from '../../src/domain/votes/decide-proposals.ts';
+import type { ProposalRequest } from '../../src/domain/votes/proposal-request.ts';
 import { decideCancel, decideSubmit, type TaskRequest } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideReport } from '../../src/domain/reports/decide-reports.ts';
 import { decideTimer } from '../../src/domain/fleet/decide-time.ts';

@@ -6,11 +6,8 @@ import {
   decideJoin,
   decideLeave,
 } from '../../src/domain/members/decide-members.ts';
-import {
-  decideBallot,
-  decidePropose,
-  type ProposalRequest,
-} from '../../src/domain/votes/decide-proposals.ts';
+import { decideBallot, decidePropose } from '../../src/domain/votes/decide-proposals.ts';
+import type { ProposalRequest } from '../../src/domain/votes/proposal-request.ts';
 import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
 import type { Decision } from '../../src/domain/base/events.ts';
 import type { ProposalId } from '../../src/domain/base/ids.ts';

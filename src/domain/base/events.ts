@@ -5,16 +5,15 @@
  * I2  All events of one decision are in one entry.
  */
 import type { TaskError } from './task-error.ts';
-import type { ActorRole } from './actor-tasks.ts';
 import type { FeatureEventFields } from '../fleet/models.ts';
 import type { IdRuns } from './id-runs.ts';
-import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
-import type { StoredOptions } from '../tasks/stored-options.ts';
-import type { Asked, MessageReceipt, RequestKey, Tick } from './request-fields.ts';
+import type { AgentId, Incarnation, TaskId } from './ids.ts';
+import type { Parent, TaskSpec } from '../tasks/task-spec.ts';
+import type { Asked, MessageReceipt, RequestKey } from './request-fields.ts';
 import type { attemptEnds, electionCauses, handoverReasons, losses } from './statuses.ts';
-import type { LedgerValue, StoredValue } from './stored-value.ts';
+import type { LedgerValue } from './stored-value.ts';
 
-export type { Asked, RequestKey };
+export type { Asked, Parent, RequestKey, TaskSpec };
 export type {
   Decision,
   People,
@@ -56,43 +55,6 @@ export interface Candidate {
 export type ElectionCause = (typeof electionCauses)[number];
 
 export type HandoverReason = (typeof handoverReasons)[number];
-
-export interface TaskSpec<Payload = StoredValue | null> {
-  readonly id: TaskId;
-  readonly type: string;
-  /** Null only in an event with `isRestart`, whose task takes its payload from a message. */
-  readonly payload: Payload;
-  /** 1–10, 10 first. */
-  readonly priority: number;
-  readonly requiredCapabilities: readonly string[];
-  readonly target: string | null;
-  readonly maxRetries: number;
-  readonly runTimeoutMs: number | null;
-  /** Earliest ledger time of assignment, or null for no delay. */
-  readonly notBefore: number | null;
-  /** The proposal that must approve it first. */
-  readonly proposal: ProposalId | null;
-  /** The task's W3C Trace Context. */
-  readonly traceparent?: string;
-  /** The other options that were given, if any. Format 3. */
-  readonly options?: StoredOptions;
-  /** Set if a schedule submitted the task. Format 3. */
-  readonly tick?: Tick;
-  /** Set if another task submitted it as its child. Format 3. */
-  readonly parent?: Parent;
-}
-
-export interface Parent {
-  readonly id: TaskId;
-  /** The parent's name for this child. */
-  readonly key: string;
-  /** 1 for the child of a task that has no parent. */
-  readonly level: number;
-  /** It is not cancelled when its parent begins to clean up. Format 4. */
-  readonly cancellable?: false | 'awaited';
-  /** It is an actor of a statechart. Format 4. */
-  readonly actor?: ActorRole;
-}
 
 /** How a new task gets its name. Format 3. */
 export interface Naming {

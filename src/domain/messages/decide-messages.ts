@@ -22,7 +22,8 @@ import { given } from '../base/fields.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { largeValuesNeededBy, type DecidedValue, type RequestValue } from '../base/stored-value.ts';
-import { createTask, type TaskRequest } from '../tasks/create-task.ts';
+import { createTask } from '../tasks/create-task.ts';
+import type { TaskRequest } from '../tasks/task-spec.ts';
 import { FIRST_VERSION } from '../versions/versions.ts';
 import {
   addressText,

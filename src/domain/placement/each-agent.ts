@@ -3,7 +3,8 @@ import { askedVersion, type VersionsOf } from '../versions/versions.ts';
 import type { AgentId } from '../base/ids.ts';
 import type { Member } from '../base/state.ts';
 import { abilityOf, hasVersion, isQualified } from './ability.ts';
-import { notBeforeOf, type TaskRequest } from '../tasks/create-task.ts';
+import { notBeforeOf } from '../tasks/create-task.ts';
+import type { TaskRequest } from '../tasks/task-spec.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 
 /** Default for how long each task waits for its agent once it is due. The agent may never come back. */

@@ -8,8 +8,9 @@ import type { TaskId } from '../base/ids.ts';
 import { LARGE_VALUE_HINT, valueBytes } from '../base/value-bytes.ts';
 import type { Task } from '../base/state.ts';
 import type { ReportedChart } from '../statecharts/statecharts-model.ts';
-import type { TaskRequest } from '../tasks/create-task.ts';
-import { refusalOf, type ProposalRequest } from '../votes/decide-proposals.ts';
+import type { TaskRequest } from '../tasks/task-spec.ts';
+import { refusalOf } from '../votes/decide-proposals.ts';
+import type { ProposalRequest } from '../votes/proposal-request.ts';
 import {
   IN_MEMORY_BYTES_MAX,
   LEVELS_MAX,

@@ -8,7 +8,7 @@ import { given } from '../base/fields.ts';
 import { currentAttempt, type Task } from '../base/state.ts';
 import { ledgerForm, type DecidedValue, type LedgerValue, type RequestValue } from '../base/stored-value.ts';
 import { decideChart } from '../statecharts/decide-statecharts.ts';
-import type { TaskRequest } from '../tasks/create-task.ts';
+import type { TaskRequest } from '../tasks/task-spec.ts';
 import { withPackedTimes } from '../workflows/step-times.ts';
 import type { NamedValue } from '../workflows/workflows-model.ts';
 import { openProposal } from '../votes/decide-proposals.ts';

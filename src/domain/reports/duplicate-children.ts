@@ -3,7 +3,8 @@ import { refused, type DecisionContext, type Refusal } from '../base/decision.ts
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { liveKey } from '../keys/key-lifetimes.ts';
-import { createTask, type TaskRequest } from '../tasks/create-task.ts';
+import { createTask } from '../tasks/create-task.ts';
+import type { TaskRequest } from '../tasks/task-spec.ts';
 import { namesakeOf, refusalOfName } from '../tasks/decide-names.ts';
 import { holderOf, nameKeyOf } from '../workflows/names.ts';
 import type { Child } from '../workflows/workflow-state.ts';

@@ -20,7 +20,7 @@ import { refusalOfTask, requireFormatOfOptions } from '../tasks/decide-tasks.ts'
 import { refusalOf } from '../votes/decide-proposals.ts';
 import { tickAfter } from './calendar.ts';
 import { decideClock } from './decide-clock.ts';
-import { calendarOf, settleTicks, submitFor, taskOf } from './decide-ticks.ts';
+import { calendarOf, settleTicks, submitFor } from './decide-ticks.ts';
 import { isCron, timeFor, type Timing } from '../base/schedule-time.ts';
 import type { RequestValue } from '../base/stored-value.ts';
 import { SCHEDULE_PREFIX, SCHEDULES_MAX, type Schedule, type ScheduleDefinition } from './schedule.ts';
@@ -55,7 +55,7 @@ export function decideSchedule(
     return accepted(null);
   }
   const { timing } = definition;
-  const { approval } = taskOf(definition);
+  const { approval } = definition.task;
   const before = state.schedules.get(name);
   const timings = before === undefined ? [timing] : [timing, before.timing];
   const refusal =
@@ -110,7 +110,7 @@ export function decideRun(context: DecisionContext, name: string): Verdict<TaskI
   const { state, at } = context;
   const schedule = state.schedules.get(name);
   if (schedule === undefined) return refused('NOT_FOUND', noSchedule(name));
-  const refusal = unreadClock(context, [schedule.timing]) ?? refusalOfTask(context, taskOf(schedule));
+  const refusal = unreadClock(context, [schedule.timing]) ?? refusalOfTask(context, schedule.task);
   if (refusal !== null) return refusal;
   if (isCron(schedule.timing)) decideClock(context);
   // Otherwise the new task would cause a tick that is already due to be skipped.

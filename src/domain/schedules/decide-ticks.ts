@@ -4,16 +4,10 @@ import type { DecisionContext } from '../base/decision.ts';
 import type { TaskId } from '../base/ids.ts';
 import { bytesInEntry } from '../base/sizes.ts';
 import type { FleetState } from '../base/state.ts';
-import { refusalOfTask, submitTick, type TaskRequest } from '../tasks/decide-tasks.ts';
+import { refusalOfTask, submitTick } from '../tasks/decide-tasks.ts';
 import { tickAfter, ticksFrom, type Calendar } from './calendar.ts';
 import { isClockCurrent } from './decide-clock.ts';
-import {
-  isBlocked,
-  SCHEDULE_PREFIX,
-  type Schedule,
-  type ScheduleDefinition,
-  type SkipCause,
-} from './schedule.ts';
+import { isBlocked, SCHEDULE_PREFIX, type Schedule, type SkipCause } from './schedule.ts';
 import { isCron, timeFor } from '../base/schedule-time.ts';
 import type { Tick } from '../base/request-fields.ts';
 import { given } from '../base/fields.ts';
@@ -62,7 +56,7 @@ export function decideTicks(context: DecisionContext, name: string): void {
     skipUntil(context, name, now, 'late');
     return;
   }
-  if (refusalOfTask(context, taskOf(schedule)) !== null) return;
+  if (refusalOfTask(context, schedule.task) !== null) return;
   skipUntil(context, name, tickAt - 1, 'missed');
   const task = submitFor(context, schedule, { schedule: name, at: tickAt, isManual: false });
   const nextAt = tickAfter(calendar, timing, tickAt, tickAt);
@@ -81,15 +75,11 @@ export function settleTicks(context: DecisionContext, name: string): void {
 
 /** Starts a new entry if the task and its tick may not fit into the open one. */
 export function submitFor(context: DecisionContext, schedule: Schedule, tick: Tick): TaskId {
-  const task = taskOf(schedule);
+  const { task } = schedule;
   const voterBytes = task.approval === null ? 0 : context.state.members.size * bytesInEntry.namedVoter;
   context.mayBreak?.(bytesInEntry.tick + schedule.bytes + voterBytes);
   const keySeed = seedOfTick(context, tick, schedule.timing, task);
   return submitTick(context, { ...task, ...given({ keySeed }) }, tick);
-}
-
-export function taskOf<Payload>({ task }: ScheduleDefinition<Payload>): TaskRequest<Payload> {
-  return task as TaskRequest<Payload>;
 }
 
 export function calendarOf({ calendar }: DecisionContext): Calendar {

@@ -5,7 +5,7 @@
  * cannot stall an interval.
  */
 import { fullDuration } from '../../lib/duration.ts';
-import type { StoredOptions } from '../tasks/stored-options.ts';
+import type { TaskRequest } from '../tasks/task-spec.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { endStatuses } from '../base/statuses.ts';
 import { type Timing, isCron } from '../base/schedule-time.ts';
@@ -32,8 +32,7 @@ export interface ScheduleDefinition<Payload = LedgerValue> {
   readonly timing: Timing;
   readonly overlap: boolean;
   readonly lateMs: number | null;
-  /** A `TaskRequest`. Only decisions read its other fields. */
-  readonly task: { readonly type: string; readonly payload: Payload; readonly options?: StoredOptions };
+  readonly task: TaskRequest<Payload>;
   /** Size of `task`. */
   readonly bytes: number;
   /** Equal for equal definitions. */

@@ -3,31 +3,13 @@ import { rememberedKey } from '../keys/request-keys.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { EventOf, Naming, TaskSpec } from '../base/events.ts';
 import { timeOrderedId, type TaskId } from '../base/ids.ts';
-import type { RequestValue, LedgerValue, DecidedValue } from '../base/stored-value.ts';
-import { openProposal, type ProposalRequest } from '../votes/decide-proposals.ts';
+import type { LedgerValue, DecidedValue } from '../base/stored-value.ts';
+import { openProposal } from '../votes/decide-proposals.ts';
+import type { TaskRequest } from './task-spec.ts';
 import { storableOptions } from './stored-options.ts';
 import { storeValue } from '../values/decide-values.ts';
 import { formatFor } from '../base/format-table.ts';
 import { requireFormat } from '../formats/format.ts';
-
-/** One validated task of a submission. Lists are sorted; defaults are not yet filled in. */
-export interface TaskRequest<Payload = RequestValue> extends Omit<
-  TaskSpec<Payload>,
-  'id' | 'maxRetries' | 'notBefore' | 'proposal'
-> {
-  readonly maxRetries: number | null;
-  readonly delayMs: number | null;
-  /** Instead of `delayMs`: a ledger time, which may have passed. */
-  readonly runAt?: number;
-  readonly idempotencyKey: string | null;
-  /** Distinguishes a resubmission from a different task under the same key. */
-  readonly digest: string;
-  readonly approval: ProposalRequest | null;
-  /** The task whose tags it inherits, if that has any. */
-  readonly tagsFrom?: TaskId;
-  /** See `Task`. */
-  readonly keySeed?: string;
-}
 
 export function tasksLimitOf({ state, settings }: DecisionContext, count: number): string | null {
   if (state.tasks.size + count <= settings.tasksMax) return null;

@@ -14,7 +14,8 @@ import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/
 import { idsIn, runsOf } from '../base/id-runs.ts';
 import type { TaskId } from '../base/ids.ts';
 import { cancelOpen, type CancelMode } from './cancel-task.ts';
-import { tasksLimitOf, type TaskRequest } from './create-task.ts';
+import { tasksLimitOf } from './create-task.ts';
+import type { TaskRequest } from './task-spec.ts';
 import { noTask } from './missing-task.ts';
 import { isEnded } from '../base/state.ts';
 import { requireFormat } from '../formats/format.ts';

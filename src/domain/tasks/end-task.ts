@@ -6,7 +6,8 @@ import type { EventOf } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
 import type { RequestValue, LedgerValue } from '../base/stored-value.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
-import { createTask, type TaskRequest } from './create-task.ts';
+import { createTask } from './create-task.ts';
+import type { TaskRequest } from './task-spec.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
 import { storeValue } from '../values/decide-values.ts';
 

@@ -5,7 +5,8 @@ import { rememberedKey } from '../keys/request-keys.ts';
 import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { DecidedValue } from '../base/stored-value.ts';
-import { createTask, type TaskRequest } from './create-task.ts';
+import { createTask } from './create-task.ts';
+import type { TaskRequest } from './task-spec.ts';
 
 /** The tasks that are in neither list are known by their key. */
 interface Plan {

@@ -7,36 +7,16 @@ import {
   type Refusal,
   type Verdict,
 } from '../base/decision.ts';
-import type {
-  Decision,
-  People,
-  ProposalOutcome,
-  ProposalSpec,
-  RequestKey,
-  Voter,
-  Weighting,
-} from '../base/events.ts';
+import type { Decision, ProposalOutcome, ProposalSpec, RequestKey, Voter } from '../base/events.ts';
 import { timeOrderedId, type AgentId, type ProposalId, type TaskId } from '../base/ids.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import { finalOutcome, outcomeNow, PEOPLE_TIMEOUT_MS } from './people.ts';
+import type { ProposalRequest } from './proposal-request.ts';
 import { weightOf } from './quorum.ts';
 import { isPresent, type FleetState, type Proposal } from '../base/state.ts';
 import { requireFormatOfProposal, requireFormatOfVoters } from '../formats/wide-input.ts';
 import { personToken } from '../../lib/person-token.ts';
 import { arrivalTime } from '../restores/hold.ts';
-
-/** A validated request to open a proposal. */
-export interface ProposalRequest extends Pick<ProposalSpec, 'type' | 'description' | 'data' | 'proposer'> {
-  readonly quorum: number | null;
-  readonly timeoutMs: number | null;
-  readonly weighting: Weighting;
-  /** Names of people or programs that may vote beside the members. */
-  readonly voters: readonly string[];
-  /** People who must approve, or null. */
-  readonly people: People | null;
-  /** Whether the members and `voters` vote. False only where people are named. */
-  readonly hasFleet: boolean;
-}
 
 export function decidePropose(
   context: DecisionContext,

@@ -3,7 +3,7 @@
  * field on its own.
  */
 import type { FieldProblem } from '../../../domain/base/errors.ts';
-import type { ProposalRequest } from '../../../domain/votes/decide-proposals.ts';
+import type { ProposalRequest } from '../../../domain/votes/proposal-request.ts';
 import type { ProposeMessage } from '../../../wire/messages/votes.ts';
 import { normalizePerson } from '../../../lib/parse/name.ts';
 

@@ -22,7 +22,7 @@ import {
 import type { Settings } from '../../../domain/settings/settings.ts';
 import { CHART_EVENTS_MAX } from '../../../domain/statecharts/decide-statecharts.ts';
 import type { TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
-import type { ProposalRequest } from '../../../domain/votes/decide-proposals.ts';
+import type { ProposalRequest } from '../../../domain/votes/proposal-request.ts';
 import type { Incoming } from '../../../ports.ts';
 import { encode, formatOf } from '../../../wire/encoding/codec.ts';
 import { checkCallerText } from '../../../wire/messages/callers.ts';

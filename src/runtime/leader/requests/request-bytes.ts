@@ -3,7 +3,7 @@
  * share their strings, and the electorate is not listed.
  */
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
-import type { ProposalRequest } from '../../../domain/votes/decide-proposals.ts';
+import type { ProposalRequest } from '../../../domain/votes/proposal-request.ts';
 import type { TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
 import type { FleetState, Member } from '../../../domain/base/state.ts';
 import { isUploaded, type JsonText, type RequestValue } from '../../../domain/base/stored-value.ts';

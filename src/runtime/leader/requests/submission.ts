@@ -1,5 +1,5 @@
 /** Parses and validates a submit request before anything is decided. The body is one task, or a list under `tasks`. */
-import type { ProposalRequest } from '../../../domain/votes/decide-proposals.ts';
+import type { ProposalRequest } from '../../../domain/votes/proposal-request.ts';
 import type { SubmitRequest, TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
 import type { NamedRequest } from '../../../domain/keys/request-keys.ts';
 import {

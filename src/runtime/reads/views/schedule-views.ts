@@ -1,7 +1,7 @@
 /** Builds the views defined in `src/wire/messages/schedules.ts` from the state. */
 import type { FleetState } from '../../../domain/base/state.ts';
 import { tickAfter, ticksFrom } from '../../../domain/schedules/calendar.ts';
-import { isPaused, taskOf } from '../../../domain/schedules/decide-ticks.ts';
+import { isPaused } from '../../../domain/schedules/decide-ticks.ts';
 import {
   isBlocked,
   RECENT_MAX,
@@ -120,7 +120,7 @@ function comingTicks({ timing }: Schedule, firstAt: number | null, count: number
 
 /** The task in the form of a submit. */
 function taskMessageOf(schedule: Schedule): NonNullable<ScheduleView['task']> {
-  const { digest: _, payload, approval, options, ...fields } = taskOf(schedule);
+  const { digest: _, payload, approval, options, ...fields } = schedule.task;
   const task = {
     ...withoutNulls(fields),
     ...options,

@@ -1,0 +1,63 @@
+/** A task as it is requested, and as the ledger records it. These are apart from `events.ts`, so that the models of features can use them. */
+import type { ActorRole } from '../base/actor-tasks.ts';
+import type { ProposalId, TaskId } from '../base/ids.ts';
+import type { Tick } from '../base/request-fields.ts';
+import type { RequestValue, StoredValue } from '../base/stored-value.ts';
+import type { ProposalRequest } from '../votes/proposal-request.ts';
+import type { StoredOptions } from './stored-options.ts';
+
+export interface TaskSpec<Payload = StoredValue | null> {
+  readonly id: TaskId;
+  readonly type: string;
+  /** Null only in an event with `isRestart`, whose task takes its payload from a message. */
+  readonly payload: Payload;
+  /** 1–10, 10 first. */
+  readonly priority: number;
+  readonly requiredCapabilities: readonly string[];
+  readonly target: string | null;
+  readonly maxRetries: number;
+  readonly runTimeoutMs: number | null;
+  /** Earliest ledger time of assignment, or null for no delay. */
+  readonly notBefore: number | null;
+  /** The proposal that must approve it first. */
+  readonly proposal: ProposalId | null;
+  /** The task's W3C Trace Context. */
+  readonly traceparent?: string;
+  /** The other options that were given, if any. Format 3. */
+  readonly options?: StoredOptions;
+  /** Set if a schedule submitted the task. Format 3. */
+  readonly tick?: Tick;
+  /** Set if another task submitted it as its child. Format 3. */
+  readonly parent?: Parent;
+}
+
+export interface Parent {
+  readonly id: TaskId;
+  /** The parent's name for this child. */
+  readonly key: string;
+  /** 1 for the child of a task that has no parent. */
+  readonly level: number;
+  /** It is not cancelled when its parent begins to clean up. Format 4. */
+  readonly cancellable?: false | 'awaited';
+  /** It is an actor of a statechart. Format 4. */
+  readonly actor?: ActorRole;
+}
+
+/** One validated task of a submission. Lists are sorted; defaults are not yet filled in. */
+export interface TaskRequest<Payload = RequestValue> extends Omit<
+  TaskSpec<Payload>,
+  'id' | 'maxRetries' | 'notBefore' | 'proposal'
+> {
+  readonly maxRetries: number | null;
+  readonly delayMs: number | null;
+  /** Instead of `delayMs`: a ledger time, which may have passed. */
+  readonly runAt?: number;
+  readonly idempotencyKey: string | null;
+  /** Distinguishes a resubmission from a different task under the same key. */
+  readonly digest: string;
+  readonly approval: ProposalRequest | null;
+  /** The task whose tags it inherits, if that has any. */
+  readonly tagsFrom?: TaskId;
+  /** See `Task`. */
+  readonly keySeed?: string;
+}

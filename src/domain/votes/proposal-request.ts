@@ -1,0 +1,14 @@
+import type { People, ProposalSpec, Weighting } from '../base/proposal.ts';
+
+/** A validated request to open a proposal. */
+export interface ProposalRequest extends Pick<ProposalSpec, 'type' | 'description' | 'data' | 'proposer'> {
+  readonly quorum: number | null;
+  readonly timeoutMs: number | null;
+  readonly weighting: Weighting;
+  /** Names of people or programs that may vote beside the members. */
+  readonly voters: readonly string[];
+  /** People who must approve, or null. */
+  readonly people: People | null;
+  /** Whether the members and `voters` vote. False only where people are named. */
+  readonly hasFleet: boolean;
+}
