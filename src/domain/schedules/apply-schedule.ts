@@ -34,6 +34,8 @@ export const applySchedule: Feature<'schedules'>['apply'] = {
       ...unused,
       ...known,
       ...definition,
+      // See `RecordedDefinition`.
+      task: definition.task as Schedule['task'],
       name,
       since: at,
       by,

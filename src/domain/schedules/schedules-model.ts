@@ -22,9 +22,14 @@ import type { ServerClock, Timing } from '../base/schedule-time.ts';
 type OfSchedule = { readonly id: string };
 type WithNext = OfSchedule & { readonly nextAt: number | null };
 
+/** The event holds the whole task. But the released type `Entry` names only these of its fields, and may gain no required member. */
+interface RecordedDefinition extends Omit<ScheduleDefinition, 'task'> {
+  readonly task: Pick<ScheduleDefinition['task'], 'type' | 'payload' | 'options'>;
+}
+
 export interface ScheduleEvents {
   /** Creates the schedule or replaces its definition. */
-  'schedule.set': WithNext & Asked & { readonly definition: ScheduleDefinition };
+  'schedule.set': WithNext & Asked & { readonly definition: RecordedDefinition };
   /** Below format 4, also removes its pause. */
   'schedule.removed': OfSchedule & Asked;
   /** Follows the `task.submitted` of its task, in the same entry. */
