@@ -183,6 +183,7 @@ function conditionsOf(
   if (messages === 'any')
     conditions.push(['message', waiting?.kind === 'machine' ? 'An event' : 'Any message']);
   else if (messages.length > 0) conditions.push(['message', `A message of type ${messages.join(' or ')}`]);
-  if (at !== undefined) conditions.push(['scheduled', `${clock(at, now)}, in ${duration(at - now)}`]);
+  if (at !== undefined)
+    conditions.push(['scheduled', `${clock(at, now)}, ${at > now ? `in ${duration(at - now)}` : 'overdue'}`]);
   return conditions;
 }
