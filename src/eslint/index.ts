@@ -11,6 +11,11 @@ import { noSharedStepName } from './rules/no-shared-step-name.ts';
 import { noStepInForEach } from './rules/no-step-in-for-each.ts';
 import { noStepInTransaction } from './rules/no-step-in-transaction.ts';
 import { noUnstableValue } from './rules/no-unstable-value.ts';
+import { noClockInSchema } from './rules/no-clock-in-schema.ts';
+import { noConstantNameInLoop } from './rules/no-constant-name-in-loop.ts';
+import { noIdOutsideStep } from './rules/no-id-outside-step.ts';
+import { noTimerOutsideStep } from './rules/no-timer-outside-step.ts';
+import { noWaitInStep } from './rules/no-wait-in-step.ts';
 
 /** The plugin's types are its own, so that a project with only oxlint needs none of ESLint. */
 interface LintRule {
@@ -26,10 +31,10 @@ interface LintPlugin {
 interface LintConfig {
   readonly name: string;
   readonly plugins: Record<string, Omit<LintPlugin, 'configs'>>;
-  readonly rules: Record<string, 'error'>;
+  readonly rules: Record<string, 'error' | 'warn'>;
 }
 
-const rules = {
+const errors = {
   'no-attempt-comparison': noAttemptComparison,
   'no-impossible-test': noImpossibleTest,
   'no-late-read': noLateRead,
@@ -44,10 +49,23 @@ const rules = {
   'no-unstable-value': noUnstableValue,
 };
 
+/** They only warn, so that a project whose lint run passes without them still passes. */
+const warnings = {
+  'no-clock-in-schema': noClockInSchema,
+  'no-constant-name-in-loop': noConstantNameInLoop,
+  'no-id-outside-step': noIdOutsideStep,
+  'no-timer-outside-step': noTimerOutsideStep,
+  'no-wait-in-step': noWaitInStep,
+};
+
+const rules = { ...errors, ...warnings };
+
 const recommended: LintConfig = {
   name: 'conclave/recommended',
   plugins: {},
-  rules: Object.fromEntries(Object.keys(rules).map((name) => [`conclave/${name}`, 'error'])),
+  rules: Object.fromEntries(
+    Object.keys(rules).map((name) => [`conclave/${name}`, name in warnings ? 'warn' : 'error']),
+  ),
 };
 
 const plugin: LintPlugin = { meta: { name: 'conclave' }, rules, configs: { recommended } };

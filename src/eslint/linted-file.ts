@@ -1,7 +1,7 @@
 /** The nodes and variables of the file that the linter has parsed. */
 import type { Scope, SourceCode } from 'eslint';
 import type { CallExpression, Function as FunctionNode, Node } from 'estree';
-import { bare, contains, is, isFunction, nameOf, parentOf } from './nodes.ts';
+import { bare, contains, dottedNameOf, is, isFunction, nameOf, parentOf } from './nodes.ts';
 
 export class LintedFile {
   /** In the order of the text. */
@@ -96,6 +96,15 @@ export class LintedFile {
   exportedNameOf(callee: Node): string {
     const declaration = this.variableOf(callee)?.defs[0]?.node as Node | undefined;
     return nameOf(declaration?.type === 'ImportSpecifier' ? declaration.imported : callee);
+  }
+
+  /** Like `exportedNameOf`, with the object of a method, as in `crypto.randomUUID`. Empty for a function of this file, or a parameter. */
+  libraryNameOf(callee: Node): string {
+    if (bare(callee).type !== 'Identifier')
+      return dottedNameOf(callee).replace(/^(?:globalThis|timers)\./, '');
+    const isOwn =
+      this.functionOf(callee) !== undefined || this.variableOf(callee)?.defs[0]?.type === 'Parameter';
+    return isOwn ? '' : this.exportedNameOf(callee);
   }
 
   #collect(node: Node): void {

@@ -26,7 +26,6 @@ export function ruleOf<Id extends string>(
         const { sourceCode } = context;
         const workflows = analysed.get(sourceCode.ast) ?? new Workflows(new LintedFile(sourceCode));
         analysed.set(sourceCode.ast, workflows);
-        if (workflows.reaches.length === 0) return;
         // Several steps or handlers may share the code that has a mistake.
         const byNode = new Map(find(workflows).map((mistake) => [mistake.node, mistake]));
         for (const { node, messageId, shown = {} } of byNode.values()) {

@@ -2,7 +2,17 @@
 import type { CallExpression, Function as FunctionNode, Node } from 'estree';
 import { entriesOf, type ContextEntry } from './entries.ts';
 import type { LintedFile } from './linted-file.ts';
-import { ancestorsOf, bare, contains, is, memberOn, nameOf, parentOf, propertyOf } from './nodes.ts';
+import {
+  ancestorsOf,
+  bare,
+  contains,
+  is,
+  isFunction,
+  memberOn,
+  nameOf,
+  parentOf,
+  propertyOf,
+} from './nodes.ts';
 
 /** A call of `step`, `sleep` or another function of the context that has a record. */
 export interface RecordedCall {
@@ -31,7 +41,7 @@ export interface ContextReach {
 
 const waits = ['sleep', 'receive', 'accept', 'call', 'ask', 'request', 'outcome'];
 const recorded = ['step', 'start', 'send', 'cancel', 'cancelReminder', ...waits];
-const distinctiveOptions = ['retries', 'backoff', 'retryAfter', 'cancellable'];
+const distinctiveOptions = ['retries', 'backoff', 'retryAfter', 'cancellable', 'atMostOnce'];
 
 export function isWait({ kind }: RecordedCall): boolean {
   return waits.includes(kind);
@@ -62,6 +72,44 @@ export class Workflows {
   /** Whether the node is in a handler or helper, and so belongs to one attempt. */
   isInHandler(node: Node): boolean {
     return this.reaches.some(({ functions }) => [...functions].some((fn) => contains(fn, node)));
+  }
+
+  /** Whether this expression is the member with this path, such as `context.now`. */
+  holds(node: Node, path: string): boolean {
+    return this.reaches.some(({ paths }) => paths.get(bare(node)) === path);
+  }
+
+  /**
+   * The calls that every replay makes again, and that pass the test themselves or in a plain function of this file. A handler without steps
+   * and waits has no replays.
+   */
+  replayedCalls(test: (call: CallExpression) => boolean): CallExpression[] {
+    const { file } = this;
+    const replayed = this.reaches.flatMap(({ calls, functions }) => (calls.length > 0 ? [...functions] : []));
+    const found = file.calls.filter(test);
+    // A wrapper around `step` runs its callback inside that step.
+    const wrappers = this.calls.flatMap(({ kind, call }) =>
+      kind === 'step' ? ancestorsOf(call).filter(isFunction) : [],
+    );
+    const isGivenToStep = (node: Node): boolean => {
+      const call = isFunction(node) ? parentOf(node) : undefined;
+      if (call?.type !== 'CallExpression' || is(call.callee, node)) return false;
+      const isInArgument = this.calls.some((each) => each.kind === 'step' && contains(each.call, node));
+      return isInArgument || wrappers.some((wrapper) => wrapper === file.functionOf(call.callee));
+    };
+    const leadsToFound = (call: CallExpression): boolean => {
+      const helper = file.functionOf(call.callee);
+      if (helper === undefined || this.isInHandler(helper)) return found.includes(call);
+      return codeOf(helper, file).some((fn) => found.some((each) => contains(fn, each)));
+    };
+    return file.calls.filter(
+      (call) =>
+        replayed.some((fn) => contains(fn, call)) &&
+        leadsToFound(call) &&
+        this.stepAround(call) === undefined &&
+        !this.calls.some((each) => each.kind === 'step' && is(each.call.arguments[1], call)) &&
+        !ancestorsOf(call).some(isGivenToStep),
+    );
   }
 
   /** The innermost step whose code has this node. */

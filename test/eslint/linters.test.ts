@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import conclave from '../../src/eslint/index.ts';
-import { root } from '../support/docs.ts';
+import { root, textOf } from '../support/docs.ts';
 import { page, samples } from './samples.ts';
 
 const linter = new Linter();
@@ -71,6 +71,16 @@ test('a message is at the mistake, and names the step, the variable and the reme
 
 test('the reference has an example of each rule', () => {
   expect([...page.keys()].filter((heading) => /^[a-z-]+$/.test(heading)).sort()).toEqual(
-    Object.keys(conclave.rules),
+    Object.keys(conclave.rules).sort(),
   );
+});
+
+test('the rules that the reference lists as warnings do not fail a run', () => {
+  const listed = textOf('docs/reference/eslint.md')
+    .split('## Warnings')[1]
+    .match(/(?<=^### ).+/gm);
+  const warnings = Object.keys(conclave.rules).filter(
+    (rule) => recommended.rules[`conclave/${rule}`] === 'warn',
+  );
+  expect(warnings).toEqual(listed.sort());
 });

@@ -10,7 +10,7 @@ export interface Sample {
 
 const inHandler = (body) =>
   `import { MAILS, BY_ID } from './lists.js';
-  defineTask('work', options).handle(async (task, { step, sleep, call, receive, signal }) => { const { payload, attempt } = task; ${body}\n});`;
+  defineTask('work', options).handle(async (task, { step, sleep, call, receive, signal, now, uuid }) => { const { payload, attempt } = task; ${body}\n});`;
 
 const modules = (rules, codes, isTypeScript = false): Sample[] =>
   codes.map((code) => ({ title: code, code, rules, isTypeScript }));
@@ -106,6 +106,79 @@ export const samples: readonly Sample[] = [
   ...documented,
   ...recognition,
   ...bodies(
+    'no-constant-name-in-loop',
+    [
+      'for (const ms of payload) await step("charge", ({ key }) => pay(key)).catch(() => sleep(`p${ms}`, ms))',
+      'for (const host of payload) await step("fetch", () => get(host)).catch(log)',
+      'while (true) { if ((await receive("next")).isLast) break }',
+      'const NAME = "poll"; for (let i = 0; i < 3; i++) await sleep(NAME, 5)',
+      'await Promise.all(payload.map((id) => limit(() => call("scan", id))))',
+      'const mail = (id) => step("mail", () => send(id)); for (const id of payload) await mail(id)',
+      'for (;;) try { return await step("a", a) } catch { await sleep("pause", 5) }',
+    ],
+    [
+      'for (const id of await step("load", load)) log(id)',
+      'for (;;) try { await step("a", a); break } catch {}',
+      'let x; while (!x) x = await step("a", a).catch(() => null)',
+      'let x; for (const id of payload) x ??= await step("a", a)',
+      'await pRetry(() => step("a", a))',
+    ],
+  ),
+  ...bodies(
+    'no-wait-in-step',
+    [
+      'await step("a", () => stamp(now()))',
+      'const answer = () => receive("b"); await step("a", () => answer())',
+    ],
+    ['const at = now(); await step("a", () => stamp(at, Date.now(), uuid("a")))'],
+  ),
+  ...bodies(
+    'no-timer-outside-step',
+    ['globalThis.setInterval(poll, 5); await receive("a")'],
+    [
+      'await new Promise((resolve) => setTimeout(resolve, 5))',
+      'socket.setTimeout(5); await step("a", () => new Promise((resolve) => setTimeout(resolve, 5)))',
+      'const timed = (name, fn) => step(name, fn); await timed("a", () => setTimeout(5))',
+      'await step("a", traced(() => setTimeout(5)))',
+    ],
+  ),
+  ...modules(
+    ['no-timer-outside-step'],
+    [
+      `import { setTimeout as delay } from 'node:timers/promises'; ${inHandler('await delay(5); await step("a", a)')}`,
+      `const delay = (ms) => new Promise((r) => setTimeout(r, ms)); ${inHandler('await delay(5); await step("a", () => delay(5))')}`,
+    ],
+  ),
+  ...bodies(
+    'no-id-outside-step',
+    [
+      'const client = connect({ id: randomUUID() }); await step("a", () => client.get())',
+      'await call("a", { type: "b", payload: nanoid() })',
+    ],
+    ['return randomUUID()', 'const id = uuid("order"); await step("a", () => hold(id))'],
+  ),
+  ...modules(
+    ['no-id-outside-step'],
+    [
+      `import { v4 as newId } from 'uuid'; ${inHandler('const id = newId(); await step("a", () => hold(id))')}`,
+    ],
+  ),
+  ...bodies(
+    'no-clock-in-schema',
+    ['await receive("a", { schema: z.number().default(Date.now) })'],
+    [
+      'const at = await step("a", () => Date.now()); await receive("b", { schema: z.number().min(at) })',
+      'defineTask("plain", { payload: z.date().min(new Date()) })',
+      'defineWorkflow("fixed", { payload: z.date().min(new Date(0)) })',
+    ],
+  ),
+  ...modules(
+    ['no-clock-in-schema'],
+    [
+      `const isLater = (at) => at > Date.now(); const payload = z.number().refine(isLater); defineWorkflow('a', { payload })`,
+    ],
+  ),
+  ...bodies(
     'no-lost-assignment',
     [
       ...[
@@ -175,7 +248,7 @@ export const samples: readonly Sample[] = [
     [
       'const id = `order-${crypto.randomUUID().slice(0, 8)}`; await step("hold", () => hold(id))',
       'if (Math.random() < 0.5) await step("a", () => a())',
-      'const end = Date.now() + 5; await sleep("a", 1); while (payload.at < end) await step("b", b)',
+      'const end = Date.now() + 5; await sleep("a", 1); while (payload.at < end) await step(name(), b)',
       'if (DateTime.utc() > payload.due) return; await step("a", () => a())',
       'for (const id of payload) { await step(id, a); if (Date.now() > payload.due) break }',
       'const began = Date.now(); await sleep("a", 1); await step("b", () => bill(began))',
@@ -190,9 +263,8 @@ export const samples: readonly Sample[] = [
       'await call("a", { type: "b", payload: Date.now() })',
       'const began = Date.now(); await step("a", () => a()); if (Date.now() - began > 9) log("slow"); await step("b", b)',
       'await step("a", () => a()); if (Date.now() > payload.due) return "late"',
-      'const now = new Date(); await step("a", () => save(now))',
+      'const at = new Date(); await step("a", () => save(at))',
       'const trace = randomUUID(); await step("a", () => console.log(trace))',
-      'const client = connect({ id: randomUUID() }); await step("a", () => client.get())',
       'if (DateTime.utc(2030, 1) > payload.due) await step("a", () => a())',
       'await step("a", async () => { const id = await step("b", () => randomUUID()); await step("c", () => add(id)) })',
       'await step("a", async () => { const at = Date.now(); await step("b", () => b()); if (Date.now() > at) log() })',
@@ -203,6 +275,7 @@ export const samples: readonly Sample[] = [
   ...bodies(
     'no-plain-timer',
     [
+      'await step("a", a, { signal: AbortSignal.timeout(5) })',
       'await pTimeout(step("a", () => a()), { milliseconds: 5 })',
       'const limit = AbortSignal.any([signal, AbortSignal.timeout(5)]); await sleep("a", 9, { signal: limit })',
     ],
@@ -219,8 +292,6 @@ export const samples: readonly Sample[] = [
       'payload.map((card) => { return step("charge", ({ key }) => pay(card, key)) })',
     ],
     [
-      'for (const ms of payload) await step("charge", ({ key }) => pay(key)).catch(() => sleep(`p${ms}`, ms))',
-      'for (const host of payload) await step("fetch", () => get(host)).catch(log)',
       'for (const who of payload) if (who.isFirst) await step("pay", ({ key }) => pay(who, key))',
       'for (const who of payload) return step("pay", ({ key }) => pay(who, key))',
       'for (const month of payload) await step(month, () => step("charge", ({ key }) => pay(month, key)))',

@@ -1,6 +1,5 @@
 import { contains, dottedNameOf, is } from '../nodes.ts';
 import { ruleOf } from '../rule.ts';
-import { isWait } from '../workflows.ts';
 
 export const noPlainTimer = ruleOf(
   'A plain timer must not limit a step or wait',
@@ -11,7 +10,7 @@ export const noPlainTimer = ruleOf(
   (workflows) => {
     const { file } = workflows;
     const calls = workflows.calls.filter(({ call }) => workflows.stepAround(call) === undefined);
-    const signals = calls.filter(isWait).flatMap((wait) => workflows.optionOf(wait, 'signal') ?? []);
+    const signals = calls.flatMap((call) => workflows.optionOf(call, 'signal') ?? []);
     return file.calls
       .filter((timer) => {
         const [name, [limited]] = [dottedNameOf(timer.callee), timer.arguments];

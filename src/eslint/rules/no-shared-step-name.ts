@@ -1,5 +1,5 @@
 import type { Node } from 'estree';
-import { isFixed, loopOf } from '../loops.ts';
+import { isFixed, loopOf, type ListLoop } from '../loops.ts';
 import { ancestorsOf, isFunction, isJump, propertyOf } from '../nodes.ts';
 import { ruleOf } from '../rule.ts';
 import type { StepCall, Workflows } from '../workflows.ts';
@@ -12,12 +12,18 @@ export const noSharedStepName = ruleOf(
   },
   (workflows) =>
     workflows.steps.flatMap((step) => {
-      const takesKey = propertyOf(step.fn.params[0], 'key') !== undefined;
-      const loop = takesKey && isFixed(step.name) ? loopOf(step, workflows.file) : undefined;
-      if (loop === undefined || !mayRepeat(step, loop.node, workflows)) return [];
+      const loop = loopThatShares(step, workflows);
+      if (loop === undefined) return [];
       return { node: step.name, messageId: 'shared', shown: { step: step.name, list: loop.list } };
     }),
 );
+
+/** The loop for whose items this step uses one key. */
+export function loopThatShares(step: StepCall, workflows: Workflows): ListLoop | undefined {
+  const takesKey = propertyOf(step.fn.params[0], 'key') !== undefined;
+  const loop = takesKey && isFixed(step.name) ? loopOf(step, workflows.file) : undefined;
+  return loop !== undefined && mayRepeat(step, loop.node, workflows) ? loop : undefined;
+}
 
 /** Whether several items may reach this step under one name. In an outer step of each item, it gets a name of its own. */
 function mayRepeat({ call }: StepCall, loop: Node, { steps }: Workflows): boolean {

@@ -17,13 +17,10 @@ import {
   startOf,
 } from '../nodes.ts';
 import { ruleOf } from '../rule.ts';
+import { isLogged, readsClock } from '../sources.ts';
 import type { RecordedCall, Workflows } from '../workflows.ts';
 
-/** Also those of Luxon, Day.js and Moment. With an argument, most of them parse a date instead. */
-const clock =
-  /^(?:Date|Date\.now|performance\.now|DateTime\.(?:now|utc|local)|dayjs|moment|Temporal\.Now\.\w+)$/;
 const chance = /^(?:Math\.random|(?:\w+\.)?random(?:UUID|Bytes|Int)|uuid(?:v[47]|\.v[47])?|nanoid|ulid)$/;
-const logging = /(?:^|\.)(?:console|log|logger)(?:\.|$)/;
 
 export const noUnstableValue = ruleOf(
   'The time and random values must come from a step if steps depend on them',
@@ -35,14 +32,16 @@ export const noUnstableValue = ruleOf(
   },
   (workflows) =>
     workflows.file.nodes.flatMap((node) => {
-      if (node.type !== 'CallExpression' && node.type !== 'NewExpression') return [];
-      const name = dottedNameOf(node.callee);
-      const isRandom = chance.test(name);
-      const isUnstable = isRandom || (clock.test(name) && node.arguments.length === 0);
-      if (!isUnstable || !workflows.isInHandler(node) || !matters(node, isRandom, workflows)) return [];
+      if (!isUnstableValue(node, workflows)) return [];
       return { node, messageId: workflows.stepAround(node) ? 'inner' : 'handler', shown: { value: node } };
     }),
 );
+
+export function isUnstableValue(node: Node, workflows: Workflows): boolean {
+  if (node.type !== 'CallExpression' && node.type !== 'NewExpression') return false;
+  const isRandom = chance.test(dottedNameOf(node.callee)) && !workflows.holds(node.callee, 'context.uuid');
+  return (isRandom || readsClock(node)) && workflows.isInHandler(node) && matters(node, isRandom, workflows);
+}
 
 /**
  * Follows a value through expressions and variables, to a name, a decision or a step's function. Other arguments may differ in a replay:
@@ -73,12 +72,6 @@ function matters(source: Node, isRandom: boolean, workflows: Workflows): boolean
     for (const next of derivedFrom(node, workflows.file)) places.add(next);
   }
   return false;
-}
-
-function isLogged(node: Node): boolean {
-  return ancestorsOf(node, functionAround(node)).some(
-    (each) => each.type === 'CallExpression' && logging.test(dottedNameOf(each.callee)),
-  );
 }
 
 /** Whether the node is a condition on which it depends whether one of these calls is reached. */

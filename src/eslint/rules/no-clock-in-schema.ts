@@ -1,0 +1,53 @@
+import type { Node } from 'estree';
+import { contains, dottedNameOf, is, parentOf, propertyOf } from '../nodes.ts';
+import { ruleOf } from '../rule.ts';
+import { readsClock } from '../sources.ts';
+import type { Workflows } from '../workflows.ts';
+
+export const noClockInSchema = ruleOf(
+  "A workflow's schema must not read the clock",
+  {
+    clock:
+      'This schema reads `{{clock}}`, and runs again in each replay, where it may refuse or change a value that it had accepted. Let the sender give the time, or compare with `now()` in the handler.',
+  },
+  (workflows) => {
+    const { file } = workflows;
+    // The iteration visits the additions: the constants and functions of which the schemas are made.
+    const parts = new Set(replayedSchemasOf(workflows));
+    for (const part of parts)
+      for (const name of file.variablesIn(part)) {
+        const value = file.declaredValueOf(name) ?? part;
+        // The result of a step is the same in every replay.
+        if (!workflows.calls.some(({ call }) => contains(value, call))) parts.add(value);
+      }
+    return file.nodes
+      .filter((node) => readsClock(node) || isPassedClock(node))
+      .filter((node) => [...parts].some((part) => contains(part, node)))
+      .map((node) => ({ node, messageId: 'clock', shown: { clock: node } }));
+  },
+);
+
+/** A type of `defineTask` counts only if this file shows that it has steps or waits. */
+function replayedSchemasOf(workflows: Workflows): Node[] {
+  const { file, reaches, calls } = workflows;
+  const definitions = file.calls.filter(
+    (call) =>
+      file.exportedNameOf(call.callee) === 'defineWorkflow' ||
+      reaches.some((reach) => reach.entry.definition === call && reach.calls.length > 0),
+  );
+  return [
+    ...definitions.flatMap(({ arguments: [, options] }) =>
+      ['payload', 'messages', 'result', 'answers'].flatMap(
+        (name) => propertyOf(options && file.valueOf(options), name) ?? [],
+      ),
+    ),
+    ...calls.flatMap((call) => workflows.optionOf(call, 'schema') ?? []),
+  ];
+}
+
+/** As in `.default(Date.now)`. */
+function isPassedClock(node: Node): boolean {
+  if (node.type !== 'MemberExpression' || dottedNameOf(node) !== 'Date.now') return false;
+  const parent = parentOf(node);
+  return parent?.type === 'CallExpression' && !is(parent.callee, node);
+}
