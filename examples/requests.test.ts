@@ -32,6 +32,20 @@ test('a workflow answers a request', async () => {
   await expect(late).rejects.toBeInstanceOf(TooLate);
 });
 
+test('a client reads a status without a request', async () => {
+  const packing = checkout.handle(async (_, { save, sleep }) => {
+    await save('status', { stage: 'packing' });
+    await sleep('pack', DAY);
+  });
+  const simulation = simulateFleet({ seed: 1 });
+  const { fleet } = await simulation.joinFleet({ id: 'shop', tasks: [packing] });
+  await fleet.submit(checkout, null, { name: 'order-17' });
+  await simulation.pass(1_000);
+  const { saved } = await fleet.named(checkout, 'order-17').workflow({ value: 'status' });
+  const status = saved[0]?.value;
+  expect(status).toEqual({ stage: 'packing' });
+});
+
 const machine = setup({ types: { context: {} as { last: number } }, actions: { reply } }).createMachine({
   context: { last: 0 },
   on: {

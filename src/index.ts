@@ -150,6 +150,7 @@ export { RetryLater, type RetryLaterOptions } from './runtime/agent/attempts/ret
 export type { RetryPlan } from './domain/tasks/decide-retry.ts';
 export { ChildFailed } from './values/errors/child-failed.ts';
 export { Cancelled } from './values/errors/cancelled.ts';
+export { Interrupted } from './values/errors/interrupted.ts';
 export { Unanswered } from './values/errors/unanswered.ts';
 export type { Continuation } from './sdk/steps/continuation.ts';
 export type {

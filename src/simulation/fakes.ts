@@ -3,6 +3,7 @@ import { ConclaveError } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import type { AttemptContext, Tagging } from '../runtime/agent/attempts/handler-context.ts';
+import { withoutDeferral } from '../runtime/agent/attempts/retry-later.ts';
 import type { AssignedTask } from '../runtime/agent/attempts/running-task.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { asSent } from '../values/standard-schema.ts';
@@ -13,6 +14,8 @@ import type {
   RequestFunctions,
   StableValues,
   WaitOptions,
+  StepOptions,
+  TryInfo,
 } from '../sdk/steps/steps.ts';
 import type { TaskHandle } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
@@ -25,6 +28,7 @@ import {
   fakeStepScopes,
   nowInStep,
   type Definition,
+  checkedStepOptions,
 } from '../sdk/steps/library.ts';
 
 const ID = '00000000000000000000000000';
@@ -83,15 +87,29 @@ export function contextIn(
   };
   let definition: Definition = {};
   let time = Date.now();
-  const run = (name: string, fn: () => unknown): Promise<unknown> =>
-    scopes.run(name, fn).finally(() => scopes.release());
+  const run = async (
+    name: string,
+    fn: (info: TryInfo) => unknown,
+    options?: StepOptions,
+  ): Promise<unknown> => {
+    const own = options?.signal;
+    own?.throwIfAborted();
+    const info = { key: `${ID}:${name}`, signal: own ? AbortSignal.any([signal, own]) : signal, attempt: 1 };
+    try {
+      return await scopes.run(name, () => fn(info));
+    } catch (error) {
+      own?.throwIfAborted();
+      throw options?.atMostOnce === true ? withoutDeferral(error) : error;
+    } finally {
+      scopes.release();
+    }
+  };
   const functions: Functions = {
     save: nothing,
     step: async (name, fn, options) => {
+      if (options?.atMostOnce !== undefined || options?.signal !== undefined) checkedStepOptions(options);
       const isSaved = Object.hasOwn(saved, name);
-      const result = isSaved
-        ? saved[name]
-        : await run(name, () => fn({ key: `${ID}:${name}`, signal, attempt: 1 }));
+      const result = isSaved ? saved[name] : await run(name, fn, options);
       const stored = isExact(definition) ? packedResult(result, name) : resultAsJson(result, name);
       return receivedExactly(options?.schema ?? null, stored, name);
     },

@@ -31,6 +31,7 @@ import { repairs } from './repairs.ts';
 import { schedules } from './schedules.ts';
 import { steps } from './steps.ts';
 import { exactValues } from './exact-values.ts';
+import { stepOptions } from './step-options.ts';
 import { stepDefaults } from './step-defaults.ts';
 import { strictReplay } from './strict-replay.ts';
 import { namesInUse } from './names-in-use.ts';
@@ -85,6 +86,7 @@ export const mutants: readonly Mutant[] = [
   ...strictReplay,
   ...exactValues,
   ...stepDefaults,
+  ...stepOptions,
   ...output,
   ...ai,
   ...caches,

@@ -6,7 +6,7 @@ export const stepDefaults: readonly Mutant[] = [
     rule: 'workflows, defaults of steps',
     breaks: 'an expected error gets the retries of the type',
     file: 'src/sdk/steps/kinds/step.ts',
-    find: 'isAmong(error, expected) ? own : step',
+    find: 'isExpected ? own : step',
     replace: 'step',
     tests: of('workflows/step-defaults', 'the methods of an actor take steps and errors'),
   },

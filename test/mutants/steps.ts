@@ -241,7 +241,7 @@ export const steps: readonly Mutant[] = [
     rule: 'workflows, cleanup',
     breaks: 'a step that is prevented lets the cleanup overtake a running one',
     file: 'src/sdk/steps/kinds/step.ts',
-    find: 'await journal.cancellation.givingUp(operation);\n      journal.cancellation.prevented',
+    find: 'await journal.cancellation.givingUp(operation);\n  journal.cancellation.prevented',
     replace: 'journal.cancellation.prevented',
     tests: of('workflows/interrupted-work', 'so does a step that begins just as the cancellation arrives'),
   },

@@ -9,7 +9,7 @@ import { afterAll, expect, test } from 'vitest';
 import { cachesFor } from '../support/caches.ts';
 import { seedsOf } from '../support/sample.ts';
 import { compare } from './support/compare.ts';
-import { parseFeatures, type Mode } from './support/features.ts';
+import { parseFeatures, stepOptions, type Mode } from './support/features.ts';
 import { play } from './support/on-conclave.ts';
 import { reportOf, Tally } from './support/report.ts';
 
@@ -27,6 +27,8 @@ const CLEANUP_SEEDS = [10747, 14003];
 const TIE_SEEDS = [16880, 18844];
 /** A plain timer leads to a step while a `save` waits for a new leader. */
 const SLOW_SAVE_SEEDS = [41293];
+/** They run without `stepOptions`, which would change the timing for which they were chosen. */
+const CHOSEN_SEEDS = [...RACE_SEEDS, ...CLEANUP_SEEDS, ...TIE_SEEDS, ...SLOW_SAVE_SEEDS];
 
 const { SEED, FURTHER_SEEDS, FIRST_SEED, FEATURES, REPLAY } = process.env;
 const range = (from: number, count: number) => Array.from({ length: count }, (_, i) => from + i);
@@ -34,14 +36,7 @@ const seeds = SEED
   ? [Number(SEED)]
   : FURTHER_SEEDS
     ? range(Number(FIRST_SEED ?? FIXED_SEEDS + 1), Number(FURTHER_SEEDS))
-    : [
-        ...seedsOf({ large: FIXED_SEEDS, small: 10 }),
-        ...RARE_SEEDS,
-        ...RACE_SEEDS,
-        ...CLEANUP_SEEDS,
-        ...TIE_SEEDS,
-        ...SLOW_SAVE_SEEDS,
-      ];
+    : [...seedsOf({ large: FIXED_SEEDS, small: 10 }), ...RARE_SEEDS, ...CHOSEN_SEEDS];
 const allowed = parseFeatures(FEATURES);
 const tally = new Tally();
 
@@ -56,7 +51,9 @@ const cases = seeds.flatMap((seed) => modesOf(seed).map((mode) => [seed, mode] a
 test.each(cases)('seed %i gives what plain async code can give (%s)', async (seed, mode) => {
   const hasFaults = seed % 4 !== 0;
   const caches = cachesFor(seed % 5);
-  const features = RARE_SEEDS.includes(seed) ? [] : allowed;
+  const features = RARE_SEEDS.includes(seed)
+    ? []
+    : allowed.filter((each) => !(CHOSEN_SEEDS.includes(seed) && stepOptions.includes(each)));
   const runs = await play(seed, { hasFaults, features, mode, isPadded: caches !== 'unused' });
   for (const run of runs) {
     await compare(run, hasFaults);

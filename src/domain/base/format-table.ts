@@ -149,6 +149,7 @@ export const formatTable = [
     release: '0.7.0',
     adds: {
       causalKeys: 'step keys that derive from the cause and the input of a task or call',
+      atMostOnce: 'steps that begin at most once',
       holds: 'a restored fleet that is held until it is resumed',
       boundedKeyExpiry: 'a bound on the keys that one entry renews or removes',
     },

@@ -28,6 +28,7 @@ const descriptions = {
   exactValues: 'values with marks for what JSON lacks',
   divergence: 'offers of diverged tasks, and declines them with a report of that kind',
   pipelining: 'a work message before it has answered the previous one',
+  atMostOnce: 'tasks with a step that must not begin again',
   causalKeys: 'tasks and calls whose step keys derive from a seed',
 } as const;
 

@@ -11,7 +11,7 @@ import { featuresFor, featureForValue, type AgentFeature } from '../formats/agen
 import { seedsRequire, type SeededTask } from '../step-keys/choice.ts';
 
 /** What placement reads of a task's durable state. */
-type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs' | 'large' | 'hasMarks'> &
+type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs' | 'large' | 'hasMarks' | 'hasOnceStep'> &
   Versioned['durable'] &
   SeededTask['durable'];
 
@@ -81,6 +81,7 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
   if (task.durable?.large !== undefined && !features.includes('largeValues')) features.push('largeValues');
   if (spec.options?.fromSnapshot === true) features.push('snapshotStarts');
   if (needsExactValues(task)) features.push('exactValues');
+  if (task.durable?.hasOnceStep === true) features.push('atMostOnce');
   const forSeeds = seedsRequire(task);
   if (forSeeds === 'feature') features.push('causalKeys');
   const role = runningRoleOf(spec);
@@ -112,7 +113,8 @@ export function variantOf(task: Changing): string {
   const needs = feature === null ? '' : `>${feature}${durable?.large === undefined ? '' : '>large'}`;
   const forSeeds = seedsRequire(task);
   const seeded = forSeeds === null ? needs : `${needs}>${forSeeds}`;
-  const featured = `${seeded}${needsStream(task) ? '>cold' : ''}${needsExactValues(task) ? '>exact' : ''}`;
+  const once = task.durable?.hasOnceStep === true ? '>once' : '';
+  const featured = `${seeded}${once}${needsStream(task) ? '>cold' : ''}${needsExactValues(task) ? '>exact' : ''}`;
   const announced = ranVersion(task) > FIRST_VERSION ? '!' : '';
   const versioned = version === FIRST_VERSION ? featured : `${featured}>v${version}${announced}`;
   return decliners.length === 0 ? versioned : `${versioned}>not ${decliners.join()}`;

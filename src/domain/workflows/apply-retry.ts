@@ -43,6 +43,7 @@ export function prepareRetry(
     endCall(state, durable);
   if (fresh === true || from !== undefined) delete durable.late;
   if (fresh !== true) return;
+  delete durable.hasOnceStep;
   durable.note = null;
   durable.states = [];
 }

@@ -127,6 +127,23 @@ export interface TryRecord {
   readonly error?: string;
   /** A try has begun, and has not failed. If a later attempt finds this, that try was cut off, and may have had its effect. */
   readonly isRunning?: true;
+  /** The step has `atMostOnce`. Format 7. */
+  readonly isOnce?: true;
+}
+
+/**
+ * What a record in its stored form says of a step with `atMostOnce`: that it is `running`, or is `stopped` because it has failed or has not
+ * begun after all. Null for any other record. A quote within a JSON string is escaped, so the text of an error cannot match.
+ */
+export function onceStateOf({
+  kind,
+  value,
+}: {
+  readonly kind?: string | undefined;
+  readonly value?: unknown;
+}): 'running' | 'stopped' | null {
+  if (kind !== recordKinds.try || typeof value !== 'string' || !value.includes('"isOnce":true')) return null;
+  return value.includes('"isRunning":true') ? 'running' : 'stopped';
 }
 
 export function isRunningTry(value: unknown): boolean {

@@ -92,6 +92,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   assignedUpTo: column.added(),
   repairs: column.added(),
   effectCounts: column.added(),
+  hasOnceStep: column.added(),
 });
 
 export const workflowRow: RowCodec<WorkflowState> = {

@@ -188,6 +188,13 @@ export interface StepOptions extends CancellableOptions {
   readonly errors?: ErrorClasses | undefined;
   /** A Standard Schema that parses the stored result, also on replay. A mismatch fails the try with `INVALID`. Default none. */
   readonly schema?: StandardSchema | undefined;
+  /**
+   * True: the step begins at most once, also across crashes and the task's retries. If it was cut off, it throws `Interrupted`. Any error is
+   * stored as its failure. It excludes `retries` and `retryAfter`. Default false.
+   */
+  readonly atMostOnce?: boolean | undefined;
+  /** Once it is aborted, no further try begins, and the step throws its reason. A running try is aborted, but its result counts. Default none. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The option `steps` of a type. */
@@ -245,7 +252,7 @@ export interface StepInfo {
 
 /** The argument of a step's function, as an agent passes it. */
 export interface TryInfo extends StepInfo {
-  /** Aborted at the step's time limit, when the task is cancelled, and when nobody waits for the step any more. */
+  /** Aborted at the step's time limit, by its option `signal`, when the task is cancelled, and when nobody waits for the step any more. */
   readonly signal: AbortSignal;
   /** Number of this try, from 1. It is counted across crashes. After a pause of `retryAfter`, the next try has the same number. */
   readonly attempt: number;

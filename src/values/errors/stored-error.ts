@@ -9,6 +9,7 @@ import { giveClass } from './classes.ts';
 import { prototypesFrom } from './prototypes.ts';
 import { copyOfThrown } from './copy.ts';
 import { CLASSES, KEYS, MARKS, withMarksApplied, type FieldMark } from './marks.ts';
+import { Interrupted } from './interrupted.ts';
 import { Unanswered } from './unanswered.ts';
 import type { GivenAnswer } from '../../domain/answers/answers-model.ts';
 import { PUBLIC_KEY } from '../../wire/messages/send.ts';
@@ -34,7 +35,7 @@ const builtIn: readonly ErrorClass[] = [
     AggregateError,
     DOMException,
   ],
-  ...[ConclaveError, DoNotRetry, ChildFailed, Cancelled, Unanswered],
+  ...[ConclaveError, DoNotRetry, ChildFailed, Cancelled, Unanswered, Interrupted],
 ];
 
 /** Never throws. What is not data, such as sockets and functions, is left out. */

@@ -10,7 +10,9 @@ const changes = ['add', 'remove', 'reorder', 'resize', 'add-in-race', 'remove-in
  * while `timeouts` are plain timers that take part in races.
  */
 const themes = ['cancel', 'outages', 'timers', 'timeouts', ...changes] as const;
-const features = [...additions, ...themes];
+/** `step-options.ts` adds these to a finished program. */
+export const stepOptions = ['once', 'signals'] as const;
+const features = [...additions, ...themes, ...stepOptions];
 
 export type Feature = (typeof features)[number];
 

@@ -170,9 +170,13 @@ class Attempt {
     return {
       begin: (leaf, beginning) => this.#begin(leaf, beginning, prefix),
       save: this.#context.save,
-      onEnd: ({ name }, use, text) => {
+      onEnd: ({ name, atMostOnce }, use, text) => {
         const id = `${prefix}${name}#${use}`;
         this.#log(`gets ${id}${text}`);
+        // Without faults, only a refusal ends an attempt during a step.
+        const mayBeCutOff = this.#setting.hasFaults || this.#run.refusals.length > 0;
+        if (text === '!Interrupted' && !(atMostOnce && mayBeCutOff))
+          this.#run.differ('needless interruption', id);
         const effect = this.#tries.get(id);
         if (effect === undefined || !text.startsWith('=')) return;
         effect.isStored = true;
@@ -221,7 +225,8 @@ class Attempt {
     const { hasFaults } = this.#setting;
     const attempt = (info: TryInfo) => this.#try(step, beginning, prefix, info);
     const options = {
-      retries: step.retries,
+      ...(step.atMostOnce === true ? { atMostOnce: true } : { retries: step.retries }),
+      signal: step.onAbort && beginning.signal,
       backoff: { firstMs: hasFaults ? 2_000 : 1 },
       cancellable: !step.isCleanup,
       errors: step.errorClass === 'listed' ? [Declined] : undefined,
@@ -249,7 +254,12 @@ class Attempt {
     }
   }
 
-  async #try(step: Step, { use, state, facts }: Beginning, prefix: string, info: TryInfo): Promise<string> {
+  async #try(
+    step: Step,
+    { use, state, facts, signal }: Beginning,
+    prefix: string,
+    info: TryInfo,
+  ): Promise<string> {
     const run = this.#run;
     if (!this.#isAlive()) await this.#pause(0);
     this.#checkKey(prefix + step.name, info.key);
@@ -259,6 +269,9 @@ class Attempt {
       throw new Outage('503');
     }
     const id = `${prefix}${step.name}#${use}`;
+    if (step.atMostOnce === true && run.effects.some(({ text }) => text.startsWith(`${id}.`)))
+      run.differ('begun twice', id);
+    if (step.onAbort !== undefined && signal.aborted) run.differ('try after abort', id);
     const isFailing = fails(step, use, info.attempt);
     const effect = {
       text: `${id}.${info.attempt} ${state}`,
@@ -274,7 +287,9 @@ class Attempt {
       await Promise.allSettled([inner.result]);
       if (!isFailing || step.failsEarly !== true) await inner.allBranches();
     }
-    await this.#pause(step.ms);
+    await (step.onAbort === 'throws' ? this.#pauseUntilAbort(step.ms, signal, info) : this.#pause(step.ms));
+    if (step.onAbort !== undefined && signal.aborted && !info.signal.aborted)
+      run.differ('try not aborted', id);
     this.#hasStepSeenCancellation ||= info.signal.aborted && nameOf(info.signal.reason) === 'Cancelled';
     if (isFailing) throw errorOf(step);
     return state;
@@ -289,7 +304,7 @@ class Attempt {
       const explains = (effect: Effect) =>
         effect.text.startsWith(`${id}.`) &&
         text === (effect.fails ? `!${nameOf(errorOf(leaf as Step))}` : `="${effect.text.split(' ')[1]}"`);
-      if (!this.#run.effects.some(explains))
+      if (text !== '!Interrupted' && !this.#run.effects.some(explains))
         this.#run.differ('impossible inner end', `no try gave ${id}${text}`);
     };
     return new Interpreter(body, { ...host, onEnd, outer, sharesState: false, isChanged: false });
@@ -306,6 +321,17 @@ class Attempt {
   async #pause(ms: number): Promise<void> {
     if (ms > 0) await this.#setting.simulation.sleep(ms);
     if (!this.#isAlive()) await new Promise(() => undefined);
+  }
+
+  /** It throws an error of its own, as some clients do. Like the other steps, it ignores a cancellation. */
+  #pauseUntilAbort(ms: number, signal: AbortSignal, info: TryInfo): Promise<void> {
+    return new Promise((resolve, reject) => {
+      info.signal.addEventListener(
+        'abort',
+        () => signal.aborted && reject(new Error('the socket was closed')),
+      );
+      void this.#pause(ms).then(resolve);
+    });
   }
 
   #log(text: string): void {

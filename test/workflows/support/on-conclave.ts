@@ -9,6 +9,7 @@ import { flowTypeOf, handlersOf, type Setting } from './handlers.ts';
 import { watchLedger } from './ledger-watch.ts';
 import type { Program } from './programs.ts';
 import { Run } from './run.ts';
+import { withStepOptions } from './step-options.ts';
 
 const PROGRAMS = 4;
 const AGENTS = ['ada', 'bob'];
@@ -36,6 +37,7 @@ export async function play(seed: number, { hasFaults, isPadded, features, mode }
   const { world } = simulation;
   const [random, forFeatures] = [world.random('programs'), world.random('features')];
   const unitMs = hasFaults ? UNIT_MS.faulty : UNIT_MS.calm;
+  const forOptions = world.random('step options');
   const generated = Array.from({ length: PROGRAMS }, () =>
     new ProgramGenerator({
       random,
@@ -43,7 +45,7 @@ export async function play(seed: number, { hasFaults, isPadded, features, mode }
       mayCancel: hasFaults,
       features: chooseFeatures(forFeatures, features),
     }).program(),
-  );
+  ).map((program) => withStepOptions(program, forOptions, features));
   const programs = mode === 'workflow' ? withDefaultRetries(generated) : generated;
   const runs = programs.flatMap(withSuccessor).map((program) => new Run(program, mode, () => world.now));
   const setting = { simulation, runs, hasFaults, isPadded };

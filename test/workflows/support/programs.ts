@@ -17,6 +17,9 @@ export interface Step {
   readonly body?: Node;
   /** A failing try throws without awaiting the inner steps that have lost a race. */
   readonly failsEarly?: boolean;
+  readonly atMostOnce?: boolean;
+  /** It gets the signal of its `select`. A running try either throws at the abort, or goes on. */
+  readonly onAbort?: 'throws' | 'ignores';
 }
 
 export interface Call {

@@ -87,7 +87,7 @@ export async function reference(
         leaf,
         turn,
         effects: own,
-        signal: ['sleep', 'call', 'receive'].includes(leaf.kind) ? signal : undefined,
+        signal: ['sleep', 'call', 'receive'].includes(leaf.kind) || 'onAbort' in leaf ? signal : undefined,
         phase: cancellation.begin(leaf, facts),
         endings,
         settle,
@@ -114,7 +114,16 @@ export async function reference(
         : cancellation.mustThrow(each)
           ? []
           : each.endings();
-    return [...own, ...cancelled].map((ending) => ({ id, each, ending, text: `${id}${textOf(ending)}` }));
+    const step = each.leaf.kind === 'step' ? each.leaf : undefined;
+    // The result of a try that was running at the abort counts, and so does a failure that had come before it.
+    const despiteAbort = step !== undefined && each.signal?.aborted === true ? each.endings() : [];
+    const interrupted = step?.atMostOnce === true ? [{ error: named('Interrupted'), at: Infinity }] : [];
+    return [...own, ...despiteAbort, ...cancelled, ...interrupted].map((ending) => ({
+      id,
+      each,
+      ending,
+      text: `${id}${textOf(ending)}`,
+    }));
   };
   let outcome: { readonly value: unknown; readonly ends: readonly string[] } | undefined;
   result.then(
@@ -139,14 +148,19 @@ export async function reference(
     // Work that takes no time may have ended before the program withdraws a wait, or begins one for an old message.
     const mayBeFirst = (other: Open): boolean => ending.at === -Infinity || other.turn < each.turn;
     if (choices.some((other) => other.ending.at === now && mayBeFirst(other.each))) closestMs = 0;
+    // When such a step ends depends on whether the abort finds it in a try.
+    if (ending.at === -Infinity && each.leaf.kind === 'step' && each.leaf.onAbort === 'ignores')
+      closestMs = 0;
     turn += 1;
     now = Math.max(now, ending.at);
     open.delete(id);
-    const interruption = 'error' in ending && ['Cancelled', 'AbortError'].includes(ending.error.name);
+    const interruption =
+      'error' in ending && ['Cancelled', 'AbortError', 'Interrupted'].includes(ending.error.name);
     cancellation.end(each, textOf(ending));
-    // A step that throws `Cancelled` has not run. A child that is cut short may have begun.
+    // A step that throws `Cancelled` has not run. A child, or a step that is cut short otherwise, may have begun.
     if (!interruption) for (const effect of each.effects) effects.add(effect);
-    else if (each.leaf.kind === 'call') for (const effect of each.effects) possibleEffects.add(effect);
+    else if (each.leaf.kind === 'call' || ending.error.name !== 'Cancelled')
+      for (const effect of each.effects) possibleEffects.add(effect);
     if (each.leaf.kind === 'receive' && 'value' in ending && ending.value !== null)
       unread.splice(
         unread.findIndex(({ n }) => n === ending.value),

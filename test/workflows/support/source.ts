@@ -90,6 +90,8 @@ function stepOf(step: Step): string {
   );
   const options = joined(
     retries > 0 && `retries: ${retries}`,
+    step.atMostOnce === true && 'atMostOnce: true',
+    step.onAbort !== undefined && `signal /* a try ${step.onAbort} */`,
     step.isCleanup && 'cancellable: false',
     step.errorClass === 'listed' && 'errors: [Declined]',
   );

@@ -36,10 +36,21 @@ export class RetryLater extends Error {
   }
 }
 
+/** A field, so that a stored copy of the error has it too. */
+const STEP_FAILURE = 'isStepFailure';
+
+/** The error of a step that cannot run again. A `RetryLater` becomes a copy that defers nothing, wherever it is thrown. */
+export function withoutDeferral(thrown: unknown): unknown {
+  const deferral = deferralOf(thrown);
+  if (deferral === null) return thrown;
+  const { message, stack } = thrown as RetryLater;
+  return Object.assign(new RetryLater({ ...deferral, message }), thrown, { stack, [STEP_FAILURE]: true });
+}
+
 /** What a handler asked for by throwing this value, or null if it is not a `RetryLater`. */
 export function deferralOf(thrown: unknown): Deferral | null {
   try {
-    if (!(thrown instanceof RetryLater)) return null;
+    if (!(thrown instanceof RetryLater) || STEP_FAILURE in thrown) return null;
     const { afterMs, pause } = thrown;
     return pause === undefined ? { afterMs } : { afterMs, pause };
   } catch {

@@ -5,6 +5,7 @@
  */
 import { ConclaveError, errorKinds, errorOf, type Problem } from '../../../domain/base/errors.ts';
 import type { ReportedOutput } from '../../../domain/output/record-output.ts';
+import { onceStateOf } from '../../../domain/workflows/step-kinds.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import { changesBytesOf } from '../reports/stored-changes.ts';
 import { RetryLater } from '../attempts/retry-later.ts';
@@ -35,7 +36,7 @@ export interface CommitQueueOptions {
   ) => void;
   /** Runs `again` after a pause. */
   readonly retry: (again: () => void) => void;
-  readonly shortage: Shortage;
+  readonly shortage: Pick<Shortage, 'isOngoing' | 'postpone'>;
   readonly bytesMax: number;
   /** The values that the task had at its assignment, by name. */
   readonly saved: ReadonlyMap<string, unknown>;
@@ -153,7 +154,7 @@ export class CommitQueue {
   #postpone(commits: readonly Commit[], error: Error): void {
     for (const { changes, output, isBarrier, reject } of commits) {
       if (isBarrier || hasResult(changes)) {
-        this.#unstored.push({ changes, output });
+        this.#unstored.push({ changes: withoutBeginnings(changes), output });
         this.#postponedBy = error;
       }
       reject(error);
@@ -193,8 +194,15 @@ export class CommitQueue {
   }
 }
 
+/** The failure of a step with `atMostOnce` counts, since no later attempt could produce it again. */
 function hasResult({ values = [] }: Changes): boolean {
-  return values.some(({ kind }) => kind === 'step');
+  return values.some((each) => each.kind === 'step' || onceStateOf(each) === 'stopped');
+}
+
+/** A step with `atMostOnce` does not run if its beginning is refused. Stored later, that record would make it look cut off. */
+function withoutBeginnings(changes: Changes): Changes {
+  const values = changes.values?.filter((each) => onceStateOf(each) !== 'running');
+  return values === undefined ? changes : { ...changes, values };
 }
 
 function retryLaterFor({ code, message }: Problem, afterMs: number): RetryLater {

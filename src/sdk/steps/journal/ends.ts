@@ -23,6 +23,23 @@ export function failedEnd(error: unknown, tries = 1): End {
   return { outcome: { error }, record, bytes: ERROR_BYTES, stored: 'ifHandled' };
 }
 
+/** The end of a step that its option `signal` has stopped. */
+export function abortedEnd({ reason }: AbortSignal, tries = 1): End {
+  const value: FailureRecord = { error: storedError(reason), isAborted: true };
+  const record = { value, isFailure: true, ...(tries > 1 && { tries }) } as const;
+  return { outcome: { error: reason }, record, bytes: ERROR_BYTES, stored: 'ifHandled' };
+}
+
+/** Call in the turn of a recorded end. A replay has aborted the signal by then, so the step throws the reason itself, and no copy. */
+export function withCurrentReason(
+  outcome: StepOutcome,
+  saved: SavedValue,
+  { abortedSignal }: Operation,
+): StepOutcome {
+  if (abortedSignal === null || saved.kind !== recordKinds.failure) return outcome;
+  return (saved.value as FailureRecord).isAborted === true ? { error: abortedSignal.reason } : outcome;
+}
+
 /** A failure that the cancellation caused tells the handler of it, so it is stored whatever the handler does. */
 export function asCancelled(end: End): End {
   const { outcome, record } = end;
@@ -33,7 +50,8 @@ export function asCancelled(end: End): End {
 }
 
 /** The end of an operation that its signal or the cancellation cuts short. It gives up its children. */
-export function interruptedEnd({ kind, wait }: Operation, error: unknown): End {
+export function interruptedEnd({ kind, wait, abortedSignal }: Operation, error: unknown): End {
+  if (abortedSignal !== null && abortedSignal.reason === error) return asCancelled(abortedEnd(abortedSignal));
   if (!isWait(kind)) return asCancelled(failedEnd(error));
   const cancel = wait?.keys?.() ?? [];
   const mark = error instanceof Cancelled ? 'cancelled' : 'withdrawn';

@@ -4,10 +4,11 @@
  * its way out of the handler. So that work is held until the end of the turn, and if the handler has thrown by then, it never runs.
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { recordKinds, failureName } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
 import { guardMethods, watchConstructor } from '../../../values/errors/classes.ts';
+import { DoNotRetry } from '../../../values/errors/do-not-retry.ts';
 import { chainOf } from '../../../values/errors/error-chain.ts';
 import { IDENTITY } from '../../../values/errors/losses.ts';
 import type { StepNames } from './names.ts';
@@ -25,6 +26,13 @@ export interface FailureRecord {
   readonly next?: string;
   /** The step inside which it failed. */
   readonly outer?: string;
+  /** The error is the reason of the step's `signal`. */
+  readonly isAborted?: true;
+}
+
+/** The part that has the `next` of a failure which was stored before the handler got it. */
+export function reactionName({ name, use }: Operation): string {
+  return `${failureName(name, use)} (next)`;
 }
 
 interface Reaction {
@@ -39,6 +47,8 @@ interface Unstored {
   readonly error: unknown;
   /** Returns whether it did. Null for bad input, which every attempt finds again. */
   readonly store: ((next: Operation | null) => boolean) | null;
+  /** Only the handler's reaction is left to store. */
+  readonly isStored?: true;
   /** The first operation that its scope began after awaiting it. */
   next?: Operation;
 }
@@ -73,6 +83,27 @@ export class Failures {
   add(failure: Unstored): void {
     this.own(failure.error);
     this.#unstored.add(failure);
+    // Like a withdrawn wait, a step that the handler has stopped need not be awaited.
+    const { operation, error } = failure;
+    if (operation.abortedSignal !== null && operation.abortedSignal.reason === error)
+      operation.isObserved = true;
+  }
+
+  /** Like `add`, for a step with `atMostOnce`, whose failure is stored already. It must be awaited too, and holds a limiter's next job. */
+  addStored(operation: Operation, error: unknown, onHandled?: (next: Operation | null) => void): void {
+    const store = (next: Operation | null): boolean => {
+      onHandled?.(next);
+      return true;
+    };
+    this.#stored.set(error, operation.name);
+    this.add({ operation, error, store, isStored: true });
+  }
+
+  /** Call when this error ends the attempt. The next attempt runs the steps again whose failures are not stored. */
+  warnOfRetry(thrown: unknown): void {
+    if (this.#unstored.size === 0 || thrown instanceof DoNotRetry || this.#attempt.cancellation !== null)
+      return;
+    for (const { operation } of this.#unstored) operation.warnOfRepeat?.('any retry of the task');
   }
 
   /** Call before the code gets a recorded error. `isReplaying`: its scope has records of its own. */
@@ -80,6 +111,8 @@ export class Failures {
     const { name } = operation;
     this.hasReplayed = true;
     this.#stored.set(error, name);
+    if (operation.behaviour.atMostOnce === true && saved.journal?.mark === undefined)
+      this.addStored(operation, error);
     if (saved.kind !== recordKinds.failure || !isReplaying) return;
     guardMethods(error, (saved.value as FailureRecord).methods ?? [], (method, remedy) => {
       const refusal = new ConclaveError(
@@ -94,13 +127,16 @@ export class Failures {
   }
 
   /** What the first run began after this stored failure, and whether the replay has begun it too. */
-  reactionTo({ scope }: Operation, saved: SavedValue): Reaction {
+  reactionTo(operation: Operation, saved: SavedValue): Reaction {
     const { version, startVersion, isLowered } = this.#attempt;
-    const [, use, next] = /^(\d+):(.*)$/s.exec((saved.value as FailureRecord).next ?? '') ?? [];
+    const id =
+      (saved.value as FailureRecord).next ??
+      (this.#attempt.saved.get(reactionName(operation))?.value as string | undefined);
+    const [, use, next] = /^(\d+):(.*)$/s.exec(id ?? '') ?? [];
     return {
       next,
       hasBegunNext: () => next === undefined || this.#names.usesOf(next) >= Number(use),
-      isSameCode: version === startVersion && !isLowered && scope === null,
+      isSameCode: version === startVersion && !isLowered && operation.scope === null,
     };
   }
 
@@ -155,8 +191,9 @@ export class Failures {
 
   /** The first step of this scope that has failed without a record. */
   oldestUnstored(scope: StepTry | null): string | undefined {
-    for (const { operation, store } of this.#unstored)
-      if (operation.scope === scope && operation.kind === 'step' && store !== null) return operation.name;
+    for (const { operation, store, isStored } of this.#unstored)
+      if (operation.scope === scope && operation.kind === 'step' && store !== null && isStored !== true)
+        return operation.name;
     return undefined;
   }
 

@@ -309,13 +309,19 @@ export class Journal implements JournalParts {
       (behaviour.needsOrder === undefined ? null : recorder.require(`${behaviour.needsOrder} ${name}`));
     if (problem !== null) return problem;
     if (behaviour.signal !== undefined) {
-      this.#signals ??= new WaitSignals((each) => sequencer.withdrawIfAborted(each));
-      operation.release = this.#signals.listen(behaviour.signal, operation);
+      this.#signals ??= new WaitSignals((each) => this.#aborted(each));
+      operation.stopListening = this.#signals.listen(behaviour.signal, operation);
     }
     if (scope === null && !isWait(kind)) this.lifecycle.releaseSaves();
     sequencer.run(operation);
     if (operation.state === 'held') behaviour.readAhead?.();
     return null;
+  }
+
+  #aborted(operation: Operation): void {
+    const { abortedSignal, running, scope } = operation;
+    if (abortedSignal !== null && running?.state === 'running') running.abort(abortedSignal.reason);
+    this.scopes.sequencerOf(scope).withdrawIfAborted(operation);
   }
 
   #cancelRunning(): void {

@@ -233,13 +233,14 @@ export class Lifecycle implements Supervisor, ScopeListener {
     // A retry then runs that step again, instead of leaving the compensation undone.
     const failed = failures.unawaited();
     if (failed !== undefined && this.postponed.unawaited.includes(failed.operation)) {
-      void attempt.fail(failed.error, { step: failed.operation.name });
+      this.#failFor(failed);
       return;
     }
     const { step, isStored = false } = failures.blame(thrown) ?? {};
     // The failure's record may still be in the outbox. So may the end of a compensation, which no later attempt will come to store. But a
     // message of which nothing has come stays unread.
     if (isStored) void (this.#lastMessage === undefined ? outbox.flush() : outbox.beforeEffect());
+    else failures.warnOfRetry(thrown);
     const isStuck = failures.hasReplayed && !this.hasRunStep && deferralOf(thrown) !== null;
     const blame = given({ step, message: this.#lastMessage, isStored: isStored || undefined } as const);
     void attempt.fail(isStuck ? stuck(thrown) : thrown, blame);
@@ -263,9 +264,10 @@ export class Lifecycle implements Supervisor, ScopeListener {
     this.scopes.stop();
     this.#parts.work.onOver?.();
     this.#parts.late.stop();
-    for (const { running, release } of this.#parts.work.operations) {
+    for (const { running, release, stopListening } of this.#parts.work.operations) {
       running?.abandon(reason);
       release?.();
+      stopListening?.();
     }
   }
 
@@ -355,13 +357,20 @@ export class Lifecycle implements Supervisor, ScopeListener {
 
   /** Stores the failures that the handler has awaited. One that it has not fails the attempt. Returns whether the attempt goes on. */
   #settleFailures(): boolean {
-    const { attempt, failures } = this.#parts;
+    const { failures } = this.#parts;
     if (this.#isAbandoned) return this.#phase === 'finishing';
     const unawaited = failures.unawaited();
     if (unawaited === undefined) return failures.storeHandled(null);
-    if (!this.abandonFor(unawaited.error))
-      void attempt.fail(unawaited.error, { step: unawaited.operation.name });
+    if (!this.abandonFor(unawaited.error)) this.#failFor(unawaited);
     return false;
+  }
+
+  /** Fails the attempt for a failure that nobody has awaited. */
+  #failFor({ operation, error }: { readonly operation: Operation; readonly error: unknown }): void {
+    const { attempt, failures } = this.#parts;
+    const isStored = operation.behaviour.atMostOnce === true && failures.blame(error)?.isStored === true;
+    if (!isStored) failures.warnOfRetry(error);
+    void attempt.fail(error, { step: operation.name, ...(isStored && { isStored }) });
   }
 
   /** A handler may prepare a continuation and then return something else, but then it does not await it. */

@@ -21,6 +21,8 @@ import type { StepRecords } from './records.ts';
 const STEP_NAME_LENGTH_MAX = 200;
 /** Optional records are written only up to this share of a task's saved values, so that they take little from a long workflow. */
 const SPARE_SHARE = 0.1;
+/** A task warns when it reaches this share of its saved values. */
+const WARNING_SHARE = 0.8;
 
 /** An error that fails the task, since a retry would make the same mistake. */
 export function misuse(message: string, code: ErrorCode = 'INVALID', cause?: unknown): DoNotRetry {
@@ -178,6 +180,11 @@ export class StepNames {
     if (this.#saved.has(record) || this.#added.has(record)) return true;
     if (this.#count >= this.#countMax) return false;
     this.#added.add(record);
+    if (this.#count === Math.ceil(this.#countMax * WARNING_SHARE))
+      this.#attempt.warn(
+        `the task has ${this.#count} saved values, and fails at its limit: ${tooManyValuesText(this.#bounds)}; if requests poll its status, publish that with save instead`,
+        { isAboutReplay: true },
+      );
     return true;
   }
 

@@ -1,11 +1,11 @@
 /** The ends that a scope's operations reach in this attempt, on their way to the handler: finished, then ordered, then stored. */
-import { failureName } from '../../../domain/workflows/step-kinds.ts';
+import { failureName, recordKinds, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { toJsonText } from '../../../wire/encoding/json-text.ts';
-import type { FailureRecord, Failures } from './failures.ts';
+import { reactionName, type FailureRecord, type Failures } from './failures.ts';
 import type { StepNames } from './names.ts';
 import type { OpenWaits } from './open-waits.ts';
 import type { OpenWork } from './open-work.ts';
-import type { End, Operation } from './operation.ts';
+import type { End, EndRecord, Operation, Value } from './operation.ts';
 import type { PendingChanges } from './pending-changes.ts';
 import type { Place, Recorder } from './recorder.ts';
 import { LISTED_STEPS_MAX } from './step-digests.ts';
@@ -90,7 +90,7 @@ export class NewEnds {
     const { work, recorder, outbox, failures } = this.#parts;
     const isResult = end.stored === 'first';
     this.#steps.delete(operation);
-    operation.hasRecordedEnd = isResult;
+    operation.hasRecordedEnd = isResult && end.record?.isFailure !== true;
     const ordered = {
       operation,
       end,
@@ -106,7 +106,8 @@ export class NewEnds {
     // The handler may have withdrawn the wait because of a failure, which a replay must then meet too.
     if (end.record?.mark === 'withdrawn') failures.storeHandled(null);
     for (const key of end.changes?.cancel ?? []) waits?.mailbox.open.delete(key);
-    if (end.stored !== 'ifHandled') this.#record(ordered, end);
+    if (isResult && end.record?.isFailure === true) this.#recordOnlyTry(ordered, end.record);
+    else if (end.stored !== 'ifHandled') this.#record(ordered, end);
     waits?.recordBeginnings();
     if (isResult)
       void outbox.flush(operation.name).then(() => {
@@ -119,6 +120,10 @@ export class NewEnds {
   take(ordered: OrderedEnd): void {
     const { operation, end } = ordered;
     this.#ordered.shift();
+    if (end.stored === 'first' && end.record?.isFailure === true && 'error' in end.outcome)
+      this.#parts.failures.addStored(operation, end.outcome.error, (next) =>
+        this.#noteReaction(ordered, next),
+      );
     if (end.stored !== 'ifHandled' || 'value' in end.outcome) return;
     const store = (next: Operation | null): boolean => this.#storeFailure(ordered, next);
     this.#parts.failures.add({ operation, error: end.outcome.error, store });
@@ -172,7 +177,7 @@ export class NewEnds {
     return listed.map(({ name }) => name);
   }
 
-  #record(ordered: OrderedEnd, { record, changes, bytes, stored, writer }: End): void {
+  #record(ordered: OrderedEnd, { record, changes, bytes, stored, writer }: End, ...more: Value[]): void {
     const { work, recorder, outbox } = this.#parts;
     const { operation } = ordered;
     if (record === null) return;
@@ -180,7 +185,7 @@ export class NewEnds {
       stored === 'first' ||
       (stored === 'lazily' && work.operations.size <= 1 && operation.behaviour.signal === undefined) ||
       (!recorder.isOrdered && record.isFailure !== true);
-    const values = [recorder.ended(operation, record, ordered)];
+    const values = [recorder.ended(operation, record, ordered), ...more];
     ordered.lacksEntry = values[0]?.journal === undefined;
     outbox.add(
       changes === undefined ? { values } : { values, ...changes },
@@ -188,6 +193,36 @@ export class NewEnds {
       bytes,
     );
     if (writer !== undefined) outbox.keepOutputOf(writer);
+  }
+
+  /**
+   * Records the failure of a step with `atMostOnce`. The same write retracts its beginning, so that a repair which forgets only the failure
+   * runs the step again.
+   */
+  #recordOnlyTry(ordered: OrderedEnd, record: EndRecord): void {
+    const { recorder, failures } = this.#parts;
+    const { operation, end } = ordered;
+    const { name, scope, tryRecord, saved } = operation;
+    const value: FailureRecord = {
+      ...(record.value as FailureRecord),
+      ...(scope !== null && { outer: scope.step }),
+    };
+    const { use, generation } = (tryRecord ?? saved?.value ?? {}) as TryRecord;
+    const retracted = recorder.open(operation, { use, generation, isOnce: true } satisfies TryRecord);
+    // As with a withdrawn wait, a replay must meet the failure because of which the handler has aborted the signal.
+    if (value.isAborted === true) failures.storeHandled(scope);
+    failures.stored(name, value);
+    this.#record(ordered, { ...end, record: { ...record, value } }, retracted);
+  }
+
+  #noteReaction({ operation, order }: OrderedEnd, next: Operation | null): void {
+    const { names, outbox } = this.#parts;
+    const name = reactionName(operation);
+    if (next === null || !names.reserveSpare(name)) return;
+    outbox.add(
+      { values: [{ name, kind: recordKinds.part, value: next.id, journal: { after: order } }] },
+      'lazily',
+    );
   }
 
   /** Returns whether a replay will throw the failure from its record. */

@@ -32,6 +32,7 @@ export class OpenWork {
     if (this.operations.delete(operation)) this.waits -= Number(isWait(operation.kind));
     this.executing.delete(operation);
     operation.release?.();
+    operation.stopListening?.();
   }
 
   /** Ends the attempt where no `catch` sees it. `caller` is the step or wait that is left waiting for ever. */

@@ -95,6 +95,9 @@ export interface Behaviour {
   readonly errors?: readonly ErrorClass[] | undefined;
   /** Withdraws a wait, or ends a step in the pause between two tries. */
   readonly signal?: AbortSignal | undefined;
+  /** `signal` is the option of a step, and so also aborts a running try. One that a library has added does not. */
+  readonly abortsTries?: boolean;
+  readonly atMostOnce?: boolean | undefined;
   /**
    * A wait that a library keeps open beside the handler's own code, which must run as it would without it. It never suspends the task by
    * itself, and has a record only if its message comes. When it is withdrawn, it stays unsettled.
@@ -153,8 +156,12 @@ export class Operation implements PromiseUse {
   wait: OpenWait | null = null;
   /** The latest call of a step's function. */
   running: StepTry | null = null;
-  /** Removes its listener or timer. */
+  /** Stops its timer. */
   release: (() => void) | undefined;
+  /** Removes the listener from its signal. */
+  stopListening: (() => void) | undefined;
+  /** Of a step whose try has failed: warns that it runs again, if its author is unlikely to expect that. */
+  warnOfRepeat: ((by: string) => void) | undefined;
   /** The latest record of a step's tries that this attempt has written. */
   tryRecord: TryRecord | undefined;
   /** This attempt has recorded its beginning. */
@@ -185,6 +192,12 @@ export class Operation implements PromiseUse {
 
   get isOpen(): boolean {
     return this.state !== 'settled' && this.state !== 'dropped';
+  }
+
+  /** The option `signal` of a step, once that is aborted. */
+  get abortedSignal(): AbortSignal | null {
+    const { signal, abortsTries } = this.behaviour;
+    return abortsTries === true && signal?.aborted === true ? signal : null;
   }
 
   ignores(reason: unknown): boolean {

@@ -1,5 +1,10 @@
 /** Finds the records of a task's steps and waits: those of earlier attempts, and those that inner steps have written in this one. */
-import { failureName, isStepKind, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import {
+  failureName,
+  isStepKind,
+  recordKinds,
+  type TryRecord,
+} from '../../../domain/workflows/step-kinds.ts';
 import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
@@ -82,8 +87,10 @@ export class StepRecords {
 
   /** The use of the name that this record of tries belongs to, or null if that has ended. */
   openUseOf(name: string, tries: SavedValue): number | null {
-    const { use = 0, generation } = tries.value as { readonly use?: number; readonly generation?: number };
-    return generation === this.#attempt.generation && this.nameOf({ name, use }) === name ? use : null;
+    const { use = 0, generation, isOnce, isRunning } = tries.value as Partial<TryRecord>;
+    // A repair of another step must not let a step with `atMostOnce` begin again.
+    const isValid = generation === this.#attempt.generation || (isOnce === true && isRunning === true);
+    return isValid && this.nameOf({ name, use }) === name ? use : null;
   }
 
   addInner(record: Value): void {

@@ -10,7 +10,7 @@ import { notBegun } from './cancellation.ts';
 import { LateWork } from './catch-up.ts';
 import { Deadline } from './deadline.ts';
 import { newTimeOf, recordedTimeOf } from './end-times.ts';
-import { interruptedEnd, replayedOutcome } from './ends.ts';
+import { interruptedEnd, replayedOutcome, withCurrentReason } from './ends.ts';
 import { NewEnds, type OrderedEnd } from './new-ends.ts';
 import { OpenWaits, type DueWait } from './open-waits.ts';
 import {
@@ -177,9 +177,11 @@ export class ScopeSequencer {
     this.#lateWork.begun(operation);
     this.#ends.begun(operation);
     // A wait that has begun only goes on waiting. Added work lets the replay go first, which may raise a doubt.
+    // So does a step with a signal, which the handler may abort after one of the recorded ends.
     const mustWait =
       (saved === undefined || kind === 'step') &&
       (operation.isAdded ||
+        (operation.behaviour.abortsTries === true && this.replay !== null) ||
         this.#held.length > 0 ||
         this.#isHeld(operation) ||
         this.#parts.failures.isUndecided(this.#scope));
@@ -452,7 +454,8 @@ export class ScopeSequencer {
     work.onProgress?.();
   }
 
-  #deliverRecorded(operation: Operation, saved: SavedValue, outcome: StepOutcome, order: number): void {
+  #deliverRecorded(operation: Operation, saved: SavedValue, recorded: StepOutcome, order: number): void {
+    const outcome = withCurrentReason(recorded, saved, operation);
     const { kind, journal: record } = saved;
     if (!operation.isOpen) {
       this.schedule();

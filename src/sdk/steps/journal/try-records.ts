@@ -52,7 +52,8 @@ function addRecord(
   more: Partial<TryRecord>,
   failed?: StepTry,
 ): void {
-  const value: TryRecord = { use: operation.use, generation: attempt.generation, ...more };
+  const once = operation.behaviour.atMostOnce === true && ({ isOnce: true } as const);
+  const value: TryRecord = { use: operation.use, generation: attempt.generation, ...more, ...once };
   const entry =
     more.error !== undefined && attempt.reachableFormat >= formatFor.failedTries
       ? { tries, errors: [{ at: attempt.now(), message: more.error, ...failed?.try }] }

@@ -37,10 +37,22 @@ export function checkedOptions<Options extends object>(
   return options;
 }
 
-const stepChecks = { ...defaultChecks, errors: classesCheck, schema: schemaCheck, cancellable: flagCheck };
+const stepChecks = {
+  ...defaultChecks,
+  errors: classesCheck,
+  schema: schemaCheck,
+  ...waitChecks,
+  atMostOnce: flagCheck,
+};
 
 export function checkedStepOptions(options: StepOptions): StepOptions {
-  return checkedOptions(options, stepChecks, '{ retries: 3 }');
+  const { atMostOnce } = checkedOptions(options, stepChecks, '{ retries: 3 }');
+  if (atMostOnce === true && (options.retries ?? options.retryAfter) !== undefined)
+    throw invalidField(
+      options.retries === undefined ? 'retryAfter' : 'retries',
+      'must not be given with atMostOnce, which allows one try',
+    );
+  return options;
 }
 
 /** A time that has passed means no wait, so that `deadline - now` needs no check. */

@@ -1,27 +1,31 @@
 /** `step`: runs a function until it succeeds or has no tries left, and saves its result. */
 import { ConclaveError, invalidField } from '../../../domain/base/errors.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
 import { TRY_ERROR_LENGTH_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { defaultSettings } from '../../../domain/settings/settings.ts';
 import { backoffMs } from '../../../lib/backoff.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { duration } from '../../../lib/duration.ts';
 import { DoNotRetry } from '../../../values/errors/do-not-retry.ts';
+import { Interrupted } from '../../../values/errors/interrupted.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
+import { deferralOf, withoutDeferral } from '../../../runtime/agent/attempts/retry-later.ts';
 import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
 import { unstorable } from '../journal/lifecycle.ts';
-import { asCancelled, failedEnd, interruptedEnd } from '../journal/ends.ts';
+import { asCancelled, failedEnd, interruptedEnd, abortedEnd } from '../journal/ends.ts';
 import { misuse } from '../journal/names.ts';
 import { isCancellation } from '../../../values/errors/cancelled.ts';
 import type { Journal } from '../journal/journal.ts';
 import { forever, type End, type Operation, type StepOutcome, type StepTry } from '../journal/operation.ts';
 import { checkedStepOptions, waitMs } from './options.ts';
 import { replayedThrough } from './schemas.ts';
+import { hasNoRetries, noteRepeat, surpriseOf } from './step-repeats.ts';
+import { hasUsedOnlyTry, retractBeginning, storedFirst } from './step-once.ts';
 import { StepScope } from '../journal/step-scope.ts';
 import { announceTry, recordPause, retractTry } from '../journal/try-records.ts';
 import { isLibraryStep, mergedDefaults } from '../../options/step-defaults.ts';
 import type { ErrorClass, StepOptions, TryInfo } from '../steps.ts';
-import type { TryRecord } from '../../../domain/workflows/step-kinds.ts';
+import { isRunningTry, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { warnOfUnstableDefaults } from '../warnings/schema-effects.ts';
 import { warningOfAbortedRepeat, warningOfEarlierTry } from '../warnings/hidden-effects.ts';
@@ -52,8 +56,6 @@ export function step(
     const options = given === undefined ? {} : checkedStepOptions(given);
     const errors = journal.classesFor(options.errors);
     const described = Object.assign({ journal, taskId, fn }, options, { errors });
-    const { steps } = journal.definition;
-    const { retries = steps?.retries ?? 0, retryAfter = steps?.retryAfter } = options;
     // An actor has no `cleanupMs` to give.
     const { cleanupMs, keyPrefix } = journal.definition;
     if (options.cancellable === false && (cleanupMs ?? keyPrefix) === undefined)
@@ -61,11 +63,23 @@ export function step(
     return {
       errors,
       cancellable: options.cancellable,
-      needsOrder: retries > 0 ? 'the option retries of step' : retryAfter && 'the option retryAfter of step',
+      signal: options.signal,
+      abortsTries: options.signal !== undefined,
+      atMostOnce: options.atMostOnce,
+      needsOrder: orderedOptionOf(described),
       replay: (saved, operation) => replayed(described, saved, operation),
       run: (operation) => run(described, operation),
     };
   });
+}
+
+/** See `Behaviour.needsOrder`. */
+function orderedOptionOf(step: Step): string | undefined {
+  const { steps } = step.journal.definition;
+  const { retries = steps?.retries ?? 0, retryAfter = steps?.retryAfter } = step;
+  if (step.atMostOnce === true) return 'the option atMostOnce of step';
+  if (retries > 0) return 'the option retries of step';
+  return retryAfter === undefined ? step.signal && 'the signal of step' : 'the option retryAfter of step';
 }
 
 function replayed(step: Step, saved: SavedValue, operation: Operation): StepOutcome | Promise<StepOutcome> {
@@ -89,22 +103,28 @@ async function run(own: Step, operation: Operation): Promise<End> {
   const hasDefaults = takesDefaults(own, operation);
   const step = steps !== undefined && hasDefaults ? Object.assign({}, own, mergedDefaults(steps, own)) : own;
   const { attempt, outbox } = journal;
+  const isOnce = step.atMostOnce === true;
+  const refusal = isOnce
+    ? journal.requireFormat(formatFor.atMostOnce, `atMostOnce of step ${operation.name}`)
+    : null;
+  if (refusal !== null) return refusal;
+  if (hasUsedOnlyTry(operation))
+    return storedFirst(journal, operation, failedEnd(new Interrupted(operation.name)));
   let until = (operation.saved?.value as TryRecord | undefined)?.until;
   for (let tries = (operation.saved?.journal?.tries ?? 0) + 1; ; tries += 1) {
     if (until !== undefined) await pause(journal, operation, until);
     if (attempt.shouldHandBack && operation.scope === null) return attempt.handBack();
-    if (needsAnnouncement(journal, operation)) announceTry(journal, operation, tries - 1);
+    if (isOnce || needsAnnouncement(journal, operation)) announceTry(journal, operation, tries - 1);
     const barrier = outbox.beforeEffect();
     if (barrier !== null) await barrier;
-    if (isDropped(operation) || (attempt.isEnding && operation.scope === null)) return forever();
-    // Another attempt may be running the same step by now.
-    if (attempt.interruption !== null) return interrupted(journal, operation, attempt.interruption.reason);
-    const isCutOff = operation.saved !== undefined && until === undefined;
-    if (!isCutOff && journal.cancelledAt(operation) !== null) {
-      await journal.cancellation.givingUp(operation);
-      journal.cancellation.prevented(operation);
-      return interruptedEnd(operation, journal.cancellation.error());
+    const isCutOff = operation.saved !== undefined && until === undefined && !isOnce;
+    const instead = insteadOfTry(journal, operation, isCutOff);
+    if (instead !== null) {
+      retractBeginning(journal, operation);
+      return instead;
     }
+    if (isCutOff && isRunningTry(operation.saved?.value) && hasNoRetries(step))
+      journal.warnings.repeating(operation.name, 'noRetries', 'the attempt after a crash');
     // A function without a parameter has no signal to obey.
     if (isCutOff && journal.cancelledAt(operation) !== null && step.fn.length > 0)
       attempt.warn(warningOfAbortedRepeat(operation.name), { isAboutReplay: true });
@@ -112,11 +132,15 @@ async function run(own: Step, operation: Operation): Promise<End> {
     const current = new StepScope(journal.scopes, operation);
     current.try = { number: tries, startedAt: attempt.now() };
     let error: unknown;
+    let hasReturned = false;
     try {
-      return await succeeded(step, current, await called(step, current, tries), tries);
+      const result = await called(step, current, tries);
+      hasReturned = true;
+      return await succeeded(step, current, result, tries);
     } catch (thrown) {
-      error = isAnswerToCancellation(current, thrown) ? current.signal.reason : thrown;
+      error = errorOfTry(current, thrown);
     }
+    const { abortedSignal } = operation;
     if (isDropped(operation)) return forever();
     if (deferralOf(error) !== null) {
       retractTry(journal, operation, tries - 1);
@@ -124,11 +148,15 @@ async function run(own: Step, operation: Operation): Promise<End> {
     }
     if (journal.attempt.interruption !== null) return interrupted(journal, operation, error);
     const isCancelled = journal.cancelledAt(operation) !== null || isOuterAborted(operation);
-    const deciding = isAmong(error, expected) ? own : step;
+    const isExpected = isAmong(error, expected);
+    const deciding = isExpected ? own : step;
     const { retries = 0 } = deciding;
     let askedMs: number | false | undefined;
     try {
-      askedMs = isFinal(journal, error) || isCancelled ? false : askedPause(deciding, error);
+      askedMs =
+        isOnce || abortedSignal !== null || isFinal(journal, error) || isCancelled
+          ? false
+          : askedPause(deciding, error);
     } catch (thrown) {
       return journal.fail(thrown, operation);
     }
@@ -136,24 +164,55 @@ async function run(own: Step, operation: Operation): Promise<End> {
     if (isLast && current.inner.length === 0 && current.state === 'running') current.state = 'ended';
     else await journal.scopes.abandon(current, error);
     if (isDropped(operation)) return forever();
+    if (!isOnce && abortedSignal === null)
+      noteRepeat(journal, current, surpriseOf(step, { hasReturned, isLast, isExpected }));
     if (isLast && tries > 1) warnOfSavedInnerSteps(attempt, current);
     if (isLast || attempt.isEnding) {
       // The count stays, so a later attempt repeats only this try.
       const isUnplanned = hasDefaults && askedMs === undefined && tries === 1 && hasNoPlanFor(step, error);
       const onHandled = isUnplanned ? () => journal.warnings.handlingOnlyTry(operation.name) : undefined;
-      const end = { ...failedEnd(error, tries), writer: current, onHandled };
-      if (attempt.cancellation === null) retractTry(journal, operation, tries - 1);
+      const failed = abortedSignal === null ? failedEnd(error, tries) : abortedEnd(abortedSignal, tries);
+      const end = { ...failed, writer: current, onHandled };
+      if (attempt.cancellation === null && !isOnce) retractTry(journal, operation, tries - 1);
       if (tries > 1 && isCancellation(error) && journal.cancelledAt(operation) !== null)
         attempt.warn(warningOfEarlierTry(operation.name), { isAboutReplay: true });
       if (isCancellation(error)) await journal.cancellation.givingUp(operation);
-      return attempt.cancellation === null ? end : asCancelled(end);
+      if (attempt.cancellation !== null && isCancellation(error)) return asCancelled(end);
+      return isOnce ? storedFirst(journal, operation, end) : end;
     }
+    operation.warnOfRepeat?.('its next try');
+    operation.warnOfRepeat = undefined;
     attempt.tryEnded(current, 'withdrawn');
     until = attempt.now() + (typeof askedMs === 'number' ? askedMs : pauseMs(step, tries));
     if (askedMs !== undefined) tries -= 1;
     const message = firstCharacters(taskErrorOf(error).message, TRY_ERROR_LENGTH_MAX);
     recordPause(journal, current, tries, { until, error: message });
   }
+}
+
+/** How the step ends if its next try must not begin, and otherwise null. */
+function insteadOfTry(journal: Journal, operation: Operation, isCutOff: boolean): End | Promise<End> | null {
+  const { attempt } = journal;
+  if (isDropped(operation) || (attempt.isEnding && operation.scope === null)) return forever();
+  // Another attempt may be running the same step by now.
+  if (attempt.interruption !== null) return interrupted(journal, operation, attempt.interruption.reason);
+  if (!isCutOff && journal.cancelledAt(operation) !== null) return prevented(journal, operation);
+  const { abortedSignal } = operation;
+  return abortedSignal === null ? null : interruptedEnd(operation, abortedSignal.reason);
+}
+
+async function prevented(journal: Journal, operation: Operation): Promise<End> {
+  await journal.cancellation.givingUp(operation);
+  journal.cancellation.prevented(operation);
+  return interruptedEnd(operation, journal.cancellation.error());
+}
+
+/** What the step makes of the value that a try has thrown. */
+function errorOfTry(current: StepTry, thrown: unknown): unknown {
+  const { abortedSignal, behaviour } = current.operation;
+  if (abortedSignal !== null) return abortedSignal.reason;
+  if (isAnswerToCancellation(current, thrown)) return current.signal.reason;
+  return behaviour.atMostOnce === true ? withoutDeferral(thrown) : thrown;
 }
 
 /** Whether the beginning of each try is stored before the try runs. */
@@ -298,7 +357,7 @@ function pause(journal: Journal, operation: Operation, until: number): Promise<v
       note: waitNotes.retry(operation.name),
     });
   void journal.outbox.flush();
-  if (isOuterAborted(operation)) return Promise.resolve();
+  if (isOuterAborted(operation) || operation.abortedSignal !== null) return Promise.resolve();
   // An abort of the outer step reaches it as it would reach a try.
   const resting = (operation.running = new StepScope(journal.scopes, operation));
   return new Promise((resolve) => {

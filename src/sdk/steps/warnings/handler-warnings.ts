@@ -4,6 +4,7 @@ import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { isPlainObject } from '../../../wire/encoding/plain.ts';
 import { lossInResult } from './result-losses.ts';
+import { warningOfRepeat, type Surprise } from './repeated-steps.ts';
 
 /** Names may be computed, so a handler gets at most this many of these warnings. */
 const SETTLED_MAX = 100;
@@ -45,6 +46,12 @@ export class HandlerWarnings {
       this.#attempt.warn(
         `step ${step} had one try, and its failure is now final, even if a second try would succeed; give it retries, or retries: 0 if one try is enough`,
       );
+  }
+
+  /** Call when a step is to run again although its options suggest otherwise. `by` is like `its next try`. */
+  repeating(step: string, surprise: Surprise, by: string): void {
+    if (this.#settle(`repeat of ${foldedName(step)} despite ${surprise}`))
+      this.#attempt.warn(warningOfRepeat(step, surprise, by), { isAboutReplay: true });
   }
 
   /** Call for a step with `cancellable: false` in a type without `cleanupMs`. */

@@ -1,0 +1,11 @@
+/** What a step with `atMostOnce` throws if it was cut off, as by a crash. Its effect may or may not have happened. */
+export class Interrupted extends Error {
+  override readonly name = 'Interrupted';
+  /** The name of the step. */
+  readonly step: string;
+
+  constructor(step: string) {
+    super(`step ${step} was cut off, so its effect is unknown; it has atMostOnce, and does not run again`);
+    this.step = step;
+  }
+}

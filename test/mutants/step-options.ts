@@ -1,0 +1,91 @@
+/** Mutants of the options `atMostOnce` and `signal` of a step. */
+import { of, type Mutant } from './mutant.ts';
+
+export const stepOptions: readonly Mutant[] = [
+  {
+    rule: 'workflows, step option atMostOnce',
+    breaks: 'the step runs before its beginning is stored',
+    file: 'src/sdk/steps/kinds/step.ts',
+    find: 'isOnce || needsAnnouncement',
+    replace: 'needsAnnouncement',
+    tests: of('steps/at-most-once', 'a step that a crash cuts off throws Interrupted, also in a replay'),
+  },
+  {
+    rule: 'workflows, step option atMostOnce',
+    breaks: 'the step runs again after a crash',
+    file: 'src/sdk/steps/kinds/step.ts',
+    find: 'if (hasUsedOnlyTry(operation))',
+    replace: 'if (false)',
+    tests: of('steps/at-most-once', 'a step that a crash cuts off throws Interrupted, also in a replay'),
+  },
+  {
+    rule: 'workflows, step option atMostOnce',
+    breaks: 'its failure is stored only if the handler goes on',
+    file: 'src/sdk/steps/kinds/step.ts',
+    find: 'isOnce ? storedFirst(journal, operation, end) : end',
+    replace: 'end',
+    tests: of('steps/at-most-once', 'the retries of the task get the stored error'),
+  },
+  {
+    rule: 'workflows, step option atMostOnce',
+    breaks: 'the step gets the retries of its type',
+    file: 'src/sdk/steps/kinds/step.ts',
+    find: 'isOnce || abortedSignal !== null',
+    replace: 'abortedSignal !== null',
+    tests: of('steps/at-most-once', 'the retries of the task get the stored error'),
+  },
+  {
+    rule: 'workflows, step option atMostOnce',
+    breaks: 'the step counts as cut off although it has not begun',
+    file: 'src/sdk/steps/kinds/step.ts',
+    find: 'retractBeginning(journal, operation);',
+    replace: '',
+    tests: of(
+      'steps/at-most-once',
+      'it runs in the next attempt if this one ends while its beginning is being stored',
+    ),
+  },
+  {
+    rule: 'workflows, step option atMostOnce',
+    breaks: 'any repair runs it again',
+    file: 'src/sdk/steps/journal/records.ts',
+    find: ' || (isOnce === true && isRunning === true)',
+    replace: '',
+    tests: of('steps/at-most-once', 'the repair of another step does not run it again'),
+  },
+  {
+    rule: 'workflows, step option atMostOnce',
+    breaks: 'an agent that does not know the option gets the task',
+    file: 'src/domain/placement/pending-task.ts',
+    find: "features.push('atMostOnce')",
+    replace: 'void 0',
+    tests: of('steps/at-most-once', 'an actor needs an agent that knows the option until its call has ended'),
+  },
+  {
+    rule: 'workflows, step option atMostOnce',
+    breaks: 'a refused beginning is stored later',
+    file: 'src/runtime/agent/workflows/commit-queue.ts',
+    find: 'changes: withoutBeginnings(changes)',
+    replace: 'changes',
+    tests: of('steps/at-most-once', 'in a full fleet, an agent holds a failure, but no beginning'),
+  },
+  {
+    rule: 'workflows, step option signal',
+    breaks: 'a replay begins a try before it reaches the abort',
+    file: 'src/sdk/steps/journal/sequencer.ts',
+    find: 'operation.behaviour.abortsTries === true',
+    replace: 'false',
+    tests: of('steps/signals', 'a crash after the abort does not repeat the try'),
+  },
+  {
+    rule: 'workflows, step option signal',
+    breaks: 'a try begins after the abort',
+    file: 'src/sdk/steps/kinds/step.ts',
+    find: 'abortedSignal === null ? null : interruptedEnd(operation, abortedSignal.reason)',
+    replace: 'null',
+    tests: of(
+      'steps/signals',
+      'a step that is stopped before it begins does not run, and need not be awaited',
+    ),
+  },
+];
