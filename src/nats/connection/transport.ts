@@ -1,5 +1,5 @@
 /**
- * The TCP transport of nats.js, with four defects fixed (nats.js 2.29.3, node_transport.js):
+ * The TCP transport of nats.js, with five defects fixed (nats.js 2.29.3, node_transport.js):
  *
  * 1. A stale connection is closed only after the kernel accepts a final write. During a partition with a full send buffer that
  * never happens, and since pings have stopped, nothing would trigger a reconnect. Fix: destroy the socket at once.
@@ -8,6 +8,7 @@
  * 3. The certificate of a server addressed by IP is verified against the name `localhost`. Fix: verify against the address.
  * 4. In TLS 1.3 the server checks the client certificate after the client's handshake has completed. The library drops the
  * resulting alert and reports a timeout. Fix: report the alert, or the connection reset if that arrived first.
+ * 5. A name is resolved by DNS even if the hosts file has it. Fix: see `addresses.ts`.
  *
  * Messages also bypass the library's parser and write buffer, for speed: see `message-reader.ts` and `message-writer.ts`.
  *
@@ -21,9 +22,11 @@ import type { TLSSocket } from 'node:tls';
 import { ErrorCode, type ConnectionOptions, type Msg, type NatsConnection } from 'nats';
 import { NatsConnectionImpl } from 'nats/lib/nats-base-client/nats.js';
 import { ProtocolHandler } from 'nats/lib/nats-base-client/protocol.js';
+import type { ServerImpl } from 'nats/lib/nats-base-client/servers.js';
 import { setTransportFactory } from 'nats/lib/nats-base-client/transport.js';
 import { NodeTransport, nodeResolveHost } from 'nats/lib/src/node_transport.js';
 import { codeOf, tlsCutOff } from '../errors.ts';
+import { dialEachAddress } from './addresses.ts';
 import type { NatsConnection as AnyConnection } from './client.ts';
 import { MessageReader } from './message-reader.ts';
 import { MessageWriter } from './message-writer.ts';
@@ -158,12 +161,16 @@ async function connectWith(
   options: ConnectionOptions,
   transport: (protocol: ProtocolHandler) => NodeTransport,
 ): Promise<NatsConnection> {
-  // The library reads its DNS resolver from the same setting.
+  // The library reads this setting while it checks the options.
   useTransport(plainTransport);
   // The declarations make the constructor and `prepare` private.
   const nc = Reflect.construct(NatsConnectionImpl, [options]) as NatsConnectionImpl & NatsConnection;
   const protocol = new ProtocolHandler(nc.options, nc);
-  const dialer = protocol as unknown as { prepare(): unknown; outbound: MessageWriter };
+  const dialer = protocol as unknown as {
+    prepare(): unknown;
+    _doDial(server: unknown): Promise<void>;
+    outbound: MessageWriter;
+  };
   if (isNode) {
     dialer.outbound = new MessageWriter(protocol);
     writers.set(nc, dialer.outbound);
@@ -177,6 +184,9 @@ async function connectWith(
       useTransport(plainTransport);
     }
   };
+  // Given an address, the library's own method resolves nothing.
+  const dial = dialer._doDial.bind(protocol);
+  dialer._doDial = (server: ServerImpl) => dialEachAddress(server, dial);
   const configured = [...protocol.servers.getServers()];
   await protocol.dialLoop();
   // The library forgets the servers that it has tried in vain for the first connection, and would never reconnect to them.
