@@ -1,7 +1,7 @@
 /** Approvals of tool calls. The SDK is told that a call needs none, or it would end its loop. The tool waits for the decision instead. */
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
-import { untilAborted } from '../sdk/requests/awaiter.ts';
+import { untilAborted } from '../lib/until-aborted.ts';
 import { digestOf } from '../wire/encoding/digest.ts';
 import { anyMessage } from './conditions.ts';
 import type { Generation } from './generation.ts';

@@ -5,7 +5,7 @@
 import { gateway } from 'ai';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
-import { untilAborted } from '../sdk/requests/awaiter.ts';
+import { untilAborted } from '../lib/until-aborted.ts';
 import { defineTask, type TaskHandler } from '../sdk/tasks/task-type.ts';
 import { joined, separated } from './deltas.ts';
 import { anyOf, type Generation } from './generation.ts';

@@ -9,7 +9,7 @@ import { getOrMake } from '../lib/get-or-make.ts';
 import type { Subscription } from '../ports.ts';
 import { Timeout } from '../runtime/messaging/timeout.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
-import { untilAborted } from '../sdk/requests/awaiter.ts';
+import { untilAborted } from '../lib/until-aborted.ts';
 import type { Item } from '../sdk/requests/event-subscription.ts';
 
 /** What one read of the instance shows. */

@@ -3,7 +3,7 @@ import { invalidField } from '../domain/base/errors.ts';
 import { EVENT_ID_PROBLEM, eventIdOf, isEventId } from '../lib/event-ids.ts';
 import type { ActorListener, ListenOptions, StopListening } from '../lib/listening.ts';
 import { callback } from '../sdk/options/option-values.ts';
-import { untilAborted } from '../sdk/requests/awaiter.ts';
+import { untilAborted } from '../lib/until-aborted.ts';
 import { latestEventId, nextEvents, persistently } from '../sdk/requests/instances.ts';
 import { startOfBatch } from '../wire/messages/instances.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';

@@ -1,7 +1,8 @@
 /** Reads and follows the stored state of an actor. A name whose actor has ended, or has never been called, has the initial state. */
 import { ConclaveError, invalidField, problemOf } from '../domain/base/errors.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
-import { plainAwait, untilAborted } from '../sdk/requests/awaiter.ts';
+import { untilAborted } from '../lib/until-aborted.ts';
+import { plainAwait } from '../sdk/requests/awaiter.ts';
 import { followSnapshots, persistently } from '../sdk/requests/instances.ts';
 import { isLast, isReadableState, MACHINE, type InstanceRecord } from '../wire/messages/instances.ts';
 import { stateIn, upToDate, type ActorCode, type StoredActorState } from './code.ts';

@@ -14,7 +14,7 @@ import type { FleetSession } from '../fleet/session.ts';
 import type { CheckReport, MachineCheck } from '../fleet/statecharts.ts';
 import { abortSignal, callback, duration } from '../options/option-values.ts';
 import { handlersOf, isTaskHandler } from '../options/handlers.ts';
-import { untilAborted } from '../requests/awaiter.ts';
+import { untilAborted } from '../../lib/until-aborted.ts';
 import { codeOf, handlerFor, instanceCheckOf, versionsOfEntry } from '../tasks/handler-version.ts';
 import type { AnyHandler } from '../tasks/handler.ts';
 import type { TaskHandler } from '../tasks/task-type.ts';

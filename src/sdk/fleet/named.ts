@@ -26,7 +26,7 @@ import {
   type TaskType,
 } from '../tasks/task-type.ts';
 import type { ResultOptions, TaskHandle, TaskInput } from '../tasks/task.ts';
-import { untilAborted } from '../requests/awaiter.ts';
+import { untilAborted } from '../../lib/until-aborted.ts';
 import type { Outbound } from '../requests/sends.ts';
 import type { FleetSession } from './session.ts';
 import { asSent } from './submit.ts';

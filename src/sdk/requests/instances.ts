@@ -19,7 +19,8 @@ import {
 import type { Sendable } from '../../wire/operations.ts';
 import type { ReceiptView } from '../../wire/messages/send.ts';
 import type { AskOptions, Caller } from './caller.ts';
-import { plainAwait, untilAborted } from './awaiter.ts';
+import { untilAborted } from '../../lib/until-aborted.ts';
+import { plainAwait } from './awaiter.ts';
 import type { PendingWait, Waits } from './waits.ts';
 import type { InstanceHistoryQuery, InstanceHistory } from '../../wire/messages/instance-history.ts';
 import { withLargeState, type ValueReader } from './large-values.ts';

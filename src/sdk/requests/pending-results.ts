@@ -5,7 +5,8 @@
  */
 import { ConclaveError, errorOf, type Problem } from '../../domain/base/errors.ts';
 import type { Clock, Subscription, TimerHandle } from '../../ports.ts';
-import { untilAborted, type Awaiter } from './awaiter.ts';
+import { untilAborted } from '../../lib/until-aborted.ts';
+import { type Awaiter } from './awaiter.ts';
 
 interface Waiter<T> {
   readonly resolve: (value: T) => void;

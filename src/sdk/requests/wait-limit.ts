@@ -4,7 +4,7 @@ import { isRecord } from '../../domain/base/fields.ts';
 import { fullDuration } from '../../lib/duration.ts';
 import type { Clock, TimerHandle } from '../../ports.ts';
 import { duration } from '../options/option-values.ts';
-import { untilAborted } from './awaiter.ts';
+import { untilAborted } from '../../lib/until-aborted.ts';
 
 export interface WaitForOptions {
   /** How long to wait before throwing `TIMEOUT`. Default: no limit. */

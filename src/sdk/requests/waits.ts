@@ -9,7 +9,8 @@ import type { Ports, Subscription } from '../../ports.ts';
 import { Timeout } from '../../runtime/messaging/timeout.ts';
 import { HELD_MAX, UNANSWERED_MAX, type SessionReply } from '../../wire/messages/waits.ts';
 import type { RequestBody } from '../../wire/operations.ts';
-import { plainAwait, untilAborted } from './awaiter.ts';
+import { untilAborted } from '../../lib/until-aborted.ts';
+import { plainAwait } from './awaiter.ts';
 import type { Caller } from './caller.ts';
 import { isFinal } from './pending-results.ts';
 
