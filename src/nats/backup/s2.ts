@@ -2,9 +2,10 @@
  * Decodes S2, the extension of Snappy with which nats-server compresses a stream's archive. No package on npm reads it.
  *
  * A file is a series of frames: one byte of type, three of length, and a body. The body of a data frame has a checksum and one block,
- * compressed or not. The checksum is skipped, because the callers check what they read against SHA-256.
+ * compressed or not. Decoding skips the checksum, because the callers check what they read against SHA-256.
  */
 import { open, type FileHandle } from 'node:fs/promises';
+import { checksumOf } from './s2-checksum.ts';
 
 /** The file is not what a server writes. */
 export class DamagedArchive extends Error {}
@@ -21,11 +22,58 @@ const SHORT_BYTES = 16;
 
 /** The decoded blocks of a file. A block is valid only until the next one is requested. Throws `DamagedArchive`. */
 export async function* blocksOf(path: string): AsyncGenerator<Buffer, void> {
+  const decode = blockDecoder();
+  for await (const frame of framesOf(path)) {
+    const block = decode(frame);
+    if (block !== null) yield block;
+  }
+}
+
+/** Returns a function that gives a frame's block, which is valid until its next call, or null for a frame without data. */
+export function blockDecoder(): (frame: Frame) => Buffer | null {
+  const output = Buffer.allocUnsafeSlow(BLOCK_BYTES_MAX);
+  return ({ type, body }) => {
+    if (type === frameTypes.plain) return body.subarray(CHECKSUM_BYTES);
+    if (type === frameTypes.compressed) return decodeBlock(body.subarray(CHECKSUM_BYTES), output);
+    if (type < frameTypes.firstSkippable) throw new DamagedArchive('has an unknown frame');
+    return null;
+  };
+}
+
+/** A copy of the frame as it is in its file. */
+export function bytesOfFrame({ type, body }: Frame): Buffer {
+  return frameOf(type, [body]);
+}
+
+/** Uncompressed frames with the same data as this one, whose decoded `block` is cut at these offsets. */
+export function* splitFrame(
+  { body }: Frame,
+  block: Buffer,
+  cuts: readonly number[],
+): Generator<Buffer, void> {
+  // New checksums must not hide damage that the server would have found by the old one.
+  if (checksumOf(block) !== body.readUInt32LE(0))
+    throw new DamagedArchive('has a block that does not match its checksum');
+  const checksum = Buffer.alloc(CHECKSUM_BYTES);
+  for (const [index, from] of [0, ...cuts].entries()) {
+    const part = block.subarray(from, cuts[index]);
+    checksum.writeUInt32LE(checksumOf(part));
+    yield frameOf(frameTypes.plain, [checksum, part]);
+  }
+}
+
+function frameOf(type: number, body: readonly Buffer[]): Buffer {
+  const frame = Buffer.concat([Uint8Array.of(type, 0, 0, 0), ...body]);
+  frame.writeUIntLE(frame.length - HEAD_BYTES, 1, 3);
+  return frame;
+}
+
+/** A frame is valid only until the next one is requested. Throws `DamagedArchive`. */
+export async function* framesOf(path: string): AsyncGenerator<Frame, void> {
   const file = await open(path);
-  // Each read also takes the head of the next frame, and runs while the caller works on the block before it.
+  // Each read also takes the head of the next frame, and runs while the caller works on the frame before it.
   const newBuffer = (): Buffer => Buffer.allocUnsafeSlow(BLOCK_BYTES_MAX + PREAMBLE_BYTES + HEAD_BYTES);
   let [current, spare] = [newBuffer(), newBuffer()];
-  const output = Buffer.allocUnsafeSlow(BLOCK_BYTES_MAX);
   let coming: Promise<Frame | null> | null = null;
   try {
     coming = readFrame(file, await readInto(file, spare, HEAD_BYTES), current);
@@ -34,10 +82,7 @@ export async function* blocksOf(path: string): AsyncGenerator<Buffer, void> {
       coming = readFrame(file, frame.nextHead, current);
       // The failure is thrown when the frame is awaited.
       coming.catch(() => undefined);
-      const block = frame.body.subarray(CHECKSUM_BYTES);
-      if (frame.type === frameTypes.plain) yield block;
-      else if (frame.type === frameTypes.compressed) yield decodeBlock(block, output);
-      else if (frame.type < frameTypes.firstSkippable) throw new DamagedArchive('has an unknown frame');
+      yield frame;
     }
   } finally {
     await coming?.catch(() => undefined);

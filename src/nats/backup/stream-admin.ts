@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
+import { untilAborted } from '../../lib/until-aborted.ts';
 import type { NatsBus } from '../bus/bus.ts';
 import { jetStreamMissing } from '../errors.ts';
 import {
@@ -23,6 +24,8 @@ export interface StreamAccess {
   readonly inboxPrefix: string | undefined;
   /** How long JetStream may be silent, as it is while a cluster elects its leaders. */
   readonly timeoutMs: number;
+  /** Ends requests and downloads, which then throw its reason. */
+  readonly signal?: AbortSignal;
 }
 
 /** A stream as the server describes it, and as `backup.json` stores it. */
@@ -64,9 +67,10 @@ export async function ask(
   const call = { verb, timeoutMs, ...given({ body }) };
   const endsAt = performance.now() + access.timeoutMs;
   for (;;) {
-    const outcome = await new Promise<ApiOutcome>((resolve) => {
+    const answered = new Promise<ApiOutcome>((resolve) => {
       callApi(requestOf(access), call, resolve);
     });
+    const outcome = await untilAborted(answered, access.signal);
     if (outcome.kind === 'answer' || (beginsTransfer && outcome.kind === 'noAnswer')) return outcome;
     if (!errorFor(access, outcome, verb).isRetryable || performance.now() >= endsAt) return outcome;
     await sleep(RETRY_PAUSE_MS);
@@ -103,6 +107,10 @@ export function answerOf(access: StreamAccess, outcome: ApiOutcome, what: string
   throw errorFor(access, outcome, what);
 }
 
+export function isForbidden(outcome: ApiOutcome): boolean {
+  return outcome.kind !== 'answer' && whyNot(outcome).includes('may not publish');
+}
+
 export function forbidden(reason: string): ConclaveError {
   return new ConclaveError('FORBIDDEN', `${reason}, or log in with the role storage-admin`);
 }
@@ -116,7 +124,7 @@ export function errorFor(
   if (outcome.kind === 'noResponders' && bus.lacksJetStream && jetstreamDomain === undefined)
     return jetStreamMissing();
   const why = whyNot(outcome);
-  if (why.includes('may not publish')) return forbidden(`${what}: ${why}`);
+  if (isForbidden(outcome)) return forbidden(`${what}: ${why}`);
   // 10008: the cluster has no leader yet.
   const mayPass = outcome.kind !== 'fault' || outcome.fault === 'peerOffline' || why.includes('error 10008');
   return new ConclaveError(mayPass ? 'NO_NATS' : 'CONFLICT', `${what}: ${why}`);

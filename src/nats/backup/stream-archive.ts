@@ -18,6 +18,7 @@ export interface ArchivedMessage {
 }
 
 const MAGIC = 'NATSARC1';
+const ENTRY_NUMBERS = 5;
 /** Twice the largest message that a server can be configured to take. */
 const FIELD_BYTES_MAX = 128 * 1024 ** 2;
 
@@ -46,12 +47,44 @@ export async function* messagesOf(path: string, first: number): AsyncGenerator<A
 async function* listedMessages(bytes: ByteReader): AsyncGenerator<ArchivedMessage, void> {
   await bytes.take(MAGIC.length);
   for (;;) {
-    const [nameBytes = 0, , sequence = 0, headerBytes = 0, dataBytes = 0] = await bytes.varints(5);
+    const [nameBytes = 0, , sequence = 0, headerBytes = 0, dataBytes = 0] =
+      await bytes.varints(ENTRY_NUMBERS);
     if (nameBytes === 0 && sequence === 0) return;
     const entry = await bytes.take(nameBytes + headerBytes + dataBytes);
     const subject = entry.toString('utf8', 0, nameBytes);
     if (sequence > 0) yield { sequence, subject, data: entry.subarray(nameBytes + headerBytes) };
   }
+}
+
+/** Returns a function that takes the blocks of a list of messages in order, and says at which offsets of each an entry ends. */
+export function entryScanner(): (block: Buffer) => number[] {
+  /** The bytes before the next entry. The first ones are the archive's magic, which counts as an entry. */
+  let left = MAGIC.length;
+  const numbers: number[] = [];
+  let [value, weight] = [0, 1];
+  return (block) => {
+    const ends: number[] = [];
+    for (let at = 0; at < block.length;) {
+      if (left > 0) {
+        const skipped = Math.min(left, block.length - at);
+        at += skipped;
+        left -= skipped;
+        if (left === 0) ends.push(at);
+        continue;
+      }
+      // A number may span two blocks, so it is read byte by byte.
+      const byte = block.readUInt8(at++);
+      value += (byte & 0x7f) * weight;
+      weight *= 128;
+      if (byte >= 0x80) continue;
+      numbers.push(value);
+      [value, weight] = [0, 1];
+      if (numbers.length < ENTRY_NUMBERS) continue;
+      const [nameBytes = 0, , , headerBytes = 0, dataBytes = 0] = numbers.splice(0);
+      left = nameBytes + headerBytes + dataBytes;
+    }
+    return ends;
+  };
 }
 
 const TAR_RECORD_BYTES = 512;

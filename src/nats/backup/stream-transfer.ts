@@ -1,20 +1,27 @@
 /** Moves a stream's archive between a server and a file, with JetStream's requests for snapshots and restores. */
 import { createHash } from 'node:crypto';
-import { createReadStream, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createInbox } from 'nats';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { byteSize } from '../../lib/byte-size.ts';
-import type { RequestOutcome } from '../../ports.ts';
+import { untilAborted } from '../../lib/until-aborted.ts';
+import type { BusRequest, RequestOutcome } from '../../ports.ts';
 import { statusOf } from '../bus/message.ts';
 import { faultOf } from '../errors.ts';
 import { isFault, readOutcome, type ApiOutcome } from '../streams/jetstream-api.ts';
-import { decodedSizeCounter } from './s2.ts';
+import { DamagedArchive, decodedSizeCounter } from './s2.ts';
 import { answerOf, ask, descriptionIn, type StreamAccess, type StreamDescription } from './stream-admin.ts';
+import { formatOf } from './stream-archive.ts';
+import { chunksOf } from './upload-chunks.ts';
+import { UploadWindow } from './upload-window.ts';
 
 /** A server gives up if one chunk takes five seconds, so this size needs a link of about 30 KB/s. */
 const CHUNK_BYTES = 131_072;
-/** Chunks of a restore that are sent before the first of them is acknowledged. */
-const CHUNKS_AHEAD = 16;
+/**
+ * The most that is in flight, in either direction. A server closes a connection that does not take what is queued for it within
+ * `write_deadline` (10 s), so its default window of 8 MiB needs 840 KB/s, and this one 210 KB/s.
+ */
+const WINDOW_BYTES = 2 * 1024 ** 2;
 const SILENCE_MS = 60_000;
 /** A server before 2.15 unpacks the archive only after its last chunk. */
 const UNPACK_MS = 3_600_000;
@@ -68,16 +75,10 @@ export async function downloadStream(
     show(Math.min(decodedSize(data), total), total);
   });
   try {
-    const chunkSize = Math.min(CHUNK_BYTES, access.bus.payloadBytesMax);
-    const request = { deliver_subject: inbox, no_consumers: true, chunk_size: chunkSize };
-    const answer = answerOf(
-      access,
-      await ask(access, `STREAM.SNAPSHOT.${stream}`, request, { beginsTransfer: true }),
-      what,
-    );
+    const answer = answerOf(access, await askForSnapshot(access, stream, inbox), what);
     const { config, state } = descriptionIn(answer);
     total = Number(state['bytes']);
-    const failure = await ended;
+    const failure = await untilAborted(ended, access.signal);
     if (failure !== null) throw failure;
     return { description: { config, state }, bytes, sha256: hash.digest('hex') };
   } finally {
@@ -85,6 +86,21 @@ export async function downloadStream(
     status.close();
     chunks.close();
   }
+}
+
+async function askForSnapshot(access: StreamAccess, stream: string, inbox: string): Promise<ApiOutcome> {
+  const chunkSize = Math.min(CHUNK_BYTES, access.bus.payloadBytesMax);
+  const request = { deliver_subject: inbox, no_consumers: true, chunk_size: chunkSize };
+  const verb = `STREAM.SNAPSHOT.${stream}`;
+  const outcome = await ask(
+    access,
+    verb,
+    { ...request, window_size: WINDOW_BYTES },
+    { beginsTransfer: true },
+  );
+  // 10025: an older server has a fixed window, and refuses a field that it does not know.
+  const isOlder = outcome.kind === 'fault' && outcome.reason.includes('error 10025');
+  return isOlder ? ask(access, verb, request, { beginsTransfer: true }) : outcome;
 }
 
 export interface Upload {
@@ -100,41 +116,55 @@ export async function uploadStream(access: StreamAccess, upload: Upload): Promis
   const stream = String(config['name']);
   const accepted = (outcome: ApiOutcome) =>
     answerOf(access, withRemedy(outcome, Number(config['max_bytes'])), `stream ${stream} cannot be restored`);
+  const format = await formatOf(upload.path);
   const begun = await ask(access, `STREAM.RESTORE.${stream}`, { config, state }, { beginsTransfer: true });
   if (isFault(begun, 'streamExists')) return 'nameTaken';
   const subject = String(accepted(begun)['deliver_subject']);
-  const send = (data: Uint8Array, timeoutMs: number): Promise<RequestOutcome> =>
-    new Promise((resolve) => {
-      // A reply that was lost with the connection never comes.
-      const status = access.bus.onStatus(() => {
-        if (access.bus.isOnline) return;
-        abandon();
-        finish({ kind: 'offline' });
+  const window = new UploadWindow(WINDOW_BYTES);
+  /** For each chunk in flight, oldest first, the function that waits for its acknowledgement. */
+  const pending: (() => Promise<void>)[] = [];
+  const sendAll = async (): Promise<void> => {
+    for await (const chunk of chunksOf(
+      upload.path,
+      format,
+      Math.min(CHUNK_BYTES, access.bus.payloadBytesMax),
+    )) {
+      while (!window.isOpen(performance.now())) await pending.shift()?.();
+      const acknowledged = window.sent(chunk);
+      const answered = send(access, { subject, data: chunk.data, timeoutMs: SILENCE_MS });
+      pending.push(async () => {
+        const outcome = await answered;
+        // The acknowledgement of a chunk is empty.
+        if (outcome.kind !== 'reply' || outcome.data.length > 0) accepted(readOutcome(outcome));
+        acknowledged(performance.now());
       });
-      const finish = (outcome: RequestOutcome): void => {
-        status.close();
-        resolve(outcome);
-      };
-      const abandon = access.bus.request({ subject, data, timeoutMs, endsIfForbidden: true }, finish);
-    });
-  const pending: Promise<RequestOutcome>[] = [];
-  const confirmUntil = async (left: number): Promise<void> => {
-    for (const sent of pending.splice(0, Math.max(0, pending.length - left))) {
-      const outcome = await sent;
-      // The acknowledgement of a chunk is empty.
-      if (outcome.kind !== 'reply' || outcome.data.length > 0) accepted(readOutcome(outcome));
+      upload.show(chunk.fileBytes, upload.bytes);
     }
+    for (const confirm of pending) await confirm();
+    accepted(readOutcome(await send(access, { subject, data: new Uint8Array(0), timeoutMs: UNPACK_MS })));
   };
-  let done = 0;
-  const highWaterMark = Math.min(CHUNK_BYTES, access.bus.payloadBytesMax);
-  for await (const chunk of createReadStream(upload.path, { highWaterMark }) as AsyncIterable<Buffer>) {
-    pending.push(send(chunk, SILENCE_MS));
-    await confirmUntil(CHUNKS_AHEAD);
-    upload.show((done += chunk.length), upload.bytes);
-  }
-  await confirmUntil(0);
-  accepted(readOutcome(await send(new Uint8Array(0), UNPACK_MS)));
+  // The server stores the messages in the loop that reads the connection, so a slow disk delays its pongs.
+  await access.bus.excusingSilence(sendAll).catch((error: unknown) => {
+    if (!(error instanceof DamagedArchive)) throw error;
+    throw new ConclaveError('LEDGER_BROKEN', `the archive of stream ${stream} ${error.message}`);
+  });
   return 'created';
+}
+
+function send({ bus }: StreamAccess, request: BusRequest): Promise<RequestOutcome> {
+  return new Promise((resolve) => {
+    // A reply that was lost with the connection never comes.
+    const status = bus.onStatus(() => {
+      if (bus.isOnline) return;
+      abandon();
+      finish({ kind: 'offline' });
+    });
+    const finish = (outcome: RequestOutcome): void => {
+      status.close();
+      resolve(outcome);
+    };
+    const abandon = bus.request({ ...request, endsIfForbidden: true }, finish);
+  });
 }
 
 function withRemedy(outcome: ApiOutcome, bytesMax: number): ApiOutcome {

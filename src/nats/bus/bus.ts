@@ -138,13 +138,23 @@ export class NatsBus implements Bus {
     return true;
   }
 
-  request(message: BusRequest, done: (outcome: RequestOutcome) => void): () => void {
+  /** For requests that keep the server from reading the connection, and so from answering its pings. */
+  excusingSilence<T>(work: () => Promise<T>): Promise<T> {
+    return this.#link.excusingSilence(work);
+  }
+
+  /** With several responders, `isEnough` hears each reply, and selects the one that ends the request. */
+  request(
+    message: BusRequest,
+    done: (outcome: RequestOutcome) => void,
+    isEnough?: (outcome: RequestOutcome) => boolean,
+  ): () => void {
     assertSubject(message.subject);
     if (!this.isOnline || !this.#outbound.hasRoom || this.#mux.waiting >= requestsMax) {
       return this.#refuse(done);
     }
     try {
-      const cancel = this.#mux.request(message, done);
+      const cancel = this.#mux.request(message, done, isEnough);
       this.#outbound.sent(message.data.length);
       return cancel;
     } catch (error) {

@@ -78,6 +78,7 @@ export class LinkMonitor implements LinkState {
   #ticksSincePing: number;
   #quietTicks = 0;
   #users = 0;
+  #excuses = 0;
   #tickAt = performance.now();
 
   constructor(nc: NatsConnection, owned: Owned | undefined) {
@@ -106,6 +107,16 @@ export class LinkMonitor implements LinkState {
       clearInterval(this.#timer);
       monitors.delete(this.#nc);
     };
+  }
+
+  /** Keeps the connection open while `work` runs, however late its pongs are. So `work` needs timeouts of its own. */
+  async excusingSilence<T>(work: () => Promise<T>): Promise<T> {
+    this.#excuses += 1;
+    try {
+      return await work();
+    } finally {
+      this.#excuses -= 1;
+    }
   }
 
   /** A ping right behind a large message measures the bandwidth more precisely than the next tick could. */
@@ -165,6 +176,7 @@ export class LinkMonitor implements LinkState {
     const hasGrown = bytesRead > (this.#read.at(-2) ?? 0);
     ping.ticks += 1;
     this.#quietTicks = isReceiving && hasGrown ? 0 : this.#quietTicks + 1;
+    if (this.#excuses > 0) this.#quietTicks = 0;
     const waitedMs = ping.ticks * tickMs - this.roundTripMs;
     const link = { roundTripMs: this.roundTripMs, backlogBytes: ping.bytesAhead + bytesBehind };
     const isSending = waitedMs < this.#uplink.allowanceMs(ping.bytesAhead, link);

@@ -1,0 +1,59 @@
+/**
+ * Cuts an archive into the chunks of a restore, so that no chunk keeps the server busy for long.
+ *
+ * From 2.15 on, nats-server decodes a whole S2 frame and stores its messages, with a sync for each, before it reads the next chunk. It
+ * ends a restore that has read no chunk for five seconds (`processStreamRestore` in server/jetstream_api.go). Its own frames hold 1 MiB,
+ * which can be thousands of messages, so smaller chunks alone would not help. A frame with many messages is therefore replaced by several
+ * uncompressed ones. Every other frame is sent as it is.
+ */
+import { blockDecoder, bytesOfFrame, framesOf, splitFrame } from './s2.ts';
+import { entryScanner, type ArchiveFormat } from './stream-archive.ts';
+
+/** Storing this many takes less than five seconds while a sync takes less than 150 ms. */
+export const FRAME_MESSAGES_MAX = 32;
+
+export interface UploadChunk {
+  readonly data: Buffer;
+  /** How many messages the server stores once it has this chunk. */
+  readonly messages: number;
+  /** How much of the file has been read. */
+  readonly fileBytes: number;
+}
+
+/** No chunk has parts of two frames. Throws `DamagedArchive`. */
+export async function* chunksOf(
+  path: string,
+  format: ArchiveFormat,
+  chunkBytesMax: number,
+): AsyncGenerator<UploadChunk, void> {
+  for await (const { data, messages, fileBytes } of smallFramesOf(path, format)) {
+    const size = Math.ceil(data.length / Math.ceil(data.length / chunkBytesMax));
+    for (let from = 0; from < data.length; from += size) {
+      const isLast = from + size >= data.length;
+      yield { data: data.subarray(from, from + size), messages: isLast ? messages : 0, fileBytes };
+    }
+  }
+}
+
+async function* smallFramesOf(path: string, format: ArchiveFormat): AsyncGenerator<UploadChunk, void> {
+  const decode = blockDecoder();
+  const entryEndsIn = entryScanner();
+  let fileBytes = 0;
+  for await (const frame of framesOf(path)) {
+    const whole = bytesOfFrame(frame);
+    fileBytes += whole.length;
+    // A tar file is unpacked into files, without a sync for each message.
+    const block = format === 'messages' ? decode(frame) : null;
+    const ends = block === null ? [] : entryEndsIn(block);
+    if (block === null || ends.length <= FRAME_MESSAGES_MAX) {
+      yield { data: whole, messages: ends.length, fileBytes };
+      continue;
+    }
+    const cuts = ends.slice(0, -1).filter((_, index) => (index + 1) % FRAME_MESSAGES_MAX === 0);
+    let left = ends.length;
+    for (const data of splitFrame(frame, block, cuts)) {
+      yield { data, messages: Math.min(left, FRAME_MESSAGES_MAX), fileBytes };
+      left -= FRAME_MESSAGES_MAX;
+    }
+  }
+}
