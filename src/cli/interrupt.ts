@@ -6,6 +6,8 @@ import { endingSignals, exitCodeOfSignal, isSamePress } from '../sdk/agent/signa
 
 export class Interrupt {
   readonly happened: Promise<void>;
+  /** What a shell reports for a process that the first signal has ended. Null until there is one. */
+  exitCode: number | null = null;
   #happenedAt: number | null = null;
   #beforeExit: () => void = () => undefined;
 
@@ -15,6 +17,7 @@ export class Interrupt {
         const now = performance.now();
         if (this.#happenedAt === null) {
           this.#happenedAt = now;
+          this.exitCode = exitCodeOfSignal(signal);
           resolve();
         } else if (!isSamePress(this.#happenedAt, now)) {
           this.#beforeExit();

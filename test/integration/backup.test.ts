@@ -23,6 +23,7 @@ import {
   newFolder,
   newServer,
   printedIn,
+  proxyTo,
   startAgent,
   streamNames,
 } from '../support/backups.ts';
@@ -32,7 +33,6 @@ import { root } from '../support/docs.ts';
 import { olderServer } from '../support/older-servers.ts';
 import { startPermittedServer } from '../support/permitted-server.ts';
 import { backUpStream, restoreStream } from '../support/stream-backup.ts';
-import { startTcpProxy } from '../support/tcp-proxy.ts';
 import { until } from '../support/until.ts';
 
 const [SNAPSHOTS, LEDGER, VALUES] = streamNames;
@@ -55,12 +55,6 @@ async function backedUpFleet(program?: string) {
   await source.agent.leave();
   expect(await backUp(source.url, source.dir)).toMatchObject(succeeded);
   return source;
-}
-
-async function proxyTo(url) {
-  const proxy = await startTcpProxy({ port: Number(new URL(url).port) });
-  cleanUp(() => proxy.stop());
-  return proxy;
 }
 
 /** Runs the guide's lines with the `nats` command, or does the same where it is missing. */

@@ -12,6 +12,7 @@ import { conclave } from './command.ts';
 import { blocksByHeading, textOf } from './docs.ts';
 import { binary } from './nats-server.ts';
 import { patientWith } from './patient-settings.ts';
+import { startTcpProxy } from './tcp-proxy.ts';
 import { PATIENCE_MS, until } from './until.ts';
 
 export const streamNames = ['CONCLAVE-SNAPSHOTS_default', 'CONCLAVE_default', 'CONCLAVE-VALUES_default'];
@@ -30,6 +31,12 @@ export async function newServer(program = binary): Promise<string> {
   const server = await startPrivateServer({ binary: program });
   cleanUp(() => server.stop());
   return server.url;
+}
+
+export async function proxyTo(url, options = {}) {
+  const proxy = await startTcpProxy({ port: Number(new URL(url).port) }, options);
+  cleanUp(() => proxy.stop());
+  return proxy;
 }
 
 export async function managerOf(servers, login = {}) {

@@ -75,12 +75,13 @@ export async function startOneNode(
   return startAll([server], folder, []);
 }
 
-export async function startThreeNodes(): Promise<ConfiguredServers> {
+/** `configurations`: the folder with a.conf, b.conf and c.conf. */
+export async function startThreeNodes(configurations = 'three-nodes'): Promise<ConfiguredServers> {
   const folder = newFolder();
   const names = ['a', 'b', 'c'];
   const cluster = await clusterEnvironments(names, folder);
   const servers = await Promise.all(
-    names.map((name) => newServer(name, `three-nodes/${name}.conf`, cluster.get(name) ?? {})),
+    names.map((name) => newServer(name, `${configurations}/${name}.conf`, cluster.get(name) ?? {})),
   );
   return startAll(servers, folder, []);
 }

@@ -77,6 +77,9 @@ test('a storage admin may create, copy and replace every stream', () => {
     ...['INFO', 'CREATE', 'UPDATE', 'DELETE', 'SNAPSHOT', 'RESTORE', 'MSG.GET'].flatMap((verb) =>
       ['$JS', '$JS.*'].map((api) => `${api}.API.STREAM.${verb}.${stream}`),
     ),
+    ...['CREATE', 'DELETE'].flatMap((verb) =>
+      ['$JS', '$JS.*'].map((api) => `${api}.API.CONSUMER.${verb}.${stream}.*`),
+    ),
     `$JS.SNAPSHOT.ACK.${stream}.>`,
     `$JS.SNAPSHOT.RESTORE.${stream}.*`,
   ]);

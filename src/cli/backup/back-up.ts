@@ -19,6 +19,7 @@ import {
   DESCRIPTION_FILE,
   digestOfText,
   MADE_BY,
+  MANIFEST_FILE,
   syncFolder,
   writeManifest,
   writeSynced,
@@ -30,7 +31,7 @@ import { Inconsistent, verifyCopies } from './verify-copies.ts';
 
 const TRIES_MAX = 5;
 
-/** Removes what it has written if it fails. */
+/** Removes what it has written if it fails, or if the signal of `job.access` aborts it. */
 export async function backUp(job: Job): Promise<BackupReport> {
   const { access, fleet, folder, steps } = job;
   const { stream } = subjectsOf(fleet);
@@ -44,7 +45,7 @@ export async function backUp(job: Job): Promise<BackupReport> {
     try {
       return await copyAndVerify(job);
     } catch (error) {
-      await emptyStreamFolders(folder);
+      await removeFiles(folder);
       // A purge does not cause the same problem twice, so a repeated one is in the fleet's own streams.
       const isRepeated = error instanceof Inconsistent && error.message === earlierProblem;
       if (error instanceof Inconsistent && !isRepeated && tries < TRIES_MAX) {
@@ -93,14 +94,15 @@ async function claim(folder: string): Promise<boolean> {
 }
 
 /** Keeps the ledger's folder, which is the claim. */
-async function emptyStreamFolders(folder: string): Promise<void> {
+async function removeFiles(folder: string): Promise<void> {
+  const manifests = [MANIFEST_FILE, `${MANIFEST_FILE}.partial`];
   const inLedger = (await readdir(join(folder, 'ledger'))).map((name) => join('ledger', name));
-  for (const name of [...streamKinds.filter((kind) => kind !== 'ledger'), ...inLedger])
+  for (const name of [...manifests, ...streamKinds.filter((kind) => kind !== 'ledger'), ...inLedger])
     await rm(join(folder, name), { recursive: true, force: true });
 }
 
 async function copyAndVerify(job: Job): Promise<BackupReport> {
-  const { fleet, folder, steps } = job;
+  const { access, fleet, folder, steps } = job;
   const at = Date.now();
   const copies: Partial<Record<StreamKind, StreamCopy>> = {};
   const files: Record<string, FileDigest> = {};
@@ -115,11 +117,15 @@ async function copyAndVerify(job: Job): Promise<BackupReport> {
   // The disk is written while the files are verified.
   const synced = Promise.all(Object.values(copies).map(({ path }) => syncArchive(path)));
   const verified = steps.run('verifying the copies', (show) =>
-    verifyCopies({ ...copies, ledger }, fleet, show),
+    verifyCopies({ ...copies, ledger }, fleet, (done, total) => {
+      access.signal?.throwIfAborted();
+      show(done, total);
+    }),
   );
   await Promise.allSettled([synced, verified]);
   const [{ ranges }] = await Promise.all([verified, synced]);
   await syncFolder(dirname(resolve(folder)));
+  access.signal?.throwIfAborted();
   await writeManifest(folder, { fleet, at, ranges, files });
   return reportOf(job, { at, copies: { ...copies, ledger }, ranges });
 }

@@ -1,6 +1,8 @@
 /** What a backup and a restore have in common: their connection, their progress and their report. */
+import { SURVEY_SUBJECT } from '../../nats/backup/server-survey.ts';
 import type { StreamAccess } from '../../nats/backup/stream-admin.ts';
 import type { ShowBytes } from '../../nats/backup/stream-transfer.ts';
+import type { RefusalHandler } from '../../nats/connection/connection.ts';
 import { openNatsPorts, type NatsPorts } from '../../nats/ports.ts';
 import { realRandom } from '../../nats/random.ts';
 import { streamKinds } from '../../nats/streams/stream-table.ts';
@@ -31,12 +33,18 @@ export interface Job extends JobOptions {
 /** JetStream needs up to ten seconds to elect a leader, which should not undo a long copy. */
 const TIMEOUT_MS_MIN = 15_000;
 
+/** A restore works without these requests, and itself says what it could not check. */
+const refused: RefusalHandler = ({ subject }) =>
+  subject === SURVEY_SUBJECT || /\.API\.(INFO$|CONSUMER\.|STREAM\.CREATE\.)/.test(subject)
+    ? 'handled'
+    : 'open';
+
 /** Connects, lets `use` do its work, and closes. */
 export async function withJob<T>(options: JobOptions, use: (job: Job) => Promise<T>): Promise<T> {
   const { connect } = options;
   const timeoutMs = Math.max(options.timeoutMs, TIMEOUT_MS_MIN);
   const address = addressOf(connect, { role: 'client', id: realRandom.id(), log: connect.log });
-  const ports = await openNatsPorts({ ...address, mayCreate: false });
+  const ports = await openNatsPorts({ ...address, mayCreate: false, refused });
   const { jetstreamDomain, inboxPrefix } = connect;
   try {
     return await use({

@@ -40,6 +40,8 @@ export interface Verified {
   readonly ranges: MessageRanges;
   /** Ledger time of the last entry, in Unix milliseconds; 0 if there is none. */
   readonly lastAt: number;
+  /** The size of the largest message, without its headers. */
+  readonly messageBytesMax: number;
 }
 
 /** Throws `Inconsistent`, and `NewerFormat` for the data of a newer release. */
@@ -48,13 +50,14 @@ export async function verifyCopies(copies: Copies, fleet: string, show: ShowByte
   const snapshots = await listSnapshots(reader, fleet);
   const state = await replayLedger(reader, snapshots);
   await checkValues(reader, state);
-  return { ranges: reader.ranges, lastAt: state.at };
+  return { ranges: reader.ranges, lastAt: state.at, messageBytesMax: reader.messageBytesMax };
 }
 
 /** Reads the archives, and notes the range of each. */
 class CopyReader {
   readonly copies: Copies;
   readonly ranges: Partial<Record<StreamKind, MessageRange>> = {};
+  messageBytesMax = 0;
   readonly #show: ShowBytes;
   readonly #total: number;
   #done = 0;
@@ -78,6 +81,7 @@ class CopyReader {
         if (message.data !== null) {
           first ??= message.sequence;
           last = Math.max(last, message.sequence);
+          this.messageBytesMax = Math.max(this.messageBytesMax, message.data.length);
           if (isCounted) this.#show(Math.min((this.#done += message.data.length), this.#total), this.#total);
         }
         yield message;

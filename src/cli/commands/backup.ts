@@ -7,14 +7,16 @@ import { MIB } from '../../domain/capacity/ledger-size.ts';
 import { byteSize } from '../../lib/byte-size.ts';
 import { personIn } from '../../lib/person-token.ts';
 import type { BackupReport, Job, Steps } from '../backup/job.ts';
+import type { CheckReport } from '../backup/restore.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { ledgerPlacementOf } from '../input/ledger-options.ts';
 import { addKeyOptions, configurationFor, sharedOptionsOf, type Login } from '../input/shared-options.ts';
 import { text } from '../input/values.ts';
+import { Interrupt } from '../interrupt.ts';
 import { tableOf } from '../output/output.ts';
 import { withProgress } from '../output/progress.ts';
 import { colors, type Printable } from '../output/styled.ts';
-import { printAnswer, printWarnings, remark } from '../output/terminal.ts';
+import { exitAfterFlush, printAnswer, printWarnings, remark } from '../output/terminal.ts';
 
 const folderName = text('dir', { min: 1, max: 4_096 });
 
@@ -41,14 +43,14 @@ export function addRestore(program: Command): void {
     ['agent.ledgerTags', '--ledger-tag <tag>', 'tag of the servers that hold the streams; may be repeated'],
   ])
     .option('--no-placement', "drop the backup's cluster and tags")
+    .option('--check', 'change nothing: verify the backup, and that the servers can take it')
     .option('--hold', "run no work and no timer until `conclave resume '*'`")
     .addHelpText('after', restoreHelp)
     .action(restoreFleet);
 }
 
 async function backUpFleet(folder: string, _options: object, command: Command): Promise<void> {
-  const { backUp } = await import('../backup/back-up.ts');
-  const report = await runJob(command, folder, backUp);
+  const report = await runJob(command, folder, backUpUntilSignal);
   const summary = `fleet ${report.fleet} as of ${timeOf(report)} is backed up in ${folder}, and verified`;
   printAnswer(sharedOptionsOf(command).isJson, report, () => [
     streamsText(report),
@@ -57,9 +59,24 @@ async function backUpFleet(folder: string, _options: object, command: Command): 
   ]);
 }
 
+/** A signal ends the process, once the backup has removed its files. */
+async function backUpUntilSignal(job: Job): Promise<BackupReport> {
+  const { backUp } = await import('../backup/back-up.ts');
+  const [interrupt, stopping] = [new Interrupt(), new AbortController()];
+  const { signal } = stopping;
+  void interrupt.happened.then(() => stopping.abort());
+  try {
+    return await backUp({ ...job, access: { ...job.access, signal } });
+  } catch (error) {
+    if (interrupt.exitCode === null || error !== signal.reason) throw error;
+    job.steps.warn('the backup was interrupted, and its files are removed');
+    return exitAfterFlush(interrupt.exitCode);
+  }
+}
+
 async function restoreFleet(
   folder: string,
-  options: { readonly placement: boolean; readonly hold?: true },
+  options: { readonly placement: boolean; readonly hold?: true; readonly check?: true },
   command: Command,
 ): Promise<void> {
   const { isJson, login } = sharedOptionsOf(command);
@@ -67,7 +84,7 @@ async function restoreFleet(
   const placement = ledgerPlacementOf(configuration);
   if (placement !== undefined && !options.placement)
     throw invalidField('no-placement', 'cannot be combined with a cluster or tags');
-  const { restore } = await import('../backup/restore.ts');
+  const { checkRestore, restore } = await import('../backup/restore.ts');
   const choices = {
     by: identityOf(login),
     ...given({
@@ -76,6 +93,11 @@ async function restoreFleet(
       placement: options.placement ? placement : {},
     }),
   };
+  if (options.check) {
+    const checked = await runJob(command, folder, (job) => checkRestore(job, choices));
+    printAnswer(isJson, checked, () => checkText(checked));
+    return;
+  }
   const report = await runJob(command, folder, (job) => restore(job, choices));
   printAnswer(isJson, report, () => [
     streamsText(report),
@@ -126,6 +148,21 @@ function explainFileError(error: unknown): never {
 
 function timeOf({ backupAt }: BackupReport): string {
   return new Date(backupAt).toISOString();
+}
+
+function checkText(report: CheckReport): Printable {
+  const { fleet, existing, unchecked } = report;
+  return [
+    streamsText(report),
+    '',
+    ...unchecked.map((what) => `not checked: ${what}`),
+    ...(existing.length === 0
+      ? []
+      : [`counted as free, and to be deleted first if they hold work: ${existing.join(', ')}`]),
+    colors.green(
+      `the backup of fleet ${fleet} as of ${timeOf(report)} passed the check; nothing was changed`,
+    ),
+  ];
 }
 
 function streamsText({ streams }: BackupReport): Printable {

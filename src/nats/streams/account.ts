@@ -12,6 +12,7 @@ export interface AccountLimits {
   readonly tier: string | null;
   readonly bytesMax: number;
   readonly bytesUsed: number;
+  readonly bytesReserved: number;
   /** What a new stream may reserve. An upper bound: the server reports reservations without their replicas. */
   readonly bytesFree: number;
   readonly streamBytesMax: number;
@@ -44,6 +45,7 @@ export function limitsOf(account: Json, replicas: number): AccountLimits | null 
     tier,
     bytesMax,
     bytesUsed,
+    bytesReserved,
     bytesFree: Math.max(0, bytesMax - Math.max(bytesUsed, bytesReserved)),
     streamBytesMax: positive('storage_max_stream_bytes'),
     streamsMax,
