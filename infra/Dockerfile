@@ -26,6 +26,8 @@ COPY --from=build /conclave/node_modules node_modules
 COPY --from=build /conclave/dist/console dist/console
 COPY --from=build /conclave/dist/lib dist/lib
 RUN ln -s /conclave/dist/lib/command.cjs /usr/local/bin/conclave
+# A new volume takes its owner from the folder on which it is mounted.
+RUN install -d -o node -g node -m 700 /backups
 ENV NODE_ENV=production
 USER node
 # On SIGTERM the agent leaves the fleet gracefully: allow the container 30 s.

@@ -110,6 +110,18 @@ services:
     restart: 'no'
     command: 'init --replicas 3'
 
+  # An optional nightly backup into dated folders of the volume `backups`: add --profile backup before `up`. Nothing removes old backups.
+  # Compose has no timer, so the container waits until 03:00 UTC, makes one backup, and is restarted.
+  backup:
+    <<: *conclave
+    profiles: [backup]
+    entrypoint: [/usr/bin/tini, --, sh, -c]
+    command:
+      - >-
+        sleep $$((86400 - ($$(date +%s) - 3 * 3600) % 86400)) &&
+        exec conclave backup "/backups/$$(date -u +%Y-%m-%dT%H%M%SZ)"
+    volumes: ['backups:/backups']
+
   http:
     <<: *conclave
     # For task tokens, add a secret signing-keys, and: --signing-keys /run/secrets/signing-keys --cors https://shop.example.org
@@ -148,6 +160,7 @@ services:
       - grafana:/var/lib/grafana
 
 volumes:
+  backups:
   nats-a:
   nats-b:
   nats-c:

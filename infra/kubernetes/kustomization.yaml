@@ -9,6 +9,8 @@ resources:
   - nats.yaml
   - agents.yaml
   - http.yaml
+  # For a nightly backup:
+  # - backup.yaml
 # The image is not published. Build it with infra/Dockerfile, push it to your registry, and put its name here.
 images:
   - name: conclave

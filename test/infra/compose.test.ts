@@ -80,18 +80,22 @@ test('every mounted file and volume exists', () => {
   expect(secrets.filter((name) => !(name in file.secrets))).toEqual([]);
 });
 
-test.each(ours)('the command accepts the arguments of %s', async (_, service) => {
-  const { command = '', environment = {}, volumes = [], secrets = [] } = service;
-  const mounts = volumes.map((each): [string, string] => {
-    const [source = '', target = ''] = each.split(':');
-    return [target, join(root, 'infra', source)];
-  });
-  const tokens = secrets.map((name): [string, string] => [`/run/secrets/${name}`, scratch.tokens()]);
-  const words = typeof command === 'string' ? command.split(' ') : command;
-  const files = Object.fromEntries([...mounts, ...tokens]);
-  const ended = await runWithoutNats({ words, env: environment, files });
-  expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server answers') });
-});
+// test/restores/nightly-backup.test.ts runs the script of the backup.
+test.each(ours.filter(([name]) => name !== 'backup'))(
+  'the command accepts the arguments of %s',
+  async (_, service) => {
+    const { command = '', environment = {}, volumes = [], secrets = [] } = service;
+    const mounts = volumes.map((each): [string, string] => {
+      const [source = '', target = ''] = each.split(':');
+      return [target, join(root, 'infra', source)];
+    });
+    const tokens = secrets.map((name): [string, string] => [`/run/secrets/${name}`, scratch.tokens()]);
+    const words = typeof command === 'string' ? command.split(' ') : command;
+    const files = Object.fromEntries([...mounts, ...tokens]);
+    const ended = await runWithoutNats({ words, env: environment, files });
+    expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server answers') });
+  },
+);
 
 test.each(servers)('nats-server accepts the configuration of %s', async (name, service) => {
   const { command = [], environment = {} } = service;

@@ -16,7 +16,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const units = readdirSync(join(root, 'infra/systemd')).filter((name) => name.endsWith('.service'));
+const units = readdirSync(join(root, 'infra/systemd')).filter((name) => /\.(service|timer)$/.test(name));
 const hasSystemd = await execa('systemd-analyze', ['--version'], { reject: false }).then(
   ({ exitCode }) => exitCode === 0,
 );
@@ -37,7 +37,8 @@ test.skipIf(!hasSystemd).each(units)('systemd verifies %s without warnings', asy
   expect({ exitCode, all }).toEqual({ exitCode: 0, all: '' });
 });
 
-test.each(units.filter((name) => name.startsWith('conclave')))(
+// test/restores/nightly-backup.test.ts runs the script of the backup.
+test.each(units.filter((name) => /^conclave-(?!backup)/.test(name)))(
   'the command accepts the arguments of %s',
   async (name) => {
     const env = environmentIn('infra/systemd/fleet.env.example');
