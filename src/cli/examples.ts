@@ -81,7 +81,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   'accept-loss': ['conclave accept-loss --dry-run', 'conclave accept-loss'],
   elect: ['conclave elect'],
   backup: ['conclave backup backups/monday'],
-  restore: ['conclave restore backups/monday', 'conclave restore backups/monday --replicas 3'],
+  restore: [
+    'conclave restore --check backups/monday',
+    'conclave restore --hold backups/monday',
+    'conclave restore backups/monday --replicas 3',
+  ],
   fleets: ['conclave fleets'],
   ...Object.fromEntries(
     adminCommandNames.map((operation) => [operation, [`conclave ${adminCommands[operation].example}`]]),

@@ -115,16 +115,20 @@ test('a restore loses only calls that were made after its backup began', async (
   await follow(printedIn('backup', 'Back up').flat(), given);
   await caller.more();
 
+  const [check, remove, restore, , resume] = printedIn('backup', 'Restore');
+  await follow(check, given);
   // The agent keeps running, and waits for its ledger.
   const streams = await managerOf(one.urls(), login);
-  for (const line of printedIn('backup', 'Before you restore').flat())
+  for (const line of remove)
     await streams.delete(/^nats stream rm -f (\S+)$/.exec(line)[1]).catch((error: unknown) => {
       expect(error).toMatchObject({ message: 'stream not found' });
     });
-  await follow(printedIn('backup', 'Restore').flat(), given);
+  await follow(restore, given);
   const resumed = caller.acknowledged + 1;
   await expect(before.ended).rejects.toMatchObject({ code: 'LEDGER_BROKEN' });
   await startAgent(one.urls(), agentOptions);
+  expect((await conclave(['status'], given)).stdout).toContain('held');
+  await follow(resume, given);
 
   await caller.more();
   const numbers = await caller.stop();
@@ -132,6 +136,21 @@ test('a restore loses only calls that were made after its backup began', async (
   expect(numbers.filter((number) => number >= resumed)).toEqual(upTo(caller.acknowledged).slice(resumed));
   expect(new Set(numbers).size).toBe(numbers.length);
   expect(numbers.length).toBeLessThan(caller.acknowledged);
+});
+
+test('a drill restores a copy that is held', async () => {
+  const [cwd, source, staging] = [newFolder(), await newServer(), await newServer()];
+  const agent = await startAgent(source, { tasks: {} });
+  const { id } = await agent.fleet.submit({ type: 'double', payload: 1 });
+  await follow(printedIn('backup', 'Back up').flat(), { cwd, env: { NATS_URL: source } });
+  const [restore, inspect] = printedIn('backup', 'Practise a restore').map((lines) =>
+    lines.map((line) => line.replace(/ --servers \S+/, '')),
+  );
+  const given = { cwd, env: { NATS_URL: staging } };
+  await follow(restore, given);
+  const { fleet } = await startAgent(staging);
+  await follow(inspect, given);
+  expect(await fleet.task(id)).toMatchObject({ status: 'pending' });
 });
 
 test('in a cluster, a killed restore is repeated at once, and the placement can be changed', async () => {

@@ -40,6 +40,8 @@ const older = olderServer('CONCLAVE_OLDER_NATS_SERVER');
 
 const backUp = (url, dir, ...more) => conclave(['backup', dir, '--servers', url, ...more]);
 const restore = (url, dir, ...more) => conclave(['restore', dir, '--servers', url, ...more]);
+/** The answer that ends an upload. The check of the server's room gets one of the same type, with an error. */
+const uploaded = /stream_create_response","config/;
 const succeeded = { exitCode: 0 };
 const refused = (text, exitCode = 1) => ({ exitCode, stderr: expect.stringMatching(text) });
 const namesOn = async (streams) => (await streams.names().next()).sort();
@@ -282,7 +284,7 @@ describe('a restore', () => {
     const proxy = await proxyTo(target);
     let isCut = false;
     proxy.judge((frame) => {
-      isCut ||= frame.includes('stream_create_response');
+      isCut ||= uploaded.test(String(frame));
       if (isCut) proxy.cut();
       return { heldMs: 0 };
     });
@@ -341,7 +343,7 @@ describe('a restore', () => {
   test.for([
     {
       when: 'before the value stream',
-      after: /stream_create_response/,
+      after: uploaded,
       count: 1,
       lost: /stream_restore_response/,
     },

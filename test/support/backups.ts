@@ -97,7 +97,7 @@ export function printedIn(guide: string, heading: string): string[][] {
 /** Runs lines that begin with `conclave`, each of which must succeed. */
 export async function follow(lines: readonly string[], given): Promise<void> {
   for (const line of lines) {
-    const [program, ...words] = line.split(' ');
+    const [program, ...words] = line.replaceAll("'", '').split(' ');
     expect(program).toBe('conclave');
     const { exitCode, stderr } = await conclave(words, given);
     expect(exitCode, `${line}: ${stderr}`).toBe(0);

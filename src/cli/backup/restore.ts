@@ -48,7 +48,7 @@ export interface RestoreReport extends BackupReport {
   readonly unproven?: readonly string[];
 }
 
-export type CheckReport = BackupReport & Omit<TargetReport, 'doubts'>;
+export type RestoreCheck = BackupReport & Omit<TargetReport, 'doubts'>;
 
 interface CheckedBackup {
   readonly at: number;
@@ -86,7 +86,7 @@ export async function restore(job: Job, choices: RestoreOptions): Promise<Restor
 }
 
 /** Changes nothing. People delete their streams once this has passed, so it also fails on a doubt. */
-export async function checkRestore(job: Job, choices: RestoreOptions): Promise<CheckReport> {
+export async function checkRestore(job: Job, choices: RestoreOptions): Promise<RestoreCheck> {
   const id = realRandom.id();
   await requireNoOtherRestore(job, id);
   const { backup, target } = await prepare(job, choices, { id, isThorough: true });

@@ -3,11 +3,12 @@ import { userInfo } from 'node:os';
 import type { Command } from 'commander';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
+import { commandText } from '../../domain/base/work-problems.ts';
 import { MIB } from '../../domain/capacity/ledger-size.ts';
 import { byteSize } from '../../lib/byte-size.ts';
 import { personIn } from '../../lib/person-token.ts';
 import type { BackupReport, Job, Steps } from '../backup/job.ts';
-import type { CheckReport } from '../backup/restore.ts';
+import type { RestoreCheck } from '../backup/restore.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { ledgerPlacementOf } from '../input/ledger-options.ts';
 import { addKeyOptions, configurationFor, sharedOptionsOf, type Login } from '../input/shared-options.ts';
@@ -106,7 +107,9 @@ async function restoreFleet(
       ? []
       : [`replaced, since they held no work: ${report.replaced.join(', ')}`]),
     colors.green(`fleet ${report.fleet} is restored as of ${timeOf(report)}; start its agents`),
-    ...(options.hold ? ["the fleet is held: release it with `conclave resume '*'`"] : []),
+    ...(options.hold
+      ? [`the fleet is held: release it with ${commandText(report.fleet, "resume '*'")}`]
+      : []),
   ]);
 }
 
@@ -150,7 +153,7 @@ function timeOf({ backupAt }: BackupReport): string {
   return new Date(backupAt).toISOString();
 }
 
-function checkText(report: CheckReport): Printable {
+function checkText(report: RestoreCheck): Printable {
   const { fleet, existing, unchecked } = report;
   return [
     streamsText(report),
