@@ -55,7 +55,7 @@ test('a restore at 500 KB/s keeps its connection while the server acknowledges c
   proxy.throttle(500_000);
   let isUploading = false;
   proxy.judge((frame) => {
-    if (frame.includes('stream_restore_response')) isUploading = true;
+    if (frame.includes('RESTORE.CONCLAVE_default')) isUploading = true;
     if (frame.includes('stream_create_response')) isUploading = false;
     return { heldMs: isUploading && String(frame) === 'PONG\r\n' ? 5_000 : 0 };
   });
