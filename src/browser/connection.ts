@@ -44,6 +44,8 @@ export interface Call {
   readonly route: 'messages' | 'requests' | 'calls' | 'state' | 'snapshots' | 'output' | 'turns';
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly headers?: Readonly<Record<string, string>>;
+  /** Of a stream: the ledger sequence that the page has seen by the time of each connection, if any. */
+  readonly seen?: () => number | undefined;
   readonly body?: object;
   readonly signal: AbortSignal;
   /** Gets each error after which `request` tries again. */
@@ -103,8 +105,10 @@ export class Connection {
         openedAt = Date.now();
         onAttempt?.(null);
       };
+      const seen = call.seen?.();
+      const sent = seen === undefined ? headers : { ...headers, 'Min-Sequence': String(seen) };
       try {
-        for await (const event of this.#stream({ ...call, headers }, onOpen)) {
+        for await (const event of this.#stream({ ...call, headers: sent }, onOpen)) {
           if (event.id !== undefined) headers = { 'Last-Event-ID': event.id };
           yield event;
           if (event.event === 'end') return;

@@ -154,11 +154,15 @@ export function remoteActor(options: RemoteActorOptions): object {
     send: (event) =>
       void sender.send('messages', event).then((receipt) => instance.expect(receipt as Stored), onError),
     request: async (event, sending) => {
+      const known = instance.sequence;
       const {
         answer,
         is_ignored: isIgnored,
         ...stored
       } = (await sender.send('requests', event, sending)) as Answered;
+      // Only after a restore can a new event lead to a snapshot that is older than one from before it was sent.
+      const hasGoneBack = sending?.idempotencyKey === undefined && (stored.sequence ?? known) < known;
+      if (hasGoneBack && instance.sequence >= known) instance.forget();
       const isNew = instance.isNew(stored);
       instance.update(stored);
       if (isNew) instance.resume();
@@ -269,9 +273,20 @@ class Instance {
     void this.#follow(this.#following.signal);
   }
 
+  /** The ledger sequence of the known snapshot. */
+  get sequence(): number {
+    return this.#stored.sequence ?? 0;
+  }
+
+  /** Drops a snapshot that a restore of the fleet has discarded. The restored ledger may have no instance to take its place. */
+  forget(): void {
+    this.#stored = {};
+    this.update({});
+  }
+
   /** Ignores a snapshot that is older than the known one, since replies and the stream race. */
   update(stored: Stored, link = this.#link): void {
-    const { sequence = 0 } = this.#stored;
+    const { sequence } = this;
     if ((stored.sequence ?? sequence) >= sequence) this.#stored = { ...this.#stored, ...stored };
     this.#link = link;
     const [last, next] = [this.snapshot, snapshotOf(this.#stored, link)];
@@ -291,10 +306,11 @@ class Instance {
   async #follow(signal: AbortSignal): Promise<void> {
     const listeners = this.#listeners;
     const hasEvents = !listeners.isEmpty;
-    const after = hasEvents ? listeners.begin() : String(this.#stored.sequence ?? 0);
+    const after = hasEvents ? listeners.begin() : String(this.sequence);
     const headers = after === undefined ? {} : { 'Last-Event-ID': after };
     const query = hasEvents ? { events: true } : {};
-    const events = this.#connection.events({ route: 'snapshots', query, headers, signal }, (error) => {
+    const seen = (): number | undefined => this.#stored.sequence;
+    const events = this.#connection.events({ route: 'snapshots', query, headers, seen, signal }, (error) => {
       this.update({}, { connection: error === null ? 'open' : 'connecting', error: error ?? undefined });
       if (error !== null) listeners.fail(error);
     });
@@ -304,6 +320,7 @@ class Instance {
         if (signal.aborted) continue;
         // The event `end` has only a status.
         if (event === 'snapshot' || event === 'end') this.#take(data as Stored, hasEvents);
+        else if (event === 'restored') this.forget();
         else if (['start', 'emitted', 'missed'].includes(event)) listeners.take(data as StreamItem);
       }
     } catch (refusal) {

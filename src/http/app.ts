@@ -243,8 +243,8 @@ interface LiveSources extends LiveOptions {
   readonly counts: SocketCounts;
 }
 
-function liveRoutes(sources: LiveSources): SocketRoute[] {
-  const { readReplica, events } = sources;
+function liveRoutes(sources: LiveSources & Pick<AppOptions, 'backend'>): SocketRoute[] {
+  const { readReplica, events, backend } = sources;
   const onNews: EventsOptions['onNews'] = (listen) =>
     new ElectionWatch({
       ...sources,
@@ -255,5 +255,10 @@ function liveRoutes(sources: LiveSources): SocketRoute[] {
         listen(news);
       },
     });
-  return [overviewRoute(sources), recentRoute(sources), eventsRoute({ ...sources, log: events, onNews })];
+  const barrier: EventsOptions['barrier'] = (request) => backend.writes.barrier(request);
+  return [
+    overviewRoute(sources),
+    recentRoute(sources),
+    eventsRoute({ ...sources, log: events, onNews, barrier }),
+  ];
 }

@@ -35,7 +35,7 @@ export interface Backend {
   readonly eventWatches: Pick<EventWatches, 'watch'>;
   readonly instanceConnection: InstanceConnection;
   readonly answers: Answers;
-  readonly replica: Pick<ReadReplica, 'state'>;
+  readonly replica: Pick<ReadReplica, 'state' | 'restores'>;
   readonly shutdown: Pick<Shutdown, 'onBegin' | 'hasBegun'>;
   /** Whether callers are identified by tokens. */
   readonly hasTokens: boolean;

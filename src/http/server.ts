@@ -13,7 +13,7 @@ import {
   readFamily,
   type OutputSource,
 } from '../runtime/reads/index.ts';
-import { Answers, defaultLog, openObserver, type Observer, Waits } from '../sdk/client.ts';
+import { Answers, defaultLog, openObserver, type Caller, type Observer, Waits } from '../sdk/client.ts';
 import { buildApp } from './app.ts';
 import { untilSeen, type Backend } from './backend.ts';
 import { EventLog } from './events/event-log.ts';
@@ -27,6 +27,7 @@ import {
   VISITOR_REQUESTS_PER_SECOND,
   WRITE_PATIENCE_MS,
   OUTPUT_HELD_BYTES_MAX,
+  MIN_SEQUENCE_WAIT_MS,
 } from './requests/limits.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
 import { KnownTokens } from './access/known-tokens.ts';
@@ -119,6 +120,14 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
   const metrics = createMetrics({ readReplica, log: events, counts, status: () => queries.status() });
   const source = new LedgerSource(ledger);
   const past = new PastThread({ source, fleet: subjects.fleet, clock });
+  // What is cached of the past may be from entries that a restore has discarded.
+  let { restores } = readReplica;
+  readReplica.onGap(() => {
+    if (restores === readReplica.restores) return;
+    restores = readReplica.restores;
+    source.forget();
+    past.forget();
+  });
   const writes = writesOf({ caller, readReplica });
   const instances = new InstanceLogs(clock, () => readReplica.state);
   const eventWatches = new EventWatches(() => readReplica.state);
@@ -139,7 +148,7 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
     machines: new MachineViews({ bus, readReplica, subjects }),
     values: caller,
     largeBodies: new LargeBodies(),
-    output: outputSourceOf({ bus, clock, subjects, readReplica }),
+    output: outputSourceOf({ bus, clock, subjects, readReplica, caller }),
     instances,
     eventWatches,
     instanceConnection: { caller, clock, waits },
@@ -213,8 +222,9 @@ function outputSourceOf(parts: {
   readonly clock: Clock;
   readonly subjects: Subjects;
   readonly readReplica: ReadReplica;
+  readonly caller: Caller;
 }): Backend['output'] {
-  const { readReplica } = parts;
+  const { readReplica, caller } = parts;
   const { queries, rejections } = readReplica;
   const found = <T>(id: string, query: () => T | null): Promise<T> =>
     queries.cold.completed(() => {
@@ -236,6 +246,12 @@ function outputSourceOf(parts: {
           return facts?.id === id ? facts : null;
         }),
       load: (query) => found(id, () => queries.storedOutput(query)),
+      restores: () => readReplica.restores,
+      catchUp: async () => {
+        const { sequence } = await caller.ask('barrier', {});
+        if (!(await readReplica.reach(sequence, MIN_SEQUENCE_WAIT_MS)))
+          throw new ConclaveError('TIMEOUT', `this server has not read the ledger up to ${sequence} yet`);
+      },
     });
   const source: OutputSource = {
     clock: parts.clock,

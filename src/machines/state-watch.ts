@@ -62,6 +62,7 @@ async function watch(session: FleetSession, wanted: StateWait, signal?: AbortSig
     (await persistently(clock, signal, () => find(session, wanted)));
   if (target === null) return;
   const { message, since } = target;
+  const { restores } = caller.seen;
   let { id } = target;
   const read = (): Promise<Reading> =>
     persistently(clock, signal, async () => {
@@ -74,6 +75,8 @@ async function watch(session: FleetSession, wanted: StateWait, signal?: AbortSig
   for (;;) {
     const asked = { id, states: paths, message, since };
     const result = areStatesReported ? await askLeader(session, asked, signal) : null;
+    // The restored ledger may lack the task or the message.
+    if (caller.seen.restores !== restores) return watch(session, wanted, signal);
     if (result === null) return pollStates(session, { ...asked, read, signal });
     // The instance has ended, so the read resolves or throws, unless a retry has continued it since.
     if (result.isReached || (await read()).isReached) return;

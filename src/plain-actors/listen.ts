@@ -30,10 +30,13 @@ export function listen(
   } = options;
   const first = options.after === undefined ? startingId(actor, stop.signal) : Promise.resolve(options.after);
   const follow = async (): Promise<never> => {
-    for (let after = await first; ;) {
+    const { seen } = session.caller;
+    let after = await first;
+    for (let { restores } = seen; ;) {
       const batch = await nextEvents(session.instances, { type, name, after }, stop.signal);
       const { series, count } = startOfBatch(batch);
-      if (batch.isMissed) tell(onMissed);
+      if (batch.isMissed || seen.restores !== restores) tell(onMissed);
+      restores = seen.restores;
       batch.events.forEach((text, i) =>
         tell(() => listener(eventIn(code, text), eventIdOf({ series, count: count + i + 1 }))),
       );

@@ -137,7 +137,11 @@ test('a stream refuses an unknown id, and a position that the server has not rea
   const { here, url } = await start();
   expect(await here.call(`${root}/tasks/nothing/snapshots`)).toMatchObject(problemLike(404, 'NOT_FOUND'));
   expect((await fetch(url, { headers: { 'Last-Event-ID': 'x' } })).status).toBe(400);
-  expect((await fetch(url, { headers: { 'Last-Event-ID': '999999' } })).status).toBe(503);
+  // Only a restore explains a snapshot beyond the end of the ledger.
+  let text = '';
+  for await (const chunk of (await fetch(url, { headers: { 'Last-Event-ID': '999999' } })).body)
+    if ((text += Buffer.from(chunk).toString()).includes('data: ')) break;
+  expect(text).toContain('id: 0\nevent: restored\n');
 });
 
 test('a client that does not read delays no other, and a shutdown ends its stream', async () => {

@@ -113,6 +113,7 @@ test('every read reports a replaced ledger as broken', async () => {
       ready: false,
       reasons: [expect.stringContaining('cannot be followed')],
     });
+    expect((await fetch(`${http.url}/healthz`)).status).toBe(503);
     await second.leave();
   } finally {
     await http.close();

@@ -35,6 +35,7 @@ import { stepOptions } from './step-options.ts';
 import { stepDefaults } from './step-defaults.ts';
 import { strictReplay } from './strict-replay.ts';
 import { namesInUse } from './names-in-use.ts';
+import { noticedRestores } from './noticed-restores.ts';
 import { topology } from './topology.ts';
 import { tasks } from './tasks.ts';
 import { writing } from './writing.ts';
@@ -63,6 +64,7 @@ export const mutants: readonly Mutant[] = [
   ...messages,
   ...permissions,
   ...topology,
+  ...noticedRestores,
   ...streams,
   ...accounts,
   ...liveness,

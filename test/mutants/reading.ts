@@ -66,7 +66,7 @@ export const reading: readonly Mutant[] = [
     breaksAlso: [11, 17],
     breaks: 'a broker that fails over, and lacks the newest entry for a while, ends the fleet',
     file: 'src/runtime/ledger/replica.ts',
-    find: 'if (now - this.#short.since >= lossPatienceMs)',
+    find: 'if (now - this.#short.since >= lossPatienceMs || this.#hasNewMark())',
     replace: 'if (now >= this.#short.since)',
     tests: snapshots(
       "a standby exits when its stream was recreated, but only after the broker's fail-over time",

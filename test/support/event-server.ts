@@ -15,6 +15,8 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { patientSettings } from './patient-settings.ts';
+import { Caller } from '../../src/sdk/requests/caller.ts';
+import { PATIENCE_MS } from './until.ts';
 
 export interface EventServer {
   readonly url: string;
@@ -63,12 +65,14 @@ export async function startEventServer(options: {
     },
     silentLog,
   );
+  const caller = new Caller({ ports, subjects, rejections: readReplica.rejections, timeoutMs: PATIENCE_MS });
   const route = eventsRoute({
     readReplica,
     log,
     clock: realClock,
     counts,
     limits,
+    barrier: async () => (await caller.ask('barrier', {})).sequence,
     onNews: (onNews) =>
       new ElectionWatch({
         ...ports,
@@ -90,6 +94,7 @@ export async function startEventServer(options: {
     counts,
     close: async () => {
       await app.close();
+      caller.close();
       log.close();
       readReplica.close();
       await ports.close();

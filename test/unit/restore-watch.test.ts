@@ -57,3 +57,21 @@ test('directives cause at most one join a second, and raise no term', () => {
   for (; seen.now < 2_200; seen.now += 10) watch.claimed({ term: 9, fencingToken: 1 });
   expect([seen.asked, watch.term]).toEqual([2, 5]);
 });
+
+const start = (term, sequence, startedAt) => ({ term, sequence, startedAt });
+const claimOf = (terms) => ({ term: terms.at(-1).term, fencingToken: terms.at(-1).sequence, terms });
+
+test.each([
+  ['the next term', [start(1, 1, 10), start(2, 61, 20)], 0, 0],
+  ['terms that the agent has missed', [start(1, 1, 10), start(2, 61, 20), start(3, 90, 30)], 1, 0],
+  ['a restored ledger that has grown', [start(1, 1, 10), start(2, 40, 20), start(3, 90, 30)], 1, 1],
+  ['another term of the same number', [start(1, 1, 11), start(2, 90, 20)], 1, 1],
+])('by the starts of terms: %s', (_, terms, asked, restored) => {
+  const { watch, seen } = watching();
+  watch.forget();
+  watch.confirmed(claimOf([start(1, 1, 10)]), 0);
+  watch.saw(1, 60);
+  watch.claimed(claimOf(terms.slice(-2)));
+  watch.confirmed(claimOf(terms), 200);
+  expect(seen).toMatchObject({ asked, restored });
+});

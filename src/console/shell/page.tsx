@@ -24,6 +24,7 @@ import { Dialog } from './dialog.tsx';
 import { keysShown } from './keys.ts';
 import { signal } from '@preact/signals';
 import { Nothing } from '../parts/nothing.tsx';
+import { restores } from '../state/live.ts';
 
 const pages: Readonly<Record<View, FunctionComponent>> = {
   overview: OverviewPage,
@@ -64,7 +65,7 @@ export function Page() {
       <Textures />
       <Bar />
       <Notice />
-      <main tabIndex={-1}>{isMet && <Shown />}</main>
+      <main tabIndex={-1}>{isMet && <Shown key={restores.value} />}</main>
       <Rail />
       <AskedQuestion />
       {opened.value === 'find' && <Find />}

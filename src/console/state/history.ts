@@ -3,7 +3,7 @@ import { computed, effect, signal } from '@preact/signals';
 import { MINUTE_MS } from '../../lib/duration.ts';
 import { read } from '../api/request.ts';
 import type { History } from '../api/shapes.ts';
-import { ledgerNow, live } from './live.ts';
+import { ledgerNow, live, restores } from './live.ts';
 import { at } from './route.ts';
 import { overview } from './shown.ts';
 import { frameFor, stepOf, type Frame } from './time-scale.ts';
@@ -39,6 +39,7 @@ const news = computed(() => {
   const { term, has_leader: hasLeader, agents, tasks, proposals } = status;
   const { total, draining, dead } = agents;
   return JSON.stringify([
+    restores.value,
     term,
     hasLeader,
     [total, draining, dead],

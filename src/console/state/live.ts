@@ -18,6 +18,8 @@ type Message = { readonly kind: 'overview'; readonly overview: Overview } | { re
 
 /** The latest overview, or null before the first. */
 export const live = signal<Overview | null>(null);
+/** Counts the restores of the fleet that have discarded something which this page has shown. */
+export const restores = signal(0);
 /** The time of the last message and of the next retry, or null while connected. */
 export const outage = signal<{ readonly since: number; readonly retryAt: number } | null>(null);
 /** The server answered a request, and then its WebSocket did not open. */
@@ -36,6 +38,8 @@ export const ledgerNow = computed(() => {
 let heardAt = Date.now();
 /** When the latest overview arrived. */
 let shownAt = heardAt;
+/** The latest overview that had a leader. Only such a one has the start of its term. */
+let led: Overview | null = null;
 let pauseMs = RETRY_MS;
 let retry: ReturnType<typeof setTimeout> | undefined;
 let retryAt = 0;
@@ -105,7 +109,16 @@ function heard(message: Message): void {
     shownAt = heardAt;
     now.value = heardAt;
     live.value = message.overview;
+    if (!message.overview.status.has_leader) return;
+    if (led !== null && discards(message.overview, led)) restores.value += 1;
+    led = message.overview;
   }
+}
+
+/** In one ledger, a term that begins later has a higher number, and begins after every entry of the earlier one. */
+function discards({ leader, status }: Overview, before: Overview): boolean {
+  if ((leader?.since ?? 0) <= (before.leader?.since ?? Infinity)) return false;
+  return status.term <= before.status.term || status.fencing_token <= before.sequence;
 }
 
 function look(): void {

@@ -3,7 +3,7 @@ import { computed, effect, signal } from '@preact/signals';
 import { mustLogIn, read } from '../api/request.ts';
 import type { Overview } from '../api/shapes.ts';
 import { failureOf, repeat } from './fetched.ts';
-import { ledgerNow, live, outage } from './live.ts';
+import { ledgerNow, live, outage, restores } from './live.ts';
 import { at } from './route.ts';
 import type { Moment } from './time-scale.ts';
 
@@ -46,10 +46,13 @@ export const shownAt = computed(() =>
   at.value === null ? ledgerNow.value : (overview.value?.at ?? ledgerNow.value),
 );
 
+/** After a restore, the same entry may stand for another state. */
+const question = computed(() => ({ entry: at.value, restores: restores.value }));
+
 /** Loads historical state whenever the route's `at` changes. Call once. */
 export function followAddress(): void {
   effect(() => {
-    const entry = at.value;
+    const { entry } = question.value;
     pastProblem.value = null;
     if (entry === null) {
       past.value = null;

@@ -151,6 +151,7 @@ export const formatTable = [
       causalKeys: 'step keys that derive from the cause and the input of a task or call',
       atMostOnce: 'steps that begin at most once',
       holds: 'a restored fleet that is held until it is resumed',
+      renumberedEvents: 'ids of events that differ from those which a restore has discarded',
       boundedKeyExpiry: 'a bound on the keys that one entry renews or removes',
     },
   },

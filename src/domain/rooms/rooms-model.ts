@@ -20,6 +20,8 @@ export interface Series {
   readonly count: number;
   /** The latest tasks that have added to it, oldest first. */
   readonly emitters: readonly TaskId[];
+  /** After a restore, a series goes on under a new id. Its first `count` events keep this one. */
+  readonly former?: { readonly id: number; readonly count: number };
 }
 
 /** The events of one call in a report, as JSON texts. `number` is that of its message. */

@@ -4,13 +4,15 @@ import type { Feature } from '../base/feature.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { appendToLog, logRangeOf } from '../values/logs.ts';
 import type { Emitted, ReportedEvents, Series } from './rooms-model.ts';
+import { renumberingRestore } from '../formats/renumbering.ts';
 
 /** A listener that is further behind has missed events. */
 const EMITTERS_MAX = 8;
 
 /** No later series has a lower id, and no forgotten one has this id or a higher one. */
-export function nextSeriesId({ sequence, forgottenSeries }: FleetState): number {
-  return Math.max(sequence, forgottenSeries + 1);
+export function nextSeriesId(state: FleetState): number {
+  // The time of a restore lifts the ids above those that it has discarded.
+  return Math.max((renumberingRestore(state)?.at ?? 0) + state.sequence, state.forgottenSeries + 1);
 }
 
 /**
@@ -26,8 +28,10 @@ export function emittedBy(
   const ended = new Set(read.map(({ number }) => number));
   const events = reported.flatMap((call) => (ended.delete(call.number) ? call.events : []));
   if (events.length === 0) return undefined;
-  const { id = nextSeriesId(state), count = 0 } = state.names.get(key)?.series ?? {};
-  return { key, series: id, first: count, events };
+  const { id, count = 0 } = state.names.get(key)?.series ?? {};
+  const { at = 0, sequence = 0 } = renumberingRestore(state) ?? {};
+  const needsId = id === undefined || id < at + sequence;
+  return { key, series: needsId ? nextSeriesId(state) : id, first: count, events };
 }
 
 export function appendEmitted(state: FleetState, task: Task, { key, series, first, events }: Emitted): void {
@@ -39,7 +43,10 @@ export function appendEmitted(state: FleetState, task: Task, { key, series, firs
     emitters = [...emitters.slice(1 - EMITTERS_MAX), task.spec.id];
   }
   for (const text of events) appendToLog(state, task, 'events', text);
-  state.names.set(key, { ...record, series: { id: series, count: first + events.length, emitters } });
+  const { id = series } = record.series ?? {};
+  const former = id === series ? record.series?.former : { id, count: first };
+  const count = first + events.length;
+  state.names.set(key, { ...record, series: { id: series, count, emitters, ...(former && { former }) } });
 }
 
 /** Call when the record of a name is removed. */

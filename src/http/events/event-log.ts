@@ -11,10 +11,12 @@ import type { Entry } from '../../domain/base/events.ts';
 import type { Subscription } from '../../ports.ts';
 import { PublicEvents, type PublicEvent, type ReadReplica } from '../../runtime/reads/index.ts';
 import { committedJson } from './event-json.ts';
+import type { FleetState } from '../../domain/base/state.ts';
+import { renumberingRestore } from '../../domain/formats/renumbering.ts';
 
 export interface LoggedEvent {
   readonly sequence: number;
-  /** Position among the events of its entry. */
+  /** Position among the events of its entry, counted from `firstIndex`. */
   readonly index: number;
   readonly kind: string;
   readonly type: string | null;
@@ -41,6 +43,9 @@ const EVENTS_KEPT_MAX = 50_000;
 const EVENT_BYTES_KEPT_MAX = 32 * 1024 * 1024;
 /** Number of evicted elements tolerated before the array is compacted. */
 const SLACK_MAX = 4_096;
+/** No entry has this many events, and an id's index has at most nine digits. */
+const INDEX_BLOCK = 1_000_000;
+const INDEX_BLOCKS = 999;
 
 export class EventLog {
   readonly #readReplica: EventLogOptions['readReplica'];
@@ -110,6 +115,15 @@ export class EventLog {
     return this.#base + low;
   }
 
+  /** Whether the position is the id of an event that a recorded restore has discarded. `after` must have found it. */
+  isDiscarded(position: Position): boolean {
+    const { restores, sequence } = this.#readReplica.state;
+    const isReused =
+      position.sequence >= (restores[0]?.sequence ?? Infinity) && position.sequence <= sequence;
+    if (!isReused || position.index === Infinity) return false;
+    return compare(this.at((this.after(position) ?? 0) - 1) ?? this.#dropped, position) !== 0;
+  }
+
   /** Calls `listen` after each entry that adds events, and after a gap. */
   onGrown(listen: () => void): Subscription {
     this.#listeners.add(listen);
@@ -137,12 +151,13 @@ export class EventLog {
   #add(entry: Entry, sequence: number): void {
     const told = this.#publicEvents.tell(entry);
     if (told.length === 0) return;
+    const first = firstIndex(this.#readReplica.state);
     if (this.#isFarBehind(sequence)) {
-      this.#dropped = { sequence, index: told.length - 1 };
+      this.#dropped = { sequence, index: first + told.length - 1 };
       return;
     }
-    told.forEach((each, index) => {
-      const event = new KeptEvent(each, { sequence, index, term: entry.term, at: entry.at });
+    told.forEach((each, i) => {
+      const event = new KeptEvent(each, { sequence, index: first + i, term: entry.term, at: entry.at });
       this.#events.push(event);
       this.#bytes += event.bytes;
     });
@@ -177,6 +192,15 @@ export class EventLog {
     this.#events[this.#head] = undefined;
     this.#head += 1;
   }
+}
+
+/**
+ * A restored ledger uses sequences a second time. Its events get indexes from another block, so that their ids differ from the discarded
+ * ones. The block follows from the time of the restore, because a count of restores repeats when one backup is restored twice.
+ */
+function firstIndex(state: FleetState): number {
+  const restore = renumberingRestore(state);
+  return restore === undefined ? 0 : INDEX_BLOCK * (1 + (restore.at % INDEX_BLOCKS));
 }
 
 class KeptEvent implements LoggedEvent {

@@ -12,6 +12,8 @@ import type { EventLog } from './event-log.ts';
 import { eventQueryOf, eventQuerySchema, type EventQuery } from './event-query.ts';
 import { EventStream, type StreamLimits } from './event-stream.ts';
 import { closeCodes, type Socket, type SocketRoute } from '../sockets/sockets.ts';
+import { endBefore } from '../requests/reads.ts';
+import type { Writes } from '../requests/writes.ts';
 
 export const EVENTS_PATH = '/coordination/events';
 
@@ -34,7 +36,11 @@ export interface EventLimits extends StreamLimits {
 }
 
 export interface EventsOptions {
-  readonly readReplica: Pick<ReadReplica, 'asOf' | 'isCaughtUp' | 'brokenBy' | 'ledgerNow'>;
+  readonly readReplica: Pick<
+    ReadReplica,
+    'asOf' | 'isCaughtUp' | 'brokenBy' | 'ledgerNow' | 'reach' | 'restores' | 'state'
+  >;
+  readonly barrier: Writes['barrier'];
   readonly log: EventLog;
   readonly clock: Clock;
   /** Subscribes to uncommitted election events from an `ElectionWatch`. Called once. */
@@ -96,8 +102,13 @@ class EventSockets {
     this.#options = options;
     this.#pingTimer = new Timeout(options.clock);
     this.#limits = { ...defaults, ...options.limits };
+    const { readReplica } = options;
+    let { restores } = readReplica;
     this.#subscriptions = [
       options.log.onGrown(() => {
+        if (restores !== readReplica.restores)
+          for (const stream of this.#streams) if (stream.hasBegun) stream.closeAsRestored();
+        restores = readReplica.restores;
         for (const stream of this.#streams) stream.read();
       }),
       options.onNews((news) => this.#tell(news)),
@@ -138,7 +149,7 @@ class EventSockets {
       this.#streams.delete(stream);
       counts.open -= 1;
     });
-    this.#begin(stream, clock.now() + this.#limits.catchUpWaitMs);
+    this.#begin(stream, request, clock.now() + this.#limits.catchUpWaitMs);
   }
 
   close(): void {
@@ -149,16 +160,28 @@ class EventSockets {
     for (const stream of this.#streams) stream.close(closeCodes.goingAway, 'the server is closing');
   }
 
-  #begin(stream: EventStream, patientUntil: number): void {
+  #begin(stream: EventStream, request: FastifyRequest, patientUntil: number): void {
     const { readReplica, clock } = this.#options;
     if (readReplica.brokenBy !== null) this.#refuse(stream, 'this server cannot replicate the ledger');
-    else if (readReplica.isCaughtUp) stream.begin();
+    else if (readReplica.isCaughtUp) this.#beginIfWritten(stream, request);
     else if (clock.now() >= patientUntil) this.#refuse(stream, 'this server is still reading the ledger');
     else {
       clock.setTimeout(() => {
-        if (!this.#isClosed && this.#streams.has(stream)) this.#begin(stream, patientUntil);
+        if (!this.#isClosed && this.#streams.has(stream)) this.#begin(stream, request, patientUntil);
       }, CATCH_UP_POLL_MS);
     }
+  }
+
+  /** A position that is ahead of this replica comes from another server, or from before a restore. */
+  #beginIfWritten(stream: EventStream, request: FastifyRequest): void {
+    const { readReplica, barrier } = this.#options;
+    const { sequence = 0, index } = queryOf(request).since ?? {};
+    // Unlike the id of an event, a bare sequence can also be meant as a point in the future.
+    const mayBeFuture = index === Infinity && readReplica.restores + readReplica.state.restores.length === 0;
+    endBefore(readReplica, mayBeFuture ? 0 : sequence, () => barrier(request)).then(
+      (end) => (end === null ? stream.begin() : stream.closeAsRestored()),
+      () => this.#refuse(stream, 'this server has not read the ledger up to `since`, and no leader answers'),
+    );
   }
 
   #refuse(stream: EventStream, reason: string): void {

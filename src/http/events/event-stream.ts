@@ -48,6 +48,10 @@ export class EventStream {
     socket.on('close', () => this.#end());
   }
 
+  get hasBegun(): boolean {
+    return this.#state !== 'opening';
+  }
+
   /** Sends `hello` and starts streaming. Call once the replica has caught up. */
   begin(): void {
     const { log, query, asOf } = this.#options;
@@ -56,6 +60,10 @@ export class EventStream {
     const next = since === null ? log.end : log.after(since);
     if (next === null) {
       this.close(closeCodes.gone, JSON.stringify({ oldest: log.oldest }));
+      return;
+    }
+    if (since !== null && log.isDiscarded(since)) {
+      this.closeAsRestored();
       return;
     }
     const now = asOf();
@@ -103,6 +111,11 @@ export class EventStream {
     if (this.#state === 'over') return;
     this.#end();
     this.#peer.close(code, reason);
+  }
+
+  /** The subscriber has read events that a restore has discarded. */
+  closeAsRestored(): void {
+    this.close(closeCodes.gone, JSON.stringify({ oldest: this.#options.log.oldest, restored: true }));
   }
 
   #pass(event: LoggedEvent): void {

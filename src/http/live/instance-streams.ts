@@ -28,13 +28,16 @@ import { eventOf } from '../requests/server-sent-events.ts';
 import { shapes } from '../schemas/schemas.ts';
 import { snapshotsOf, snapshotsOfName, type ActorName, type UnseenSnapshot } from './snapshot-readers.ts';
 
-interface Reader {
+export interface Reader {
   readonly request: FastifyRequest;
   readonly signal: AbortSignal;
+  /** The client has come with a snapshot that a restore has discarded. */
+  readonly isOutdated: boolean;
 }
 
 /** About as much of an actor's events is written to a client at a time. */
 const BATCH_LENGTH_MAX = 32_768;
+const restored = { kind: 'restored' };
 
 export class InstanceStreams {
   readonly #backend: Backend;
@@ -48,10 +51,19 @@ export class InstanceStreams {
   /** Ends with the instance. */
   async *snapshots(reader: Reader, address: InstanceAddress): AsyncGenerator<string | Buffer> {
     const changes = changesUntil(reader.signal);
-    const snapshots = snapshotsOf(this.#backend, address, changes.note);
+    const { replica } = this.#backend;
+    let { restores } = replica;
+    let snapshots = snapshotsOf(this.#backend, address, changes.note);
     try {
+      if (reader.isOutdated) yield eventOf('restored', restored, 0);
       for (;;) {
         reader.signal.throwIfAborted();
+        if (restores !== replica.restores) {
+          restores = replica.restores;
+          snapshots.close();
+          yield eventOf('restored', restored, 0);
+          snapshots = snapshotsOf(this.#backend, address, changes.note);
+        }
         const unseen = snapshots.next();
         if (unseen === null) await changes.next();
         else yield* this.#snapshotTexts(reader, unseen, true);
@@ -76,16 +88,26 @@ export class InstanceStreams {
     const latest = eventIdOf(latestPosition(replica.state, key));
     const id = after ?? latest;
     const events = eventWatches.watch(key, positionOf(id), changes.note);
-    const snapshots = snapshotsOfName(this.#backend, actor, changes.note);
+    let { restores } = replica;
+    let snapshots = snapshotsOfName(this.#backend, actor, changes.note);
     try {
       yield eventOf('start', { kind: 'start', id, latest }, id);
-      for (;;) {
+      if (reader.isOutdated) yield eventOf('restored', restored);
+      // After a restore, other events may have the ids of those that the client has read.
+      for (let isMissed = reader.isOutdated && after !== undefined; ; isMissed = false) {
         reader.signal.throwIfAborted();
+        if (restores !== replica.restores) {
+          restores = replica.restores;
+          isMissed = true;
+          snapshots.close();
+          yield eventOf('restored', restored);
+          snapshots = snapshotsOfName(this.#backend, actor, changes.note);
+        }
         const unseen = snapshots.next();
         if (unseen !== null) yield* this.#snapshotTexts(reader, unseen, false);
-        const unread = events.unread();
+        const unread = isMissed ? events.position() : events.unread();
         if (unread !== null) {
-          const { text, next } = await this.#eventTexts(reader.request, key, unread);
+          const { text, next } = await this.#eventTexts(reader.request, key, unread, isMissed);
           events.advance(next);
           yield text;
         } else if (unseen === null) await changes.next();
@@ -126,13 +148,15 @@ export class InstanceStreams {
     { taskToken }: FastifyRequest,
     key: string,
     after: EventPosition,
+    isMissed: boolean,
   ): Promise<{ readonly text: Buffer; readonly next: EventPosition }> {
     const { queries, replica } = this.#backend;
     const isForPage = taskToken !== null;
-    return this.#shared(`${eventIdOf(after)} ${isForPage} ${key}`, async () => {
+    return this.#shared(`${eventIdOf(after)} ${isForPage} ${isMissed} ${key}`, async () => {
       const query = { key, after, lengthMax: BATCH_LENGTH_MAX };
       const batch = await queries.cold.completed(() => eventsAfter(replica.state, query, queries.cold));
-      return { text: Buffer.from(textOfEvents(batch, isForPage)), next: positionOf(batch.cursor) };
+      const text = textOfEvents(isMissed ? { ...batch, isMissed } : batch, isForPage);
+      return { text: Buffer.from(text), next: positionOf(batch.cursor) };
     });
   }
 

@@ -51,6 +51,11 @@ export class PastThread {
   readonly events = this.#remote('events');
   readonly entries = this.#remote('entries');
 
+  /** Drops everything that the worker has read and computed. */
+  forget(): void {
+    this.#thread.end(new ConclaveError('TIMEOUT', 'the ledger was restored during the query; ask again'));
+  }
+
   close(): Promise<void> {
     return this.#thread.close();
   }

@@ -31,6 +31,8 @@ export interface Reads {
   ledgerNow(): number;
   /** Waits for the requested freshness. Throws `BEHIND`, `LEDGER_BROKEN`, `INVALID`, or an error from the leader's barrier. */
   prepare(request: FastifyRequest, minSequence?: number): Promise<void>;
+  /** Like `prepare`, for a stream that resumes. Resolves to true, instead of throwing `BEHIND`, if a restore has discarded the sequence. */
+  resume(request: FastifyRequest, minSequence: number): Promise<boolean>;
   /**
    * Answers from the current state, or from the state after the entry that the request names. Throws `PURGED` if that entry is
    * no longer retained, `NOT_FOUND` if it does not exist yet, and whatever `bodyOf` throws.
@@ -71,6 +73,14 @@ export function readsOf(parts: {
       const least = Math.max(minSequenceOf(request) ?? 0, minSequence);
       if (least > 0) await reach(readReplica, least);
       if (isConsistent(request)) await reach(readReplica, await writes.barrier(request));
+    },
+    async resume(request, minSequence) {
+      checkUsable(readReplica);
+      const least = Math.max(minSequenceOf(request) ?? 0, minSequence);
+      const end = await endBefore(readReplica, least, () => writes.barrier(request));
+      await reach(readReplica, end ?? least);
+      if (isConsistent(request)) await reach(readReplica, await writes.barrier(request));
+      return end !== null;
     },
     async show({ request, reply }, wanted) {
       const when = whenOf(request.query);
@@ -119,9 +129,24 @@ function checkUsable({ brokenBy, isCaughtUp }: ReadReplica): void {
     throw new HttpError('BEHIND', 'this server is still reading the ledger from its beginning');
 }
 
-async function reach(readReplica: ReadReplica, sequence: number): Promise<void> {
+/**
+ * The ledger's last sequence if that is below the one which a client has seen, and otherwise null. A replica may lag, so only the leader
+ * can tell. Throws `BEHIND` if the replica does not reach the sequence, and no leader answers.
+ */
+export async function endBefore(
+  readReplica: Pick<ReadReplica, 'asOf' | 'reach'>,
+  sequence: number,
+  barrier: () => Promise<number>,
+): Promise<number | null> {
+  if (readReplica.asOf.sequence >= sequence) return null;
+  const reached = reach(readReplica, sequence).then(() => null);
+  const told = barrier().then((last) => (last < sequence ? last : null));
+  return Promise.any([reached, told]).catch(() => reached);
+}
+
+async function reach(readReplica: Pick<ReadReplica, 'asOf' | 'reach'>, sequence: number): Promise<void> {
   if (await readReplica.reach(sequence, MIN_SEQUENCE_WAIT_MS)) return;
-  const message = `this server has read the ledger up to ${readReplica.asOf.sequence}, not yet up to ${sequence}`;
+  const message = `this server has read the ledger up to ${readReplica.asOf.sequence}, not yet up to ${sequence}; a sequence from before a restore is void`;
   throw new HttpError('BEHIND', message);
 }
 

@@ -53,8 +53,11 @@ export interface Writes {
 
 export function writesOf(parts: { readonly caller: Caller; readonly readReplica: ReadReplica }): Writes {
   const { caller, readReplica } = parts;
-  const ask: Writes['ask'] = (request, operation, body) =>
-    caller.ask(operation, body, { headers: headersOf(request) });
+  const ask: Writes['ask'] = async (request, operation, body) => {
+    const answer = await caller.ask(operation, body, { headers: headersOf(request) });
+    readReplica.compareWith(caller.seen.latestEntry);
+    return answer;
+  };
   return {
     ask,
     async write({ request, reply }, operation, body, fieldOf = (field) => field) {

@@ -18,7 +18,7 @@ export interface ProbeSources {
 const liveness: JsonSchema = {
   type: 'object',
   required: ['status'],
-  properties: { status: { type: 'string', description: 'ok' } },
+  properties: { status: { type: 'string', description: 'ok, or why the server needs a restart' } },
 };
 const readiness: JsonSchema = {
   type: 'object',
@@ -41,12 +41,20 @@ export function addProbes(app: FastifyInstance, health: ProbeSources): void {
       schema: {
         operationId: 'isAlive',
         tags: ['probes'],
-        summary: 'The process lives',
+        summary: 'The process lives, and has not given up following the ledger',
         security: [],
-        response: { 200: json('alive', liveness), ...onlyProblems(400, 403, 414) },
+        response: {
+          200: json('alive', liveness),
+          503: json('needs a restart', liveness),
+          ...onlyProblems(400, 403, 414),
+        },
       },
     },
-    () => ({ status: 'ok' }),
+    (_request, reply) => {
+      // Such a server reads nothing more, so it would not notice that the ledger has been repaired or restored.
+      if (health.readReplica.brokenBy === null) return reply.send({ status: 'ok' });
+      return reply.code(503).send({ status: 'the ledger cannot be followed any more' });
+    },
   );
   app.get(
     '/readyz',

@@ -9,7 +9,7 @@ import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { checkGrant } from '../access/task-access.ts';
 import { snapshotFields } from '../access/task-views.ts';
 import type { Backend } from '../backend.ts';
-import { InstanceStreams } from '../live/instance-streams.ts';
+import { InstanceStreams, type Reader } from '../live/instance-streams.ts';
 import { NEW_TASK_WAIT_MS, SNAPSHOT_STREAMS_MAX } from '../requests/limits.ts';
 import { eventStream, streamerOf, type StreamerOptions } from '../requests/server-sent-events.ts';
 import { readHeaders } from '../schemas/header-schemas.ts';
@@ -33,7 +33,7 @@ export const consistent = querySchemas.one.properties?.['consistent'] as JsonSch
 const common = {
   tags: ['tasks'],
   description:
-    'Server-sent events named `snapshot`, each with an Instance as JSON: the current one, and then every stored one. The last event is `end`, once the instance has completed or was cancelled, or `problem`. A stream that closes without either can be opened again on any server.',
+    'Server-sent events named `snapshot`, each with an Instance as JSON: the current one, and then every stored one. `restored` says that a restore has discarded earlier snapshots. The last event is `end`, once the instance has completed or was cancelled, or `problem`. A stream that closes without either can be opened again on any server.',
   headers: {
     ...readHeaders,
     properties: {
@@ -56,15 +56,18 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
   const follow = (
     request: FastifyRequest,
     reply: FastifyReply,
-    textsUntil: (signal: AbortSignal) => AsyncIterable<string | Buffer>,
+    textsFor: (reader: Reader) => AsyncIterable<string | Buffer>,
   ): FastifyReply => {
     const stop = new AbortController();
-    return stream({ request, reply }, textsUntil(stop.signal), stop);
+    const reader = { request, signal: stop.signal, isOutdated: outdated.has(request) };
+    return stream({ request, reply }, textsFor(reader), stop);
   };
+  /** The requests whose clients have a snapshot that a restore has discarded. */
+  const outdated = new WeakSet<FastifyRequest>();
   const prepare = async (request: FastifyRequest<SnapshotsRequest>): Promise<void> => {
-    const seen = request.headers['last-event-id'] ?? '0';
-    if (!/^\d{1,15}$/.test(seen)) throw invalidField('Last-Event-ID', 'must be the id of a snapshot');
-    await reads.prepare(request, Number(seen));
+    const least =
+      request.query.events === true ? await sequenceForEvents(backend, request) : sequenceOfSnapshot(request);
+    if (await reads.resume(request, least)) outdated.add(request);
   };
   const config = { isStream: true, taskToken: { shows: snapshotFields } } as const;
   const ofId = {
@@ -89,7 +92,7 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
     (request, reply) => {
       const { task_id: id } = request.params;
       if (queries.task(id, 0)?.id !== id) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
-      return follow(request, reply, (signal) => streams.snapshots({ request, signal }, { id }));
+      return follow(request, reply, (reader) => streams.snapshots(reader, { id }));
     },
   );
   const ofName = {
@@ -114,29 +117,34 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
     {
       config: { ...config, taskToken: { ...config.taskToken, query: ['events'] } },
       schema: ofName,
-      preHandler: (request) =>
-        request.query.events === true ? prepareEvents(backend, request) : prepare(request),
+      preHandler: prepare,
     },
     (request, reply) => {
       const address = { type: request.query.task_type, name: request.query.name };
-      return follow(request, reply, (signal) =>
+      return follow(request, reply, (reader) =>
         request.query.events === true
-          ? streams.withEvents({ request, signal }, address, request.headers['last-event-id'])
-          : streams.snapshots({ request, signal }, address),
+          ? streams.withEvents(reader, address, request.headers['last-event-id'])
+          : streams.snapshots(reader, address),
       );
     },
   );
 }
 
+function sequenceOfSnapshot(request: FastifyRequest<SnapshotsRequest>): number {
+  const seen = request.headers['last-event-id'] ?? '0';
+  if (!/^\d{1,15}$/.test(seen)) throw invalidField('Last-Event-ID', 'must be the id of a snapshot');
+  return Number(seen);
+}
+
 /** This replica may lag. It must not take an earlier event for a new one, nor a later id for a sign that events were missed. */
-async function prepareEvents(
-  { reads, writes, replica }: Backend,
+async function sequenceForEvents(
+  { writes, replica }: Backend,
   request: FastifyRequest<SnapshotsRequest>,
-): Promise<void> {
+): Promise<number> {
   checkGrant(request, 'events');
   const after = request.headers['last-event-id'];
   if (after !== undefined && !isEventId(after)) throw invalidField('Last-Event-ID', EVENT_ID_PROBLEM);
   const key = nameKeyOf(request.query.task_type, request.query.name);
   const isKnown = after !== undefined && isKnownPosition(replica.state, key, positionOf(after));
-  await reads.prepare(request, isKnown ? 0 : await writes.barrier(request));
+  return isKnown ? 0 : writes.barrier(request);
 }

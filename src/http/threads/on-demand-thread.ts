@@ -51,6 +51,14 @@ export class OnDemandThread<Remote> {
     }
   }
 
+  /** Ends the worker, and fails its pending calls with this error. The next call starts another. */
+  end(why: Error): void {
+    const running = this.#running;
+    this.#running = null;
+    running?.calls.end(why);
+    void running?.worker.terminate();
+  }
+
   async close(): Promise<void> {
     await this.#running?.worker.terminate();
     this.#idle.clear();

@@ -10,13 +10,13 @@ import os
 import re
 import secrets
 import ssl
-import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any, TypedDict
 
 import nats.errors
 from nats.aio.client import Client
 
+from ._seen import SeenLedger
 from ._values import Json, encode
 from .errors import ConclaveError, field_of, invalid, refusal_in
 
@@ -27,8 +27,6 @@ INLINE_BYTES_MAX = 262_144
 RETRYABLE = frozenset({"HOLDER_SILENT", "LIMIT_REACHED", "NO_LEADER", "NO_NATS", "TIMEOUT"})
 RETRY_PAUSE = 0.25
 _REPLY_TIMEOUT = 2.0
-#: A recreated ledger starts again at term 1, so a lower term counts once the highest has not been seen for this long.
-_TERM_REMEMBERED = 30
 
 #: Sends a request with the header `Conclave-Value`, until it is answered.
 Transfer = Callable[[Json], Awaitable[Json]]
@@ -119,7 +117,7 @@ class Connection:
         self._settings = settings
         self._trouble: Exception | None = None
         self._first_trouble: asyncio.Future[None] | None = None
-        self._term, self._term_seen_at = 0, 0.0
+        self.seen = SeenLedger()
 
     async def open(self, timeout: float | None) -> None:
         """Raises `FORBIDDEN` for refused credentials, and `NO_NATS` if no server answers within `timeout`."""
@@ -177,6 +175,7 @@ class Connection:
             raise ConclaveError("NO_NATS", "the connection to NATS is down")
         if len(data) + 256 > self.nats.max_payload:
             raise ConclaveError("TOO_LARGE", f"a message of {len(data)} bytes exceeds the max_payload of NATS")
+        headers = (headers or {}) | {"Conclave-Seen-Term": self.seen.named}
         try:
             # A slow link gets a second more for each 100 kB.
             message = await self.nats.request(subject, data, timeout + len(data) / 100_000, headers=headers)
@@ -186,21 +185,12 @@ class Connection:
             if "permissions violation" in (trouble := str(self._trouble).lower()) and subject.lower() in trouble:
                 raise ConclaveError("FORBIDDEN", str(self._trouble)) from None
             raise ConclaveError("TIMEOUT", f"no answer on {subject}: {error}") from None
-        if self._is_deposed((message.headers or {}).get("Conclave-Term")):
+        if not self.seen.admit(message.headers or {}):
             raise ConclaveError("TIMEOUT", f"only a deposed leader has answered on {subject}")
         reply: Json = json.loads(message.data)
         if isinstance(reply.get("code"), str) and "message" in reply:
             raise _Lasting(reply["code"], reply["message"]) if reply.get("isLasting") else refusal_in(reply)
         return reply
-
-    def _is_deposed(self, term: str | None) -> bool:
-        """A leader that has not noticed its successor would answer from an old state. Otherwise records the term."""
-        if term is None:
-            return False
-        if int(term) < self._term and time.monotonic() - self._term_seen_at < _TERM_REMEMBERED:
-            return True
-        self._term, self._term_seen_at = int(term), time.monotonic()
-        return False
 
 
 class _Lasting(ConclaveError):

@@ -50,6 +50,10 @@ class Piece:
         return self.kind == "restart" and (earlier.attempt, earlier.number) > (self.attempt, self.number)
 
 
+class _Restored(Exception):
+    """A restored ledger uses the numbers of attempts a second time, so all output is withdrawn and read again."""
+
+
 class OutputReader:
     def __init__(self, connection: Connection, ask: Callable[[str, Json], Awaitable[Json]], id: str) -> None:
         self._connection = connection
@@ -61,6 +65,9 @@ class OutputReader:
         #: Pieces on the wire, by attempt and number.
         self._held: dict[tuple[int, int], Json] = {}
         self._stored_records: dict[int, Json] = {}
+        #: The connection's count of restores at the latest look.
+        self._restores: int | None = None
+        self._has_shown = False
         self._attempt = 1
         self._number = 0
         #: The pieces of this attempt that count so far, each with its try.
@@ -71,26 +78,36 @@ class OutputReader:
         subscription = await self._connection.nats.subscribe(subject, cb=self._on_published)
         try:
             await self._look()
-            has_shown = False
             while True:
-                if self._attempt <= (discarded := self._last_discarded()):
-                    if has_shown:
-                        yield Piece("restart", 1, 0)
-                    self._enter(discarded + 1)
-                if await self._skip_unlisted():
-                    yield Piece("gap", self._attempt, 0, text="earlier output is no longer kept")
-                async for piece in self._read_attempt():
-                    has_shown = True
-                    yield piece
-                if self._attempt >= self._task["attempt"] and self._task["status"] in _ENDED:
+                with contextlib.suppress(_Restored):
+                    async for piece in self._read_attempts():
+                        yield piece
                     return
-                record = self._record()
-                for piece in self._withdraw(record.get("kept", 0), record.get("unsaved", [])):
-                    yield piece
-                self._enter(self._attempt + 1)
+                self._held, self._stored_records = {}, {}
+                self._enter(1)
+                if self._has_shown:
+                    yield Piece("restart", 1, 0)
         finally:
             if not self._connection.nats.is_closed:
                 await subscription.unsubscribe()
+
+    async def _read_attempts(self) -> AsyncGenerator[Piece, None]:
+        while True:
+            if self._attempt <= (discarded := self._last_discarded()):
+                if self._has_shown:
+                    yield Piece("restart", 1, 0)
+                self._enter(discarded + 1)
+            if await self._skip_unlisted():
+                yield Piece("gap", self._attempt, 0, text="earlier output is no longer kept")
+            async for piece in self._read_attempt():
+                self._has_shown = True
+                yield piece
+            if self._attempt >= self._task["attempt"] and self._task["status"] in _ENDED:
+                return
+            record = self._record()
+            for piece in self._withdraw(record.get("kept", 0), record.get("unsaved", [])):
+                yield piece
+            self._enter(self._attempt + 1)
 
     async def _on_published(self, message: Msg) -> None:
         output = json.loads(message.data)
@@ -106,6 +123,9 @@ class OutputReader:
     async def _look(self) -> None:
         self._is_task_outdated = False
         self._task = await self._ask("task", {"id": self._id, "preview": 0})
+        before, self._restores = self._restores, self._connection.seen.restores
+        if before not in (None, self._restores):
+            raise _Restored
 
     def _enter(self, attempt: int) -> None:
         self._attempt, self._number, self._shown = attempt, 0, []

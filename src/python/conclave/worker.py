@@ -6,6 +6,7 @@ other handlers, and never a heartbeat. The methods of `_Agent` run in that threa
 import asyncio
 import contextlib
 import contextvars
+import functools
 import itertools
 import json
 import os
@@ -77,7 +78,11 @@ class Worker:
         profile = {"handles": list(app.handlers), "slots": slots, "capabilities": list(capabilities)}
         profile |= {"labels": dict(labels or {}), "priority": 0, "electable": False}
         self._app = app
-        self._agent = _Agent(app, self.id, settings, profile, milliseconds(drain, "drain") / 1000)
+        self._new_agent = functools.partial(
+            _Agent, app, self.id, settings, profile, milliseconds(drain, "drain") / 1000
+        )
+        self._agent = self._new_agent()
+        self._is_stopped = False
 
     def run(self) -> None:
         """
@@ -90,6 +95,7 @@ class Worker:
 
     def stop(self) -> None:
         """Takes no more tasks, lets the running ones end, and leaves. Any thread may call it; twice, it hurries."""
+        self._is_stopped = True
         self._agent.stop()
 
     @contextlib.contextmanager
@@ -104,7 +110,21 @@ class Worker:
 
     async def _serve(self, owns_process: bool) -> None:
         async with self._app.lifespan() if self._app.lifespan else contextlib.nullcontext():
-            await self._agent.serve(owns_process)
+            while True:
+                try:
+                    return await self._agent.serve(owns_process)
+                except _Restored as restored:
+                    log.warning("%s; the worker drops its work, and joins again", restored)
+                # Its attempts, reports and terms belong to a history that the ledger does not have.
+                self._agent = self._new_agent()
+                if self._is_stopped:
+                    self._agent.stop()
+
+
+class _Restored(ConclaveError):
+    def __init__(self) -> None:
+        what = "the ledger lacks entries that this agent has seen: it was restored from an older backup"
+        super().__init__("LEDGER_BROKEN", what)
 
 
 class _Agent:
@@ -114,6 +134,7 @@ class _Agent:
         self._profile = profile
         self._drain = drain
         self._connection = Connection(settings)
+        self._connection.seen.on_restored = lambda: self._end(_Restored())
         self._prefix = f"conclave.{settings['fleet']}"
         self._incarnation = random_id()
         self._network = asyncio.new_event_loop()
@@ -232,6 +253,8 @@ class _Agent:
             connecting.cancel()
             if self._is_member and not self._refused.done():
                 await self._leave()
+            if self._connection.seen.restores > 0:
+                await self._abandon()
             if self._refused.done():
                 raise self._refused.result()
         finally:
@@ -305,6 +328,13 @@ class _Agent:
             await self._first_of(self._spawn(self._until(lambda: not self._running)), timeout=_LAST_CHANCE)
         await self._first_of(self._spawn(self._ask("join", self._membership("leave"))), timeout=_LAST_CHANCE)
 
+    async def _abandon(self) -> None:
+        """Leaves at once, so that the next incarnation need not wait until this one is declared dead."""
+        for each in list(self._running.values()):
+            self._tell_handlers(each.abort)
+        with contextlib.suppress(ConclaveError):  # The restored ledger may not know this incarnation.
+            await self._connection.request(f"{self._prefix}.agent.join.{self._id}", self._membership("leave"))
+
     async def _drained(self) -> None:
         await self._ask("join", self._membership("drain"))
         await self._until(lambda: not self._running and self._held.is_empty)
@@ -372,6 +402,11 @@ class _Agent:
     async def _on_orders(self, message: Msg) -> None:
         if (directives := json.loads(message.data))["term"] >= self._term:
             self._heed(directives)
+        # The reply to a join tells whether the ledger of a new leader has everything that this agent has seen.
+        if "terms" in directives and self._is_member and not (self.is_draining or self._refused.done()):
+            latest = directives["terms"][-1]
+            if f"{latest['term']}@{latest['startedAt']}" != self._connection.seen.named:
+                self._rejoin()
 
     async def _on_inbox(self, message: Msg) -> None:
         work = json.loads(message.data)
@@ -383,7 +418,7 @@ class _Agent:
         if message.reply:
             answer = {"incarnation": self._incarnation, "isLeading": False, "term": self._term, "sequence": 0}
             await self._connection.publish(message.reply, encode(answer))
-        if is_work and work["term"] == self._term:
+        if is_work and work["term"] == self._term and not self._refused.done():
             self._take(work)
 
     def _take(self, work: Json) -> None:
@@ -395,6 +430,7 @@ class _Agent:
             if key in self._running or key in self._seen:
                 continue
             self._seen[key] = None
+            self._connection.seen.saw(work["term"], assignment.get("attemptToken", 0))
             if len(self._seen) > _SEEN_MAX:
                 self._seen = dict.fromkeys(list(self._seen)[_SEEN_MAX // 2 :])
             is_workflow = handler_for(self._app.handlers[assignment["type"]], assignment).is_workflow

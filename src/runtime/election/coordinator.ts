@@ -215,6 +215,12 @@ export class Coordinator {
         this.#foundEnd(bounds, committedSequence);
         if (bounds.kind === 'bounds' && bounds.last < committedSequence) fail();
         else if (bounds.kind === 'unavailable' || bounds.last - state.sequence > CATCH_UP_MAX) fail();
+        else if (bounds.last === committedSequence && this.#options.replica.wasShort)
+          // A restored ledger may have grown to just this length. A claim would then succeed, and break its hash chain.
+          connection.readSlot(bounds.last, (read) => {
+            if (read.kind === 'entry') this.#options.replica.compare(bounds.last, read.data);
+            readOn(bounds.last);
+          });
         else readOn(bounds.last);
       });
     });

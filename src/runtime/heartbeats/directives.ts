@@ -16,6 +16,7 @@ import type { DirectivesMessage } from '../../wire/messages/heartbeats.ts';
 import type { ReceivedHeartbeat, Roster } from './roster.ts';
 import type { Dependencies } from '../messaging/dependencies.ts';
 import { Timeout } from '../messaging/timeout.ts';
+import { startsOf } from '../../lib/term-starts.ts';
 
 export interface DirectivesOptions extends Dependencies {
   readonly settings: Settings;
@@ -163,6 +164,7 @@ export class Directives {
       incarnation: author.incarnation,
       term: author.term,
       fencingToken: state.fencingToken,
+      terms: startsOf(state.terms.slice(-2)),
       heartbeatIntervalMs: this.#intervalMs,
       repeatMs: settings.heartbeatIntervalMs,
       standbys: standbys.map(({ id }) => id),

@@ -172,7 +172,7 @@ export class Leader {
   /** The term and committed sequence that its replies carry. */
   get position(): ReplyPosition {
     const { author, replica } = this.options;
-    return { term: author.term, sequence: replica.committedSequence };
+    return { term: author.term, sequence: replica.committedSequence, terms: this.state.terms };
   }
 
   /** `message` is the request being decided, if any. */

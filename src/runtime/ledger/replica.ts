@@ -22,6 +22,7 @@ import type { Clock, Ledger, LedgerReading, Random, StreamEnd } from '../../port
 import { decodeEntry, hashOf, newerEntry } from '../../wire/encoding/entry.ts';
 import type { Log } from '../messaging/log.ts';
 import { loadNewest, readFirst, type Loaded } from './snapshot-loader.ts';
+import { lacksEntry } from '../../lib/term-starts.ts';
 
 export interface ReplicaOptions {
   readonly clock: Clock;
@@ -43,6 +44,8 @@ export interface ReplicaOptions {
   readonly onEntry: (entry: Entry, sequence: number) => void;
   /** The state was replaced by a snapshot, skipping the entries that it covers. */
   readonly onAdopted: () => void;
+  /** Following began again, and the stream has no later entry by which the hash chain would show a restore. */
+  readonly onUnconfirmed?: () => void;
   /** The ledger no longer matches what was followed (I10). */
   readonly onBroken: (error: ConclaveError) => void;
 }
@@ -69,6 +72,10 @@ export class Replica {
   #short: Streak | null = null;
   #shortage: { readonly isMissing: boolean; readonly text: string } | null = null;
   #shouldFollow = false;
+  #hasBegun = false;
+  #wasShort = false;
+  /** What was known of the stream when it last had every committed entry. */
+  #wholeOn: Ledger['broker'] = null;
   #isAdopting = false;
   #adoptTries = 0;
   /** What the broker cannot read, as last logged. */
@@ -111,6 +118,11 @@ export class Replica {
     return this.#shortage?.text ?? null;
   }
 
+  /** The stream has lacked the last committed entry since that was read, so another entry may have its sequence now. */
+  get wasShort(): boolean {
+    return this.#wasShort;
+  }
+
   /** Monotonic time at which the last entry arrived. */
   get lastEntryAt(): number {
     return this.#lastEntryAt;
@@ -129,12 +141,23 @@ export class Replica {
         this.#options.log.debug({ reason }, 'following stopped');
         this.#followLater();
         if (end !== undefined) this.foundEnd(end, this.committedSequence);
+        if (typeof end === 'number') this.#options.onUnconfirmed?.();
       },
       begun: (last) => {
-        if (this.#following === following && last >= this.committedSequence) this.#isWhole();
+        if (this.#following !== following) return;
+        if (last >= this.committedSequence) this.#isWhole();
+        if (this.#hasBegun && last === this.committedSequence) this.#options.onUnconfirmed?.();
+        this.#hasBegun = true;
       },
     });
     this.#following = following;
+  }
+
+  /** Whether a state that has been read to the ledger's end, or beyond this replica, lacks the last entry of this replica. */
+  isDiscardedIn(other: FleetState): boolean {
+    const { terms, sequence } = this.#state;
+    const own = terms.at(-1);
+    return own !== undefined && (other.sequence < sequence || lacksEntry(other.terms, { ...own, sequence }));
   }
 
   /** An entry is about to be written for which this process waits. */
@@ -191,6 +214,12 @@ export class Replica {
     if (!hadReadMuch && this.#hasReadMuch()) this.#lookAhead(entry.genesis);
   }
 
+  /** Stops the replica if this is the sequence of its last committed entry, and holds other bytes. */
+  compare(sequence: number, data: Uint8Array): void {
+    if (!this.#isBroken && sequence === this.#anchor?.sequence && hashOf(data) !== this.#anchor.hash)
+      this.#break(`ledger entry ${sequence} has changed: the stream was restored from an older backup`);
+  }
+
   /** Records that our own entry was acknowledged. Its events have already been applied. */
   advance(data: Uint8Array, sequence: number): void {
     this.#state.tasks.compress();
@@ -222,12 +251,19 @@ export class Replica {
     this.#short = found(this.#short, { now, gapMsMax: lossPatienceMs });
     const what = `${last === 0 ? 'is empty' : `ends at entry ${last}`}, and entry ${committed} was in it: the stream was recreated, or restored from an older backup`;
     this.#lacks(last, `${what}; electable agents stop if this lasts for ${lossPatienceMs / 1_000} s`);
-    if (now - this.#short.since >= lossPatienceMs) this.#break(`the ledger ${what}`);
+    if (now - this.#short.since >= lossPatienceMs || this.#hasNewMark()) this.#break(`the ledger ${what}`);
+  }
+
+  /** `conclave restore` has created the stream since it was last complete, so no fail-over explains what it lacks. */
+  #hasNewMark(): boolean {
+    const mark = this.#options.ledger.broker?.restore;
+    return mark !== undefined && this.#wholeOn !== null && mark.id !== this.#wholeOn.restore?.id;
   }
 
   /** `what` continues "the ledger". It is logged when the stream goes missing, and when it turns out to be too short. */
   #lacks(last: StreamEnd, what: string): void {
     const isMissing = last === 'missing';
+    this.#wasShort = true;
     if (this.#shortage?.isMissing !== isMissing)
       this.#options.log.error({ last, committed: this.committedSequence }, `the ledger ${what}`);
     this.#shortage = { isMissing, text: `it ${what}` };
@@ -330,6 +366,13 @@ export class Replica {
       return;
     }
     if (sequence > this.#state.sequence) {
+      // The entries that would break the hash chain are purged.
+      if (this.isDiscardedIn(state)) {
+        this.#break(
+          `the snapshot of ${sequence} lacks entry ${this.#state.sequence}: the stream was restored from an older backup`,
+        );
+        return;
+      }
       this.#state = state;
       this.#lastHash = lastHash;
       this.#commit(genesis, sequence);
@@ -357,10 +400,12 @@ export class Replica {
   #commit(genesis: string, sequence: number): void {
     if (sequence <= this.committedSequence) return;
     this.#anchor = { genesis, sequence, hash: this.#lastHash };
+    this.#wasShort = false;
     this.#isWhole();
   }
 
   #isWhole(): void {
+    this.#wholeOn = this.#options.ledger.broker;
     this.#short = null;
     if (this.#shortage === null) return;
     this.#shortage = null;

@@ -16,11 +16,15 @@ import {
 } from '../../wire/encoding/codec.ts';
 import { answerHeaders } from '../../wire/messages/headers.ts';
 import type { Dependencies } from './dependencies.ts';
+import type { TermStart } from '../../lib/term-starts.ts';
+import { SEEN_TERM_HEADER, TERM_CHANGE_HEADER, termChangeText } from '../../wire/messages/term-change.ts';
 
 /** The responder's position in the ledger, sent in the reply headers. */
 export interface ReplyPosition {
   readonly term: number;
   readonly sequence: number;
+  /** The ledger's latest terms, by which a client notices a restore. Only a leader gives them. */
+  readonly terms?: readonly TermStart[];
 }
 
 export function answer(message: Incoming, value: unknown, position: ReplyPosition, more?: Headers): void {
@@ -39,12 +43,12 @@ export function send(
   position: ReplyPosition,
   more?: Headers,
 ): void {
-  message.respond(data, Object.assign(headersOf(format, position), more));
+  message.respond(data, Object.assign(headersOf(message, format, position), more));
 }
 
 export function refuse(message: Incoming, problem: Problem, position: ReplyPosition): void {
   message.respond(encode(problem, 'json'), {
-    ...headersOf('json', position),
+    ...headersOf(message, 'json', position),
     'Nats-Service-Error': headerText(problem.message),
     'Nats-Service-Error-Code': String(errorKinds[problem.code].status),
   });
@@ -62,10 +66,12 @@ export function mayAnswer(
   return false;
 }
 
-function headersOf(format: Format, { term, sequence }: ReplyPosition): Headers {
+function headersOf(request: Incoming, format: Format, { term, sequence, terms }: ReplyPosition): Headers {
   const headers: Record<string, string> = { 'Content-Type': contentTypes[format] };
   headers[answerHeaders.term] = String(term);
   headers[answerHeaders.sequence] = String(sequence);
+  const change = terms === undefined ? null : termChangeText(request.headers[SEEN_TERM_HEADER], terms);
+  if (change !== null) headers[TERM_CHANGE_HEADER] = change;
   return headers;
 }
 

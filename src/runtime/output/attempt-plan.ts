@@ -4,6 +4,7 @@ import { OUTPUT_RECORDS_MAX } from '../../domain/output/records.ts';
 import type { TaskView } from '../../wire/views/views.ts';
 import { isHeldName } from '../../domain/capacity/room-wait.ts';
 import type { StoredAttempt } from './stored-pieces.ts';
+import type { OutputPosition } from './pieces.ts';
 
 /** The part of a task that a reader needs. */
 export type OutputFacts = Pick<TaskView, 'status' | 'attempt' | 'attempts' | 'output' | 'storedOutput'>;
@@ -58,6 +59,11 @@ export function planOf(facts: OutputFacts, attempt: number, stored?: StoredAttem
   if (end === 'lost') return { ...plan, last: kept, restart: 'always' };
   if (end === 'forgotten') return { ...plan, last: pieces ?? kept, restart: 'ifWithdrawn' };
   return { ...plan, restart: end === 'suspended' && pieces === null ? 'never' : 'ifWithdrawn' };
+}
+
+/** Whether a reader cannot have reached the position by these facts. At most, it stands at the start of the next attempt. */
+export function isBeyond(facts: OutputFacts, { attempt, number }: OutputPosition): boolean {
+  return attempt > facts.attempt + (number === 0 ? 1 : 0);
 }
 
 /** The latest attempt whose output a fresh retry has withdrawn, or 0. */

@@ -15,7 +15,7 @@ import { validatorFor } from '../../wire/validation/validator.ts';
 import { answered } from '../messaging/answered.ts';
 import type { Dependencies } from '../messaging/dependencies.ts';
 import { Timeout } from '../messaging/timeout.ts';
-import { hasEnded, type OutputFacts } from './attempt-plan.ts';
+import { hasEnded, isBeyond, type OutputFacts } from './attempt-plan.ts';
 import { positionOf, type OutputOptions, type OutputPiece } from './pieces.ts';
 import { Sequencer, type BacklogQuery, type StoreQuery } from './sequencer.ts';
 
@@ -25,6 +25,10 @@ export interface OutputReaderOptions extends Dependencies, OutputOptions {
   readonly look: () => Promise<OutputFacts>;
   /** Returns a page of the task's stored output. A retryable error is retried while following. */
   readonly load: (query: StoredOutputQuery) => Promise<StoredOutputPage>;
+  /** Counts the restores that the source of `look` has noticed. */
+  readonly restores: () => number;
+  /** For a source that may lag: resolves when it has everything that is committed. */
+  readonly catchUp?: () => Promise<void>;
   /** Limit on published pieces that wait for a slow consumer. Default 16 MiB. */
   readonly heldBytesMax?: number;
 }
@@ -46,7 +50,9 @@ const done: Result = { done: true, value: undefined };
 /** Starts at the first `next`, and polls only while a `next` is pending. */
 export class OutputReader implements AsyncIterableIterator<OutputPiece> {
   readonly #options: OutputReaderOptions;
-  readonly #sequencer: Sequencer;
+  #sequencer: Sequencer;
+  /** The count of restores at the latest look. */
+  #restores = 0;
   readonly #waiters: { resolve(result: Result): void; reject(error: unknown): void }[] = [];
   readonly #poll: Timeout;
   readonly #refetch: Timeout;
@@ -64,9 +70,9 @@ export class OutputReader implements AsyncIterableIterator<OutputPiece> {
 
   /** Throws `INVALID` for a bad cursor. */
   constructor(options: OutputReaderOptions) {
-    const { clock, after, follow = true, heldBytesMax = 16 * 1_048_576 } = options;
+    const { clock, after } = options;
     this.#options = options;
-    this.#sequencer = new Sequencer(positionOf(after), { isFollowing: follow, heldBytesMax });
+    this.#sequencer = this.#newSequencer(after);
     this.#poll = new Timeout(clock);
     this.#refetch = new Timeout(clock);
   }
@@ -86,6 +92,11 @@ export class OutputReader implements AsyncIterableIterator<OutputPiece> {
   return(): Promise<Result> {
     this.#close(null);
     return Promise.resolve(done);
+  }
+
+  #newSequencer(after?: string): Sequencer {
+    const { follow = true, heldBytesMax = 16 * 1_048_576 } = this.#options;
+    return new Sequencer(positionOf(after), { isFollowing: follow, heldBytesMax });
   }
 
   #open(): void {
@@ -168,9 +179,9 @@ export class OutputReader implements AsyncIterableIterator<OutputPiece> {
       if (clock.now() - this.#heardAt >= POLL_MS_MAX && this.#pollMs === POLL_MS_MAX) this.#sequencer.doubt();
       this.#pump();
     };
-    look().then(
+    (known === null ? this.#firstLook() : look()).then(
       (facts) => {
-        this.#sequencer.learn(facts);
+        this.#learn(facts);
         looked();
       },
       (error: unknown) => {
@@ -180,13 +191,39 @@ export class OutputReader implements AsyncIterableIterator<OutputPiece> {
     );
   }
 
+  /** A cursor that is ahead of a replica may come from another replica, and so does not show a restore yet. */
+  async #firstLook(): Promise<OutputFacts> {
+    const { look, catchUp, after } = this.#options;
+    const facts = await look();
+    if (catchUp === undefined || !isBeyond(facts, positionOf(after))) return facts;
+    await catchUp();
+    return look();
+  }
+
+  /** A restored ledger uses the numbers of attempts a second time, so all output is then withdrawn and read again. */
+  #learn(facts: OutputFacts): void {
+    const { restores, after } = this.#options;
+    const former = this.#sequencer;
+    const isRestored =
+      former.facts === null ? isBeyond(facts, positionOf(after)) : restores() !== this.#restores;
+    this.#restores = restores();
+    if (isRestored) {
+      this.#abandonFetch?.();
+      this.#abandonFetch = null;
+      this.#sequencer = this.#newSequencer();
+      this.#sequencer.replace(former);
+    }
+    this.#sequencer.learn(facts);
+  }
+
   #load(query: StoreQuery): void {
     if (this.#isLoading || this.#refetch.isSet) return;
     const { load, id, follow = true } = this.#options;
+    const sequencer = this.#sequencer;
     this.#isLoading = true;
     const loaded = (page: StoredOutputPage | null): void => {
       this.#isLoading = false;
-      if (page !== null) this.#sequencer.loaded(query, page);
+      if (page !== null) sequencer.loaded(query, page);
       else if (!this.#isClosed) this.#refetch.set(REFETCH_MS, () => this.#pump());
       this.#pump();
     };

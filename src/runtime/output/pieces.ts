@@ -53,7 +53,7 @@ export interface GapPiece extends OfTask {
 /** Work is repeated, because a step is tried again or an attempt failed or was lost. Other pieces that this withdraws follow again. */
 export interface RestartPiece extends OfTask {
   readonly kind: 'restart';
-  /** The attempt whose pieces are withdrawn. After a fresh retry it is 1, because all output is withdrawn. */
+  /** The attempt whose pieces are withdrawn. After a fresh retry or a restore it is 1, because all output is withdrawn. */
   readonly attempt: number;
   /** Everything that was read after this piece number of that attempt is withdrawn. */
   readonly kept: number;

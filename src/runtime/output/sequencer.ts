@@ -75,6 +75,8 @@ export class Sequencer {
   /** The position at which the stored output was last asked for, until the reader goes back or more is stored. */
   #loadedAt: string | null = null;
   #isDone = false;
+  /** The reader has output of a history that a restore has discarded, and has not been told yet. */
+  #owesRestart = false;
 
   constructor(
     from: OutputPosition,
@@ -87,6 +89,12 @@ export class Sequencer {
 
   get facts(): OutputFacts | null {
     return this.#facts;
+  }
+
+  /** Call on a new sequencer that takes the place of `former` after a restore. */
+  replace(former: Sequencer): void {
+    const { attempt, number } = former.#position;
+    this.#owesRestart = former.#owesRestart || attempt > 1 || number > 0;
   }
 
   learn(facts: OutputFacts): void {
@@ -137,6 +145,10 @@ export class Sequencer {
   }
 
   next(): Step {
+    if (this.#owesRestart) {
+      this.#owesRestart = false;
+      return { kind: 'restart', attempt: 1, kept: 0, cursor: cursorOf(this.#position) };
+    }
     for (;;) {
       const facts = this.#facts;
       if (facts === null) return { kind: 'wait' };

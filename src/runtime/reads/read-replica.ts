@@ -1,6 +1,9 @@
 /**
  * A read-only observer of a fleet: it follows the ledger and receives heartbeats, but is not an agent and decides nothing. It
  * answers from its own copy, so it works without a leader. `asOf` says how recent the copy is.
+ *
+ * When the ledger no longer continues the copy, as after a restore, a second copy reads it from the start. The first stays as it is until
+ * the second has caught up and replaces it. So listeners never see a state that is half replayed, and the change is one gap to them.
  */
 import { charts } from '../../../actors/table.ts';
 import type { Entry } from '../../domain/base/events.ts';
@@ -9,7 +12,7 @@ import type { AgentId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import { isPresent, type FleetState, type MemberStatus } from '../../domain/base/state.ts';
 import type { Heartbeat } from '../../wire/messages/heartbeats.ts';
-import type { Bus, Clock, Ledger, Random, Subscription } from '../../ports.ts';
+import type { Bus, Clock, Ledger, LedgerConnection, Random, Subscription } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import type { AsOf } from '../../wire/views/views.ts';
 import { Timeout } from '../messaging/timeout.ts';
@@ -29,6 +32,10 @@ import { LedgerSource } from './past/ledger-source.ts';
 import { unreadableNow } from '../values/segment-reader.ts';
 import { segmentsFrom } from './past/source.ts';
 import type { StorageView } from '../../wire/views/storage.ts';
+import { NewerFormat } from '../../domain/formats/format.ts';
+import type { SeenEntry } from '../../lib/term-starts.ts';
+import { endOf, proveRestore } from './restore-proof.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 
 export interface ReadReplicaOptions {
   readonly clock: Clock;
@@ -46,6 +53,7 @@ const DETAILS_POLL_MS = 50;
 const HEED_MS = 1_000;
 /** Maximum news items kept for one election. */
 const HEARD_MAX = 10;
+const STARTING_OVER = 'the ledger was restored or changed, and is read again from its start';
 
 type EntryListener = (entry: Entry, sequence: number, deleted: DeletedTasks | undefined) => void;
 
@@ -55,8 +63,15 @@ export class ReadReplica {
   /** Queries over this process's own copy. */
   readonly queries: Queries;
   readonly #options: ReadReplicaOptions;
-  readonly #replica: Replica;
-  readonly #time: LedgerTime;
+  #replica: Replica;
+  /** The copy that will replace `#replica`, while it catches up. */
+  #successor: Replica | null = null;
+  /** The sequence at which it has caught up, or Infinity until known. */
+  #successorEnd = Infinity;
+  #restores = 0;
+  /** The start of the latest term for whose leader this process has started over. */
+  #startedOverFor = 0;
+  #time: LedgerTime;
   /** Connects when a cold task is first read. */
   readonly #values: LedgerSource;
   /** The ledger fault that agents report. */
@@ -70,7 +85,7 @@ export class ReadReplica {
   /** Election messages since the last term-start. */
   #heard: readonly ReceivedNews[] = [];
   #brokenBy: Error | null = null;
-  /** The stream's last sequence when this process started, or null until known. */
+  /** The stream's last sequence when this process started or started over, or null until known. */
   #startedBehind: number | null = null;
   readonly #measuring: Timeout;
   readonly #heeding: Timeout;
@@ -82,7 +97,7 @@ export class ReadReplica {
 
   constructor(options: ReadReplicaOptions) {
     this.#options = options;
-    const { clock, random, ledger, log } = options;
+    const { clock, ledger, log } = options;
     this.#measuring = new Timeout(clock);
     this.#heeding = new Timeout(clock);
     this.#indexing = new Timeout(clock);
@@ -97,24 +112,7 @@ export class ReadReplica {
     this.roster.onHeartbeat(({ ledgerAt }) => {
       if (ledgerAt !== null) this.#time.learn(ledgerAt);
     });
-    this.#replica = new Replica({
-      clock,
-      random,
-      ledger,
-      charts,
-      log,
-      lossPatienceMs: options.settings.appendResignReplicatedMs,
-      snapshotEntries: options.settings.snapshotEntries,
-      beforeEntry: ({ events }) => {
-        this.#deleted = deletedBy(events, this.state);
-      },
-      onEntry: (entry, sequence) => this.#entered(entry, sequence),
-      onAdopted: () => this.#adopted(),
-      onBroken: (error) => {
-        this.#brokenBy = error;
-        log.error({ err: error }, 'the ledger cannot be followed any more');
-      },
-    });
+    this.#replica = this.#newReplica();
     this.queries = new Queries({
       fleet: options.subjects.fleet,
       state: () => this.state,
@@ -154,7 +152,10 @@ export class ReadReplica {
   /** Everything that was in the ledger when this process started has been read and indexed. */
   get isCaughtUp(): boolean {
     return (
-      this.#startedBehind !== null && this.state.sequence >= this.#startedBehind && !this.#indexing.isSet
+      this.#successor === null &&
+      this.#startedBehind !== null &&
+      this.state.sequence >= this.#startedBehind &&
+      !this.#indexing.isSet
     );
   }
 
@@ -163,7 +164,12 @@ export class ReadReplica {
     return this.#startedBehind;
   }
 
-  /** Set if the ledger was replaced or is permanently unreadable. The copy then stops changing. */
+  /** How often the copy was replaced by one that lacks some of its entries. It changes just before the listeners of `onGap` are called. */
+  get restores(): number {
+    return this.#restores;
+  }
+
+  /** Set if the ledger was recreated or is permanently unreadable. The copy then stops changing. */
   get brokenBy(): Error | null {
     return this.#brokenBy;
   }
@@ -173,6 +179,7 @@ export class ReadReplica {
     const { bus, ledger } = this.#options;
     if (!bus.isOnline) return 'the connection to NATS is down; this is the last known state';
     if (this.#brokenBy !== null) return `the ledger cannot be followed: ${this.#brokenBy.message}`;
+    if (this.#successor !== null) return `${STARTING_OVER}; this is the last known state`;
     const fault = this.#replica.shortage ?? ledger.trouble;
     return fault === null ? null : `the ledger cannot be followed: ${fault}`;
   }
@@ -237,8 +244,19 @@ export class ReadReplica {
 
   /** Resolves to true once this sequence has been applied, or to false on timeout. */
   reach(sequence: number, timeoutMs: number): Promise<boolean> {
-    if (this.state.sequence >= sequence) return Promise.resolve(true);
+    if (this.#successor === null && this.state.sequence >= sequence) return Promise.resolve(true);
     return this.#waiters.wait(sequence, timeoutMs);
+  }
+
+  /**
+   * Call with what a leader has answered, before waiting for its sequence. A leader can answer from a restored ledger some seconds
+   * before the stream shows the restore here, and the discarded entries would pass for its own.
+   */
+  compareWith({ startedAt, sequence }: SeenEntry): void {
+    const { state } = this;
+    if (sequence > state.sequence || startedAt <= Math.max(state.leaderSince, this.#startedOverFor)) return;
+    this.#startedOverFor = startedAt;
+    this.#startOver(`the leader has another entry ${sequence}`);
   }
 
   /** Calls `listen` after each entry is applied, including replayed ones. */
@@ -247,7 +265,7 @@ export class ReadReplica {
     return { close: () => this.#listeners.delete(listen) };
   }
 
-  /** Calls `listen` when the state is replaced by a snapshot. The entries that it skips are never delivered. */
+  /** Calls `listen` when the state is replaced by a snapshot, or after a restore. The entries that it skips are never delivered. */
   onGap(listen: () => void): Subscription {
     this.#gapListeners.add(listen);
     return { close: () => this.#gapListeners.delete(listen) };
@@ -262,6 +280,7 @@ export class ReadReplica {
     this.#isClosed = true;
     this.#values.close();
     this.#replica.pause();
+    this.#successor?.pause();
     this.#online?.close();
     this.roster.close();
     this.#measuring.clear();
@@ -269,6 +288,71 @@ export class ReadReplica {
     this.#indexing.clear();
     this.#indexingDetails.clear();
     this.#waiters.close();
+  }
+
+  #newReplica(): Replica {
+    const { clock, random, ledger, log, settings } = this.#options;
+    const isShown = (): boolean => replica === this.#replica;
+    const replica: Replica = new Replica({
+      clock,
+      random,
+      ledger,
+      charts,
+      log,
+      lossPatienceMs: settings.appendResignReplicatedMs,
+      snapshotEntries: settings.snapshotEntries,
+      beforeEntry: ({ events }) => {
+        if (isShown()) this.#deleted = deletedBy(events, this.state);
+      },
+      onEntry: (entry, sequence) => (isShown() ? this.#entered(entry, sequence) : this.#replaceIfCaughtUp()),
+      onAdopted: () => (isShown() ? this.#adopted() : this.#replaceIfCaughtUp()),
+      onUnconfirmed: () => this.#measure(),
+      onBroken: (error) => {
+        // Only a second reading tells a ledger that was restored from one that is damaged.
+        if (isShown() && !(error instanceof NewerFormat))
+          this.#startOver(`it does not continue entry ${this.state.sequence}`);
+        else this.#giveUp(error);
+      },
+    });
+    return replica;
+  }
+
+  #giveUp(error: Error): void {
+    this.#brokenBy = error;
+    // The overview and the metrics go on with the first copy, and report the fault.
+    this.#successor?.pause();
+    this.#successor = null;
+    this.#options.log.error({ err: error }, 'the ledger cannot be followed any more');
+  }
+
+  #startOver(reason: string): void {
+    if (this.#successor !== null || this.#brokenBy !== null || this.#isClosed) return;
+    this.#options.log.warn({ reason }, STARTING_OVER);
+    this.#replica.pause();
+    this.#successorEnd = Infinity;
+    this.#successor = this.#newReplica();
+    this.#successor.follow();
+    this.#measure();
+  }
+
+  #replaceIfCaughtUp(): void {
+    const successor = this.#successor;
+    if (successor === null || successor.state.sequence < this.#successorEnd) return;
+    const { genesis } = this.state;
+    // A recreated ledger is more likely an accident than the fleet that the readers of this copy expect.
+    if (genesis !== '' && successor.state.genesis !== genesis) {
+      this.#giveUp(
+        new ConclaveError('LEDGER_BROKEN', `it is not the ledger ${genesis}: the stream was recreated`),
+      );
+      return;
+    }
+    if (this.#replica.isDiscardedIn(successor.state)) this.#restores += 1;
+    this.#replica = successor;
+    this.#startedBehind = this.#successorEnd;
+    this.#successor = null;
+    this.#time = new LedgerTime(this.#options.clock);
+    this.#heard = [];
+    this.#adopted();
   }
 
   /** The ledger fault that the leader reports. Without a leader, one that any agent reports, or else the last leader's. */
@@ -358,13 +442,7 @@ export class ReadReplica {
       if (this.#isClosed && outcome.kind === 'opened') outcome.connection.close();
       if (this.#isClosed) return;
       if (outcome.kind === 'opened') {
-        const { connection } = outcome;
-        connection.readBounds((bounds) => {
-          connection.close();
-          if (bounds.kind === 'bounds') this.#startedBehind ??= bounds.last;
-          else again();
-          this.#prepare();
-        });
+        this.#measureOn(outcome.connection, again);
         return;
       }
       const isMissing =
@@ -372,6 +450,29 @@ export class ReadReplica {
       if (isMissing) this.#startedBehind ??= 0;
       else if (outcome.kind === 'broken') this.#brokenBy = outcome.error;
       else again();
+    });
+  }
+
+  #measureOn(connection: LedgerConnection, again: () => void): void {
+    const [replica, successor] = [this.#replica, this.#successor];
+    const own = endOf(replica);
+    connection.readBounds((bounds) => {
+      // Bounds that were asked for before this process started over may lack the entry that caused that.
+      if (bounds.kind !== 'bounds' || replica !== this.#replica || successor !== this.#successor) {
+        connection.close();
+        again();
+        return;
+      }
+      const { last } = bounds;
+      this.#startedBehind ??= last;
+      this.#successorEnd = Math.min(this.#successorEnd, last);
+      if (successor === null && own.sequence > 0) replica.foundEnd(last, own.sequence);
+      this.#replaceIfCaughtUp();
+      this.#prepare();
+      proveRestore(connection, own, last, (isProven) => {
+        connection.close();
+        if (isProven && replica === this.#replica) this.#startOver(`it lacks entry ${own.sequence}`);
+      });
     });
   }
 }

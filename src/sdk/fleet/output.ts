@@ -33,6 +33,7 @@ export function readOutput(
         id,
         look: lookerAt(caller, id),
         load: loaderOf(caller),
+        restores: () => caller.seen.restores,
       }),
     task: (id) => caller.call('task', { id, preview: 0 }, { wait: plainAwait }),
     tasks: (query) => caller.call('tasks', query, { wait: plainAwait }),

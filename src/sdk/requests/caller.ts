@@ -43,6 +43,8 @@ import { asksForOneValue, type WorkflowQuery } from '../../wire/messages/send.ts
 import { failure, fateOf, mayPass } from './call-failure.ts';
 import { showsGroups } from '../../compat/older-groups.ts';
 import { FORMAT_LATEST } from '../../domain/base/format-table.ts';
+import { SEEN_TERM_HEADER, TERM_CHANGE_HEADER } from '../../wire/messages/term-change.ts';
+import { SeenLedger } from './seen-ledger.ts';
 
 export interface CallerOptions {
   readonly ports: Pick<Ports, 'bus' | 'clock' | 'random'>;
@@ -100,12 +102,12 @@ const CROWD_MS = 1;
 const LAST_TRY_MS = 100;
 /** Stop retrying this long before the request key may expire, to allow for delivery and queueing delays. */
 const KEY_MARGIN_MS = 5_000;
-/** A recreated ledger restarts at term 1. Accept lower terms once the highest one has not been seen for this long. */
-const TERM_REMEMBERED_MS = 30_000;
 /** Timeout of the status query that diagnoses a missing leader after the call's own deadline has passed. */
 const WHY_MS = 250;
 /** No fleet needs an upload for a request of this size, unless its `payloadBytesMax` is lower than the default. */
 const SURELY_INLINE_BYTES = 200_000;
+/** Headers count towards the broker's limit, so a request that comes this close to it goes without the optional one. */
+const HEADER_BYTES_MAX = 1_024;
 const contentType = { 'Content-Type': contentTypes.columns };
 
 type Unanswered = Exclude<Answered<Answer>, { readonly kind: 'answer' }>;
@@ -113,7 +115,7 @@ type Unanswered = Exclude<Answered<Answer>, { readonly kind: 'answer' }>;
 /** The state of an unanswered call, across all of its tries. */
 interface Call {
   readonly operation: OperationName;
-  readonly message: Required<Outgoing>;
+  readonly message: Outgoing & { readonly headers: Record<string, string> };
   /** Whether the fleet is certain to still remember the request key, so that a retry is deduplicated. */
   readonly isKnown: () => boolean;
   readonly resolve: (answer: Answer) => void;
@@ -133,6 +135,7 @@ interface Call {
 }
 
 export class Caller {
+  readonly seen: SeenLedger;
   readonly #options: CallerOptions;
   readonly #elections: Subscription;
   readonly #calls = new Set<Call>();
@@ -140,13 +143,11 @@ export class Caller {
   readonly #tries = new Set<() => void>();
   /** The reason for closing, or null while open. */
   #end: Problem | null = null;
-  /** The highest term seen in a reply, and when it was last seen. */
-  #term = 0;
-  #termAt = 0;
 
   constructor(options: CallerOptions) {
     this.#options = options;
     const { ports, subjects, rejections } = options;
+    this.seen = new SeenLedger(ports.clock);
     // Anyone can publish this event, so use it only as a hint to resend.
     this.#elections = subscribeToEvents({ bus: ports.bus, subjects, rejections }, 'leader.elected', () => {
       for (const again of [...this.#tries]) again();
@@ -167,7 +168,7 @@ export class Caller {
 
   /** The term of the leader that has answered last, or 0. */
   get term(): number {
-    return this.#term;
+    return this.seen.term;
   }
 
   /** Sends a request once, and expects no reply. */
@@ -334,6 +335,7 @@ export class Caller {
     };
     call.triesInDoubt += 1;
     const { subject, data, headers } = call.message;
+    if (data.length + HEADER_BYTES_MAX <= bus.payloadBytesMax) headers[SEEN_TERM_HEADER] = this.seen.header;
     const forget = bus.request(
       { subject, data, headers, timeoutMs, timeoutMsMax, endsIfForbidden: true, onLateReply },
       (heard) => {
@@ -433,20 +435,11 @@ export class Caller {
     const heard = answered(outcome, { validator, subject: subjects.api(subjectOf(operation)), rejections });
     if (outcome.kind !== 'reply' || heard.kind === 'unusable') return heard as Answered<never>;
     const term = numberIn(outcome.headers, answerHeaders.term);
-    if (this.#isLate(term)) return { kind: 'timeout' };
+    const sequence = numberIn(outcome.headers, answerHeaders.sequence);
+    if (!this.seen.admit(term, sequence, outcome.headers[TERM_CHANGE_HEADER])) return { kind: 'timeout' };
     if (heard.kind !== 'answer') return heard;
     addSuspendedCount(operation, heard.value);
-    const sequence = numberIn(outcome.headers, answerHeaders.sequence);
     return { kind: 'answer', value: { value: heard.value, term, sequence, headers: outcome.headers } };
-  }
-
-  /** Whether a reply with this term is from a deposed leader. Otherwise records the term. */
-  #isLate(term: number): boolean {
-    const now = this.#options.ports.clock.now();
-    if (term < this.#term && now - this.#termAt < TERM_REMEMBERED_MS) return true;
-    this.#term = term;
-    this.#termAt = now;
-    return false;
   }
 }
 

@@ -58,22 +58,32 @@ export class NoInstance extends ConclaveError {
 
 /**
  * Resolves with the first snapshot that includes the message, decoded. Throws `ALREADY_ENDED` if the instance has ended or failed
- * without it, `INVALID` if it was dropped, `CONFLICT` if the task is no instance, or the signal's reason.
+ * without it, `INVALID` if it was dropped, `CONFLICT` if the task is no instance, `NOT_FOUND` after a restore, or the signal's reason.
  */
 export async function untilTaken(
   client: InstanceConnection,
   { id, number, earlyWait }: Followed,
   signal?: AbortSignal,
 ): Promise<TakenRecord> {
+  const { seen } = client.caller;
+  const { restores } = seen;
+  // After a restore, another message may have the number.
+  const checkLedger = (): void => {
+    if (seen.restores !== restores)
+      throw new ConclaveError(
+        'NOT_FOUND',
+        `the fleet was restored from a backup, which may lack message ${number} of task ${id}`,
+      );
+  };
   let early = earlyWait && (await untilAborted(earlyWait.result, signal, () => earlyWait.close()));
   if (early && hasLargeValues(early)) early = await withLargeStates(client.caller, early).catch(() => null);
   let latest: MessageDelivery = early ?? { id, number, status: 'waiting' };
-  while (latest.status === 'waiting')
-    latest = await nextResult<MessageDelivery>(
-      client,
-      () => ({ id: latest.id, message: latest.number }),
-      signal,
-    );
+  const query: Query = () => {
+    checkLedger();
+    return { id: latest.id, message: latest.number };
+  };
+  while (latest.status === 'waiting') latest = await nextResult<MessageDelivery>(client, query, signal);
+  checkLedger();
   return Object.assign(snapshotIn(latest), { number: latest.number });
 }
 
@@ -201,9 +211,9 @@ function nextResult<Result extends SnapshotResult>(
       throw explainOlderPoll(error);
     });
   return persistently(clock, signal, async (hasFailed) => {
-    const asked = query(hasFailed);
     const result =
-      (await waits.until<Result>(asked, signal)) ?? ((await untilAborted(poll(asked), signal)) as Result);
+      (await waits.until<Result>(query(hasFailed), signal)) ??
+      ((await untilAborted(poll(query(hasFailed)), signal)) as Result);
     return hasLargeValues(result) ? untilAborted(withLargeStates(caller, result), signal) : result;
   });
 }

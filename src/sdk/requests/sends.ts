@@ -31,7 +31,7 @@ type EarlyWaits = Partial<Pick<Followed, 'earlyWait'> & StoredRequest>;
 interface SendsOptions {
   readonly clock: Clock;
   readonly random: Pick<Random, 'id'>;
-  readonly caller: Pick<Caller, 'ask' | 'call' | 'term'>;
+  readonly caller: Pick<Caller, 'ask' | 'call' | 'term' | 'seen'>;
   readonly waits: Waits<'instanceWaits'>;
   readonly answers: Answers;
 }
@@ -69,6 +69,12 @@ export class Sends {
       request: (messages, asking) => this.#send(messages, asking),
       mustGoAlone: (outbound) => this.#mustGoAlone(outbound),
       needOf,
+    });
+    // A restored ledger gives the numbers of lost messages to others.
+    options.caller.seen.onRestored(() => {
+      this.#latest.clear();
+      this.#older.clear();
+      this.#hasForgotten = true;
     });
   }
 

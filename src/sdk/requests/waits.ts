@@ -23,6 +23,7 @@ export interface PendingWait<Result> extends Subscription {
   /**
    * Null if the leader has refused the request that added the wait, because it runs an earlier release, or because one of the waits in
    * that request is invalid. The caller then polls, which works in the first case, and finds the invalid wait in the second.
+   * A wait for an instance also gets null after a restore, because the position that it names may now mean something else.
    */
   readonly result: Promise<Result | null>;
 }
@@ -64,6 +65,7 @@ export class Waits<V extends SessionOperation> {
   readonly #retry: Timeout;
   readonly #idle: Timeout;
   readonly #statuses: Subscription;
+  readonly #restores: Subscription | null;
   #session: Session | null = null;
   #waitCount = 0;
   #requestCount = 0;
@@ -86,6 +88,7 @@ export class Waits<V extends SessionOperation> {
       this.#addAllAgain();
       this.#flushSoon();
     });
+    this.#restores = operation === 'instanceWaits' ? caller.seen.onRestored(() => this.#handBackAll()) : null;
   }
 
   /** A leader has answered a request of a session, so this client has the right to the subject. */
@@ -134,6 +137,7 @@ export class Waits<V extends SessionOperation> {
   close(why: Problem = problem('CLOSED', 'the connection to the fleet was closed')): void {
     this.#end ??= why;
     this.#statuses.close();
+    this.#restores?.close();
     for (const timeout of [this.#turn, this.#retry, this.#idle]) timeout.clear();
     this.#endSession();
     this.#rejectAll(why);
@@ -155,6 +159,13 @@ export class Waits<V extends SessionOperation> {
     if (!this.#waits.delete(number)) return;
     this.#session?.withdrawn.push(number);
     this.#flushSoon();
+  }
+
+  #handBackAll(): void {
+    for (const [number, { resolve }] of this.#waits) {
+      resolve(null as never);
+      this.#withdraw(number);
+    }
   }
 
   #flushSoon(): void {

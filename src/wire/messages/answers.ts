@@ -1,5 +1,5 @@
 /** Schemas (typebox) of the replies to agents, and of every error. */
-import { Count, Id } from './fields.ts';
+import { Count, Id, TermStarts } from './fields.ts';
 import { Type } from '../validation/schema.ts';
 import { errorKinds, type ErrorCode } from '../../domain/base/errors.ts';
 import type { Shown } from '../views/views.ts';
@@ -18,6 +18,8 @@ export const JoinReplySchema = Type.Object({
   /** The leader's incarnation, and the sequence of its term's first entry. A leader before 0.6.0 omits both. */
   incarnation: Type.Optional(Id),
   fencingToken: Type.Optional(Count),
+  /** All that the leader keeps. A leader before 0.7.0 omits them. */
+  terms: Type.Optional(TermStarts),
   heartbeatIntervalMs: Type.Integer({ minimum: 1, maximum: 3_600_000 }),
   /** Ledger time of the leader. */
   ledgerAt: Type.Number({ minimum: 0 }),

@@ -67,3 +67,9 @@ export const NothingSchema = Closed({});
 
 /** Names a request. Whoever knows it can fetch the answer, so its caller chooses it at random. */
 export const Ticket = Type.String({ pattern: '^[A-Za-z0-9_-]{16,63}$' });
+
+/** The ledger's latest terms, oldest first, each with the sequence and the ledger time of its first entry. */
+export const TermStarts = Type.Array(
+  Type.Object({ term: Count, sequence: Count, startedAt: Type.Number() }),
+  { maxItems: 1_000 },
+);

@@ -8,7 +8,19 @@ import { FORMAT_BASE } from '../../domain/base/format-table.ts';
 import { HEARTBEAT_MS_MAX } from '../../domain/settings/pace.ts';
 import { PROBLEM_TEXT_MAX, PROBLEMS_MAX } from '../../domain/base/work-problems.ts';
 import { Closed } from '../views/views.ts';
-import { Count, Elapsed, Id, Ms, Names, ofAttempt, Share, Text, TypeName, Version } from './fields.ts';
+import {
+  Count,
+  Elapsed,
+  Id,
+  Ms,
+  Names,
+  ofAttempt,
+  Share,
+  Text,
+  TypeName,
+  Version,
+  TermStarts,
+} from './fields.ts';
 
 /** Maximum length of a progress note. */
 export const NOTE_LENGTH_MAX = 255;
@@ -152,6 +164,8 @@ export const DirectivesSchema = Type.Object({
   term: Count,
   /** The sequence of the term's first entry. A leader before 0.6.0 omits it. */
   fencingToken: Type.Optional(Count),
+  /** This term and the one before. A leader before 0.7.0 omits them. */
+  terms: Type.Optional(TermStarts),
   /** The heartbeat interval that agents must use. */
   heartbeatIntervalMs: Ms(3_600_000),
   /** The interval between directives, which is the leader's own heartbeat interval. */

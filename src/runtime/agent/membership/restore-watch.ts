@@ -6,8 +6,11 @@
  * In one ledger, terms only grow, each has one leader, and each begins after the last entry of the one before. Directives that break one of
  * these rules are only a hint, since a deposed leader also names a lower term. The proof is the reply to a join, which a leader sends only
  * after a new append has shown that it still leads.
+ *
+ * Those rules hold again once the restored ledger has grown beyond what the agent has seen. Then only the starts of its terms differ.
  */
 import type { Clock } from '../../../ports.ts';
+import { lacksEntry, lastEntryOf, type SeenEntry, type TermStart } from '../../../lib/term-starts.ts';
 
 /** What a leader says about its term. */
 export interface TermClaim {
@@ -16,6 +19,8 @@ export interface TermClaim {
   readonly incarnation?: string;
   /** The sequence of the term's first entry. A leader before 0.6.0 omits it. */
   readonly fencingToken?: number;
+  /** The latest terms, up to its own. A leader before 0.7.0 omits them. */
+  readonly terms?: readonly TermStart[];
 }
 
 export interface RestoreWatchOptions {
@@ -45,6 +50,8 @@ export class RestoreWatch {
   readonly #options: RestoreWatchOptions;
   #seen = nothingSeen();
   #latestClaim: TermClaim | null = null;
+  /** The latest entry seen in a term whose start is known. */
+  #entry: SeenEntry | null = null;
   #askedAt = -Infinity;
 
   constructor(options: RestoreWatchOptions) {
@@ -67,12 +74,13 @@ export class RestoreWatch {
     const seen = this.#seen;
     seen.sequence = Math.max(seen.sequence, sequence);
     if (term < seen.term) seen.earlierSequence = Math.max(seen.earlierSequence, sequence);
+    this.#noteEntry();
   }
 
   /** Call with a leader's directives. They do not raise `term`. */
   claimed(claim: TermClaim): void {
     const now = this.#options.clock.now();
-    if (!this.#isImpossible(claim, now)) this.#note(claim);
+    if (!this.#isImpossible(claim, now) && this.#followsLatest(claim)) this.#note(claim);
     else if (now - this.#askedAt >= ASK_PAUSE_MS) {
       this.#askedAt = now;
       this.#options.askLeader();
@@ -92,15 +100,36 @@ export class RestoreWatch {
   forget(): void {
     this.#seen = nothingSeen();
     this.#latestClaim = null;
+    this.#entry = null;
   }
 
   #note(claim: TermClaim): void {
     this.#latestClaim = claim;
     if (claim.term === this.term) this.#seen.leader ??= claim.incarnation;
+    this.#noteEntry();
+  }
+
+  #noteEntry(): void {
+    const start = this.#latestClaim?.terms?.at(-1);
+    if (start?.term !== this.term) return;
+    const sequence = Math.max(start.sequence, this.#seen.sequence);
+    this.#entry = { term: start.term, startedAt: start.startedAt, sequence };
+  }
+
+  /** Directives name only two terms. An agent that has missed more needs the whole list, which the reply to a join has. */
+  #followsLatest({ term, terms }: TermClaim): boolean {
+    const latest = this.#latestClaim?.terms?.at(-1);
+    if (latest === undefined || terms === undefined || this.#entry === null) return true;
+    const last = lastEntryOf(terms, latest);
+    return last === null ? term < latest.term : last > 0;
   }
 
   /** Whether the claim contradicts what was seen, given that its sender still led at the monotonic time `ledAt`. */
-  #isImpossible({ term, incarnation, fencingToken = Infinity }: TermClaim, ledAt: number): boolean {
+  #isImpossible(
+    { term, incarnation, fencingToken = Infinity, terms = [] }: TermClaim,
+    ledAt: number,
+  ): boolean {
+    if (this.#entry !== null && lacksEntry(terms, this.#entry)) return true;
     const seen = this.#seen;
     if (term < seen.term) return seen.since < ledAt;
     if (term > seen.term) return fencingToken <= seen.sequence;

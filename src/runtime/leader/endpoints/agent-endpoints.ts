@@ -37,6 +37,7 @@ import type { Request } from '../requests/request-queue.ts';
 import { nameRules } from '../../../lib/parse/name.ts';
 import { FetchSchema } from '../../../wire/messages/workflows.ts';
 import { fetchPage, report } from './report-endpoint.ts';
+import { startsOf } from '../../../lib/term-starts.ts';
 
 const joinValidator = validatorFor(JoinSchema);
 const reportValidator = validatorForEither('fetch', validatorFor(FetchSchema), validatorFor(ReportSchema));
@@ -119,8 +120,15 @@ function joined(leader: Leader): JoinReply {
   const { author, ledgerNow } = leader.options;
   const { heartbeatIntervalMs } = leader.directives;
   const { term, incarnation } = author;
-  const { fencingToken } = leader.state;
-  return { term, incarnation, fencingToken, heartbeatIntervalMs, ledgerAt: ledgerNow() };
+  const { fencingToken, terms } = leader.state;
+  return {
+    term,
+    incarnation,
+    fencingToken,
+    terms: startsOf(terms),
+    heartbeatIntervalMs,
+    ledgerAt: ledgerNow(),
+  };
 }
 
 /** Checks whether the process that currently holds the id is alive. */

@@ -37,6 +37,7 @@ import { EventWatches } from '../../reads/instances/event-watches.ts';
 import { watchEvents } from './event-waits.ts';
 import { StateWaits } from './state-waits.ts';
 import type { Waiter, WaitResult, Watching } from './waiter.ts';
+import { termText } from '../../../wire/messages/term-change.ts';
 
 interface OpenInstanceWait extends Subscription {
   /** Ends a wait for snapshots now, with a result that may say that nothing has happened. */
@@ -60,7 +61,8 @@ const notSent = problem('NOT_FOUND', 'no message was sent with this request key'
 export class InstanceWaits {
   readonly #clock: Clock;
   readonly #state: FleetState;
-  readonly #term: number;
+  /** Begins each cursor, whose position only this leader knows. */
+  readonly #term: string;
   readonly #logs: InstanceLogs;
   readonly #states: StateWaits;
   readonly #events: EventWatches;
@@ -74,7 +76,7 @@ export class InstanceWaits {
   constructor(clock: Clock, state: FleetState, term: number) {
     this.#clock = clock;
     this.#state = state;
-    this.#term = term;
+    this.#term = termText({ term, startedAt: state.leaderSince });
     this.#logs = new InstanceLogs(clock, () => state);
     this.#states = new StateWaits(clock, state);
     this.#events = new EventWatches(() => state);
@@ -133,7 +135,7 @@ export class InstanceWaits {
 
   #nextSnapshots({ after = '' }: InstanceWait, waiter: Waiter, { answerBytesMax }: Limit): Look {
     const [term, text] = after.split('.');
-    let position = term === String(this.#term) && /^\d+$/.test(text ?? '') ? Number(text) : null;
+    let position = term === this.#term && /^\d+$/.test(text ?? '') ? Number(text) : null;
     return (watch, isLast) => {
       const { snapshots, isCurrent, position: next } = watch.after(position, answerBytesMax * REPLY_SHARE);
       position = next;

@@ -151,7 +151,8 @@ export class WaitSessions<Asked> {
     this.#started += 1;
     const session: Session = {
       name,
-      epoch: `${author.genesis}.${author.term}.${this.#started}`,
+      // A restored ledger uses its terms a second time, but with other leaders.
+      epoch: `${author.incarnation}.${author.term}.${this.#started}`,
       expiry: new Timeout(clock),
       waits: new Map(),
       ready: [],

@@ -27,7 +27,8 @@ export function latestPosition(state: FleetState, key: string): EventPosition {
 /** Whether the position is within the current series of the name. Otherwise it may come from a later state than this one. */
 export function isKnownPosition({ names }: FleetState, key: string, after: EventPosition): boolean {
   const series = names.get(key)?.series;
-  return series?.id === after.series && after.count <= series.count;
+  const part = series?.id === after.series ? series : series?.former;
+  return part?.id === after.series && after.count <= part.count;
 }
 
 /** Whether `eventsAfter` would have an event, or tell of missed ones. */
@@ -44,15 +45,19 @@ export function eventsAfter(
 ): EventBatch {
   const { from, isMissed } = startOf(state, key, after);
   const series = state.names.get(key)?.series;
+  const former = series?.former;
   const events: string[] = [];
   let [first, length] = [series?.count ?? 0, 0];
   for (const { number, text } of keptEvents(state, series, from.count, cold)) {
     length += text.length;
     if (events.length === 0) first = number;
     else if (number !== first + events.length || length > lengthMax || events.length === COUNT_MAX) break;
+    // The events of a batch have one series in their ids.
+    else if (number === former?.count) break;
     events.push(text);
   }
-  const cursor = eventIdOf({ series: from.series, count: first + events.length });
+  const id = former !== undefined && first < former.count ? former.id : (series?.id ?? from.series);
+  const cursor = eventIdOf({ series: id, count: first + events.length });
   return { events, isMissed: isMissed || first > from.count, cursor };
 }
 
@@ -64,6 +69,10 @@ function startOf(
 ): { readonly from: EventPosition; readonly isMissed: boolean } {
   if (isKnownPosition(state, key, after)) return { from: after, isMissed: false };
   const latest = latestPosition(state, key);
+  const former = state.names.get(key)?.series?.former;
+  // A restore has discarded the event at this position, so reading continues where the backup ended.
+  if (former !== undefined && after.series >= former.id && after.series < latest.series)
+    return { from: { series: latest.series, count: former.count }, isMissed: true };
   // Such a position is of another fleet, or from before a restore.
   if (after.series > latest.series || (after.series === latest.series && after.count > 0))
     return { from: latest, isMissed: true };

@@ -8,6 +8,7 @@ import { hasEventsAfter } from './emitted-events.ts';
 
 /** One listener's position. */
 interface EventWatch {
+  position(): EventPosition;
   /** The position from which there is something to read, or null. */
   unread(): EventPosition | null;
   /** Call with the position behind what was read. */
@@ -37,6 +38,7 @@ export class EventWatches {
     const listener: Listener = { position, isCaughtUp: false, onChange };
     const listeners = getOrMake(this.#listeners, key, () => new Set<Listener>()).add(listener);
     return {
+      position: () => listener.position,
       unread: () => {
         listener.isCaughtUp ||= !hasEventsAfter(this.#state(), key, listener.position);
         return listener.isCaughtUp ? null : listener.position;

@@ -45,6 +45,11 @@ export class LedgerSource implements PastSource {
     this.log = log;
   }
 
+  /** Drops the entries that were read ahead. */
+  forget(): void {
+    this.#runs = [];
+  }
+
   /** False until the fleet's first leader has created the ledger. */
   async exists(): Promise<boolean> {
     return (await this.#open()) !== null;
