@@ -17,6 +17,7 @@ import { instanceMessages } from './instance-messages.ts';
 import { leaderWork } from './leader-work.ts';
 import { groups } from './groups.ts';
 import { lifetime } from './lifetime.ts';
+import { transfers } from './transfers.ts';
 import { values } from './values.ts';
 import { limits } from './limits.ts';
 import { liveness } from './liveness.ts';
@@ -66,6 +67,7 @@ export const mutants: readonly Mutant[] = [
   ...topology,
   ...noticedRestores,
   ...streams,
+  ...transfers,
   ...accounts,
   ...liveness,
   ...limits,

@@ -74,7 +74,7 @@ test('a restore opens the ledger only when each replica says that it has the las
   };
   const proxy = await proxyTo(three.urls()[0], { edit });
   const running = startConclave([...words, '--servers', proxy.url], { env });
-  await until(() => answers >= 12 || running.lines.length > 0);
+  await until(() => answers >= 20 || running.lines.length > 0);
   const streams = await managerOf(three.urls(), login);
   expect((await streams.info('CONCLAVE_default')).config.subjects).toEqual([
     expect.stringMatching(/staged$/),
