@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { startStage } from '../restores/support/restore-stage.ts';
 import { startConclave } from '../support/command.ts';
+import { freePort } from '../support/free-port.ts';
 import { hasNoBrowser, withReader } from './console-session.ts';
 
 describe.skipIf(hasNoBrowser)('the console after a restore', () => {
@@ -12,7 +13,8 @@ describe.skipIf(hasNoBrowser)('the console after a restore', () => {
     const stage = await startStage({ tool: 'conclave' });
     const leader = await stage.agent('ada');
     await stage.backUp();
-    const server = startConclave(['serve', '--port', '0', '--json', '--servers', stage.servers]);
+    const port = String(await freePort());
+    const server = startConclave(['serve', '--port', port, '--json', '--servers', stage.servers]);
     const page = await open(`${JSON.parse(await server.line(/serving/)).url}/#/events`);
     const rowsOf = (type) => page.getByRole('main').getByText(type).filter({ visible: true });
     for (let i = 0; i < 10; i += 1) await leader.fleet.submit({ type: 'discarded' });
