@@ -321,7 +321,8 @@ describe.each([
   });
 
   test('a listener resumes at a stored event, and stored calls know their callers', async () => {
-    const [heard, eventIds] = [[], []];
+    const heard = [];
+    const eventIds = [];
     // After a restore, the manual allows no earlier id.
     const earlier = isBackup
       ? []

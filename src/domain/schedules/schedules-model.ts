@@ -23,7 +23,7 @@ type OfSchedule = { readonly id: string };
 type WithNext = OfSchedule & { readonly nextAt: number | null };
 
 /** The event holds the whole task. But the released type `Entry` names only these of its fields, and may gain no required member. */
-interface RecordedDefinition extends Omit<ScheduleDefinition, 'task'> {
+export interface RecordedDefinition extends Omit<ScheduleDefinition, 'task'> {
   readonly task: Pick<ScheduleDefinition['task'], 'type' | 'payload' | 'options'>;
 }
 

@@ -1,5 +1,5 @@
 /** Gives a generic type or signature the same sample arguments in both releases. */
-import ts from 'typescript';
+import type ts from 'typescript';
 
 /** Replaces the type parameters in a type. */
 export type Substitution = (type: ts.Type) => ts.Type;

@@ -146,7 +146,7 @@ function Heading(props: {
 }) {
   const { run, why, problem } = props;
   const name = run.task.name ?? run.task.target ?? '';
-  const { task, workflow } = run;
+  const { task } = run;
   return (
     <section class="region">
       <Back />
