@@ -312,6 +312,12 @@ test('fleet.limits', async () => {
   expect(await fleet.limits()).toMatchObject([{ name: 'tenant:*', running: 2, active: 0, held: 0 }]);
 });
 
+test('fleet.retire', async () => {
+  await fleet.retire('ada', { reason: 'rolled back' });
+  expect(await fleet.agent('ada')).toMatchObject({ state: 'alive', retired: true });
+  await fleet.resume('ada');
+});
+
 test('fleet.drain', async () => {
   await fleet.drain('ada');
   expect((await fleet.agent('ada')).state).toBe('draining');

@@ -88,6 +88,11 @@ export function explainOlderSummary(error: unknown): unknown {
   return rejects(error, 'storage') ? needsUpgrade('the summary of the storage', error) : error;
 }
 
+/** A leader before 0.7.0 rejects `retire` in `drain`, and drains nothing. */
+export function explainOlderRetire(error: unknown): unknown {
+  return rejects(error, 'retire') ? needsUpgrade('retiring an agent', error) : error;
+}
+
 function rejects(error: unknown, name: string): boolean {
   const fields = error instanceof ConclaveError ? error.fields : [];
   return fields.some(({ field, message }) => field === name && message.startsWith('is unknown'));

@@ -1,7 +1,7 @@
 /** Builds suggested commands, and adapts those in messages to the fleet in use. */
 
 const fleetCommands =
-  'agents?|cancel|doctor|drain|elect|events|explain|failures|history|limits?|lower-version|output|pause|proposals?|propose|remove|replay|resume|retry|run-schedule|schedules?|send|serve|statecharts|status|submit|tasks?|types|unschedule|verify|vote|watch';
+  'agents?|cancel|doctor|drain|elect|events|explain|failures|history|limits?|lower-version|output|pause|proposals?|propose|remove|replay|resume|retire|retry|run-schedule|schedules?|send|serve|statecharts|status|submit|tasks?|types|unschedule|verify|vote|watch';
 /** A command ends at a backtick, a semicolon or the next command. */
 const suggestion = new RegExp(
   String.raw`\bconclave (?:${fleetCommands})\b(?! --help)(?!(?:(?!conclave )[^\x60;])* --fleet )`,

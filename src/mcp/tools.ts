@@ -65,6 +65,7 @@ const tools: Surface<(grants: Grants) => Tool | Tool[] | null, OperationName> = 
   limits: { omitted: 'explain_task names the limit that holds a task' },
   pause: forOperators,
   drain: forOperators,
+  retire: forOperators,
   resume: forOperators,
   remove: forOperators,
   lowerVersion: forOperators,

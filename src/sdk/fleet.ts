@@ -407,6 +407,14 @@ export class Fleet {
   }
 
   /**
+   * Gives the agent only the tasks that need its version, have diverged elsewhere, or name it. It still counts as alive. This lasts until
+   * `resume`, or until its process ends. Throws `NOT_FOUND`, or `CONFLICT` below ledger format 7.
+   */
+  retire(id: string, options: OrderOptions = {}): Promise<void> {
+    return sendAdminCommand(this.#session, 'retire', id, options);
+  }
+
+  /**
    * Pauses tasks of a type (`type:NAME`), tasks that require a capability (`capability:NAME`), a group (`tenant:acme`), all groups
    * of a kind (`tenant:*`), or all tasks (`*`). Running tasks continue and submissions are still accepted.
    * `schedule:NAME` stops a schedule's ticks, which are not made up later. Repeating a pause has no effect.
@@ -415,7 +423,7 @@ export class Fleet {
     return sendAdminCommand(this.#session, 'pause', name, options);
   }
 
-  /** Undoes `pause` for a pause name, or `drain` for an agent id. `*` also ends the hold after a restore. Throws `NOT_FOUND`. */
+  /** Undoes `pause` for a pause name, or `drain` and `retire` for an agent id. `*` also ends the hold after a restore. Throws `NOT_FOUND`. */
   resume(name: string, options: OrderOptions = {}): Promise<void> {
     return sendAdminCommand(this.#session, 'resume', name, options);
   }

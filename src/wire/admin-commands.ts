@@ -36,8 +36,15 @@ export const adminCommands = {
     example: 'drain agent_3',
     routes: [{ method: 'POST', path: 'agents/:agent_id/drain', operationId: 'drainAgent' }],
   },
+  retire: {
+    does: 'give an agent only the tasks that need its version or have diverged elsewhere, as after a rollback',
+    done: 'is retired',
+    state: 'retired',
+    example: "retire agent_3 --reason 'rolled back'",
+    routes: [{ method: 'POST', path: 'agents/:agent_id/retire', operationId: 'retireAgent' }],
+  },
   resume: {
-    does: 'resume paused work or a drained agent',
+    does: 'resume paused work, or a drained or retired agent',
     done: 'is resumed',
     state: 'alive',
     example: 'resume type:scan',
@@ -57,3 +64,11 @@ export const adminCommands = {
 
 export type AdminCommandName = keyof typeof adminCommands;
 export const adminCommandNames = Object.keys(adminCommands) as AdminCommandName[];
+
+/** The commands with a subject of their own. `retire` shares that of `drain`, so that existing NATS permissions cover it. */
+export const adminSubjects = adminCommandNames.filter((name) => name !== 'retire');
+
+/** The fields that tell a command from the owner of its subject. */
+export function markOf(command: AdminCommandName): { readonly retire?: true } {
+  return command === 'retire' ? { retire: true } : {};
+}

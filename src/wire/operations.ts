@@ -8,7 +8,7 @@
  */
 import { isRecord } from '../domain/base/fields.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
-import { adminCommandNames, type AdminCommandName } from './admin-commands.ts';
+import { adminSubjects } from './admin-commands.ts';
 import {
   validatorFor,
   replyValidatorFor,
@@ -32,7 +32,7 @@ import {
   TasksSchema,
 } from './messages/tasks.ts';
 import { ByIdSchema, Count, Id, NothingSchema, Ticket } from './messages/fields.ts';
-import { AdminSchema, LoweredSchema, LowerSchema, StatusSchema } from './messages/admin.ts';
+import { AdminSchema, LoweredSchema, LowerSchema, StatusSchema, RetireSchema } from './messages/admin.ts';
 import {
   MessageDeliverySchema,
   EventBatchSchema,
@@ -233,8 +233,8 @@ const withOwnSubject = {
   },
   barrier: { asks: NothingSchema, answers: Type.Object({}), isRead: true },
   trigger: { asks: NothingSchema, answers: Type.Object({ term: Count }) },
-  ...(Object.fromEntries(adminCommandNames.map((operation) => [operation, order])) as Record<
-    AdminCommandName,
+  ...(Object.fromEntries(adminSubjects.map((operation) => [operation, order])) as Record<
+    (typeof adminSubjects)[number],
     typeof order
   >),
 } as const satisfies Record<string, OwnSubjectSpec>;
@@ -309,6 +309,7 @@ const withSharedSubject = {
     asks: SetScheduleSchema,
     answers: ScheduleAnswerSchema,
   },
+  retire: { via: { subject: 'drain', field: 'retire', is: 'present' }, ...order, asks: RetireSchema },
   lowerVersion: {
     via: { subject: 'resume', field: 'version', is: 'present' },
     asks: LowerSchema,

@@ -6,7 +6,7 @@ import { connect, headers, nuid, StringCodec, type MsgHdrs, type NatsConnection 
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { adminCommandNames } from '../../src/wire/admin-commands.ts';
+import { adminSubjects } from '../../src/wire/admin-commands.ts';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type Fleet } from '../../src/index.ts';
 import type { AttemptHandler } from '../../src/runtime/agent/attempts/handler-context.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
@@ -111,8 +111,7 @@ async function answerTo(
   return decode(answer.data) as Record<string, unknown>;
 }
 
-const isForClients = (operation: ApiSubject): boolean =>
-  ![...adminCommandNames, 'trigger'].includes(operation);
+const isForClients = (operation: ApiSubject): boolean => ![...adminSubjects, 'trigger'].includes(operation);
 
 test('a forged reply subject gets no reply, for any role and permitted request', async () => {
   const targets = [

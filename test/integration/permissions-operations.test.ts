@@ -7,7 +7,7 @@ import { problemOf } from '../../src/domain/base/errors.ts';
 import { joinFleet, type Agent, type JoinOptions } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { openClient } from '../../src/sdk/client.ts';
-import { adminCommandNames } from '../../src/wire/admin-commands.ts';
+import { adminSubjects } from '../../src/wire/admin-commands.ts';
 import { isNew, isRead, apiSubjects, type ApiSubject } from '../../src/wire/operations.ts';
 import {
   permissionsFolder,
@@ -25,7 +25,7 @@ function joinAda(server: PermittedServer, options: Partial<JoinOptions> = {}): P
 }
 
 describe('the shipped roles', () => {
-  const forOperators: readonly ApiSubject[] = [...adminCommandNames, 'trigger', 'limit'];
+  const forOperators: readonly ApiSubject[] = [...adminSubjects, 'trigger', 'limit'];
   /** A role's user has the name of the role. A viewer cannot receive replies at all. */
   const roles: Record<Exclude<Role, 'viewer'>, [inbox: string, allows: (name: ApiSubject) => boolean]> = {
     operator: ['client', () => true],

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { connect, type NatsConnection } from 'nats';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { adminCommandNames } from '../../src/wire/admin-commands.ts';
+import { adminSubjects } from '../../src/wire/admin-commands.ts';
 import type { AgentId } from '../../src/domain/base/ids.ts';
 import { streamNamesOf } from '../../src/nats/streams/stream-table.ts';
 import { snapshotSubjectsOf } from '../../src/nats/ledger/snapshot-subjects.ts';
@@ -64,7 +64,7 @@ const agentSubjects = (id: string): string[] => [
 const leading = (id: string): string[] =>
   (['orders', 'election'] as const).map((operation) => subjects.agent(operation, id as AgentId));
 const asking = apiSubjects.map((operation) => subjects.api(operation));
-const ordering = ([...adminCommandNames, 'trigger'] as const).map((operation) => subjects.api(operation));
+const ordering = ([...adminSubjects, 'trigger'] as const).map((operation) => subjects.api(operation));
 const telling = [subjects.event('leader.elected'), subjects.event('task.completed')];
 const inboxes = [subjects.inbox(ada), `_conclave.${fleet}.inbox.cas`];
 const ledger = [subjects.ledger, snapshots.manifest('5-x'), snapshots.chunk('5-x', 0)];

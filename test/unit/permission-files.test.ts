@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import type { AgentId } from '../../src/domain/base/ids.ts';
 import { streamKinds, streamNamesOf, streamTable } from '../../src/nats/streams/stream-table.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import { adminCommandNames } from '../../src/wire/admin-commands.ts';
+import { adminSubjects } from '../../src/wire/admin-commands.ts';
 import { apiSubjects } from '../../src/wire/operations.ts';
 import { root } from '../support/docs.ts';
 
@@ -21,9 +21,7 @@ function listOf(role: string, direction: 'publish' | 'subscribe'): string[] {
 }
 
 const asked = apiSubjects.map((operation) => subjects.api(operation));
-const orders = ([...adminCommandNames, 'trigger', 'limit'] as const).map((operation) =>
-  subjects.api(operation),
-);
+const orders = ([...adminSubjects, 'trigger', 'limit'] as const).map((operation) => subjects.api(operation));
 const said = (['heartbeat', 'join', 'report', 'ballot'] as const).map((operation) =>
   subjects.agent(operation, 'ada' as AgentId),
 );

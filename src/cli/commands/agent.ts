@@ -64,6 +64,7 @@ export function addAgent(program: Command): void {
     ['agent.slots', '--slots <n>', 'maximum concurrent tasks (default: 1)'],
     ['agent.labels', '--label <key=value>', 'free-form label; may be repeated'],
     ['agent.electable', '--no-electable', 'never become the leader'],
+    ['agent.retired', '--retired', 'take only the tasks that need this build; see `conclave retire`'],
     [
       'agent.createLedger',
       '--no-create-ledger',
@@ -126,6 +127,7 @@ async function agent(options: Options, command: Command): Promise<void> {
     priority: configuration.value('agent.priority'),
     slots: configuration.value('agent.slots'),
     electable: configuration.value('agent.electable'),
+    retired: configuration.value('agent.retired'),
     labels: {
       ...configuration.value('agent.labels'),
       ...(options.demo === true && { pid: String(process.pid) }),

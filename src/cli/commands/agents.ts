@@ -52,7 +52,7 @@ function rowOf(agent: AgentView, hasPids: boolean): Cell[] {
   const { id, state, isLeader, score, priority, health, load, running, slots, completed, heardMsAgo } = agent;
   return [
     id,
-    coloured(state),
+    coloured(agent.retired === true ? `${state}, retired` : state),
     isLeader ? 'leader' : agent.electable ? '' : 'never',
     ...(hasPids ? [agent.labels['pid'] ?? null] : []),
     rounded(score),
@@ -69,5 +69,5 @@ function rowOf(agent: AgentView, hasPids: boolean): Cell[] {
 
 function coloured(state: string): Cell {
   if (state === 'alive') return colors.green(state);
-  return state === 'dead' ? colors.red(state) : colors.yellow(state);
+  return state.startsWith('dead') ? colors.red(state) : colors.yellow(state);
 }

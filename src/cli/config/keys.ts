@@ -176,6 +176,7 @@ const agent = {
     unit: 'tasks',
   }),
   'agent.electable': set(flag, true, 'Whether the agent may lead.'),
+  'agent.retired': set(flag, false, 'Whether the agent takes only the tasks that need its build.'),
   'agent.labels': set(labels, {}, 'Free-form labels, shown with the agent.'),
   'agent.module': optional(path, 'JavaScript module that exports the handlers.'),
   'agent.run': optional(programs, 'Programs that handle tasks, by task type (`*`: any).'),

@@ -44,6 +44,8 @@ export interface Profile {
   readonly handles: readonly string[];
   /** Default: `json`. */
   readonly encoding?: Encoding;
+  /** It gets only the tasks that need its code: see `placement/retirement.ts`. Format 7. */
+  readonly retired?: true;
 }
 
 export interface Candidate {
@@ -134,7 +136,7 @@ interface EventFields extends FeatureEventFields {
     /** The `task/attempt` keys held by an agent that was wrongly declared dead. These losses are excused. */
     readonly survived?: readonly string[];
   };
-  'member.updated': OfMember & { readonly profile: Profile };
+  'member.updated': OfMember & Asked & { readonly profile: Profile };
   'member.draining': OfMember & Asked;
   'member.resumed': OfMember & Asked;
   'member.left': OfMember;

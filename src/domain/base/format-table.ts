@@ -150,6 +150,10 @@ export const formatTable = [
     adds: {
       causalKeys: 'step keys that derive from the cause and the input of a task or call',
       atMostOnce: 'steps that begin at most once',
+      retiredAgents: 'agents that get only the tasks which need their code',
+      passedRuns: 'schedules that pass over a diverged run of a lenient type',
+      cleanupWaits: 'the types of messages that a cleanup waits for',
+      payloadVersions: 'payloads that a handler converts with `migrate`',
       holds: 'a restored fleet that is held until it is resumed',
       renumberedEvents: 'ids of events that differ from those which a restore has discarded',
       boundedKeyExpiry: 'a bound on the keys that one entry renews or removes',

@@ -245,7 +245,7 @@ export function memberIn(row: unknown): Member {
 
 function profileIn(value: unknown): Profile {
   const field = Fields.named(value, 'a profile');
-  const { encoding } = value as Profile;
+  const { encoding, retired } = value as Profile;
   return {
     capabilities: field('capabilities').texts(),
     priority: field('priority').number(),
@@ -257,6 +257,7 @@ function profileIn(value: unknown): Profile {
     }),
     handles: field('handles').texts(),
     ...(encoding === undefined ? {} : { encoding: field('encoding').oneOf(encodings) }),
+    ...(retired === true && { retired }),
   };
 }
 

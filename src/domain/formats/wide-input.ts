@@ -3,7 +3,7 @@ import { isIdName } from '../../lib/parse/name.ts';
 import { featureForValue } from './agent-features.ts';
 import { hasReservedKey, reservedKeys } from '../../lib/reserved-keys.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
-import { formatFor } from '../base/format-table.ts';
+import { formatFor, type NamedFormat } from '../base/format-table.ts';
 import type { Profile, ProposalSpec } from '../base/events.ts';
 import type { AgentId } from '../base/ids.ts';
 import type { DecidedValue } from '../base/stored-value.ts';
@@ -56,36 +56,43 @@ export function requireFormatOfName(context: DecisionContext, name: string): Ref
   return wide === null ? null : requireFormat(context, formatFor.wideNames, wide);
 }
 
-/**
- * A refused join ends the agent. So if the only obstacles are members that have not been heard yet, as after a restart of the whole
- * fleet, the refusal is one that the agent retries.
- */
 export function requireFormatOfProfile(
   context: DecisionContext,
   id: AgentId,
   profile: Profile,
 ): Refusal | null {
+  if (profile.retired === true)
+    return requireFormatToJoin(context, id, formatFor.retiredAgents, 'a retired agent');
   if (context.state.format >= formatFor.wideNames) return null;
   const labels = Object.keys(profile.labels);
   const wide =
     wideName([...profile.handles.filter((type) => type !== '*'), ...profile.capabilities, ...labels]) ??
     (labels.some((key) => reservedKeys.has(key)) ? RESERVED_KEY : null);
-  if (wide === null) return null;
+  return wide === null ? null : requireFormatToJoin(context, id, formatFor.wideNames, wide);
+}
+
+/**
+ * A refused join ends the agent. So if the only obstacles are members that have not been heard yet, as after a restart of the whole
+ * fleet, the refusal is one that the agent retries.
+ */
+function requireFormatToJoin(
+  context: DecisionContext,
+  id: AgentId,
+  format: NamedFormat,
+  feature: string,
+): Refusal | null {
+  if (context.state.format >= format) return null;
   // The joining process replaces whichever process announced a format under its id.
   const assuming = (unheard: number | null): DecisionContext => ({
     ...context,
-    announcedFormat: (member) =>
-      member.id === id ? formatFor.wideNames : (context.announcedFormat?.(member) ?? unheard),
+    announcedFormat: (member) => (member.id === id ? format : (context.announcedFormat?.(member) ?? unheard)),
   });
-  if (
-    obstacleTo(assuming(null), formatFor.wideNames) !== null &&
-    obstacleTo(assuming(formatFor.wideNames), formatFor.wideNames) === null
-  )
+  if (obstacleTo(assuming(null), format) !== null && obstacleTo(assuming(format), format) === null)
     return refused(
       'TIMEOUT',
-      `${wide} needs ledger format ${formatFor.wideNames}, and some electable agents have not been heard yet`,
+      `${feature} needs ledger format ${format}, and some electable agents have not been heard yet`,
     );
-  return requireFormat(assuming(null), formatFor.wideNames, wide);
+  return requireFormat(assuming(null), format, feature);
 }
 
 function wideInProposal({ type, proposer, voters, people, data }: ProposalInput): string | null {

@@ -5,6 +5,7 @@ import { featuresText } from '../formats/agent-features.ts';
 import { type Lack, tooLargeText } from '../placement/ability.ts';
 import type { Requirement } from '../placement/pending-task.ts';
 import { versionLackText, versionRemedy } from '../versions/version-text.ts';
+import { retiredRemedy } from '../placement/retirement.ts';
 
 /** A requirement of pending tasks that no present member can meet. */
 export interface Unmet {
@@ -33,6 +34,8 @@ export function unmetText({ requirement, tasks, lack }: Unmet, verb: InTense): s
       return `${what} of type \`${type}\` ${needs} an agent that accepts ${featuresText(lack.features)}: upgrade one`;
     case 'version':
       return `${what} of type \`${type}\` ${needs} ${versionLackText(lack.needed, lack.highest, has)}`;
+    case 'retired':
+      return `${what} of type \`${type}\` could run only on retired agents`;
     case 'together':
       return `${what} of type \`${type}\` ${needs} ${quoted(capabilities)}, and no agent that handles the type ${has} all of it`;
   }
@@ -44,6 +47,7 @@ function quoted(names: readonly string[]): string {
 
 /** Undefined if the text says what to do. */
 export function unmetRemedy({ requirement, lack }: Unmet, fleet: string): string | undefined {
+  if (lack.kind === 'retired') return withFleetOption(retiredRemedy(requirement), fleet);
   if (lack.kind !== 'version') return undefined;
   return withFleetOption(versionRemedy(requirement.type, lack.needed, lack.highest), fleet);
 }

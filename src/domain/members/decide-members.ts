@@ -1,4 +1,4 @@
-/** Decisions about members: join, update, drain, leave, death and removal. */
+/** Decisions about members: join, update, drain, retirement, leave, death and removal. */
 import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
 import { settleWithout } from '../votes/decide-proposals.ts';
 import { lose, startAccepted, takeBack } from '../tasks/decide-attempts.ts';
@@ -8,6 +8,8 @@ import { resumableOf } from '../tasks/late-results.ts';
 import { lossAtDeathOf } from '../tasks/running-alone.ts';
 import { isPresent, presentMember, type Member } from '../base/state.ts';
 import { requireFormatOfProfile } from '../formats/wide-input.ts';
+import { formatFor } from '../base/format-table.ts';
+import { requireFormat } from '../formats/format.ts';
 
 export interface JoinRequest {
   readonly id: AgentId;
@@ -37,9 +39,14 @@ export function decideJoin(
   holder: ProbedHolder | null = null,
 ): Verdict<null> {
   const { state, settings } = context;
-  const { id, incarnation, profile } = request;
+  const { id, incarnation } = request;
   if (state.removed.has(incarnation)) return refused('REMOVED', removalOf(id));
   const member = state.members.get(id);
+  // A process does not know that an operator has retired or resumed it, so its later joins must not undo that.
+  const profile =
+    member?.incarnation === incarnation
+      ? withRetired(request.profile, member.profile.retired === true)
+      : request.profile;
   if (member !== undefined && isPresent(member)) {
     if (member.incarnation === incarnation) {
       if (sameProfile(member.profile, profile)) return accepted(null);
@@ -94,10 +101,30 @@ export function decideDrain(context: DecisionContext, id: AgentId): Verdict<null
   return accepted(null);
 }
 
+/** Lasts until the agent is resumed, or another process joins under its id. */
+export function decideRetire(context: DecisionContext, id: AgentId): Verdict<null> {
+  const member = context.state.members.get(id);
+  if (member === undefined || !isPresent(member)) return refused('NOT_FOUND', noAgent(id));
+  const refusal = requireFormat(context, formatFor.retiredAgents, 'a retired agent');
+  if (refusal === null) setRetired(context, member, true);
+  return refusal ?? accepted(null);
+}
+
+function setRetired(context: DecisionContext, { id, profile }: Member, isRetired: boolean): void {
+  if ((profile.retired === true) !== isRetired)
+    context.emit({ type: 'member.updated', id, profile: withRetired(profile, isRetired), ...context.asked });
+}
+
+function withRetired({ retired: _, ...profile }: Profile, isRetired: boolean): Profile {
+  return isRetired ? { ...profile, retired: true } : profile;
+}
+
+/** Ends both a drain and a retirement. */
 export function decideResume(context: DecisionContext, id: AgentId): Verdict<null> {
   const member = context.state.members.get(id);
   if (member === undefined || !isPresent(member)) return refused('NOT_FOUND', noAgent(id));
   if (member.status === 'draining') context.emit({ type: 'member.resumed', id, ...context.asked });
+  setRetired(context, member, false);
   return accepted(null);
 }
 

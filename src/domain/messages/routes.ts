@@ -20,7 +20,7 @@ export type Route =
 /** Ignores the messages that are ahead of this one. `now` is a ledger time. */
 export function routeOf(state: FleetState, message: DelayedMessage<DecidedValue>, now: number): Route {
   const { to, data, start, at } = message;
-  const task = taskAt(state, message);
+  const task = taskAt(state, { ...message, type: message.messageType });
   if (task !== undefined) {
     if (!takesMessages(state, task)) return { kind: 'drop', cause: 'ended' };
     // A message that is larger than a mailbox would otherwise wait for ever.

@@ -19,6 +19,7 @@ export interface Ability {
   /** Task types that it handles; `*`: every type. */
   readonly handles: ReadonlySet<string>;
   readonly capabilities: ReadonlySet<string>;
+  readonly isRetired?: boolean;
   /** The `max_payload` of its NATS server. Absent if there is no known limit. */
   readonly maxPayload?: number;
   /** The features that it announced. Absent if they are unknown, and all are assumed. */
@@ -31,13 +32,13 @@ export interface Ability {
   readonly agents?: ReadonlySet<string>;
 }
 
-/** Equal for profiles that have the same handlers and capabilities. */
-export function abilityKeyOf({ handles, capabilities }: Profile): string {
-  return `${handles.join(' ')}|${capabilities.join(' ')}`;
+/** Equal for profiles that have the same handlers and capabilities, and are both retired or both not. */
+export function abilityKeyOf({ handles, capabilities, retired }: Profile): string {
+  return `${handles.join(' ')}|${capabilities.join(' ')}${retired === true ? '|retired' : ''}`;
 }
 
-export function abilityOf({ handles, capabilities }: Profile): Ability {
-  return { handles: new Set(handles), capabilities: new Set(capabilities) };
+export function abilityOf({ handles, capabilities, retired }: Profile): Ability {
+  return { handles: new Set(handles), capabilities: new Set(capabilities), isRetired: retired === true };
 }
 
 /** Reads what members announce in their heartbeats. Without a function, or before the first heartbeat, nothing is ruled out. */
@@ -102,8 +103,14 @@ export function canTake(ability: Ability, requirement: Requirement): boolean {
     isQualified(ability, requirement) &&
     (requirement.maxPayload ?? 0) <= (ability.maxPayload ?? Infinity) &&
     missingFeatures(ability, requirement).length === 0 &&
-    hasVersion(ability, requirement)
+    hasVersion(ability, requirement) &&
+    (ability.isRetired !== true || mayNeedRetired(requirement))
   );
+}
+
+/** Whether a retired agent can ever get such a task. `retirement.ts` says when it does. */
+export function mayNeedRetired({ agent, isOffer, continuesVersion }: Requirement): boolean {
+  return agent !== undefined || isOffer === true || continuesVersion === true;
 }
 
 /** Whether the agent takes no such task for now, because of the results that it holds. */
@@ -164,18 +171,25 @@ export type Lack =
   | { readonly kind: 'feature'; readonly features: readonly AgentFeature[] }
   /** Qualified agents are present, but have at most version `highest`. That is null if none announces a version. */
   | { readonly kind: 'version'; readonly needed: number; readonly highest: number | null }
+  /** Only retired agents could run it, and it is not for them. */
+  | { readonly kind: 'retired' }
   /** Each part of the requirement is met by some agent, but no agent meets all of it. */
   | { readonly kind: 'together' };
 
 /** What is missing for a task with this requirement, or null if one of the abilities meets it. */
 export function lackOf(requirement: Requirement, abilities: Iterable<Ability>): Lack | null {
   let isHandled = false;
+  let hasRetired = false;
   let maxPayload = -1;
   let features: readonly AgentFeature[] = [];
   let missing = requirement.capabilities;
   const tooOld: Ability[] = [];
   for (const ability of abilities) {
     if (canTake(ability, requirement)) return null;
+    if (ability.isRetired === true && canTake({ ...ability, isRetired: false }, requirement)) {
+      hasRetired = true;
+      continue;
+    }
     if (isQualified(ability, requirement) && !hasVersion(ability, requirement)) tooOld.push(ability);
     else if (isQualified(ability, requirement)) {
       features = missingFeatures(ability, requirement);
@@ -184,6 +198,7 @@ export function lackOf(requirement: Requirement, abilities: Iterable<Ability>): 
     isHandled ||= canHandle(ability, requirement.type);
     missing = missing.filter((each) => !ability.capabilities.has(each));
   }
+  if (hasRetired) return { kind: 'retired' };
   if (maxPayload >= 0) return { kind: 'size', maxPayload };
   if (tooOld.length > 0) return versionLackOf(requirement, tooOld);
   if (features.length > 0) return { kind: 'feature', features };

@@ -10,7 +10,7 @@ import { YEAR_MS } from '../../lib/duration.ts';
 /** Default for how long each task waits for its agent once it is due. The agent may never come back. */
 const WAIT_MS = 600_000;
 
-/** The members that have the task's handler, capabilities and version, sorted by id. */
+/** The members that have the task's handler, capabilities and version, and are not retired, sorted by id. */
 export function ableAgents(
   members: readonly Member[],
   task: TaskRequest,
@@ -23,7 +23,9 @@ export function ableAgents(
   };
   const able = members.filter((member) => {
     const ability = { ...abilityOf(member.profile), versions: versionsOf?.(member) ?? undefined };
-    return isQualified(ability, requirement) && hasVersion(ability, requirement);
+    return (
+      ability.isRetired !== true && isQualified(ability, requirement) && hasVersion(ability, requirement)
+    );
   });
   return able.map(({ id }) => id).sort();
 }

@@ -25,6 +25,7 @@ import { triesOf } from '../workflows/workflow-outline.ts';
 import { nameRecordOf } from '../workflows/names.ts';
 import { HELD_RESULTS_REMEDY, quoted } from './obstacle-text.ts';
 import { callLabel, currentCallOf } from '../workflows/current-call.ts';
+import { retiredRemedy } from './retirement.ts';
 
 /** Why a pending task waits, or may be waiting, for its data in the value stream. */
 export interface StreamWait {
@@ -235,6 +236,8 @@ function pendingText(facts: Facts): string {
       return `waits: no capable agent accepts ${featuresText(lack.features)}; ${featuresRemedy(lack.features)}`;
     case 'version':
       return `waits: it needs ${versionLackText(lack.needed, lack.highest)}; ${versionRemedy(type, lack.needed, lack.highest)}`;
+    case 'retired':
+      return `waits: only retired agents could run it; ${retiredRemedy(requirement)}`;
     case 'together':
       return `waits: no agent that handles \`${type}\` has all of ${quoted(capabilities)}`;
     case undefined:

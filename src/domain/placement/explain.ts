@@ -31,6 +31,7 @@ import {
   fullRoleText,
   otherCodeText,
   versionText,
+  retiredText,
 } from './obstacle-text.ts';
 import type { People } from '../base/events.ts';
 import type {
@@ -64,6 +65,7 @@ import { groupOf } from '../limits/scopes.ts';
 import { awaitedVote } from './blockers.ts';
 import { roomWaitOf } from '../capacity/room-wait.ts';
 import { fullRolesOf, runningRoleOf } from '../base/actor-tasks.ts';
+import { isForRetired } from './retirement.ts';
 
 /** Facts that are not in the replicated state. */
 export interface LiveFacts extends Announcements {
@@ -156,7 +158,9 @@ export function obstaclesOf(
  */
 function chancesOf(fleet: FleetState, task: Task, sight: LiveFacts): Chance[] {
   const { members } = fleet;
-  const avoided = codesToAvoid(requirementOf(task), presentAbilities(fleet, sight));
+  const abilities = presentAbilities(fleet, sight);
+  const avoided = codesToAvoid(requirementOf(task), abilities);
+  const avoidsRetired = !isForRetired(fleet, requirementOf(task), abilities);
   const only = task.spec.options?.agent;
   const candidates = [...members.values()].filter((member) =>
     only === undefined
@@ -168,6 +172,7 @@ function chancesOf(fleet: FleetState, task: Task, sight: LiveFacts): Chance[] {
     const announced = announcedBy(member, sight);
     const obstacles = obstaclesOf(member, state, task, announced);
     if (avoided.has(codeIn(announced.versions, task.spec.type))) obstacles.unshift(otherCodeText);
+    if (avoidsRetired && member.profile.retired === true) obstacles.unshift(retiredText(member));
     // A handler with other code is closer than none.
     const base = canHandle(abilityOf(member.profile), task.spec.type) ? 0 : 0.5;
     const farness = obstacles.reduce((sum, { kind }) => sum + farnessOf[kind], base);

@@ -75,6 +75,10 @@ export function fullRoleText(role: RunningRole): Obstacle {
   };
 }
 
+export function retiredText({ id }: Member): Obstacle {
+  return { kind: 'handler', text: 'is retired', remedy: `conclave resume ${id}` };
+}
+
 export const otherCodeText: Obstacle = {
   kind: 'handler',
   text: 'runs code that does not know the stored state',

@@ -17,6 +17,7 @@ import type { Scoped } from '../limits/scopes.ts';
 import type { DivergenceRecord } from '../workflows/workflow-state.ts';
 import { takesNow, type AgentClass } from './agent-class.ts';
 import { requirementOf, type Requirement } from './pending-task.ts';
+import { awaitsLaterRun, mayFreePassedRun } from '../schedules/overlap.ts';
 
 /** Offers per second, in the whole fleet, to processes that declined their latest one. */
 export const PACED_OFFERS_PER_S = 100;
@@ -42,6 +43,7 @@ interface Entry {
   readonly requirement: Requirement;
   readonly scoped: Scoped;
   readonly isWaiting: boolean;
+  readonly isScheduled: boolean;
   /** The agent of its open attempt. */
   readonly agent: AgentId | undefined;
 }
@@ -89,6 +91,9 @@ export class Offers {
     if (this.#typeOf.size + this.#state.diverged.size === 0) return;
     const [id, member] = [taskOf(event), memberOf(event)];
     if (id !== null && (this.#typeOf.has(id) || this.#state.diverged.has(id))) this.#refresh(id);
+    if (mayFreePassedRun(this.#state, event))
+      for (const { cursors } of this.#types.values())
+        for (const cursor of cursors.values()) cursor.wantedAt = 0;
     if (member !== null && event.type !== 'attempt.released')
       for (const { cursors } of this.#types.values()) cursors.delete(member);
   }
@@ -166,10 +171,11 @@ export class Offers {
       return null;
     }
     if (!takesNow(cursor.agentClass, requirement)) return null;
+    if (entry.isScheduled && awaitsLaterRun(this.#state, id)) return null;
     const task = this.#host.admits(entry.scoped) ? this.#state.tasks.get(id) : undefined;
     // A child's large result changes what its parent requires, without an event of the parent.
     if (task !== undefined && this.#host.isReadable(task))
-      return takesNow(cursor.agentClass, requirementOf(task)) ? task : null;
+      return takesNow(cursor.agentClass, offered(task)) ? task : null;
     cursor.wantedAt = now;
     return null;
   }
@@ -207,15 +213,20 @@ export class Offers {
   }
 }
 
+function offered(task: Task): Requirement {
+  return { ...requirementOf(task), isOffer: true };
+}
+
 function entryOf(task: Task): Entry {
   const { id, type, requiredCapabilities, options } = task.spec;
   const attempt = currentAttempt(task);
   return {
     id,
     divergence: task.durable?.divergence as DivergenceRecord,
-    requirement: requirementOf(task),
+    requirement: offered(task),
     scoped: { type, requiredCapabilities, ...given({ options }) },
     isWaiting: task.status === 'suspended',
+    isScheduled: task.spec.tick !== undefined,
     agent: attempt?.end === null ? attempt.agent : undefined,
   };
 }

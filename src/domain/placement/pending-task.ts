@@ -11,7 +11,10 @@ import { featuresFor, featureForValue, type AgentFeature } from '../formats/agen
 import { seedsRequire, type SeededTask } from '../step-keys/choice.ts';
 
 /** What placement reads of a task's durable state. */
-type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs' | 'large' | 'hasMarks' | 'hasOnceStep'> &
+type Kept = Pick<
+  WorkflowState,
+  'journaled' | 'cleanupMs' | 'large' | 'hasMarks' | 'hasOnceStep' | 'predecessor'
+> &
   Versioned['durable'] &
   SeededTask['durable'];
 
@@ -50,6 +53,10 @@ export interface Requirement {
   readonly version?: number;
   /** A version above the first has run the task, so an agent that announces none cannot take it. */
   readonly needsAnnounced?: true;
+  /** It needs a version above the first, and continues work that has begun. Only then may it need a retired agent. */
+  readonly continuesVersion?: true;
+  /** It has diverged, and is being offered. */
+  readonly isOffer?: true;
   /** The incarnations that did not know its stored state: see `other-code.ts`. Absent if none. */
   readonly decliners?: readonly string[];
   /** The leader must read the value stream before the task can run. */
@@ -92,6 +99,7 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
     ...(spec.options?.agent === undefined ? {} : { agent: spec.options.agent }),
     ...(version > FIRST_VERSION && { version }),
     ...(ranVersion(task) > FIRST_VERSION && { needsAnnounced: true as const }),
+    ...(version > FIRST_VERSION && continuesWork(task) && { continuesVersion: true as const }),
     ...(forSeeds === 'heartbeat' && { needsHeartbeat: true as const }),
     ...(role !== undefined && { role }),
     ...(decliners.length > 0 && { decliners }),
@@ -99,6 +107,12 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
   };
   const maxPayload = maxPayloadFor(spec, task.addedTags);
   return maxPayload === 0 ? requirement : { ...requirement, maxPayload };
+}
+
+/** Whether the task has begun, or is a child or a successor. */
+function continuesWork({ spec, durable, versions, attempts = [] }: Changing): boolean {
+  const hasBegun = versions === undefined ? attempts.length > 0 : versions.start !== null;
+  return hasBegun || (spec.parent ?? durable?.predecessor) !== undefined;
 }
 
 function needsStream({ cold, segments }: Changing): boolean {
@@ -116,7 +130,10 @@ export function variantOf(task: Changing): string {
   const once = task.durable?.hasOnceStep === true ? '>once' : '';
   const featured = `${seeded}${once}${needsStream(task) ? '>cold' : ''}${needsExactValues(task) ? '>exact' : ''}`;
   const announced = ranVersion(task) > FIRST_VERSION ? '!' : '';
-  const versioned = version === FIRST_VERSION ? featured : `${featured}>v${version}${announced}`;
+  const versioned =
+    version === FIRST_VERSION
+      ? featured
+      : `${featured}>v${version}${announced}${continuesWork(task) ? '+' : ''}`;
   return decliners.length === 0 ? versioned : `${versioned}>not ${decliners.join()}`;
 }
 

@@ -43,6 +43,8 @@ import { changesRequirement, endsWait } from './queue-changes.ts';
 import { fullRolesOf, runningRoleOf } from '../base/actor-tasks.ts';
 import { close, nextOf, takesNow, type AgentClass } from './agent-class.ts';
 import { SeedSupport } from './seed-support.ts';
+import { isForRetired } from './retirement.ts';
+import { ReplayShares } from './replay-shares.ts';
 
 export interface Placed {
   readonly id: TaskId;
@@ -75,10 +77,11 @@ export class Placement {
   /** Tasks that have left their queues because of `isUnreadable`, so that those behind them go on. */
   readonly #unreadable = new Set<TaskId>();
   readonly #limiter: Limiter;
+  readonly #replayShares: ReplayShares;
   readonly #classes = new Map<string, AgentClass>();
   readonly #classOf = new Map<AgentId, AgentClass>();
   readonly #matching = new Map<string, readonly AgentClass[]>();
-  /** Computed only for tasks that an agent has declined, and again after any agent has changed. */
+  /** Computed only for tasks that an agent has declined or that a retired one could take, and again after any agent has changed. */
   #present: readonly PresentAbility[] | null = null;
   readonly #turns = new Map<AgentId, number>();
   readonly #touched = new Set<AgentId>();
@@ -100,6 +103,7 @@ export class Placement {
     this.#state = state;
     this.#options = options;
     this.#limiter = new Limiter(state, this.#waiting);
+    this.#replayShares = new ReplayShares(state);
     this.offers = new Offers(state, {
       classWithRoom: (id) => {
         this.#refresh();
@@ -143,6 +147,7 @@ export class Placement {
   observe(event: LedgerEvent): void {
     this.#limiter.observe(event);
     this.offers.observe(event);
+    this.#replayShares.observe(event);
     // The next event assigns it, so it enters no queue.
     if (event.type === 'task.woken' && event.cause === 'offer') return;
     if (event.type === 'task.cleanupStarted') this.#noteActor(this.#state.tasks.get(event.id));
@@ -221,7 +226,21 @@ export class Placement {
     return null;
   }
 
+  /** Replays beyond their share (`replay-shares.ts`) get only the slots that no other queue has used. */
   #placeFrom(isMeant: (queue: Queue) => boolean, limit: number, assign: (placed: Placed) => void): number {
+    const postponed = new Set<Queue>();
+    const placed = this.#placeInOrder(isMeant, limit, assign, postponed);
+    if (postponed.size === 0) return placed;
+    return placed + this.#placeInOrder((queue) => postponed.has(queue), limit - placed, assign, null);
+  }
+
+  /** Adds to `postponed` each queue whose next task would exceed its share. With null, shares do not apply. */
+  #placeInOrder(
+    isMeant: (queue: Queue) => boolean,
+    limit: number,
+    assign: (placed: Placed) => void,
+    postponed: Set<Queue> | null,
+  ): number {
     const heads = new Heap(isAhead);
     const enter = (queue: Queue): void => {
       const bucket = nextBucket(queue);
@@ -246,9 +265,13 @@ export class Placement {
       // Its group may have ended its turn in another queue since it was sorted.
       const isCurrent = !this.#hasTurns || (nextBucket(queue) === bucket && bucket.turn === head.turn);
       if (isCurrent && !this.#setAsideIfUnreadable(bucket) && this.#limiter.admitGroup(bucket)) {
-        if (!this.#limiter.admitStart(queue, firstTask(bucket))) continue;
         const task = firstTask(bucket) as Task;
         const preferred = this.#siblingsAgent(queue, task) ?? this.#cachingAgent(queue, task, room);
+        if (postponed !== null && this.#replayShares.wouldExceed(preferred ?? room.key, task)) {
+          postponed.add(queue);
+          continue;
+        }
+        if (!this.#limiter.admitStart(queue, firstTask(bucket))) continue;
         this.#assign(bucket, preferred ?? room.key, assign);
         placed += 1;
       }
@@ -416,6 +439,14 @@ export class Placement {
   }
 
   #matchingClasses(queue: Wanted): readonly AgentClass[] {
+    const able = this.#ableClasses(queue);
+    if (queue.requirement.continuesVersion !== true || !able.some(hasRetiredRoom)) return able;
+    this.#present ??= presentAbilities(this.#state, this.#options);
+    if (isForRetired(this.#state, queue.requirement, this.#present)) return able;
+    return able.filter(({ ability }) => ability.isRetired !== true);
+  }
+
+  #ableClasses(queue: Wanted): readonly AgentClass[] {
     if (queue.requirement.decliners !== undefined) return this.#classesWithOtherCode(queue);
     let matching = this.#matching.get(queue.signature);
     if (matching === undefined) {
@@ -517,6 +548,10 @@ export class Placement {
     }
     return found;
   }
+}
+
+function hasRetiredRoom({ ability, rooms }: AgentClass): boolean {
+  return ability.isRetired === true && rooms.peek() !== undefined;
 }
 
 function isAhead(a: Head, b: Head): boolean {

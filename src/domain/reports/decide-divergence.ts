@@ -9,7 +9,9 @@ import { requireFormat } from '../formats/format.ts';
 import { fail } from '../tasks/decide-attempts.ts';
 import type { Decline } from '../workflows/workflows-model.ts';
 
-export type DivergenceReport = Pick<Decline, 'expected' | 'instead'> & { readonly error: TaskError };
+export type DivergenceReport = Pick<Decline, 'expected' | 'instead' | 'isLenient'> & {
+  readonly error: TaskError;
+};
 
 /** The time until a task is offered again although every agent has declined it. It doubles with each such offer. */
 const OFFER_WAIT_MS = { first: 10_000, max: 3_600_000 };
@@ -23,6 +25,8 @@ export function decideDivergence(context: DecisionContext, task: Task, report: D
     fail(context, task, { end: 'failed', error, isFinal: task.durable?.cleanup !== undefined });
     return;
   }
+  const isLenient =
+    report.isLenient === true && requireFormat(context, formatFor.passedRuns, 'a diverged run') === null;
   context.emit({
     type: 'task.suspended',
     id: task.spec.id,
@@ -32,6 +36,7 @@ export function decideDivergence(context: DecisionContext, task: Task, report: D
     divergence: {
       message: firstCharacters(error.message, MESSAGE_LENGTH_MAX),
       ...given({ expected, instead }),
+      ...(isLenient && { isLenient }),
       ...nextOfferOf(task, context.at),
     },
   });

@@ -3,8 +3,8 @@ import type { Feature, InvariantCheck } from '../base/feature.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { Entry, EventOf } from '../base/events.ts';
 import { isEnded, type FleetState } from '../base/state.ts';
-import { isPaused, wouldOverlap } from './decide-ticks.ts';
-import { isBlocked } from './schedule.ts';
+import { isPaused } from './decide-ticks.ts';
+import { isBlocked, wouldOverlap } from './overlap.ts';
 
 export function checkSchedules({ schedules, tasks, openRuns }: FleetState, check: InvariantCheck): void {
   for (const { name, nextAt, decidedUntil, openTask, lastTask, runs } of schedules.values()) {
@@ -66,7 +66,7 @@ function tickProblem(state: FleetState, event: EventOf<'schedule.ticked'>, { eve
   if (schedule?.nextAt !== tickAt || (nextAt ?? Infinity) <= tickAt)
     return `${what} is repeated or out of order`;
   if (isPaused(state, schedule)) return `${what} ran during a pause`;
-  if (isBlocked(schedule)) return `${what} overlaps task ${String(schedule.openTask)}`;
+  if (isBlocked(state, schedule)) return `${what} overlaps task ${String(schedule.openTask)}`;
   // Below format 4 the leader may have been of release 0.3.0, which looked only at the last task.
   if (state.format >= formatFor.overlapOfAllRuns && wouldOverlap(state, schedule))
     return `${what} overlaps an earlier task`;

@@ -7,19 +7,15 @@ import type { FleetState } from '../base/state.ts';
 import { refusalOfTask, submitTick } from '../tasks/decide-tasks.ts';
 import { tickAfter, ticksFrom, type Calendar } from './calendar.ts';
 import { isClockCurrent } from './decide-clock.ts';
-import { isBlocked, SCHEDULE_PREFIX, type Schedule, type SkipCause } from './schedule.ts';
+import { SCHEDULE_PREFIX, type Schedule, type SkipCause } from './schedule.ts';
 import { isCron, timeFor } from '../base/schedule-time.ts';
 import type { Tick } from '../base/request-fields.ts';
 import { given } from '../base/fields.ts';
 import { seedOfTick } from '../step-keys/seeds.ts';
+import { isBlocked, passableRunOf, wouldOverlap } from './overlap.ts';
 
 export function isPaused({ pauses }: FleetState, { name }: Schedule): boolean {
   return pauses.has(SCHEDULE_PREFIX + name);
-}
-
-/** Whether an open task of the schedule keeps it from ticking. */
-export function wouldOverlap({ openRuns }: FleetState, { name, overlap }: Schedule): boolean {
-  return !overlap && openRuns.has(name);
 }
 
 /**
@@ -28,7 +24,7 @@ export function wouldOverlap({ openRuns }: FleetState, { name, overlap }: Schedu
  */
 export function tickDueAt(state: FleetState, schedule: Schedule): number | null {
   const { nextAt, timing } = schedule;
-  if (nextAt === null || isPaused(state, schedule) || isBlocked(schedule)) return null;
+  if (nextAt === null || isPaused(state, schedule) || isBlocked(state, schedule)) return null;
   if (isCron(timing) && !isClockCurrent(state)) return null;
   return nextAt - timeFor(timing, state.serverClock, 0);
 }
@@ -48,7 +44,7 @@ export function decideTicks(context: DecisionContext, name: string): void {
     return;
   }
   // A tick at the very moment of the end finds the task ended.
-  if (!schedule.overlap) skipUntil(context, name, Math.min(now, schedule.busyUntil - 1), 'overlap');
+  if (!schedule.overlap) skipUntil(context, name, Math.min(now, busyUntil(state, schedule) - 1), 'overlap');
   const firstAt = state.schedules.get(name)?.nextAt ?? Infinity;
   if (firstAt > now) return;
   const tickAt = ticksFrom(calendar, timing, firstAt, now).lastAt;
@@ -63,12 +59,21 @@ export function decideTicks(context: DecisionContext, name: string): void {
   context.emit({ type: 'schedule.ticked', id: name, tickAt, task, nextAt });
 }
 
+/** When the last run ended or diverged, in the clock of the ticks. */
+function busyUntil(state: FleetState, schedule: Schedule): number {
+  const since = passableRunOf(state, schedule)?.durable?.divergence?.since;
+  return Math.max(
+    schedule.busyUntil,
+    since === undefined ? 0 : timeFor(schedule.timing, state.serverClock, since),
+  );
+}
+
 /** Decides the due ticks, including those skipped for a task that is still open. Call before a change that would lose them. */
 export function settleTicks(context: DecisionContext, name: string): void {
   const { state, at } = context;
   const schedule = state.schedules.get(name);
   if (schedule === undefined || isPaused(state, schedule) || state.hold !== null) return;
-  if (isBlocked(schedule))
+  if (isBlocked(state, schedule))
     skipUntil(context, name, timeFor(schedule.timing, state.serverClock, at), 'overlap');
   else decideTicks(context, name);
 }

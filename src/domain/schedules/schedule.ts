@@ -89,11 +89,6 @@ export interface Schedule extends ScheduleDefinition {
   readonly skips: readonly SkippedTicks[];
 }
 
-/** Whether ticks are being skipped because the last task is open. */
-export function isBlocked({ overlap, openTask }: Schedule): boolean {
-  return !overlap && openTask !== null;
-}
-
 /** `30 2 * * * (Europe/Berlin)` or `every 5 s`. */
 export function timingText(timing: Timing): string {
   return isCron(timing) ? `${timing.cron} (${timing.timezone})` : `every ${fullDuration(timing.everyMs)}`;

@@ -4,10 +4,20 @@ import { applySchedule } from './apply-schedule.ts';
 import { checkSchedules, checkTickTasks, scheduleHistory } from './check-schedules.ts';
 import { decideTicks, tickDueAt } from './decide-ticks.ts';
 import { SCHEDULE_PREFIX } from './schedule.ts';
+import type { EventType } from '../base/events.ts';
 
 const named = ({ id }: { readonly id: string }): string => id;
 const paused = ({ id }: { readonly id: string }): string | null =>
   id.startsWith(SCHEDULE_PREFIX) ? id.slice(SCHEDULE_PREFIX.length) : null;
+
+/** The events with which a run can diverge, be offered, or go on. */
+const divergenceEvents = new Set<EventType>([
+  'task.suspended',
+  'task.woken',
+  'task.saved',
+  'task.attemptFailed',
+  'task.retried',
+]);
 
 const ticks: TimerSource = {
   name: 'schedule.tick',
@@ -25,6 +35,8 @@ const ticks: TimerSource = {
   },
   changedByEnd: ({ schedules, tasks }, id) =>
     schedules.size === 0 ? null : (tasks.get(id)?.spec.tick?.schedule ?? null),
+  changedByTask: ({ openRuns, tasks }, id, { type }) =>
+    openRuns.size > 0 && divergenceEvents.has(type) ? (tasks.get(id)?.spec.tick?.schedule ?? null) : null,
   dueAt: (state, name) => {
     const schedule = state.schedules.get(name);
     return schedule === undefined ? null : tickDueAt(state, schedule);

@@ -4,10 +4,11 @@ import { holdsOf } from '../pauses/holds.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
 import { tickAfter, type Calendar } from './calendar.ts';
-import { isPaused, wouldOverlap } from './decide-ticks.ts';
+import { isPaused } from './decide-ticks.ts';
 import { openRunsOf } from './open-runs.ts';
-import { isBlocked, type Schedule } from './schedule.ts';
+import type { Schedule } from './schedule.ts';
 import { timeFor } from '../base/schedule-time.ts';
+import { isBlocked, wouldOverlap } from './overlap.ts';
 
 /** Fewer failures or skips in a row are not reported. */
 const STREAK_MIN = 3;
@@ -59,7 +60,7 @@ export function streakOf(
 function hasSkippedOften(state: FleetState, schedule: Schedule, at: number, calendar: Calendar): boolean {
   const { timing } = schedule;
   const now = timeFor(timing, state.serverClock, at);
-  let tickAt = isBlocked(schedule) ? schedule.nextAt : null;
+  let tickAt = isBlocked(state, schedule) ? schedule.nextAt : null;
   for (let skipped = skippedInARow(schedule); skipped < STREAK_MIN; skipped += 1) {
     if (tickAt === null || tickAt > now) return false;
     tickAt = tickAfter(calendar, timing, tickAt, tickAt);

@@ -15,10 +15,12 @@ import {
 } from '../workflows/names.ts';
 import { isStopping, messagesToPassOn } from '../workflows/workflow-state.ts';
 import { noTask } from './missing-task.ts';
+import { cleanupAwaits } from '../workflows/cleanup-waits.ts';
 
 /** The fields of a message that choose its recipient. */
 interface Addressing {
   readonly to: Address;
+  readonly type?: string | null;
   readonly start?: object | null;
   readonly once?: true;
   readonly delayMs?: number;
@@ -46,12 +48,14 @@ function startsBehind(state: FleetState, holder: Task, outgoing: Addressing): bo
   return mayStart && isStopping(holder) && nextNamed(state, holder.spec) === undefined;
 }
 
-export function taskAt(state: FleetState, { to, once, start, delayMs }: Addressing): Task | undefined {
+export function taskAt(state: FleetState, { to, type, once, start, delayMs }: Addressing): Task | undefined {
   if ('id' in to) return latestOf(state, to.id);
   const holder = latestNamed(state, to.type, to.name);
   if (holder === undefined || (once !== true && hasReleasedName(holder))) return undefined;
   const task = addressedThrough(state, holder);
   if (once === true) return task;
+  const isPlain = (start ?? null) === null && delayMs === undefined;
+  if (isPlain && typeof type === 'string' && cleanupAwaits(holder, type)) return holder;
   // The holder passes its messages with `orStart` on when it ends, and a further one must not overtake those.
   const mayFollow = task !== holder && (start ?? null) !== null && delayMs === undefined;
   return mayFollow && messagesToPassOn(holder.durable).length > 0 ? holder : task;

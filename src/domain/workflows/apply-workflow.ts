@@ -52,6 +52,7 @@ import type { RequestFields } from '../answers/answers-model.ts';
 import { arrivalTime } from '../restores/hold.ts';
 import { noEffects, withEffects } from './effect-counts.ts';
 import { bytesInSnapshot } from '../base/sizes.ts';
+import { noteCleanupWaits } from './cleanup-waits.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeWorkflow(
@@ -261,6 +262,7 @@ export function suspend(state: FleetState, task: Task, event: EventOf<'task.susp
   durable.wake = wake;
   durable.note = note ?? null;
   if (event.divergence !== undefined) return;
+  noteCleanupWaits(state, durable);
   if (state.format >= formatFor.enteredTimes && durable.states.length === 0) durable.enteredAt = state.at;
   if ((durable.late?.attempt ?? Infinity) < task.attempt) delete durable.late;
   const isDue = (wake.at ?? Infinity) <= state.at || durable.late !== undefined || missedCleanup;

@@ -5,6 +5,7 @@ import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
 import type { Asked } from '../base/request-fields.ts';
+import type { TypedWait } from './wait-notes.ts';
 
 /** Why a task is cleaning up. */
 export interface CleanupCause extends Asked {
@@ -20,6 +21,8 @@ export interface Cleanup extends CleanupCause {
   readonly attempt: number;
   /** Ledger time from which `cleanupMs` counts, or null while cancelled descendants have yet to end. Default `at`. Format 5. */
   readonly countsFrom?: number | null;
+  /** The waits for messages that the cleanup had open when it last suspended. Format 7. */
+  readonly waits?: readonly TypedWait[];
 }
 
 /** Neither changes the task's status. */

@@ -67,3 +67,18 @@ export function waitsIn(note: string): string[] {
   }
   return names;
 }
+
+/** A `receive` that names the types of its messages. */
+export interface TypedWait {
+  readonly name: string;
+  readonly types: readonly string[];
+}
+
+export function typedWaitsIn(note: string): TypedWait[] {
+  return note.split(separator).flatMap((part) => {
+    const [, name, types] = /^waits at (.+?) for a message of type (.+)$/s.exec(part) ?? [];
+    return name === undefined || types === undefined
+      ? []
+      : { name: unescaped(name), types: unescaped(types).split(' or ') };
+  });
+}

@@ -143,6 +143,8 @@ export interface Decline {
   readonly expected?: NamedOperation;
   /** What the handler began in its place. Absent if it ended or stalled. */
   readonly instead?: NamedOperation;
+  /** The task is a schedule's run, and its handler is not strict: see `schedules/overlap.ts`. Format 7. */
+  readonly isLenient?: true;
   /** Ledger time from which even a process that has declined the task may get it. */
   readonly offerAt: number;
   /** How long before `offerAt` that time was set. */

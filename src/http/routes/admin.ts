@@ -6,6 +6,7 @@ import {
   type AdminCommand,
   type AdminRoute,
   type AdminCommandName,
+  markOf,
 } from '../../wire/admin-commands.ts';
 import { WORK_PATTERN } from '../../domain/fleet/decide-pauses.ts';
 import type { Backend } from '../backend.ts';
@@ -69,7 +70,12 @@ function addAdminRoute(
     },
     handler: async (request, reply) => {
       const id = request.params[field] ?? '';
-      await writes.write({ request, reply }, of.operation, { id, key: freshKey(), ...request.body });
+      await writes.write({ request, reply }, of.operation, {
+        id,
+        key: freshKey(),
+        ...request.body,
+        ...markOf(of.operation),
+      });
       const agent = tag === 'agents' ? queries.agent(id) : null;
       const warnings = of.operation === 'pause' ? await reads.warningsFor(choiceOfPause(id)) : {};
       return reads.answer(reply, agent === null ? { [field]: id, ...warnings } : shapes.agent.outward(agent));

@@ -1,12 +1,13 @@
 /** Calls that list agents, send admin commands and trigger elections. */
 import { ConclaveError } from '../../domain/base/errors.ts';
-import type { AdminCommandName } from '../../wire/admin-commands.ts';
+import { type AdminCommandName, markOf } from '../../wire/admin-commands.ts';
 import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import type { RequestBody } from '../../wire/operations.ts';
 import { PAGE_ITEMS_MAX, type AgentView, type StatusView } from '../../wire/views/views.ts';
 import type { AgentFilter, CallOptions, OrderOptions } from '../options/calls.ts';
 import { duration } from '../options/option-values.ts';
 import type { FleetSession } from './session.ts';
+import { explainOlderRetire } from '../../compat/older-leader.ts';
 
 /** Interval between status requests while waiting for an election to finish. */
 const ELECTION_POLL_MS = 20;
@@ -35,7 +36,11 @@ export async function sendAdminCommand(
   options: OrderOptions,
 ): Promise<void> {
   checkNames(options, { reason: true });
-  await caller.call(command, { id, key: random.id(), ...options });
+  try {
+    await caller.call(command, { id, key: random.id(), ...options, ...markOf(command) });
+  } catch (error) {
+    throw explainOlderRetire(error);
+  }
 }
 
 /** Triggers an election, then polls `fetchStatus` until a later term has a leader. */

@@ -84,6 +84,8 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   readonly slots?: number | undefined;
   /** Whether the agent may lead. Default true. */
   readonly electable?: boolean | undefined;
+  /** Joins as if `fleet.retire` had been called for it, so that a restart gives it no new tasks. Needs ledger format 7. Default false. */
+  readonly retired?: boolean | undefined;
   /** Labels shown with the agent. Keys follow the rules for ids; values have up to 255 characters. Default none. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
   /**
@@ -173,6 +175,7 @@ export const joinNames: NamesOf<JoinOptions> = {
   priority: true,
   slots: true,
   electable: true,
+  retired: flag,
   labels: true,
   tasks: true,
   vote: true,
@@ -210,6 +213,7 @@ export function profileFrom(options: JoinOptions): Profile {
     electable: options.electable ?? true,
     labels: options.labels ?? {},
     handles: Object.keys(handlers),
+    ...(options.retired === true && { retired: true }),
   }) as Profile;
   const checked = profileValidator.check(profile);
   if (checked.kind === 'bad') {

@@ -90,6 +90,7 @@ function addSteps(
       derivedUuid({ task: keyId(), freshGeneration: workflowOf(context).freshGeneration, call: 0 }, name),
     [definitionKey]: (given, handed = context) => {
       if (given.values === 'exact') beginExactly(workflowOf(context));
+      if (given.replay === 'strict') workflowOf(context).isStrict = true;
       definition = given;
       mode = modeFor(given, handed);
       made?.changeMode(mode);

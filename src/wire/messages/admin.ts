@@ -9,6 +9,7 @@ export const StatusSchema = Closed({ terms: Type.Optional(Type.Boolean()) });
 /** An admin command for an agent or a pause. `reason` is recorded in the ledger. */
 export const AdminSchema = Closed({ id: Text(GROUP_LENGTH_MAX), reason, key });
 export type AdminMessage = Static<typeof AdminSchema>;
+export const RetireSchema = Closed({ ...AdminSchema.properties, retire: Type.Literal(true) });
 
 /** Lowers the version that the open and failed tasks of a type need, or one of them, in batches. */
 export const LowerSchema = Closed({

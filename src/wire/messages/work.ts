@@ -82,6 +82,8 @@ const OneReportSchema = Type.Union([
     expected: Type.Optional(OperationSchema),
     /** What the handler began in its place. Omitted if it ended or stalled. */
     instead: Type.Optional(OperationSchema),
+    /** Lets the task's schedule pass over it. Only if the fleet can reach format 7. */
+    isLenient: Type.Optional(Type.Literal(true)),
     output,
   }),
   // `needsVersion`: the task was not run, and must go to an agent with at least this version. Only if the fleet can reach format 4.

@@ -372,6 +372,7 @@ export const AgentViewSchema = Closed({
   priority: Type.Number(described('weight in elections and in votes by priority')),
   slots: Type.Integer({ minimum: 1, description: 'maximum number of concurrent tasks' }),
   electable: Flag('whether it can become leader'),
+  retired: Type.Optional(Flag('present if it gets only the tasks that need its code')),
   labels: Type.Record(Type.String(), Type.String(), described('free-form')),
   running: Count('slots in use'),
   completed: Count('tasks it has completed since it joined'),

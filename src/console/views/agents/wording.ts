@@ -29,7 +29,7 @@ export function noteOf(agent: Agent, silentMs: number | null): string {
     case 'draining':
       return running === 0 ? 'draining' : `draining, ${running} to finish`;
     case 'alive':
-      return `${isLeader ? 'leader' : 'alive'}${running >= slots ? ', full' : ''}`;
+      return `${isLeader ? 'leader' : 'alive'}${agent.retired === true ? ', retired' : ''}${running >= slots ? ', full' : ''}`;
     case 'dead':
     case 'left':
       return state;

@@ -395,8 +395,20 @@ export class Attempts {
     this.#options.log.debug({ task: id, attempt, err: error }, 'the handler failed');
     const divergence = divergenceOf(thrown);
     const { format = FORMAT_UNKNOWN, reachableFormat = format } = running.formats;
-    if (divergence !== null && reachableFormat >= formatFor.divergence)
-      return { kind: 'diverged', id, attempt, error, ...reportedDivergence(divergence) };
+    if (divergence !== null && reachableFormat >= formatFor.divergence) {
+      const isLenient =
+        running.assignment.tick !== undefined &&
+        running.durable?.isStrict !== true &&
+        reachableFormat >= formatFor.passedRuns;
+      return {
+        kind: 'diverged',
+        id,
+        attempt,
+        error,
+        ...reportedDivergence(divergence),
+        ...(isLenient && { isLenient }),
+      };
+    }
     const report = { kind: 'failed', id, attempt, error, isFinal } as const;
     const retryLater = deferralOf(thrown);
     if (retryLater !== null) return { ...report, retryLater };

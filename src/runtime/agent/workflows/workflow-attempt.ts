@@ -115,6 +115,8 @@ export interface WorkflowAttempt {
   readonly isSubmittedExact?: boolean | undefined;
   /** Set if the handler's result is to be exact. */
   isResultExact?: boolean;
+  /** Set if the handler's type has `replay: 'strict'`. */
+  isStrict?: boolean;
   /** Digests of the stored statecharts of the task's type. */
   readonly charts: readonly string[];
   /** Only for an instance of a statechart, and not from a leader before 0.5.0. */

@@ -38,6 +38,7 @@ import { nameRules } from '../../../lib/parse/name.ts';
 import { FetchSchema } from '../../../wire/messages/workflows.ts';
 import { fetchPage, report } from './report-endpoint.ts';
 import { startsOf } from '../../../lib/term-starts.ts';
+import { given } from '../../../domain/base/fields.ts';
 
 const joinValidator = validatorFor(JoinSchema);
 const reportValidator = validatorForEither('fetch', validatorFor(FetchSchema), validatorFor(ReportSchema));
@@ -172,9 +173,9 @@ function hearsayOf(leader: Leader, id: AgentId, incarnation: Incarnation): Holde
 /** Sorts and deduplicates the lists, so that equal profiles compare equal. */
 function normal(profile: Profile): Profile {
   const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort();
-  const { priority, slots, electable, labels, encoding } = profile;
+  const { priority, slots, electable, labels, encoding, retired } = profile;
   const lists = { capabilities: sorted(profile.capabilities), handles: sorted(profile.handles) };
-  return { ...lists, priority, slots, electable, labels, ...(encoding === undefined ? {} : { encoding }) };
+  return { ...lists, priority, slots, electable, labels, ...given({ encoding, retired }) };
 }
 
 function ballot(leader: Leader, voter: AgentId, body: BallotMessage, message: Incoming): void {

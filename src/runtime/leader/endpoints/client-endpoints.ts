@@ -5,7 +5,7 @@
 import { lowerVersion } from './lower-version.ts';
 import { withFormat1ProposalKey } from '../../../compat/format-1/keys.ts';
 import { accepted, refused, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
-import { decideDrain, decideRemove, noAgent } from '../../../domain/members/decide-members.ts';
+import { decideDrain, decideRemove, noAgent, decideRetire } from '../../../domain/members/decide-members.ts';
 import {
   decideBallot,
   decidePropose,
@@ -237,6 +237,7 @@ function isAdminCommand(operation: OperationName): operation is AdminCommandName
 const adminDecisions: Record<AdminCommandName, (context: DecisionContext, id: AgentId) => Verdict<null>> = {
   pause: decidePause,
   drain: decideDrain,
+  retire: decideRetire,
   resume: decideUnpause,
   remove: decideRemove,
 };

@@ -166,12 +166,14 @@ export class StarvedTasks {
   }
 }
 
-/** Draining is deliberate, so a draining agent counts only if no other agent could ever run the task. */
+/** Draining is deliberate, so a draining agent counts only if no other agent could ever run the task. So does a retired one. */
 function freeAgentFor(task: Task, groups: readonly AgentGroup[]): Member | null {
   const requirement = requirementOf(task);
-  const capable = groups.filter(
+  const able = groups.filter(
     ({ ability }) => canTake(ability, requirement) && !isHeldBack(ability, requirement),
   );
+  const unretired = able.filter(({ ability }) => ability.isRetired !== true);
+  const capable = unretired.some(({ hasAlive }) => hasAlive) ? unretired : able;
   const state = capable.some(({ hasAlive }) => hasAlive) ? 'alive' : 'draining';
   return capable.find((group) => group[state] !== null)?.[state] ?? null;
 }

@@ -216,7 +216,11 @@ function memberLine(event: Exclude<MemberEvent, AdminEvent>): Omit<LineText, 'ab
       return { tone: 'good', text, detail: profileWords(event.profile) };
     }
     case 'member.updated':
-      return { tone: 'plain', text: `${id} updated its profile`, detail: profileWords(event.profile) };
+      return {
+        tone: 'plain',
+        text: `${id} updated its profile`,
+        detail: profileWords(event.profile) + askedText(event),
+      };
     case 'member.left':
       return { tone: 'good', text: `${id} left`, detail: null };
     case 'member.died':
@@ -232,10 +236,11 @@ function memberLine(event: Exclude<MemberEvent, AdminEvent>): Omit<LineText, 'ab
   }
 }
 
-function profileWords({ capabilities, handles, slots, priority, electable }: Profile): string {
+function profileWords({ capabilities, handles, slots, priority, electable, retired }: Profile): string {
   const skills =
     capabilities.length > 0 ? capabilities : handles.map((type) => (type === '*' ? 'any task' : type));
   const parts = [
+    ...(retired === true ? ['retired'] : []),
     skills.length === 0 ? 'no handlers' : skills.join(', '),
     counted(slots, 'slot'),
     ...(priority === 0 ? [] : [`priority ${priority}`]),

@@ -3,7 +3,6 @@ import type { FleetState } from '../../../domain/base/state.ts';
 import { tickAfter, ticksFrom } from '../../../domain/schedules/calendar.ts';
 import { isPaused } from '../../../domain/schedules/decide-ticks.ts';
 import {
-  isBlocked,
   RECENT_MAX,
   SCHEDULE_PREFIX,
   type Schedule,
@@ -23,6 +22,7 @@ import { PAGE_ITEMS } from '../../../wire/views/views.ts';
 import { cronCalendar } from './cron-calendar.ts';
 import { previewInPlaceOf } from './previews.ts';
 import type { Cut } from '../paging/cursor.ts';
+import { isBlocked } from '../../../domain/schedules/overlap.ts';
 
 /** Coming ticks per page. Evaluating cron blocks the leader, so a request for more gets a shorter page. */
 const PAGE_TICKS_MAX = 1_000;
@@ -107,7 +107,8 @@ export function scheduleStreaks(state: FleetState, at: number): ScheduleStreaks[
 function skippingNow(state: FleetState, schedule: Schedule, at: number): SkippedTicks | null {
   const { timing, nextAt: firstAt } = schedule;
   const now = timeFor(timing, state.serverClock, at);
-  if (!isBlocked(schedule) || isPaused(state, schedule) || firstAt === null || firstAt > now) return null;
+  if (!isBlocked(state, schedule) || isPaused(state, schedule) || firstAt === null || firstAt > now)
+    return null;
   return { cause: 'overlap', firstAt, ...ticksFrom(cronCalendar, timing, firstAt, now) };
 }
 

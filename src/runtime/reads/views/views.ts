@@ -280,6 +280,7 @@ export function agentView(
     priority: profile.priority,
     slots: profile.slots,
     electable: profile.electable,
+    ...(profile.retired === true && { retired: true }),
     labels: profile.labels,
     running: usedSlots(member),
     completed: member.completed,
