@@ -1,5 +1,6 @@
-/** The example of docs/guides/versions.md. */
+/** The examples of docs/guides/versions.md. */
 import { expect, test } from 'vitest';
+import { z } from 'zod';
 import { defineWorkflow } from 'conclave';
 import { simulateFleet } from 'conclave/testing';
 
@@ -33,4 +34,23 @@ test('a new step runs only for the orders that the new version began', async () 
   await first.result();
   await second.result();
   expect(checked).toEqual([expect.stringContaining(second.id)]);
+});
+
+test('migrate converts a payload in euros, and leaves one in cents', async () => {
+  const inEuros = z.object({ euros: z.number() });
+  const payment = defineWorkflow('payment', {
+    version: 2,
+    payload: z.object({ cents: z.number() }),
+    migrate: (payload) => {
+      const old = inEuros.safeParse(payload);
+      return old.success ? { cents: Math.round(old.data.euros * 100) } : payload;
+    },
+  });
+
+  const { joinFleet } = simulateFleet({ seed: 1 });
+  const { fleet } = await joinFleet({ id: 'new', tasks: [payment.handle(({ payload }) => payload.cents)] });
+  for (const payload of [{ euros: 12 }, { cents: 1_200 }]) {
+    const task = await fleet.submit({ type: 'payment', payload });
+    expect(await task.result()).toBe(1_200);
+  }
 });

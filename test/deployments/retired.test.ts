@@ -12,10 +12,13 @@ async function rolledBack({ good = 1, faulty = 2 } = {}) {
   const build = (name, version) => {
     const order = defineWorkflow('order', { version });
     return [
-      order.handle(async ({ payload }, { step, receive, call, continueAsNew }) => {
+      order.handle(async ({ payload }, { step, receive, call, start, send, continueAsNew }) => {
         if (payload === 'short') return name;
         await step(`charge-${name}`, () => void ran.push(name));
         const next = await receive('next');
+        if (next === 'start') return start('other', order.task('short'));
+        if (next === 'orStart')
+          return send('other', { type: 'order', name: 'other', orStart: 'short' }, 'go');
         if (next === 'child') return call('part', order.task('short'));
         return next === 'successor' ? continueAsNew('short') : name;
       }),
@@ -51,6 +54,16 @@ test.each(['child', 'successor'])('it begins a %s that needs its version', async
   await begun.send(next);
   expect(await begun.result()).toBe('faulty');
 });
+
+test.each(['start', 'orStart'])(
+  "it begins the task of a workflow's %s that needs its version",
+  async (next) => {
+    const { fleet, begun, pass } = await rolledBack();
+    await begun.send(next);
+    await pass(MINUTE);
+    expect((await fleet.tasks({ status: 'completed' })).total).toBe(2);
+  },
+);
 
 test('it begins no task of a client or schedule, unless that names it', async () => {
   const { fleet, pass } = await rolledBack();

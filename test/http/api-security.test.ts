@@ -249,6 +249,7 @@ describe('API5, function level', () => {
     setLimit: 'admin',
     removeLimit: 'admin',
     drainAgent: 'admin',
+    retireAgent: 'admin',
     resumeAgent: 'admin',
     removeAgent: 'admin',
     lowerVersion: 'admin',

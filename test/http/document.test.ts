@@ -112,6 +112,7 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'GET /readyz',
     'POST /coordination/agents/{agent_id}/drain',
     'POST /coordination/agents/{agent_id}/resume',
+    'POST /coordination/agents/{agent_id}/retire',
     'POST /coordination/consensus/proposals/{proposal_id}/ballots',
     'POST /coordination/consensus/propose',
     'POST /coordination/election/trigger',
@@ -253,6 +254,7 @@ test('responses match the document', async () => {
   await api('get', `${root}/agents`);
   await api('get', `${root}/agents/{agent_id}`, {}, 'ada');
   await api('post', `${root}/agents/{agent_id}/drain`, {}, 'ada');
+  await api('post', `${root}/agents/{agent_id}/retire`, {}, 'ada');
   await api('post', `${root}/agents/{agent_id}/resume`, {}, 'ada');
   await api('delete', `${root}/agents/{agent_id}`, {}, 'nobody');
   const proposal = { proposal_type: 'x', voters: ['grace'], quorum: 1, timeout_seconds: 60 };

@@ -31,11 +31,16 @@ const weights: Readonly<Record<string, number>> = {
   propose: 20,
   castBallot: 20,
   drainAgent: 3,
+  retireAgent: 3,
   pauseWork: 3,
   resumeAgent: 5,
 };
 /** Operations that would block other work, and the operations that undo them. */
-const ended: Readonly<Record<string, string>> = { drainAgent: 'resumeAgent', pauseWork: 'resumeWork' };
+const ended: Readonly<Record<string, string>> = {
+  drainAgent: 'resumeAgent',
+  retireAgent: 'resumeAgent',
+  pauseWork: 'resumeWork',
+};
 /** One election per this many requests. */
 const REQUESTS_PER_ELECTION = 500;
 

@@ -41,6 +41,7 @@ import { topology } from './topology.ts';
 import { tasks } from './tasks.ts';
 import { writing } from './writing.ts';
 import { taskOptions } from './task-options.ts';
+import { deployments } from './deployments.ts';
 import { versions } from './versions.ts';
 import { waiting } from './waiting.ts';
 import { callCosts } from './call-costs.ts';
@@ -86,6 +87,7 @@ export const mutants: readonly Mutant[] = [
   ...machines,
   ...instanceMessages,
   ...versions,
+  ...deployments,
   ...steps,
   ...strictReplay,
   ...exactValues,

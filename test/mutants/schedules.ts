@@ -26,9 +26,9 @@ export const schedules: readonly Mutant[] = [
   {
     rule,
     breaks: 'a tick starts beside an open task that is not the last',
-    file: ticks,
-    find: 'return !overlap && openRuns.has(name);',
-    replace: 'return false;',
+    file: 'src/domain/schedules/overlap.ts',
+    find: '!overlap && state.openRuns.has(name)',
+    replace: 'false',
     tests: guards('no tick starts beside an earlier task after %s'),
   },
   {

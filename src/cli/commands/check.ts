@@ -5,7 +5,7 @@ import type { CheckReport, HandlerCheckReport, ReplayGroup, ReplayVerdict } from
 import { counted } from '../../lib/counted.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { milliseconds } from '../input/values.ts';
+import { milliseconds, repeated } from '../input/values.ts';
 import { factsOf, type Fact } from '../output/output.ts';
 import { withProgress } from '../output/progress.ts';
 import { colors, type Printable } from '../output/styled.ts';
@@ -16,7 +16,8 @@ const CODE_RUNS = 'the check begins no step and writes nothing, but code outside
 const help = `
 It replays the open workflows of the module's types under the strict rule, whatever their option, and loads the stored
 states of its actors and machines. It begins no step and writes nothing, but code outside steps does run, once for each
-task. It exits with 1 if a task diverges or would be refused.`;
+task. It also applies migrate and the schemas to waiting payloads, unread messages and schedules.
+It exits with 1 if a task diverges or would be refused.`;
 
 export function addCheck(program: Command): void {
   program
@@ -28,6 +29,7 @@ export function addCheck(program: Command): void {
       'how long one replay may take (default: 1m)',
       milliseconds('taskTimeout'),
     )
+    .option('--ignore <id>', 'leave out this task, or schedule:NAME; may be repeated', repeated(String))
     .addHelpText('after', help)
     .action(onFleet(check));
 }
@@ -35,7 +37,7 @@ export function addCheck(program: Command): void {
 async function check(
   { fleet, shared, print }: Connected,
   path: string,
-  { taskTimeout }: { readonly taskTimeout?: number },
+  { taskTimeout, ignore }: { readonly taskTimeout?: number; readonly ignore?: readonly string[] },
 ): Promise<void> {
   const { handlersOfModule } = await import('../agent/handler-module.ts');
   // What the handlers print must not get into the answer.
@@ -43,7 +45,7 @@ async function check(
   const { tasks } = await handlersOfModule(path);
   printWarnings(shared.isJson, [CODE_RUNS]);
   const report = await withProgress({ total: 1, isQuiet: shared.isJson, of: 'tasks' }, ({ show }) =>
-    fleet.check(tasks, { taskTimeoutMs: taskTimeout, onProgress: show }),
+    fleet.check(tasks, { taskTimeoutMs: taskTimeout, ignore, onProgress: show }),
   );
   if (!report.ok) process.exitCode = exitCodes.failed;
   print(report, () => textOf(report));
@@ -67,6 +69,7 @@ const remedies: Readonly<Record<ReplayVerdict, readonly string[]>> = {
   ],
   refused: [
     'for a refused task, correct the handler, add the version that it needs, or run conclave lower-version',
+    'for a refused payload or message, widen the schema or convert the payload with migrate; --ignore ID excuses a task',
   ],
   undecided: [
     'for an undecided task, move its I/O into steps, or check again, perhaps with a longer --task-timeout',
@@ -74,7 +77,7 @@ const remedies: Readonly<Record<ReplayVerdict, readonly string[]>> = {
 };
 
 function textOf(report: HandlerCheckReport): Printable {
-  const { groups, instances } = report;
+  const { groups, instances, unhandled = [] } = report;
   const advice = new Set(groups.flatMap(({ verdict }) => remedies[verdict]));
   if (groups.some(({ verdict, isStrict }) => verdict === 'diverges' && !isStrict))
     advice.add("a type without replay: 'strict' may not stop where it diverges, and may run the new steps");
@@ -82,6 +85,7 @@ function textOf(report: HandlerCheckReport): Printable {
   return [
     ...groups.map(groupText),
     ...instances.states.map(instancesText),
+    ...(unhandled.length === 0 ? [] : [...unhandled.map(unhandledText), '']),
     ...(advice.size === 0 ? [] : [...advice, '']),
     ...summaryOf(report),
   ];
@@ -107,6 +111,15 @@ function instancesText({ type, states, count, examples }: CheckReport['states'][
     ]),
     '',
   ];
+}
+
+function unhandledText({
+  type,
+  version,
+  count,
+}: NonNullable<HandlerCheckReport['unhandled']>[number]): Printable {
+  const handler = version === null ? type : `${type}, version ${version}`;
+  return colors.yellow(`${handler}: the module has no such handler for ${counted(count, 'open task')}`);
 }
 
 function listOf(examples: ReplayGroup['examples'], count: number): string {

@@ -158,6 +158,8 @@ interface EventFields extends FeatureEventFields {
     readonly predecessor?: TaskId;
     /** It inherits the tags of this task, which has started it or is its parent. Format 5. */
     readonly tagsFrom?: TaskId;
+    /** See `TaskVersions`. Format 7. */
+    readonly isFromTask?: true;
     /** See `Task`. Format 7. */
     readonly keySeed?: string;
   };

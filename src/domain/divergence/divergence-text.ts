@@ -48,7 +48,7 @@ export function remediesFor(task: Remedied, { expected = null }: Pick<Departure,
     `${rollbackRemedy(task)}, and the task goes on by itself`,
     'run the code that began it beside the new: as a handler with a lower `version`, or in an agent of its own',
     "with `replay: 'strict'`, list added or removed work in `changed`, but no renamed step, which would run again",
-    'if the code is unchanged, it decides by a clock, chance or I/O outside steps: use `now()`, `uuid()` or a step',
+    'if the code is unchanged, it decides by a clock, chance or I/O outside steps, perhaps in a schema: use `now()`, `uuid()` or a step',
     `forget the records from there on, and repeat their work: \`conclave retry ${task.id} --from ${from}\``,
   ];
 }

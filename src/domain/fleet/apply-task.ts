@@ -1,7 +1,13 @@
 /** How ledger events change tasks, and the slots that their attempts take. */
 import { diverge, endDivergence, settleDivergence } from '../divergence/apply-divergence.ts';
 import { formatFor } from '../base/format-table.ts';
-import { noteAssigned, noteDeclined, noteFresh, noteNeeded } from '../versions/apply-versions.ts';
+import {
+  noteAssigned,
+  noteDeclined,
+  noteFresh,
+  noteNeeded,
+  noteFromTask,
+} from '../versions/apply-versions.ts';
 import { isUnknownState } from '../versions/task-versions.ts';
 import { assertNever, InvariantBroken, present } from '../../lib/assert.ts';
 import {
@@ -147,6 +153,7 @@ function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Char
     changed: state.sequence,
   };
   if (event.keySeed !== undefined) task.keySeed = event.keySeed;
+  if (event.isFromTask === true) noteFromTask(task);
   const source = event.tagsFrom ?? event.predecessor;
   if (source !== undefined) inheritTags(task, present(state.tasks.get(source), 'task ', source));
   state.tasks.set(spec.id, task);

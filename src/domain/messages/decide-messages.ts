@@ -22,7 +22,7 @@ import { given } from '../base/fields.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { largeValuesNeededBy, type DecidedValue, type RequestValue } from '../base/stored-value.ts';
-import { createTask } from '../tasks/create-task.ts';
+import { createTask, startedByTask } from '../tasks/create-task.ts';
 import type { TaskRequest } from '../tasks/task-spec.ts';
 import { FIRST_VERSION } from '../versions/versions.ts';
 import {
@@ -178,7 +178,10 @@ function started(
 ): Delivery {
   if (route.kind !== 'start') return { recipient: route.task.spec.id, message };
   const { start, ...rest } = message;
-  return { recipient: createTask(context, start as TaskRequest<DecidedValue>), message: rest };
+  return {
+    recipient: createTask(context, startedByTask(start as TaskRequest<DecidedValue>, message.minVersion)),
+    message: rest,
+  };
 }
 
 function store(context: DecisionContext, { recipient, message }: Delivery, keySeed = message.keySeed): void {

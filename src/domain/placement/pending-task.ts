@@ -109,10 +109,10 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
   return maxPayload === 0 ? requirement : { ...requirement, maxPayload };
 }
 
-/** Whether the task has begun, or is a child or a successor. */
+/** Whether the task has begun, or comes from another task. */
 function continuesWork({ spec, durable, versions, attempts = [] }: Changing): boolean {
   const hasBegun = versions === undefined ? attempts.length > 0 : versions.start !== null;
-  return hasBegun || (spec.parent ?? durable?.predecessor) !== undefined;
+  return hasBegun || (spec.parent ?? durable?.predecessor ?? versions?.isFromTask) !== undefined;
 }
 
 function needsStream({ cold, segments }: Changing): boolean {

@@ -47,6 +47,7 @@ import { mayBeDelayed } from './sends.ts';
 import { withStaleReminders } from './stale-reminders.ts';
 import { cancelOther, loggedAwait } from './other-tasks.ts';
 import { withSeeds } from './seeded-changes.ts';
+import { startedByTask } from '../tasks/create-task.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
@@ -124,7 +125,7 @@ export function emitChanges(
   if (changes.starts !== undefined) {
     const started = changes.starts.map((each) => ({
       key: each.key,
-      id: submitOne(context, requestOf(task, each)),
+      id: submitOne(context, startedByTask(requestOf(task, each))),
     }));
     context.emit({ type: 'task.saved', id, attempt: task.attempt, started });
   }

@@ -10,6 +10,15 @@ import { storableOptions } from './stored-options.ts';
 import { storeValue } from '../values/decide-values.ts';
 import { formatFor } from '../base/format-table.ts';
 import { requireFormat } from '../formats/format.ts';
+import { askedVersion, FIRST_VERSION } from '../versions/versions.ts';
+
+/** The request of a task that another task starts, and that needs this version. */
+export function startedByTask<Payload>(
+  request: TaskRequest<Payload>,
+  version = askedVersion(request.options),
+): TaskRequest<Payload> {
+  return version > FIRST_VERSION ? { ...request, isFromTask: true } : request;
+}
 
 export function tasksLimitOf({ state, settings }: DecisionContext, count: number): string | null {
   if (state.tasks.size + count <= settings.tasksMax) return null;
@@ -50,6 +59,8 @@ export function createTask(
   const event: EventOf<typeof type> = by === undefined ? { type, task: spec } : { type, task: spec, by };
   if (naming !== undefined) Object.assign(event, naming);
   if (request.tagsFrom !== undefined) Object.assign(event, { tagsFrom: request.tagsFrom });
+  if (request.isFromTask === true && state.format >= formatFor.retiredAgents)
+    Object.assign(event, { isFromTask: true });
   if (request.keySeed !== undefined) Object.assign(event, { keySeed: request.keySeed });
   context.emit(
     key === null ? event : { ...event, key: rememberedKey(context, { key, digest, isIdempotency: true }) },

@@ -19,7 +19,7 @@ import type { TaskId } from '../base/ids.ts';
 import type { Address, MessageReceipt } from '../base/request-fields.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
-import { tasksLimitOf } from './create-task.ts';
+import { tasksLimitOf, startedByTask } from './create-task.ts';
 import type { TaskRequest } from './task-spec.ts';
 import { createReplacing } from './decide-names.ts';
 import { recipientOf, taskAt } from './recipients.ts';
@@ -334,8 +334,11 @@ export function store(
   if (found.kind === 'refused') return null;
   const task = found.value;
   const { type, data, start, once, request } = outgoing;
-  const id = task?.spec.id ?? createReplacing(context, start as TaskRequest);
   const version = neededVersionOf(state, outgoing, sender.from && state.tasks.get(sender.from));
+  const starting = start as TaskRequest;
+  const id =
+    task?.spec.id ??
+    createReplacing(context, sender.from === undefined ? starting : startedByTask(starting, version));
   if (outgoing.delayMs !== undefined) {
     context.emit({
       type: 'reminder.set',

@@ -58,6 +58,8 @@ export interface TaskRequest<Payload = RequestValue> extends Omit<
   readonly approval: ProposalRequest | null;
   /** The task whose tags it inherits, if that has any. */
   readonly tagsFrom?: TaskId;
+  /** See `TaskVersions`. */
+  readonly isFromTask?: true;
   /** See `Task`. */
   readonly keySeed?: string;
 }

@@ -51,6 +51,10 @@ function isOnlyWaiting({ kind, journal }: LoggedValue): boolean {
   return kind === recordKinds.part || journal?.mark === 'dormant' || (isWait(kind) && !hasEffect(kind));
 }
 
+export function noteFromTask(task: Task): void {
+  task.versions = { ...versionsOf(task), isFromTask: true };
+}
+
 /** The latest attempt did not know the stored state, and so did not run the task. */
 export function noteDeclined(task: Task): void {
   if (task.versions !== undefined) task.versions = { ...task.versions, ran: task.versions.ranBefore };

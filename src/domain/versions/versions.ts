@@ -85,6 +85,8 @@ export interface TaskVersions {
   readonly ranBefore: number;
   /** The version to which an operator has lowered it, or null. */
   readonly loweredTo: number | null;
+  /** Until its first attempt: another task has started it for a version above the first, so a retired agent may begin it. Format 7. */
+  readonly isFromTask?: true;
   /** Kept from a lowering until the task does more than wait. A higher version gets this `start` back. Format 5. */
   readonly beforeRollback?: { readonly start: number; readonly ran: number };
 }

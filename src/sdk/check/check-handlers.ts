@@ -1,4 +1,4 @@
-/** Checks the handlers of a deployment against the open tasks of their types. It only reads. */
+/** Checks the handlers of a deployment against the open tasks and schedules of their types. It only reads. */
 import { invalidField, problemOf } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { endStatuses } from '../../domain/base/statuses.ts';
@@ -7,7 +7,7 @@ import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import { present } from '../../lib/assert.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
-import type { TaskView } from '../../wire/views/views.ts';
+import { type TaskView, PAGE_ITEMS_MAX } from '../../wire/views/views.ts';
 import { openTasks } from '../fleet/check-instances.ts';
 import type { CheckedHandlers, HandlerCheckOptions, HandlerCheckReport } from './types.ts';
 import type { FleetSession } from '../fleet/session.ts';
@@ -15,12 +15,16 @@ import type { CheckReport, MachineCheck } from '../fleet/statecharts.ts';
 import { abortSignal, callback, duration } from '../options/option-values.ts';
 import { handlersOf, isTaskHandler } from '../options/handlers.ts';
 import { untilAborted } from '../../lib/until-aborted.ts';
-import { codeOf, handlerFor, instanceCheckOf, versionsOfEntry } from '../tasks/handler-version.ts';
+import { codeOf, handlerFor, instanceCheckOf, versionsOfEntry, versionOf } from '../tasks/handler-version.ts';
 import type { AnyHandler } from '../tasks/handler.ts';
 import type { TaskHandler } from '../tasks/task-type.ts';
 import { ReplayFindings, type ReplayFinding, type Skip } from './findings.ts';
-import { readInput } from './read-input.ts';
+import { readInput, hasCheckpoints, type CheckedInput } from './read-input.ts';
 import { TaskReplay } from './replay-task.ts';
+import { isRecordedWork } from '../steps/take-payload.ts';
+import { refusingRulesOf, WaitingInput } from './waiting-input.ts';
+import { listSchedules } from '../fleet/schedules.ts';
+import { SCHEDULE_PREFIX } from '../../domain/schedules/schedule.ts';
 
 /** Tasks that are read at once. */
 const READS_MAX = 8;
@@ -42,6 +46,8 @@ export async function checkHandlers(
     signal: abortSignal,
     taskTimeoutMs: duration,
     onProgress: callback,
+    ignore: (ids: unknown) =>
+      Array.isArray(ids) && ids.every((id) => typeof id === 'string') ? null : 'must be a list of task ids',
   });
   const tasks = isTaskHandler(given) ? [given] : given;
   if (!isRecord(tasks) && !Array.isArray(tasks))
@@ -65,6 +71,8 @@ class Check {
   /** By type, for actors and machines. */
   readonly #instanceChecks: ReadonlyMap<string, MachineCheck>;
   readonly #options: HandlerCheckOptions;
+  readonly #ignored: ReadonlySet<string>;
+  readonly #waiting: WaitingInput;
   readonly #findings = new ReplayFindings();
   readonly #replays = new Set<TaskReplay>();
   /** What the tasks in progress take. */
@@ -84,6 +92,8 @@ class Check {
     this.#handlers = handlers;
     this.#instanceChecks = instanceChecks;
     this.#options = options;
+    this.#ignored = new Set(options.ignore);
+    this.#waiting = new WaitingInput(session.clock, options.taskTimeoutMs);
   }
 
   async run(): Promise<HandlerCheckReport> {
@@ -107,13 +117,16 @@ class Check {
       throw error;
     }
     const instances = await this.#checkInstances();
-    const { counts, skipped, groups } = this.#findings;
+    await this.#checkSchedules();
+    await this.#noteUnhandledTypes();
+    const { counts, skipped, groups, unhandled } = this.#findings;
     return {
       ok: counts.diverges + counts.refused + instances.stuck === 0,
       counts,
       skipped,
       groups,
       instances,
+      ...(unhandled.length > 0 && { unhandled }),
     };
   }
 
@@ -150,6 +163,8 @@ class Check {
     // An actor has records only during a call with steps. It is counted as an instance.
     const isInstance = this.#instanceChecks.has(task.type);
     if (isInstance && (task.waiting?.actor?.call ?? null) === null) return;
+    if (this.#ignored.has(task.id)) return this.#progressed(isInstance ? 0 : 1);
+    if (!isInstance) this.#noteUnhandledVersion(task, entry);
     this.#load.tasks += 1;
     this.#resultOf(task, entry)
       .then((result) => {
@@ -162,33 +177,86 @@ class Check {
       .finally(() => this.#add('tasks', -1));
   }
 
-  async #resultOf(
-    { id, attempt, version = FIRST_VERSION }: TaskView,
-    entry: AnyHandler,
-  ): Promise<ReplayFinding | Skip | 'ended'> {
-    const versions = versionsOfEntry(entry);
-    // A queue of new tasks costs no read each.
-    if (attempt === 0 && version <= Math.max(...versions)) return 'withoutSteps';
+  async #resultOf(task: TaskView, entry: AnyHandler): Promise<ReplayFinding | Skip | 'ended'> {
+    const { id, attempt, version = FIRST_VERSION, minVersion } = task;
+    const highest = present(handlerFor(entry, null), 'handler of task ', id);
+    // Without a schema, a queue of new tasks costs no read each.
+    if (attempt === 0 && version <= versionOf(highest) && refusingRulesOf(highest) === undefined)
+      return 'withoutSteps';
     this.#add('reads', 1);
-    const input = await readInput(this.#session.caller, id, versions);
+    const input = await readInput(this.#session.caller, id, versionsOfEntry(entry));
     const bytes = typeof input === 'object' && 'bytes' in input ? input.bytes : 0;
     this.#add('bytes', bytes);
     this.#add('reads', -1);
     if (typeof input === 'string' || !('bytes' in input)) return input;
     if (this.#failure !== null) return 'ended';
+    // A leader before 0.7.0 has this only in the task's view.
+    if (minVersion !== undefined) input.assignment.payloadVersion = minVersion;
     const handler = present(
       handlerFor(entry, input.assignment.version ?? FIRST_VERSION),
       'handler of task ',
       id,
     );
+    const result = await this.#judge(handler, input);
+    this.#add('bytes', -bytes);
+    const isGood = this.#hasFailed || typeof result === 'string' || result.verdict === 'follows';
+    return isGood || (await this.#isOpen(id)) ? result : 'ended';
+  }
+
+  /** The first problem that the task would meet: in its payload, its records or its unread messages. */
+  async #judge(handler: AnyHandler, input: CheckedInput): Promise<ReplayFinding | Skip> {
+    const replayed = await this.#replay(handler, input);
+    const result =
+      typeof replayed === 'string' ? ((await this.#waiting.payload(handler, input)) ?? replayed) : replayed;
+    const isStopped =
+      typeof result === 'object' && (result.verdict === 'diverges' || result.verdict === 'refused');
+    return isStopped ? result : ((await this.#waiting.messages(handler, input)) ?? result);
+  }
+
+  async #replay(handler: AnyHandler, input: CheckedInput): Promise<ReplayFinding | Skip> {
+    const hasWork = input.durable.saved.some(isRecordedWork);
+    // A handler with checkpoints may have its effects outside steps, unless it is strict and has shown that it uses steps.
+    if (hasCheckpoints(input) && !(hasWork && codeOf(handler)?.input?.isStrict === true))
+      return 'checkpoints';
+    if (!hasWork) return 'withoutSteps';
     const replay = new TaskReplay(this.#session, input);
     this.#replays.add(replay);
     replay.start(handler, this.#options.taskTimeoutMs);
     const result = await replay.result;
     this.#replays.delete(replay);
-    this.#add('bytes', -bytes);
-    const isGood = this.#hasFailed || typeof result === 'string' || result.verdict === 'follows';
-    return isGood || (await this.#isOpen(id)) ? result : 'ended';
+    return result;
+  }
+
+  async #checkSchedules(): Promise<void> {
+    const session = this.#session;
+    for (const { name, type } of await listSchedules(session, { ticks: 0 })) {
+      const [id, entry] = [SCHEDULE_PREFIX + name, this.#entryFor(type)];
+      if (entry === undefined || this.#ignored.has(id) || this.#instanceChecks.has(type)) continue;
+      // Only a schedule that is asked for by name comes with its task.
+      const [schedule] = await listSchedules(session, { name, ticks: 0 });
+      if (schedule?.type !== type) continue;
+      const found = await session.wait(
+        untilAborted(this.#waiting.schedule(entry, schedule), this.#options.signal),
+      );
+      if (found !== null) this.#findings.add(type, { id, name: null }, found);
+    }
+  }
+
+  async #noteUnhandledTypes(): Promise<void> {
+    const { types } = await this.#session.caller.call('types', { limit: PAGE_ITEMS_MAX });
+    for (const { type, open = 0 } of types)
+      if (open > 0 && this.#entryFor(type) === undefined) this.#findings.addUnhandled(type, null, open);
+  }
+
+  #noteUnhandledVersion(task: TaskView, entry: AnyHandler): void {
+    const { type, attempt, version = FIRST_VERSION, ranVersion = version } = task;
+    const versions = versionsOfEntry(entry);
+    if (version > Math.max(...versions)) this.#findings.addUnhandled(type, version);
+    else if (attempt > 0 && !versions.includes(ranVersion)) this.#findings.addUnhandled(type, ranVersion);
+  }
+
+  #entryFor(type: string): AnyHandler | undefined {
+    return this.#handlers[Object.hasOwn(this.#handlers, type) ? type : ANY_TYPE];
   }
 
   async #isOpen(id: string): Promise<boolean> {
@@ -204,6 +272,7 @@ class Check {
   async #checkInstances(): Promise<CheckReport> {
     const run = {
       signal: this.#options.signal,
+      ignored: this.#ignored,
       checkedTypes: new Set<string>(),
       onChecked: (count: number) => this.#progressed(count),
     };

@@ -6,6 +6,7 @@ import type { HandlerCheckReport, ReplayGroup, ReplayVerdict } from './types.ts'
 
 export type ReplayFinding = Omit<ReplayGroup, 'type' | 'count' | 'examples'>;
 export type Skip = keyof HandlerCheckReport['skipped'];
+type Unhandled = NonNullable<HandlerCheckReport['unhandled']>[number];
 type Example = ReplayGroup['examples'][number];
 
 const EXAMPLES_MAX = 5;
@@ -21,11 +22,20 @@ export function findingOf(verdict: ReplayVerdict, more: Partial<ReplayFinding> =
 export class ReplayFindings {
   readonly counts = { follows: 0, adds: 0, diverges: 0, refused: 0, undecided: 0 };
   readonly skipped = { checkpoints: 0, withoutSteps: 0 };
+  readonly #unhandled = new Map<string, Unhandled & { count: number }>();
   readonly #groups = new Map<string, ReplayGroup & { count: number; examples: Example[] }>();
 
   get groups(): ReplayGroup[] {
     const rank = ({ verdict }: ReplayGroup): number => worstFirst.indexOf(verdict);
     return [...this.#groups.values()].sort((a, b) => rank(a) - rank(b) || b.count - a.count);
+  }
+
+  get unhandled(): Unhandled[] {
+    return [...this.#unhandled.values()].sort((a, b) => b.count - a.count);
+  }
+
+  addUnhandled(type: string, version: number | null, count = 1): void {
+    getOrMake(this.#unhandled, `${type} ${version}`, () => ({ type, version, count: 0 })).count += count;
   }
 
   add(type: string, example: Example, found: ReplayFinding): void {

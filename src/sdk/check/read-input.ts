@@ -7,11 +7,11 @@ import type { Assignment } from '../../wire/messages/work.ts';
 import type { WorkflowInput, WorkflowPage } from '../../wire/messages/workflows.ts';
 import type { Caller } from '../requests/caller.ts';
 import type { Sendable } from '../../wire/operations.ts';
-import { findingOf, type ReplayFinding, type Skip } from './findings.ts';
+import { findingOf, type ReplayFinding } from './findings.ts';
 
 export interface CheckedInput {
   readonly assignment: Assignment;
-  /** With all pages. */
+  /** With all pages. Empty for a task that has stored nothing. */
   readonly durable: WorkflowInput;
   /** The fleet's ledger format. */
   readonly format: number;
@@ -19,7 +19,12 @@ export interface CheckedInput {
   readonly bytes: number;
 }
 
-type Read = CheckedInput | ReplayFinding | Skip | 'ended';
+/** Whether the task has a value from `save`. */
+export function hasCheckpoints({ durable }: CheckedInput): boolean {
+  return durable.saved.some(({ kind }) => kind === undefined);
+}
+
+type Read = CheckedInput | ReplayFinding | 'ended';
 
 /** How often a task is read that changes between its pages. */
 const READS_MAX = 5;
@@ -44,10 +49,8 @@ async function readOnce(caller: Caller, query: Sendable<ReplayInputQuery>): Prom
   const { assignment, needsVersion, revision, format } = await ask(caller, query);
   if (assignment === undefined)
     return findingOf('refused', { reason: `the task needs version ${needsVersion}` });
-  if (assignment.durable === undefined) return 'withoutSteps';
   const pages: WorkflowPage[] = [];
   for (let page: WorkflowPage | undefined = assignment.durable; page !== undefined;) {
-    if (page.saved.some(({ kind }) => kind === undefined)) return 'checkpoints';
     pages.push(page);
     if (page.next === undefined) break;
     const reply = await ask(caller, { ...query, cursor: page.next });
@@ -59,7 +62,6 @@ async function readOnce(caller: Caller, query: Sendable<ReplayInputQuery>): Prom
     messages: pages.flatMap(({ messages }) => messages),
     open: pages.flatMap(({ open }) => open),
   };
-  if (joined.saved.length === 0) return 'withoutSteps';
   const { id: task, largePayload } = assignment;
   const texts = new Map<string, string>();
   let { payload } = assignment;
@@ -72,7 +74,7 @@ async function readOnce(caller: Caller, query: Sendable<ReplayInputQuery>): Prom
     if (problemOf(error).code === 'CONFLICT') return 'changed';
     throw error;
   }
-  const durable = { ...assignment.durable, ...withTexts(joined, texts) };
+  const durable = { at: 0, now: 0, ...assignment.durable, ...withTexts(joined, texts) };
   const bytes = valueBytes(payload) + valueBytes(durable);
   return { assignment: { ...assignment, payload } as Assignment, durable, format, bytes };
 }

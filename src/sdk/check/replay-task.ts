@@ -20,8 +20,9 @@ import { withSteps } from '../steps/with-steps.ts';
 import type { AnyHandler } from '../tasks/handler.ts';
 import { checkedAttemptOf, type CheckedAttempt } from './checked-attempt.ts';
 import { findingOf, type ReplayFinding, type Skip } from './findings.ts';
-import type { CheckedInput } from './read-input.ts';
+import { type CheckedInput, hasCheckpoints } from './read-input.ts';
 import { catchingStrays } from './stray-errors.ts';
+import { watchSaved } from '../steps/strict/exemptions.ts';
 
 type Host = Pick<FleetSession, 'clock' | 'random' | 'log'>;
 
@@ -90,8 +91,22 @@ export class TaskReplay implements CheckListener {
 
   async #run(handler: AnyHandler): Promise<void> {
     const attempt = this.#attempt;
-    const host = { durable: () => attempt, progress: nothing, tag: nothing, write: nothing, log: nothing };
+    const origin = { version: this.#input.assignment.payloadVersion ?? null };
+    const host = {
+      durable: () => attempt,
+      origin: () => origin,
+      progress: nothing,
+      tag: nothing,
+      write: nothing,
+      log: nothing,
+    };
     const context = contextOf(this.#owner, host);
+    // The next statement may be the effect that follows the checkpoint, and only a throw keeps the handler from it.
+    if (hasCheckpoints(this.#input))
+      watchSaved(context, () => {
+        this.isExempt();
+        throw over;
+      });
     const modeFor: ModeFor = (definition, handed) => {
       this.#isStrict = definition.replay === 'strict';
       return strictMode(

@@ -10,6 +10,8 @@ export type CheckedHandlers = TaskHandler | readonly TaskHandler[] | Readonly<Re
 export interface HandlerCheckOptions extends CheckOptions {
   /** How long one replay may take before its task counts as `undecided`. Default one minute, or more if the task has recorded longer plain I/O. */
   readonly taskTimeoutMs?: number | undefined;
+  /** Ids of tasks to leave out, and `schedule:NAME` for a schedule. Default none. */
+  readonly ignore?: readonly string[] | undefined;
   /** Called after each task with the number that is done, and the number of open tasks at the start. Default none. */
   readonly onProgress?: ((done: number, total: number) => void) | undefined;
 }
@@ -18,7 +20,7 @@ export interface HandlerCheckOptions extends CheckOptions {
  * - `follows`: the handler begins every record.
  * - `adds`: it first runs a step or wait that is listed in `changed`. The check cannot see past that.
  * - `diverges`: it does not reach a record, or contradicts one.
- * - `refused`: the task needs a higher version, or its attempt would fail for a mistake in the handler.
+ * - `refused`: the task needs a higher version, its payload or an unread message is refused, or the handler has a mistake.
  * - `undecided`: the handler hangs, defers or leaves an error unhandled, or the task could not be read.
  */
 export type ReplayVerdict = 'follows' | 'adds' | 'diverges' | 'refused' | 'undecided';
@@ -38,7 +40,7 @@ export interface ReplayGroup {
   /** What happens to the first example. Null with `follows`. */
   readonly reason: string | null;
   readonly count: number;
-  /** Up to five tasks. */
+  /** Up to five tasks. The id of a schedule is `schedule:NAME`. */
   readonly examples: readonly { readonly id: string; readonly name: string | null }[];
 }
 
@@ -46,9 +48,9 @@ export interface ReplayGroup {
 export interface HandlerCheckReport {
   /** No task diverges or is refused, and no instance is stuck. */
   readonly ok: boolean;
-  /** The numbers of open workflows by verdict: `follows`, `adds`, `diverges`, `refused` and `undecided`. */
+  /** The numbers of open workflows by verdict: `follows`, `adds`, `diverges`, `refused` and `undecided`. The last two include other tasks and schedules. */
   readonly counts: Readonly<Record<ReplayVerdict, number>>;
-  /** The numbers of open tasks that were not checked, since they use `save` or `saved` (`checkpoints`), or have no recorded step or wait (`withoutSteps`). */
+  /** The numbers of open tasks that were not replayed, since they use `save` or `saved` (`checkpoints`), or have no recorded step or wait (`withoutSteps`). */
   readonly skipped: { readonly checkpoints: number; readonly withoutSteps: number };
   /**
    * The workflows in groups of `{ type, version, isStrict, verdict, expected, instead, reason, count, examples }`, the worst first. Each
@@ -57,4 +59,13 @@ export interface HandlerCheckReport {
   readonly groups: readonly ReplayGroup[];
   /** The result for the stored states of the actors and machines among the handlers. */
   readonly instances: CheckReport;
+  /**
+   * The open tasks whose own handler is not among those given, as `{ type, version, count }`. `version` has run them or is needed by them,
+   * and is null if the type has no handler at all. It does not affect `ok`, and is absent if there are none.
+   */
+  readonly unhandled?: readonly {
+    readonly type: string;
+    readonly version: number | null;
+    readonly count: number;
+  }[];
 }

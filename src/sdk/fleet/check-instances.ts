@@ -55,7 +55,7 @@ export function checkNotNewer(stored: { readonly version: number }, version: num
 export async function checkInstances<Stored extends ReadableState>(
   session: FleetSession,
   loaders: Iterable<readonly [string, InstanceLoader<Stored>]>,
-  { signal, checkedTypes, onChecked }: InstanceCheckOptions,
+  { signal, checkedTypes, ignored, onChecked }: InstanceCheckOptions,
   { readsMessages = false } = {},
 ): Promise<CheckReport> {
   const groups = new Map<string, Group>();
@@ -65,7 +65,10 @@ export async function checkInstances<Stored extends ReadableState>(
     checkedTypes?.add(type);
     for await (const ids of openIds(session, type)) {
       signal?.throwIfAborted();
-      for (const verdict of await Promise.all(ids.map((id) => verdictOn(session, load, id, readsMessages)))) {
+      const wanted = ids.filter((id) => ignored?.has(id) !== true);
+      for (const verdict of await Promise.all(
+        wanted.map((id) => verdictOn(session, load, id, readsMessages)),
+      )) {
         if (verdict !== 'ended') checked += 1;
         if (typeof verdict === 'string') continue;
         const { states, example } = verdict;

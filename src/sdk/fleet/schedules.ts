@@ -1,6 +1,6 @@
 /** Calls that set, list and run schedules. */
 import { ConclaveError, invalidField, renamed } from '../../domain/base/errors.ts';
-import { isRecord } from '../../domain/base/fields.ts';
+import { isRecord, given } from '../../domain/base/fields.ts';
 import { removedSince, type ScheduleView } from '../../wire/messages/schedules.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { RequestBody } from '../../wire/operations.ts';
@@ -13,6 +13,7 @@ import type { FleetSession } from './session.ts';
 import { taskHandle } from './tasks.ts';
 import { addressOf, type ValueReader } from '../requests/large-values.ts';
 import { fromJsonText } from '../../wire/encoding/json-text.ts';
+import { marksAfter } from '../../wire/encoding/marked-text.ts';
 
 /** When a schedule ticks, and what it submits. Give either `cron` or `everyMs`. */
 export interface ScheduleSpec {
@@ -100,9 +101,11 @@ async function withLargePayload(reader: ValueReader, view: ScheduleView): Promis
   const { payloadPreview, task, ...others } = view;
   const address = addressOf(view.name, 'schedule', payloadPreview);
   if (address === null || task === undefined) return view;
+  const text = (await reader.readValue(address)).toString();
   return {
     ...others,
-    task: { ...task, payload: fromJsonText((await reader.readValue(address)).toString()) },
+    ...given({ payloadMarks: marksAfter(text) }),
+    task: { ...task, payload: fromJsonText(text) },
   };
 }
 

@@ -68,6 +68,8 @@ export interface CheckedType {
 export interface InstanceCheckOptions extends CheckOptions {
   /** The types to leave out, to which the check adds its own. A module may list a machine that another one runs as a task. */
   readonly checkedTypes?: Set<string>;
+  /** Ids of the instances to leave out. */
+  readonly ignored?: ReadonlySet<string>;
   /** Called with the size of each batch of instances. */
   readonly onChecked?: (count: number) => void;
 }

@@ -2,6 +2,8 @@
 import type { StandardSchema } from '../../values/standard-schema.ts';
 import type { AnswerSchemas } from '../tasks/answers.ts';
 import type { ErrorClass, StepDefaults } from './steps.ts';
+import { readPayload, type InputRules } from '../tasks/stored-input.ts';
+import type { PackedValue } from '../../values/exact.ts';
 
 /** How the open tasks of a type meet changed code. */
 export interface ChangedCodeOptions {
@@ -44,7 +46,23 @@ export function warningsIn(context: object): TypeWarnings | undefined {
   return (context as Partial<TakesDefinition>)[warningsKey];
 }
 
+/** The same symbol in every copy of this package. */
+export const payloadKey: unique symbol = Symbol.for('conclave.takePayload');
+
+/** The payload for a handler. A context that was built by hand knows neither its writer nor any records. */
+export function payloadFor<Payload>(
+  rules: InputRules<Payload>,
+  sent: PackedValue,
+  context: object,
+): Promise<Payload> {
+  return (
+    (context as Partial<TakesDefinition>)[payloadKey]?.(rules, sent, context) ??
+    readPayload(rules, sent, null)
+  );
+}
+
 export interface TakesDefinition {
+  readonly [payloadKey]: typeof payloadFor;
   readonly [warningsKey]: TypeWarnings;
   /** `context` is the one that the handler gets, which a wrapper may have copied. */
   readonly [definitionKey]: (definition: Definition, context?: object) => void;

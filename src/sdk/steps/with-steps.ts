@@ -14,6 +14,7 @@ import {
   warningsKey,
   type Definition,
   type TakesDefinition,
+  payloadKey,
 } from './definition.ts';
 import { cancel, cancelReminder, continueAsNew, send, start } from './kinds/effects.ts';
 import { Journal, lacksFormat } from './journal/journal.ts';
@@ -30,6 +31,7 @@ import { passPackedPayload } from '../../values/typed-values.ts';
 import type { StableValues } from './steps.ts';
 import { derivedUuid } from './uuid.ts';
 import { keyIdOf } from './key-scope.ts';
+import { takePayload } from './take-payload.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
@@ -97,6 +99,7 @@ function addSteps(
     },
     [journalKey]: journal,
     [warningsKey]: typeWarnings,
+    [payloadKey]: takePayload,
   };
   return Object.assign(context, steps) as TaskContext;
 }

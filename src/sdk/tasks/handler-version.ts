@@ -8,6 +8,7 @@ import {
 } from '../../domain/versions/versions.ts';
 import type { AnyHandler } from './handler.ts';
 import { processWide } from '../../lib/process-wide.ts';
+import type { InputRules } from './stored-input.ts';
 
 /** A `MachineCheck`. Its parameters belong to the client, which imports this file. */
 type InstanceCheck = (session: never, options: never) => unknown;
@@ -16,6 +17,8 @@ interface Code extends Omit<TypeVersion, 'type' | 'higher'> {
   /** The process's other handlers for the type, in ascending order of their versions. Only the lowest handler has this. */
   readonly higher?: readonly AnyHandler[];
   readonly isActor?: true;
+  /** For a handler of `defineTask`. */
+  readonly input?: InputRules;
   /** For an actor or a machine: checks the stored states of its instances. */
   readonly check?: InstanceCheck;
   /** The handlers, by type, that an agent with this one needs too. */
@@ -85,7 +88,9 @@ export function versionOf(handler: AnyHandler): number {
 /** The entry for a type in a record of handlers: its lowest handler, which carries the others. Their versions must differ. */
 export function withHigher(handlers: readonly [AnyHandler, ...AnyHandler[]]): AnyHandler {
   const [lowest = handlers[0], ...higher] = handlers.toSorted((a, b) => versionOf(a) - versionOf(b));
-  return higher.length === 0 ? lowest : withCode(lowest, { version: versionOf(lowest), higher });
+  return higher.length === 0
+    ? lowest
+    : withCode(lowest, { ...codeOf(lowest), version: versionOf(lowest), higher });
 }
 
 /**
@@ -114,12 +119,21 @@ export function handlerTableOf(handlers: Readonly<Record<string, AnyHandler>>): 
   return { ...handlers, ...Object.fromEntries(higher) };
 }
 
+/** Keeps a type's rules on the result of `handle` too, where they survive if a program wraps the function. */
+export const inputKey: unique symbol = Symbol.for('conclave.input');
+
+interface ListItem {
+  readonly handler: AnyHandler;
+  readonly version?: number;
+  readonly [inputKey]?: InputRules;
+}
+
 /** The handler of an item in a list of `tasks`, with the item's version. */
-export function listedHandler({ handler, version }: { handler: AnyHandler; version?: number }): AnyHandler {
+export function listedHandler({ handler, version, [inputKey]: input }: ListItem): AnyHandler {
   const code = codeOf(handler);
   return version === undefined || version === code?.version
     ? handler
-    : withCode(handler, { ...code, version });
+    : withCode(handler, { ...(input && { input }), ...code, version });
 }
 
 /** Adds the handlers that run the promises and callbacks of machines. */

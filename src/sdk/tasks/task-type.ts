@@ -12,11 +12,11 @@ import {
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { FIRST_VERSION, type VersionFields } from '../../domain/versions/versions.ts';
 import type { AssignedTask } from '../../runtime/agent/attempts/running-task.ts';
-import { withCode } from './handler-version.ts';
+import { withCode, inputKey } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
-import { define, replayChecks, requireJournal, warningsIn } from '../steps/definition.ts';
+import { define, replayChecks, requireJournal, warningsIn, payloadFor } from '../steps/definition.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
-import { positiveNumber } from '../options/option-values.ts';
+import { positiveNumber, callback } from '../options/option-values.ts';
 import type { ExactContext, Handler, TaskContext } from './handler.ts';
 import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
 import { receivedValue } from '../../wire/encoding/json-text.ts';
@@ -43,6 +43,12 @@ import type { PackedValue } from '../../values/exact.ts';
 import { classesCheck, classesIn, type ErrorClasses } from '../../values/errors/error-class.ts';
 import { checkStepDefaults } from '../options/step-defaults.ts';
 import type { StepDefaults } from '../steps/steps.ts';
+import type { InputRules } from './stored-input.ts';
+
+/** A method, so that a function may declare the type of the payloads that it expects. */
+interface Migration {
+  convert(payload: unknown, fromVersion: number | null): unknown;
+}
 
 export interface TaskTypeOptions<
   PayloadInput,
@@ -71,6 +77,11 @@ export interface TaskTypeOptions<
    * version that has run it, submitted it or sent it an unread message. Default 1.
    */
   readonly version?: number | undefined;
+  /**
+   * Converts an older payload, before the schema and in every attempt. `fromVersion` is the task's `minVersion`. It is null if the task has
+   * none, as from version 1, and the payload's shape must then decide. A throw refuses the payload. Needs ledger format 7. Default none.
+   */
+  readonly migrate?: Migration['convert'] | undefined;
   /** Schema of the messages that its tasks take. It types and validates `send` and `receive`. Default: any value, typed `unknown`. */
   readonly messages?: StandardSchema<MessageInput, Message> | undefined;
   /** Schemas of its replies, by the `type` of the request. They type and validate `reply` and `request`. Default: any value, typed `unknown`. */
@@ -147,7 +158,7 @@ export interface TaskType<
   /**
    * Builds a handler for the `tasks` option of `joinFleet`. If the payload or the result does not match its schema, the attempt
    * fails with `INVALID` and is retried like any other failure. A payload can mismatch if its submitter used no schema or another
-   * version.
+   * version. A strict task with a recorded step or wait diverges instead if its payload is refused.
    */
   handle(
     run: (
@@ -227,6 +238,14 @@ export function defineTask<
     answers,
     cleanupMs: cleanupMs === undefined ? undefined : Math.ceil(cleanupMs),
   };
+  const input: InputRules<Payload> = {
+    version,
+    values,
+    isStrict: replay === 'strict',
+    payload,
+    messages: messages ?? null,
+    migrate: options.migrate,
+  };
   const definition: TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> = {
     type,
     payload,
@@ -253,11 +272,11 @@ export function defineTask<
         const sent = exactly === null ? { json: task.payload } : packedPayloadOf(task.payload, context);
         const taken = Object.assign({}, task, {
           startVersion,
-          payload: await receivedExactly(payload, sent, 'payload'),
+          payload: await payloadFor(input, sent, context),
         });
         const warnings = warningsIn(context);
         define(context, forSteps);
-        if (payload !== null && sent.marks === undefined)
+        if (payload !== null && sent.marks === undefined && input.migrate === undefined)
           warnings?.ofPayload(context, payload, { input: task.payload, output: taken.payload });
         let returned: ResultInput | Continuation;
         try {
@@ -276,7 +295,7 @@ export function defineTask<
             warnings?.ofChildResult(context, type, returned) === true ? 0 : resultsToExamine - 1;
         return returned;
       };
-      return { type, handler: withCode(handler, { version }), version };
+      return { type, handler: withCode(handler, { version, input }), version, [inputKey]: input };
     },
   };
   return definition as never;
@@ -295,6 +314,7 @@ function checkDefinition(type: string, options: object): void {
     result: true,
     defaults: true,
     version: positiveNumber,
+    migrate: callback,
     messages: true,
     answers: (schemas: unknown) =>
       isRecord(schemas) && !isStandardSchema(schemas) && Object.values(schemas).every(isStandardSchema)

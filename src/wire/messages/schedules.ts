@@ -134,6 +134,11 @@ export const ScheduleViewSchema = Closed({
   task: Type.Optional(TaskSchema),
   /** Only with `task`, if its payload is large. */
   payloadPreview: Type.Optional(PreviewSchema),
+  payloadMarks: Type.Optional(
+    Text(
+      'only with a task that has exact values: where its payload is more than JSON, in a form for the SDK',
+    ),
+  ),
 });
 export type ScheduleView = Shown<typeof ScheduleViewSchema>;
 

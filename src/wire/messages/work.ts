@@ -170,6 +170,8 @@ export const AssignmentSchema = Type.Object({
   beforeRollback: Type.Optional(Type.Object({ start: Count, ran: Count })),
   /** The lower version that ran the previous attempt, if that was lost. */
   lostVersion: Type.Optional(Count),
+  /** The task's option `minVersion`, which tells the version that wrote its payload. Not from a leader before 0.7.0. */
+  payloadVersion: Type.Optional(Count),
   /** The task was submitted with `values: 'exact'`. */
   isExact: Type.Optional(Type.Boolean()),
   /** Ledger time at which the task began, or was last retried with `fresh`. Default: the time in its id. */

@@ -40,6 +40,7 @@ import { fetchPayload } from '../payloads/large-values.ts';
 import { warnIfAllOmitted } from '../workflows/omission.ts';
 import { ThrownForParent } from '../errors/thrown-for-parent.ts';
 import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
+import { PayloadOrigins } from './payload-origin.ts';
 
 /** An attempt reports `started` only after running this long. For shorter attempts the outcome implies the start. */
 const START_REPORT_MS = 250;
@@ -65,6 +66,7 @@ export class Attempts {
   readonly #running = new Map<string, RunningAttempt>();
   readonly #ended = new RecentKeys(ENDED_KEPT);
   readonly #thrownForParent: ThrownForParent;
+  readonly #origins: PayloadOrigins;
   readonly #sayTimer: Timeout;
   readonly #leaveTimer: Timeout;
   readonly #host: ContextHost = {
@@ -73,6 +75,7 @@ export class Attempts {
       if (running.hasOnlyTagged === true) running.hasOnlyTagged = false;
       return this.#workflowOf(running);
     },
+    origin: (running) => this.#origins.of(running),
     tag: (running, tags) => {
       if (running.durable === null) running.hasOnlyTagged = true;
       this.#workflowOf(running).tag(tags);
@@ -91,6 +94,7 @@ export class Attempts {
   constructor(options: AttemptsOptions) {
     this.#options = options;
     this.#thrownForParent = new ThrownForParent(options.log);
+    this.#origins = new PayloadOrigins(options.versions, options.log);
     this.#sayTimer = new Timeout(options.clock);
     this.#leaveTimer = new Timeout(options.clock);
     this.#journalHost = {

@@ -6,6 +6,7 @@ import { getOrMake } from '../../../lib/get-or-make.ts';
 import { workflowKey, type WorkflowAttempt } from '../workflows/workflow-attempt.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 import type { AssignedTask } from './running-task.ts';
+import { originKey, type PayloadOrigin } from './payload-origin.ts';
 
 export interface AttemptContext {
   /** Aborted when the task is cancelled, ran too long, suspends, or belongs to another agent now. */
@@ -47,6 +48,7 @@ export interface ContextOwner extends Pick<RunningAttempt, 'abort' | 'leftBecaus
 export interface ContextHost<Running = RunningAttempt> {
   progress(running: Running, share: number, note: unknown): void;
   durable(running: Running): WorkflowAttempt;
+  origin(running: Running): PayloadOrigin;
   tag(running: Running, tags: readonly string[]): void;
   write(running: Running, value: unknown): void;
   log(running: Running, text: unknown, fields: unknown): void;
@@ -90,6 +92,7 @@ class Context<Running extends ContextOwner = ContextOwner> {
   readonly tag: Tagging['tag'];
   readonly [signalOf]: () => AbortSignal;
   readonly [workflowKey]: () => WorkflowAttempt;
+  readonly [originKey]: () => PayloadOrigin;
 
   constructor(running: Running, host: ContextHost<Running>) {
     this[signalOf] = () => signalFor(running);
@@ -97,6 +100,7 @@ class Context<Running extends ContextOwner = ContextOwner> {
     if (running.durable === null) this.saved = nothingSaved;
     else Object.defineProperty(this, 'saved', Context.#saved);
     this[workflowKey] = () => host.durable(running);
+    this[originKey] = () => host.origin(running);
     this.write = (value) => host.write(running, value);
     this.log = (text, fields) => host.log(running, text, fields);
     this.tag = (...tags) => host.tag(running, tags);

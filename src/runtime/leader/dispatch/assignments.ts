@@ -70,6 +70,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (traceparent !== undefined)
     Object.assign(assignment, given({ traceparent, tracestate: options?.tracestate }));
   if (options?.name !== undefined) assignment.name = options.name;
+  if (options?.minVersion !== undefined) assignment.payloadVersion = options.minVersion;
   if (options?.group !== undefined) assignment.group = options.group;
   if ((options?.tags ?? task.addedTags) !== undefined) assignment.tags = [...ownTagsOf(task)];
   if (options?.values !== undefined) assignment.isExact = true;

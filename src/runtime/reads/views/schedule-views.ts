@@ -23,6 +23,7 @@ import { cronCalendar } from './cron-calendar.ts';
 import { previewInPlaceOf } from './previews.ts';
 import type { Cut } from '../paging/cursor.ts';
 import { isBlocked } from '../../../domain/schedules/overlap.ts';
+import { marksAfter } from '../../../wire/encoding/marked-text.ts';
 
 /** Coming ticks per page. Evaluating cron blocks the leader, so a request for more gets a shorter page. */
 const PAGE_TICKS_MAX = 1_000;
@@ -40,6 +41,7 @@ export function schedulesPage(state: FleetState, at: number, query: SchedulesQue
       ...view,
       task: taskMessageOf(each),
       ...(payloadPreview && { payloadPreview }),
+      ...(each.task.options?.values !== undefined && { payloadMarks: marksAfter(each.task.payload) ?? '' }),
     };
   });
   const schedules = cut(views);

@@ -25,13 +25,19 @@ function matches(name: string, [first = '', ...rest]: readonly string[]): boolea
 }
 
 /** A wrapper that copies the context gets `saved` too, and must not switch the rule off. So only a look that finds a value counts. */
-function watchSaved(context: object): () => boolean {
+export function watchSaved(context: object, onFirstFind?: () => void): () => boolean {
   const own = Reflect.getOwnPropertyDescriptor(context, 'saved');
   // A first attempt has nothing to find, and replacing a property would make every use of its context slower.
   if (isRecord(own?.value) && Object.isFrozen(own.value) && Object.keys(own.value).length === 0)
     return () => false;
   let hasRead = false;
-  const note = (saved: object, name: string | symbol): boolean => (hasRead ||= name in saved);
+  const note = (saved: object, name: string | symbol): boolean => {
+    if (!hasRead && name in saved) {
+      hasRead = true;
+      onFirstFind?.();
+    }
+    return hasRead;
+  };
   const traps: ProxyHandler<object> = {
     get: (saved, name): unknown => (note(saved, name), Reflect.get(saved, name)),
     has: (saved, name) => (note(saved, name), name in saved),

@@ -1,0 +1,101 @@
+/** Applies a type's `migrate` and schemas to what no handler has taken yet: payloads, unread messages and the tasks of schedules. */
+import { askedVersion } from '../../domain/versions/versions.ts';
+import { duration } from '../../lib/duration.ts';
+import { errorMessage } from '../../lib/error-message.ts';
+import type { Clock } from '../../ports.ts';
+import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
+import { receivedValue } from '../../wire/encoding/json-text.ts';
+import { marksAfter } from '../../wire/encoding/marked-text.ts';
+import type { ScheduleView } from '../../wire/messages/schedules.ts';
+import { codeOf, handlerFor, versionOf } from '../tasks/handler-version.ts';
+import type { AnyHandler } from '../tasks/handler.ts';
+import { readPayload, type InputRules } from '../tasks/stored-input.ts';
+import { findingOf, type ReplayFinding } from './findings.ts';
+import type { CheckedInput } from './read-input.ts';
+import { marksFor, receivedExactly } from '../../values/typed-values.ts';
+
+const TIMEOUT_MS = 60_000;
+
+/** Undefined if the handler takes any input, as far as it tells. */
+export function refusingRulesOf(handler: AnyHandler): InputRules | undefined {
+  const rules = codeOf(handler)?.input;
+  return (rules?.payload ?? rules?.messages ?? rules?.migrate) === undefined ? undefined : rules;
+}
+
+/** Each method resolves with null if the handler takes the input. */
+export class WaitingInput {
+  readonly #clock: Clock;
+  readonly #timeoutMs: number;
+
+  constructor(clock: Clock, timeoutMs = TIMEOUT_MS) {
+    this.#clock = clock.ledgerClock ?? clock;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  payload(handler: AnyHandler, { assignment }: CheckedInput): Promise<ReplayFinding | null> {
+    const { payload, payloadVersion = null } = assignment;
+    return this.#judge(handler, 'the payload', (rules) =>
+      readPayload(rules, { json: receivedValue(payload), marks: marksAfter(payload) }, payloadVersion),
+    );
+  }
+
+  /** Requests are left out, since their senders are told of a refusal. */
+  messages(handler: AnyHandler, { durable }: CheckedInput): Promise<ReplayFinding | null> {
+    return this.#judge(handler, 'an unread message', async (rules) => {
+      for (const each of durable.messages) {
+        if (rules.messages === null || each.kind !== 'sent' || each.isRequest === true) continue;
+        const sent = { json: receivedValue(each.data), marks: marksAfter(each.data) ?? each.marks };
+        await receivedExactly(rules.messages, { ...sent, marks: marksFor(rules, sent) }, 'message');
+      }
+    });
+  }
+
+  /** `entry` has all handlers of the schedule's type. */
+  async schedule(entry: AnyHandler, { task, payloadMarks }: ScheduleView): Promise<ReplayFinding | null> {
+    const handler = handlerFor(entry, null);
+    if (task === undefined || handler === undefined) return null;
+    const needed = askedVersion(task);
+    if (needed > versionOf(handler))
+      return findingOf('refused', { reason: `the schedule's tasks need version ${needed}` });
+    const sent = { json: task.payload, marks: payloadMarks === '' ? undefined : payloadMarks };
+    const found = await this.#judge(handler, "the schedule's payload", (rules) =>
+      readPayload(rules, sent, task.minVersion ?? null),
+    );
+    // A leader before 0.7.0 shows only the JSON of an exact payload, so the schema may have refused a date for being text.
+    const lacksMarks = task.values === 'exact' && payloadMarks === undefined;
+    return found !== null && lacksMarks ? { ...found, verdict: 'undecided' } : found;
+  }
+
+  #judge(
+    handler: AnyHandler,
+    what: string,
+    read: (rules: InputRules) => Promise<unknown>,
+  ): Promise<ReplayFinding | null> {
+    const rules = refusingRulesOf(handler);
+    if (rules === undefined) return Promise.resolve(null);
+    const about = { version: versionOf(handler), isStrict: rules.isStrict };
+    return new Promise((resolve) => {
+      const timer = this.#clock.setTimeout(
+        () =>
+          resolve(
+            findingOf('undecided', {
+              ...about,
+              reason: `${what} was not validated within ${duration(this.#timeoutMs)}`,
+            }),
+          ),
+        this.#timeoutMs,
+      );
+      const end = (finding: ReplayFinding | null): void => {
+        this.#clock.clearTimeout(timer);
+        resolve(finding);
+      };
+      read(rules).then(
+        () => end(null),
+        (error: unknown) => {
+          const verdict = deferralOf(error) === null ? 'refused' : 'undecided';
+          end(findingOf(verdict, { ...about, reason: `${what} is not accepted: ${errorMessage(error)}` }));
+        },
+      );
+    });
+  }
+}

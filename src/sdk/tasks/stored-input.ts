@@ -1,0 +1,51 @@
+/** How a type reads a payload that other code may have written. Its handlers and the check before a deployment share these rules. */
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
+import { formatFor } from '../../domain/base/format-table.ts';
+import { errorMessage } from '../../lib/error-message.ts';
+import type { PayloadOrigin } from '../../runtime/agent/attempts/payload-origin.ts';
+import { type StandardSchema, asSent } from '../../values/standard-schema.ts';
+import type { PackedValue } from '../../values/exact.ts';
+import { isExact, marksFor, receivedExactly } from '../../values/typed-values.ts';
+import { packed, unpacked } from '../../values/load-exact.ts';
+
+/** The options of a type that decide whether it takes a stored payload or message. */
+export interface InputRules<Payload = unknown> {
+  readonly version: number;
+  readonly values: 'exact' | undefined;
+  readonly isStrict: boolean;
+  readonly payload: StandardSchema<unknown, Payload> | null;
+  readonly messages: StandardSchema | null;
+  readonly migrate: ((payload: unknown, fromVersion: number | null) => unknown) | undefined;
+}
+
+/** Applies `migrate` and the schema. Rejects if either refuses the payload. */
+export function readPayload<Payload>(
+  rules: InputRules<Payload>,
+  sent: PackedValue,
+  fromVersion: PayloadOrigin['version'],
+): Promise<Payload> {
+  const receive = (value: PackedValue): Promise<Payload> =>
+    receivedExactly(rules.payload, { json: value.json, marks: marksFor(rules, value) }, 'payload');
+  return rules.migrate === undefined ? receive(sent) : migrated(rules, sent, fromVersion).then(receive);
+}
+
+/** The converted payload is packed like a submitted one, so that the schema sees no difference. */
+async function migrated(
+  rules: InputRules,
+  sent: PackedValue,
+  fromVersion: PayloadOrigin['version'],
+): Promise<PackedValue> {
+  if (fromVersion === 'unknown')
+    throw new ConclaveError(
+      'CONFLICT',
+      `migrate needs ledger format ${formatFor.payloadVersions}: upgrade every electable agent, and raise any formatMax`,
+    );
+  if (fromVersion !== null && fromVersion >= rules.version) return sent;
+  try {
+    const stored = marksFor(rules, sent) === undefined ? sent.json : unpacked(sent, 'payload');
+    const payload = await rules.migrate?.(stored, fromVersion);
+    return isExact(rules) ? packed(payload, 'payload') : { json: asSent(payload, 'payload') };
+  } catch (cause) {
+    throw Object.assign(invalidField('payload', `cannot be migrated: ${errorMessage(cause)}`), { cause });
+  }
+}
