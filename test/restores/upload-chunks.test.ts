@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { checksumOf } from '../../src/nats/backup/s2-checksum.ts';
 import { blocksOf, DamagedArchive } from '../../src/nats/backup/s2.ts';
-import { chunksOf } from '../../src/nats/backup/upload-chunks.ts';
+import { chunksOf, densityGauge } from '../../src/nats/backup/upload-chunks.ts';
 import { UploadWindow } from '../../src/nats/backup/upload-window.ts';
 import { newFolder } from '../support/backups.ts';
 
@@ -36,9 +36,9 @@ function fileWith(bytes) {
   return path;
 }
 
-async function sent(archive, format = 'messages') {
+async function sent(archive, mayBeDense = true) {
   const chunks = [];
-  for await (const chunk of chunksOf(fileWith(archive), format, 1_000)) chunks.push(chunk);
+  for await (const chunk of chunksOf(fileWith(archive), mayBeDense, 1_000)) chunks.push(chunk);
   return { chunks, bytes: Buffer.concat(chunks.map(({ data }) => data)) };
 }
 
@@ -61,10 +61,17 @@ test.for([13, 997, 1e6])(
   },
 );
 
-test('frames with few messages, and those of a tar file, are sent as they are', async () => {
+test('frames with few messages, and those of an archive that is not decoded, are sent as they are', async () => {
   const [sparse, dense] = [framed(listOf(Array(100).fill(500)), 10_000), framed(mixed, 1e6)];
   expect((await sent(sparse)).bytes.equals(sparse)).toBe(true);
-  expect((await sent(dense, 'tar')).bytes.equals(dense)).toBe(true);
+  expect((await sent(dense, false)).bytes.equals(dense)).toBe(true);
+});
+
+test('a stream is dense if 33 of its messages can end in one frame', () => {
+  const isDense = (sizes) => sizes.some(densityGauge());
+  expect(isDense(Array(100).fill(32_768))).toBe(false);
+  expect(isDense(Array(32).fill(1))).toBe(false);
+  expect(isDense([...Array(100).fill(1e6), ...Array(32).fill(30_000)])).toBe(true);
 });
 
 test('a damaged frame gets no new checksums', async () => {

@@ -123,10 +123,10 @@ async function copyAndVerify(job: Job): Promise<BackupReport> {
     }),
   );
   await Promise.allSettled([synced, verified]);
-  const [{ ranges }] = await Promise.all([verified, synced]);
+  const [{ ranges, dense }] = await Promise.all([verified, synced]);
   await syncFolder(dirname(resolve(folder)));
   access.signal?.throwIfAborted();
-  await writeManifest(folder, { fleet, at, ranges, files });
+  await writeManifest(folder, { fleet, at, ranges, dense, files });
   return reportOf(job, { at, copies: { ...copies, ledger }, ranges });
 }
 

@@ -55,6 +55,8 @@ export interface BackupManifest {
   /** When the backup began, in Unix milliseconds. It holds everything that was acknowledged before. */
   readonly at: number;
   readonly ranges: MessageRanges;
+  /** The streams whose frames a restore may have to split. Absent before 0.7.0, which means all. */
+  readonly dense?: readonly StreamKind[];
   /** By path within the backup, with `/` as the separator. */
   readonly files: Readonly<Record<string, FileDigest>>;
 }

@@ -54,6 +54,7 @@ interface CheckedBackup {
   readonly at: number;
   readonly copies: Copies;
   readonly ranges: MessageRanges;
+  readonly dense: readonly StreamKind[];
   /** Known only if the archives have been read. */
   readonly messageBytesMax?: number;
 }
@@ -126,7 +127,8 @@ async function checkBackup({ folder, fleet, steps }: Job, isThorough: boolean): 
   if (manifest !== null)
     await steps.run('checking the digests', (show) => checkDigests(folder, manifest, show));
   const copies = await readCopies(folder, fleet, manifest);
-  if (manifest !== null && !isThorough) return { at: manifest.at, copies, ranges: manifest.ranges };
+  if (manifest !== null && !isThorough)
+    return { at: manifest.at, copies, ranges: manifest.ranges, dense: manifest.dense ?? ledgerLast };
   const { lastAt, ...verified } = await steps
     .run('verifying the copies', (show) => verifyCopies(copies, fleet, show))
     .catch((error: unknown) => {
@@ -162,14 +164,17 @@ function configOf(backedUp: StreamConfig, choices: RestoreOptions, mark: Restore
 interface StreamToWrite extends StreamCopy {
   readonly kind: StreamKind;
   readonly range: MessageRange;
+  readonly isSparse: boolean;
 }
 
 /** Returns the names of the streams whose replicas are not proven. */
-async function writeStreams(job: Job, { copies, ranges }: CheckedBackup): Promise<string[]> {
+async function writeStreams(job: Job, { copies, ranges, dense }: CheckedBackup): Promise<string[]> {
   const { access, steps } = job;
   const streams = ledgerLast.flatMap((kind): StreamToWrite[] => {
     const [copy, range] = [copies[kind], ranges[kind]];
-    return copy === undefined || range === undefined ? [] : [{ ...copy, kind, range }];
+    return copy === undefined || range === undefined
+      ? []
+      : [{ ...copy, kind, range, isSparse: !dense.includes(kind) }];
   });
   for (const stream of streams)
     await steps.run(`restoring the ${streamTable[stream.kind].title}`, (show) => stage(job, stream, show));
@@ -189,7 +194,7 @@ async function writeStreams(job: Job, { copies, ranges }: CheckedBackup): Promis
  */
 async function stage(
   { access }: Job,
-  { description, path, bytes }: StreamCopy,
+  { description, path, bytes, isSparse }: StreamToWrite,
   show: ShowBytes,
 ): Promise<void> {
   const stream = String(description.config['name']);
@@ -197,6 +202,7 @@ async function stage(
     description: { ...description, config: closed(description.config, 'staged') },
     path,
     bytes,
+    isSparse,
     show,
   };
   const endsAt = performance.now() + CLUSTER_PATIENCE_MS;

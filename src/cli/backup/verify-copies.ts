@@ -24,6 +24,7 @@ import { DamagedArchive } from '../../nats/backup/s2.ts';
 import { rangeOf } from '../../nats/backup/stream-admin.ts';
 import { messagesOf, type ArchivedMessage } from '../../nats/backup/stream-archive.ts';
 import type { ShowBytes } from '../../nats/backup/stream-transfer.ts';
+import { densityGauge } from '../../nats/backup/upload-chunks.ts';
 import { snapshotSubjectsOf } from '../../nats/ledger/snapshot-subjects.ts';
 import { streamIdIn, streamTable, type StreamKind } from '../../nats/streams/stream-table.ts';
 import { readSnapshot } from '../../runtime/ledger/snapshot-loader.ts';
@@ -40,6 +41,8 @@ export interface Verified {
   readonly ranges: MessageRanges;
   /** Ledger time of the last entry, in Unix milliseconds; 0 if there is none. */
   readonly lastAt: number;
+  /** The streams that have many small messages in a row. */
+  readonly dense: readonly StreamKind[];
   /** The size of the largest message, without its headers. */
   readonly messageBytesMax: number;
 }
@@ -50,13 +53,19 @@ export async function verifyCopies(copies: Copies, fleet: string, show: ShowByte
   const snapshots = await listSnapshots(reader, fleet);
   const state = await replayLedger(reader, snapshots);
   await checkValues(reader, state);
-  return { ranges: reader.ranges, lastAt: state.at, messageBytesMax: reader.messageBytesMax };
+  return {
+    ranges: reader.ranges,
+    lastAt: state.at,
+    dense: [...reader.dense],
+    messageBytesMax: reader.messageBytesMax,
+  };
 }
 
 /** Reads the archives, and notes the range of each. */
 class CopyReader {
   readonly copies: Copies;
   readonly ranges: Partial<Record<StreamKind, MessageRange>> = {};
+  readonly dense = new Set<StreamKind>();
   messageBytesMax = 0;
   readonly #show: ShowBytes;
   readonly #total: number;
@@ -74,6 +83,7 @@ class CopyReader {
     if (copy === undefined) return;
     const described = rangeOf(copy.description);
     const isCounted = this.ranges[kind] === undefined;
+    const isDense = densityGauge();
     let first: number | null = null;
     let { last } = described;
     try {
@@ -82,6 +92,7 @@ class CopyReader {
           first ??= message.sequence;
           last = Math.max(last, message.sequence);
           this.messageBytesMax = Math.max(this.messageBytesMax, message.data.length);
+          if (isDense(message.data.length)) this.dense.add(kind);
           if (isCounted) this.#show(Math.min((this.#done += message.data.length), this.#total), this.#total);
         }
         yield message;

@@ -106,6 +106,8 @@ async function askForSnapshot(access: StreamAccess, stream: string, inbox: strin
 export interface Upload {
   readonly description: StreamDescription;
   readonly path: string;
+  /** Whether it is known that no frame of the archive has many messages. */
+  readonly isSparse: boolean;
   readonly bytes: number;
   readonly show: ShowBytes;
 }
@@ -116,7 +118,8 @@ export async function uploadStream(access: StreamAccess, upload: Upload): Promis
   const stream = String(config['name']);
   const accepted = (outcome: ApiOutcome) =>
     answerOf(access, withRemedy(outcome, Number(config['max_bytes'])), `stream ${stream} cannot be restored`);
-  const format = await formatOf(upload.path);
+  // A tar file is unpacked into files, without a sync for each message.
+  const mayBeDense = !upload.isSparse && (await formatOf(upload.path)) === 'messages';
   const begun = await ask(access, `STREAM.RESTORE.${stream}`, { config, state }, { beginsTransfer: true });
   if (isFault(begun, 'streamExists')) return 'nameTaken';
   const subject = String(accepted(begun)['deliver_subject']);
@@ -126,7 +129,7 @@ export async function uploadStream(access: StreamAccess, upload: Upload): Promis
   const sendAll = async (): Promise<void> => {
     for await (const chunk of chunksOf(
       upload.path,
-      format,
+      mayBeDense,
       Math.min(CHUNK_BYTES, access.bus.payloadBytesMax),
     )) {
       while (!window.isOpen(performance.now())) await pending.shift()?.();

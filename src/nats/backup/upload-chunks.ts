@@ -7,26 +7,39 @@
  * uncompressed ones. Every other frame is sent as it is.
  */
 import { blockDecoder, bytesOfFrame, framesOf, splitFrame } from './s2.ts';
-import { entryScanner, type ArchiveFormat } from './stream-archive.ts';
+import { entryScanner } from './stream-archive.ts';
 
 /** Storing this many takes less than five seconds while a sync takes less than 150 ms. */
 export const FRAME_MESSAGES_MAX = 32;
+const SERVER_FRAME_BYTES = 1024 ** 2;
 
 export interface UploadChunk {
   readonly data: Buffer;
-  /** How many messages the server stores once it has this chunk. */
+  /** How many messages, at most, the server stores once it has this chunk. */
   readonly messages: number;
   /** How much of the file has been read. */
   readonly fileBytes: number;
 }
 
-/** No chunk has parts of two frames. Throws `DamagedArchive`. */
+/** Returns a function that takes the sizes of a stream's messages in order, and says whether a frame could have too many of the latest. */
+export function densityGauge(): (bytes: number) => boolean {
+  const latest: number[] = [];
+  let sum = 0;
+  return (bytes) => {
+    sum += bytes;
+    if (latest.push(bytes) <= FRAME_MESSAGES_MAX) return false;
+    sum -= latest.shift() ?? 0;
+    return sum < SERVER_FRAME_BYTES;
+  };
+}
+
+/** No chunk has parts of two frames. Only a list of messages that may be dense is decoded, since that is slow. Throws `DamagedArchive`. */
 export async function* chunksOf(
   path: string,
-  format: ArchiveFormat,
+  mayBeDense: boolean,
   chunkBytesMax: number,
 ): AsyncGenerator<UploadChunk, void> {
-  for await (const { data, messages, fileBytes } of smallFramesOf(path, format)) {
+  for await (const { data, messages, fileBytes } of smallFramesOf(path, mayBeDense)) {
     const size = Math.ceil(data.length / Math.ceil(data.length / chunkBytesMax));
     for (let from = 0; from < data.length; from += size) {
       const isLast = from + size >= data.length;
@@ -35,18 +48,17 @@ export async function* chunksOf(
   }
 }
 
-async function* smallFramesOf(path: string, format: ArchiveFormat): AsyncGenerator<UploadChunk, void> {
+async function* smallFramesOf(path: string, mayBeDense: boolean): AsyncGenerator<UploadChunk, void> {
   const decode = blockDecoder();
   const entryEndsIn = entryScanner();
   let fileBytes = 0;
   for await (const frame of framesOf(path)) {
     const whole = bytesOfFrame(frame);
     fileBytes += whole.length;
-    // A tar file is unpacked into files, without a sync for each message.
-    const block = format === 'messages' ? decode(frame) : null;
+    const block = mayBeDense ? decode(frame) : null;
     const ends = block === null ? [] : entryEndsIn(block);
     if (block === null || ends.length <= FRAME_MESSAGES_MAX) {
-      yield { data: whole, messages: ends.length, fileBytes };
+      yield { data: whole, messages: mayBeDense ? ends.length : FRAME_MESSAGES_MAX, fileBytes };
       continue;
     }
     const cuts = ends.slice(0, -1).filter((_, index) => (index + 1) % FRAME_MESSAGES_MAX === 0);
