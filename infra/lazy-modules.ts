@@ -23,10 +23,8 @@ export function loadPino(): typeof Pino {
 export const restored: typeof Errors.restored = (...given) => require('./errors.cjs').restored(...given);
 
 // In place of `src/values/load-exact.ts`.
-let exact: typeof Exact | undefined;
-export const packed: typeof Exact.packed = (...given) => (exact ??= require('./exact.cjs')).packed(...given);
-export const unpacked: typeof Exact.unpacked = (...given) =>
-  (exact ??= require('./exact.cjs')).unpacked(...given);
+export const markedCodec: typeof Exact.markedCodec = (...given) =>
+  require('./exact.cjs').markedCodec(...given);
 
 // In place of `src/plain-actors/declare.ts`.
 export const defineActor: typeof Actors.defineActor = (type, definition) =>

@@ -106,6 +106,11 @@ describe('each rule notices a planted violation', () => {
       'imports src/sdk/steps/library/adapter.ts',
     ],
     ['imports go one way', { 'src/elsewhere/a.ts': `import 'xstate';` }, 'no row of importTable'],
+    [
+      'a closed folder is used through its entry points',
+      { 'src/sdk/a.ts': `import '../values/serialize.ts';` },
+      'is private to src/values/',
+    ],
     ['a package has one home', { 'src/cli/a.ts': `import { connect } from 'nats';` }, 'only src/nats/ may'],
     [
       'a package has one home',

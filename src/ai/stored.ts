@@ -1,20 +1,14 @@
 /** What a model or a tool has returned, as a step's result: dates, bytes and errors come back as they were. */
 import { wellFormed } from '../lib/cut-text.ts';
 import { isPlainObject } from '../wire/encoding/plain.ts';
-import type { Serialized } from '../values/marks.ts';
-import { put, serialize } from '../values/serialize.ts';
-import { withoutActors, deserialize } from '../values/deserialize.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
+import { codecFor, type Serialized } from '../values/codec.ts';
+import { put } from '../lib/reserved-keys.ts';
 
-const serializer = {
-  referenceIn: () => undefined,
-  losesClass: () => undefined,
-  prefersJson: true,
-  remedy: 'give a name or plain data',
-} as const;
+const codec = codecFor(null, 'toolResult');
 
 export function stored(value: unknown, field: string): Serialized {
-  return serialize(value, field, serializer, []);
+  return codec.write(value, field);
 }
 
 /**
@@ -56,7 +50,7 @@ function isStorable(value: object): boolean {
 }
 
 export function loaded(result: unknown, field: string, errors: readonly ErrorClass[] = []): unknown {
-  return deserialize(result as Serialized, field, withoutActors(errors));
+  return codec.read(result as Serialized, field, { errors });
 }
 
 /** The SDK recognises its errors by symbols, which an error that release 0.4.0 has stored lacks. */

@@ -25,3 +25,10 @@ export function holdsReservedKey(value: unknown): boolean {
       return true;
   return false;
 }
+
+/** Adds a field, whatever its key. */
+export function put(object: Record<string, unknown>, key: string, value: unknown): void {
+  if (!reservedKeys.has(key)) object[key] = value;
+  // Assigning to `__proto__` would change the prototype.
+  else Object.defineProperty(object, key, { value, enumerable: true, configurable: true, writable: true });
+}

@@ -14,12 +14,10 @@ import { ACTOR_ERROR, ACTOR_MESSAGE } from '../domain/base/actor-tasks.ts';
 import type { CompiledChart } from './chart.ts';
 import type { ActorMessage } from './effects.ts';
 import { kindOf } from './sources.ts';
-import type { Serialized } from '../values/marks.ts';
 import { unsupported } from './unsupported.ts';
-import { serializeResult, type Serializer } from '../values/serialize.ts';
-import { deserialize, type Deserializer } from '../values/deserialize.ts';
 import * as xstate from './xstate-internals.ts';
 import { finalIfLasting } from '../runtime/agent/attempts/lasting-refusals.ts';
+import { codecFor, type ReadSite, type Serialized, type WriteSite } from '../values/codec.ts';
 
 export interface ActorPayload {
   /** Leads to its logic: see `Sources`. */
@@ -79,8 +77,8 @@ interface RunOptions {
 
 type Ending = { readonly output: unknown } | { readonly error: unknown };
 
-class ActorRun implements xstate.SystemHost, Serializer, Deserializer {
-  readonly errors: Deserializer['errors'];
+class ActorRun implements xstate.SystemHost, WriteSite, ReadSite {
+  readonly errors: ReadSite['errors'];
   readonly #options: RunOptions;
   readonly #isPromise: boolean;
   readonly #outbox: ActorMessage[] = [];
@@ -136,7 +134,7 @@ class ActorRun implements xstate.SystemHost, Serializer, Deserializer {
     const { logic, payload, durable, context } = this.#options;
     const system = new xstate.System(this);
     const parent = this.#asReference({ system }, (event) => this.#post({ event }));
-    const input = deserialize(payload.input, 'input', this);
+    const input = codecFor('machine', 'state').read(payload.input, 'input', this);
     const actor = (this.#actor = xstate.newActor(logic, { id: payload.id, parent, input }));
     xstate.scopeOf(actor).emit = context.write;
     let last = actor.getSnapshot() as Snapshot<unknown>;
@@ -204,7 +202,7 @@ class ActorRun implements xstate.SystemHost, Serializer, Deserializer {
       this.#read.push(message.number);
       if (message.kind !== 'sent' || message.type !== ACTOR_MESSAGE) continue;
       const event = present((message.data as ActorMessage).event, 'event of a message');
-      xstate.deliver(this.#actor, deserialize(event, 'event', this) as AnyEventObject);
+      xstate.deliver(this.#actor, codecFor('machine', 'state').read(event, 'event', this) as AnyEventObject);
     }
     if (this.#read.length > 0) this.#flushing ??= this.#flush();
   }
@@ -264,7 +262,7 @@ class ActorRun implements xstate.SystemHost, Serializer, Deserializer {
 
   #serialize(value: unknown, field: string): Serialized | undefined {
     try {
-      return serializeResult(value, field, this, this.errors);
+      return codecFor('machine', 'promiseResult').write(value, field, this);
     } catch (error) {
       this.#refuse(error as Error);
       return undefined;

@@ -40,9 +40,8 @@ import {
 } from '../values/errors/error-class.ts';
 import { createHash } from 'node:crypto';
 import { instanceOf, type InstanceHandle } from './instance.ts';
-import { markingKey, type Marking } from '../values/marking.ts';
-import { marksOf, receivedWithMarks } from '../values/sent-values.ts';
 import { checkedSnapshot } from './start.ts';
+import { codecFor, markingKey, type Marking } from '../values/codec.ts';
 
 export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, Output> {
   /** Schema of the input, checked on submission and when the machine starts. Default: any value, typed from the machine. */
@@ -180,12 +179,13 @@ export function defineMachine<
       checkOptions,
     );
   const marking: Marking = {
-    eventMarks: (event) => marksOf(event, 'event'),
+    eventMarks: (event) => codecFor('machine', 'message').marksOf(event, 'event'),
     checkPayload: (json, task, field) =>
-      receivedWithMarks(
+      codecFor('machine', 'payload').receive(
         task.fromSnapshot === true ? null : chart.input,
-        { json, marks: task.inputMarks, field },
-        chart.errors,
+        { json, marks: task.inputMarks },
+        field,
+        { errors: chart.errors },
       ),
   };
   if (typeof defaults === 'object') fixedDefaults.set(definition, defaults);
@@ -218,7 +218,7 @@ export function fromSnapshot<Machine extends AnyStateMachine, Input, Event, Outp
 }
 
 function inputMarksOf(payload: unknown): Pick<TaskOptions, 'inputMarks'> {
-  return given({ inputMarks: marksOf(payload, 'payload') });
+  return given({ inputMarks: codecFor('machine', 'payload').marksOf(payload, 'payload') });
 }
 
 const charts = new WeakMap<object, CompiledChart>();

@@ -7,8 +7,8 @@ import { truncated } from '../lib/cut-text.ts';
 import type { Changes } from '../wire/messages/workflows.ts';
 import { statePaths } from '../lib/state-paths.ts';
 import { MACHINE, needsTreeFormat, reportable, type StoredMachine } from './stored.ts';
-import type { Serialized } from '../values/marks.ts';
 import type { GivenAnswer } from '../domain/answers/answers-model.ts';
+import type { Serialized } from '../values/codec.ts';
 
 type ItemOf<Field extends keyof Changes> =
   NonNullable<Changes[Field]> extends readonly (infer Item)[] ? Item : never;

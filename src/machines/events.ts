@@ -8,8 +8,7 @@ import { ActorError, type ActorWork } from './actors.ts';
 import type { ErrorCause } from '../domain/base/events.ts';
 import { taskErrorOf } from '../runtime/agent/attempts/task-error.ts';
 import type { CompiledChart } from './chart.ts';
-import { receivedWithMarks } from '../values/sent-values.ts';
-import { marksFor, receivedExactly } from '../values/typed-values.ts';
+import { codecFor } from '../values/codec.ts';
 
 /** Validates an event from outside, and returns the output of the `events` schema. Throws `INVALID`. */
 export async function checkedEvent(
@@ -19,7 +18,9 @@ export async function checkedEvent(
 ): Promise<AnyEventObject> {
   checkType(value);
   if (events === null && marks === undefined) return value;
-  const event = await receivedWithMarks(events, { json: value, marks, field: 'event' }, errors);
+  const event = await codecFor('machine', 'message').receive(events, { json: value, marks }, 'event', {
+    errors,
+  });
   checkType(event);
   return event;
 }
@@ -63,8 +64,8 @@ export async function outcomeOf(work: ActorWork | null, end: ActorEnd): Promise<
   }
   try {
     const type = work?.kind === 'task' ? work.type : null;
-    const sent = { json: end.result ?? null, marks: marksFor(type, { marks: end.exactMarks }) };
-    const output = await receivedExactly(type?.result ?? null, sent, 'result');
+    const sent = { json: end.result ?? null, marks: end.exactMarks };
+    const output = await codecFor(type, 'answer').receive(type?.result ?? null, sent, 'result');
     return { status: 'done', output };
   } catch (error) {
     if (!(error instanceof ConclaveError)) throw error;

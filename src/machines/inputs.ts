@@ -10,11 +10,11 @@ import { isReserved, outcomeOf, unhandled, type ActorEnd, type ActorOutcome } fr
 import { locate } from './known.ts';
 import { nameOf, update } from './stand-ins.ts';
 import type { StoredActor, StoredMachine, StoredTimer } from './stored.ts';
-import type { Serialized } from '../values/marks.ts';
 import type { ActorTree } from './tree.ts';
 import { unsupported } from './unsupported.ts';
 import { present } from '../lib/assert.ts';
 import type { Cause } from './moves.ts';
+import type { Serialized } from '../values/codec.ts';
 
 export interface Input extends Pick<Cause, 'kind' | 'type' | 'event' | 'isWrapped'> {
   run(tree: ActorTree): Promise<void>;

@@ -18,7 +18,6 @@ import { requestChecks, sendByName } from '../sdk/fleet/named.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { followSnapshots, untilTaken, type Followed } from '../sdk/requests/instances.ts';
 import type { NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
-import { asSent } from '../values/standard-schema.ts';
 import type { TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt, ReminderOptions } from '../sdk/tasks/task.ts';
 import { instanceView, type InstanceRecord } from '../wire/messages/instances.ts';
@@ -33,12 +32,12 @@ import { isStateValue, MACHINE, tagsOf, type StoredMachine } from './stored.ts';
 import { waitChecks, type WaitForOptions } from '../sdk/requests/wait-limit.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
 import { receivedValue } from '../wire/encoding/json-text.ts';
-import { marksOf, withMarks } from '../values/sent-values.ts';
 import { limitedWait } from '../sdk/fleet/request.ts';
 import { replyIn } from '../values/errors/reply-in.ts';
 import { isIgnoredIn } from '../wire/messages/ignored-events.ts';
 import type { StoredRequest } from '../sdk/requests/answers.ts';
 import { historyOf, type HistoryOptions } from '../sdk/fleet/history.ts';
+import { codecFor } from '../values/codec.ts';
 
 /** An instance as the ledger has it. */
 export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMachine> {
@@ -165,10 +164,11 @@ export function instanceOf(
   ): Promise<Result> => {
     checkType(event);
     if (chart.events === null) return send(event);
+    const codec = codecFor('machine', 'message');
     // A copy, because the caller may change the event while an asynchronous schema checks it.
-    const [marks, json] = [marksOf(event, 'event'), asSent(event, 'event')];
-    await session.wait(checkedEvent(chart, json, marks));
-    return send(withMarks({ json, marks, field: 'event' }, chart.errors));
+    const sent = codec.write(event, 'event');
+    await session.wait(checkedEvent(chart, sent.json, sent.marks));
+    return send(codec.read(sent, 'event', { errors: chart.errors }));
   };
   const members: Omit<InstanceHandle, Exclude<keyof NamedHandle, 'send'>> = {
     send: (event, options) => withChecked(event, (checked) => handle.send(checked, options)),

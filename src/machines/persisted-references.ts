@@ -5,8 +5,8 @@
 import type { AnyActor } from 'xstate';
 import { invalidField } from '../domain/base/errors.ts';
 import { isPlainObject } from '../wire/encoding/plain.ts';
-import { flattened } from '../values/serialize.ts';
 import { isAddress } from './actors.ts';
+import { flattened } from '../values/placeholders.ts';
 
 const PATH = 'conclave$$actor';
 const holdingFields = ['context', 'input'] as const;

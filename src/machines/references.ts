@@ -8,12 +8,12 @@ import { asSent } from '../values/standard-schema.ts';
 import { VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
 import { isAddress, type TaskAddress } from './actors.ts';
 import { ROOT } from './stored.ts';
-import type { Serialized } from '../values/marks.ts';
 import type { TreeNode, TreeView } from './tree-model.ts';
 import { advice, unsupported } from './unsupported.ts';
-import { serialize, type Serializer } from '../values/serialize.ts';
-import { lostClassAt, deserialize, withoutMembers, type Deserializer } from '../values/deserialize.ts';
 import { isRunning } from './xstate-internals.ts';
+import type { ErrorClass } from '../values/errors/error-class.ts';
+import { codecFor, type ReadSite, type Serialized, type WriteSite } from '../values/codec.ts';
+import { withoutMembers } from '../values/placeholders.ts';
 
 /** The key of an actor that the instance no longer has. */
 const GONE = '#';
@@ -54,7 +54,9 @@ export function taskSnapshot<T extends object>(tree: TreeView, id: string, known
   );
 }
 
-export class References implements Serializer, Deserializer {
+const codec = codecFor('machine', 'state');
+
+export class References implements WriteSite, ReadSite {
   /** The actors that the serialized values refer to. */
   readonly referred = new Set<TreeNode>();
   /** The children of the instance's machine, while it is restored. */
@@ -65,14 +67,13 @@ export class References implements Serializer, Deserializer {
     this.#tree = tree;
   }
 
-  get errors(): Deserializer['errors'] {
+  get errors(): readonly ErrorClass[] {
     return this.#tree.chart.errors;
   }
 
   /** `isInContext`: the value is stored at once as the context of the instance's machine, where an id can be enough to find an actor. */
   serialize(value: unknown, field: string, isInContext = false): Serialized {
-    const serializer = isInContext ? this.#contextSerializer() : this;
-    const serialized = serialize(value, field, serializer, this.errors);
+    const serialized = codec.write(value, field, isInContext ? this.#contextSite() : this);
     if (serialized.marks === undefined || this.#tree.site.hasTreeFormat) return serialized;
     // Release 0.3.0 may have to continue, and stores the JSON alone.
     const [path, kind] = serialized.marks.find((mark) => mark[1] !== 'undefined' && mark[1] !== 'same') ?? [];
@@ -88,7 +89,7 @@ export class References implements Serializer, Deserializer {
   }
 
   deserialize(serialized: Serialized, field: string): unknown {
-    return deserialize(serialized, field, this);
+    return codec.read(serialized, field, this);
   }
 
   /** An input, event or result from outside, with addresses that start nothing and have the methods of a reference. */
@@ -104,7 +105,7 @@ export class References implements Serializer, Deserializer {
   /** Deserializes what the task of a promise or listener has sent, which may hold data from outside. */
   received({ value, marks }: Serialized, field: string): unknown {
     for (const mark of marks ?? []) {
-      const lost = lostClassAt(mark, this.errors);
+      const lost = codec.lostClassAt(mark, this.errors);
       if (lost !== null) this.losesClass(lost, [field, ...mark[0]].join('.'));
     }
     return this.deserialize({ value: withoutStarts(value), ...(marks && { marks }) }, field);
@@ -186,8 +187,9 @@ export class References implements Serializer, Deserializer {
   }
 
   /** Leaves out the marks that release 0.3.0 did without, so that its agents can still continue such an instance. */
-  #contextSerializer(): Serializer {
+  #contextSite(): WriteSite {
     return {
+      errors: this.errors,
       losesClass: (name, field) => this.losesClass(name, field),
       referenceIn: (value, field) => {
         const node = this.#tree.nodeOf(value);

@@ -9,9 +9,9 @@ import { ROOT, type PersistedState, type StoredActor, type StoredMachine } from 
 import type { StepSite, TreeNode } from './tree-model.ts';
 import { ActorTree } from './tree.ts';
 import { unsupported } from './unsupported.ts';
-import { withoutMembers } from '../values/deserialize.ts';
 import { locate } from './known.ts';
 import { scopeOf, setActiveNodes, setLogic, setSnapshot } from './xstate-internals.ts';
+import { withoutMembers } from '../values/placeholders.ts';
 
 type Children = Record<string, AnyActor>;
 

@@ -19,8 +19,8 @@ import { advice, needsFormat, tooManyTasks, unsupported } from './unsupported.ts
 import { activeNodes, isRunning, subscriptionsOf, syncsSnapshots } from './xstate-internals.ts';
 import { latenessAt } from './deadlines.ts';
 import { formatFor } from '../domain/base/format-table.ts';
-import { isExact } from '../values/typed-values.ts';
 import type { StepEffect } from './effects.ts';
+import { isExact } from '../values/codec.ts';
 
 /** XState keeps a spawned actor that has ended until it is stopped, which would let a long-lived instance grow without limit. */
 const ENDED_KEPT = 100;

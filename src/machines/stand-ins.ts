@@ -14,9 +14,7 @@ import { taskSnapshot, type References } from './references.ts';
 import type { TreeNode, TreeView } from './tree-model.ts';
 import { advice, unsupported } from './unsupported.ts';
 import { deliver, STOP } from './xstate-internals.ts';
-import { eventMarksFor } from '../values/marking.ts';
-import { isExact, messageFields, sendable } from '../values/typed-values.ts';
-import { packedMarks } from '../values/exact.ts';
+import { codecFor, isExact, messageFields, sendable } from '../values/codec.ts';
 
 interface Host extends TreeView {
   readonly references: References;
@@ -107,7 +105,9 @@ function fleetWork(tree: Host, node: TreeNode, work: ActorWork, input: unknown):
   const payload = tree.references.sent(input, `${nameOf(node)}.input`);
   if (work.kind === 'vote') return { kind: 'vote', child: { ...child, proposal: payload } } as StepEffect;
   const typed = { ...work.type.task(input, work.optionsFor(input)), payload: null };
-  const marks = isExact(work.type) ? packedMarks(input, `${nameOf(node)}.input`) : undefined;
+  const marks = isExact(work.type)
+    ? codecFor(work.type, 'payload').marksOf(input, `${nameOf(node)}.input`)
+    : undefined;
   const task = { ...untyped(typed), payload: sendable({ json: payload, marks }) };
   const isMachine = 'machine' in work.type && tree.site.hasTreeFormat;
   return { kind: 'task', child: { ...child, task, ...(isMachine && { actor: 'machine' }) } } as StepEffect;
@@ -146,9 +146,8 @@ function send(tree: Host, node: TreeNode, work: ActorWork | null, event: AnyEven
     if (isReserved(event.type))
       throw unsupported(`sendTo cannot send ${event.type}: types that start with xstate. are reserved`);
     const message = tree.references.sent(event, 'event');
-    const fields = isExact(work.type)
-      ? messageFields({ json: message, marks: packedMarks(event, 'event') })
-      : { message, ...eventMarksFor(work.type, event) };
+    const marks = codecFor(work.type, 'message').marksOf(event, 'event');
+    const fields = messageFields(work.type, { json: message, marks });
     tree.effects.push({
       kind: 'send',
       send: { to, ...fields, ...versionFieldsOf(work.type) },

@@ -6,13 +6,13 @@ import type { InstanceInput } from '../wire/messages/workflows.ts';
 import type { CompiledChart } from './chart.ts';
 import { unknownIn } from './known.ts';
 import { historyIn } from './restore.ts';
-import { receivedWithMarks } from '../values/sent-values.ts';
 import { tablesOfLogic, unknownActor, type MachineTables } from './sources.ts';
 import { isStateValue, type PersistedState } from './stored.ts';
 import type { ActorTree } from './tree.ts';
 import { setMissingTimers } from './versions.ts';
 import { isRunning, newActor } from './xstate-internals.ts';
 import { resolvePaths, withPaths, type PersistedActor } from './persisted-references.ts';
+import { codecFor } from '../values/codec.ts';
 
 /** What `getPersistedSnapshot` of a machine's actor returns. */
 interface PersistedSnapshot extends Pick<PersistedState, 'value' | 'historyValue'> {
@@ -26,7 +26,9 @@ export async function startOf(
   { inputMarks: marks, fromSnapshot = false }: Pick<InstanceInput, 'inputMarks' | 'fromSnapshot'>,
 ): Promise<(tree: ActorTree) => void> {
   const [schema, field] = fromSnapshot ? [null, 'snapshot'] : [chart.input, 'input'];
-  const value = await receivedWithMarks(schema, { json: payload, marks, field }, chart.errors);
+  const value = await codecFor('machine', 'payload').receive(schema, { json: payload, marks }, field, {
+    errors: chart.errors,
+  });
   if (!fromSnapshot) return (tree) => tree.start(tree.references.fromOutside(value) ?? undefined);
   const snapshot = checkedSnapshot(chart, value);
   return (tree) => resume(tree, tree.references.fromOutside(snapshot));

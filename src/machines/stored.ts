@@ -4,7 +4,7 @@ import type { DroppedEvent, ReadableState } from '../wire/messages/instances.ts'
 import { isRecord } from '../domain/base/fields.ts';
 import { NAME_LENGTH_MAX, STATES_MAX } from '../domain/base/workflow-bounds.ts';
 import { statePaths } from '../lib/state-paths.ts';
-import type { Mark, Serialized } from '../values/marks.ts';
+import type { Mark, Serialized } from '../values/codec.ts';
 
 export { MACHINE } from '../wire/messages/instances.ts';
 

@@ -23,10 +23,8 @@ import { advice, needsFormat, tooManyTasks, unsupported } from './unsupported.ts
 import * as xstate from './xstate-internals.ts';
 import { withDeadlines, type NewTimer } from './deadlines.ts';
 import { atEventTime } from './event-time.ts';
-import { marksIn, marksOf } from '../values/sent-values.ts';
 import { collectingEffects } from './action-effects.ts';
-import { isExact, sendable } from '../values/typed-values.ts';
-import { packedMarks } from '../values/exact.ts';
+import { codecFor, isExact, messageFields, sendable } from '../values/codec.ts';
 
 /** Leaves room in a key for its unique suffix. */
 const KEY_ID_LENGTH_MAX = Math.floor((NAME_LENGTH_MAX - 32) / 2);
@@ -317,19 +315,16 @@ export class ActorTree implements TreeView, xstate.SystemHost, xstate.ActionHook
       return;
     }
     if (isExact(orStart)) {
-      const marks = packedMarks(target.orStart?.payload, 'orStart');
+      const marks = codecFor(orStart, 'payload').marksOf(target.orStart?.payload, 'orStart');
       Object.assign(orStart as object, { payload: sendable({ json: orStart?.payload, marks }) });
     }
-    const sent = this.references.sent(event, 'event');
+    const json = this.references.sent(event, 'event');
     const { actor, ...to } = { actor: undefined, ...address };
-    const eventMarks = marksOf(event, 'event');
+    const sent = { json, marks: codecFor('machine', 'message').marksOf(event, 'event') };
     const content =
       actor === undefined
-        ? { message: sent, ...given({ eventMarks }) }
-        : actorMessage({
-            actor,
-            event: { value: sent, ...(eventMarks !== undefined && { marks: marksIn(eventMarks) }) },
-          });
+        ? messageFields('machine', sent)
+        : actorMessage({ actor, event: codecFor('machine', 'state').listed(sent) });
     this.effects.push({
       kind: 'send',
       send: { to, ...content, ...versionFieldsAt(target), ...given({ orStart }) },

@@ -12,11 +12,10 @@ import { save } from './save.ts';
 import { cancelOf } from './stand-ins.ts';
 import { ROOT, type StoredActor, type StoredMachine } from './stored.ts';
 import { ownerOf } from './timers.ts';
-import { type TreeNode, type StepSite } from './tree-model.ts';
+import type { TreeNode, StepSite } from './tree-model.ts';
 import type { ActorTree } from './tree.ts';
-import { serialize, type Serializer } from '../values/serialize.ts';
-import { deserialize, type Deserializer } from '../values/deserialize.ts';
 import { activeNodes, newActor } from './xstate-internals.ts';
+import { codecFor, type ReadSite, type WriteSite } from '../values/codec.ts';
 
 /**
  * Runs `migrate`, and then gives the instance's machine the timers and invoked actors of the states that it is in: those of other
@@ -97,11 +96,10 @@ function resolvedFor(self: AnyActor, value: unknown): unknown {
 }
 
 /** To `migrate`, a reference to an actor is an object that it can move, and nothing else. */
-function opaqueReferences({ errors }: CompiledChart, { log }: StepSite): Serializer & Deserializer {
+function opaqueReferences({ errors }: CompiledChart, { log }: StepSite): WriteSite & ReadSite {
   const references = new Map<object, { json: unknown; key: string }>();
   return {
     errors,
-    revived: (address) => address,
     referenceIn: (value) => references.get(value),
     losesClass: (name, field) => log(`${field} is stored without its class ${name}`),
     referenceTo: (json, key) => {
@@ -124,8 +122,9 @@ export async function convert(
   const { snapshot, timers, actors, nodes: _, ...rest } = old;
   const { value, marks, historyValue = {} } = snapshot;
   const references = opaqueReferences(chart, site);
+  const codec = codecFor('machine', 'state');
   const context = (): unknown =>
-    deserialize({ value: snapshot.context, ...given({ marks }) }, 'context', references);
+    codec.read({ value: snapshot.context, ...given({ marks }) }, 'context', references);
   const before = { value, historyValue, timers, actors };
   // A copy, since `migrate` may change its argument.
   const returned: unknown = await migrate(
@@ -135,7 +134,7 @@ export async function convert(
   if (!isRecord(returned))
     throw invalidField('migrate', 'must return the fields that change, such as { value, context }');
   const { context: newContext = context(), ...others } = given(returned);
-  const serialized = serialize(newContext, 'migrate.context', references, chart.errors);
+  const serialized = codec.write(newContext, 'migrate.context', references);
   const after = {
     ...before,
     ...(asSent(others, 'migrate') as Partial<OldInstance>),

@@ -2,12 +2,11 @@
 import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { formatFor } from '../domain/base/format-table.ts';
 import { eventBounds } from '../domain/rooms/rooms-model.ts';
-import { unpacked } from '../values/exact.ts';
 import { outputOf } from '../values/standard-schema.ts';
-import { marksFor } from '../values/typed-values.ts';
 import { fromJsonText, toJsonText } from '../wire/encoding/json-text.ts';
 import { marksAfter } from '../wire/encoding/marked-text.ts';
-import { sentResult, type ActorCode } from './code.ts';
+import { sentResult, type ActorCode, modeOfActor } from './code.ts';
+import { codecFor } from '../values/codec.ts';
 
 export class CallEvents {
   /** As JSON texts. */
@@ -58,6 +57,6 @@ function checked({ events: schema }: ActorCode, event: unknown): unknown {
 
 /** An event as a listener gets it. */
 export function eventIn(code: ActorCode, text: string): unknown {
-  const sent = { json: fromJsonText(text), marks: marksFor(code, { marks: marksAfter(text) }) };
-  return sent.marks === undefined ? sent.json : unpacked(sent, 'event', { errors: code.errors });
+  const sent = { json: fromJsonText(text), marks: marksAfter(text) };
+  return codecFor(modeOfActor(code), 'event').read(sent, 'event', { errors: code.errors });
 }

@@ -1,19 +1,21 @@
 /** The code of an actor's type, and how it meets stored states and calls. Agents, clients and the fake all go through it. */
 import { invalidField } from '../domain/base/errors.ts';
-import { given, isRecord } from '../domain/base/fields.ts';
-import { deserialize, withoutActors } from '../values/deserialize.ts';
-import { marksOf, withMarks } from '../values/sent-values.ts';
-import type { Serialized } from '../values/marks.ts';
-import { serialize } from '../values/serialize.ts';
+import { isRecord } from '../domain/base/fields.ts';
 import type { ChangedCodeOptions } from '../sdk/steps/library.ts';
 import type { ErrorClass, StepDefaults } from '../sdk/steps/steps.ts';
-import { asSent, received, type StandardSchema } from '../values/standard-schema.ts';
+import { received, type StandardSchema, receivedOrJson } from '../values/standard-schema.ts';
 import type { ReadableState } from '../wire/messages/instances.ts';
 import { unknownText } from '../wire/validation/unknown-name.ts';
 import type { MethodContext } from './types.ts';
 import { VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
-import { unpacked } from '../values/exact.ts';
-import { exactMessage, isExact, receivedOrJson, sentExactly } from '../values/typed-values.ts';
+import {
+  codecFor,
+  isExact,
+  messageFields,
+  sendable,
+  type MessageFields,
+  type Serialized,
+} from '../values/codec.ts';
 
 export interface ActorCode extends ChangedCodeOptions {
   readonly version: number;
@@ -42,12 +44,16 @@ export interface StoredActorState extends ReadableState {
   readonly singlyUpTo?: number | undefined;
 }
 
+export function modeOfActor({ values }: ActorCode): 'exact' | 'actor' {
+  return values ?? 'actor';
+}
+
 /** The saved value has two levels around the state. */
 const STATE_DEPTH_MAX = VALUE_DEPTH_MAX - 2;
 
 /** Throws `INVALID`, naming the place, for what cannot be stored. */
 export function storedStateOf(
-  { version, errors }: ActorCode,
+  code: ActorCode,
   state: unknown,
   log?: (text: string) => void,
 ): StoredActorState {
@@ -55,17 +61,11 @@ export function storedStateOf(
     throw invalidField('state', 'must be an object, such as { count: 0 }');
   const losesClass = (name: string, field: string): void =>
     log?.(`${field} is stored without its class ${name}: keep it as plain data`);
-  const { value: context, marks } = serialize(
-    state,
-    'state',
-    {
-      referenceIn: () => undefined,
-      losesClass,
-      refusesGetters: true,
-      remedy: 'keep a name or plain data there',
-    },
+  const { version, errors } = code;
+  const { value: context, marks } = codecFor(modeOfActor(code), 'state').write(state, 'state', {
     errors,
-  );
+    losesClass,
+  });
   if (isDeeperThan(STATE_DEPTH_MAX, context))
     throw invalidField('state', `is nested more than ${STATE_DEPTH_MAX} levels deep`);
   return { version, snapshot: { value: {}, context, ...(marks && { marks }) }, timers: [] };
@@ -98,8 +98,9 @@ function isDeeperThan(levels: number, json: unknown): boolean {
 }
 
 /** Returns a new object each time, which a method may change. */
-export function stateIn({ errors }: ActorCode, { snapshot: { context, marks } }: StoredActorState): object {
-  return deserialize({ value: context, ...(marks && { marks }) }, 'state', withoutActors(errors)) as object;
+export function stateIn(code: ActorCode, { snapshot: { context, marks } }: StoredActorState): object {
+  const stored = { value: context, ...(marks && { marks }) };
+  return codecFor(modeOfActor(code), 'state').read(stored, 'state', { errors: code.errors }) as object;
 }
 
 /** The state that this code works with: the initial one if there is none, and a migrated one if a lower version has stored it. */
@@ -140,17 +141,14 @@ export interface SentCall {
 }
 
 /** The fields that carry this call to the actor. Throws `INVALID` or `TOO_LARGE`. */
-export function callFields(
-  code: ActorCode,
-  message: object,
-): { readonly message: unknown; readonly eventMarks?: string; readonly values?: 'exact' } {
-  if (isExact(code)) return exactMessage(message);
-  return { ...given({ eventMarks: marksOf(message, 'message') }), message: asSent(message, 'message') };
+export function callFields(code: ActorCode, message: object): MessageFields {
+  const mode = modeOfActor(code);
+  return messageFields(mode, codecFor(mode, 'message').write(message, 'message'));
 }
 
 /** A method's result or event as it is sent. Throws `INVALID` or `TOO_LARGE`. */
-export function sentResult(code: ActorCode, result: unknown, field = 'result'): unknown {
-  return isExact(code) ? sentExactly(result, field) : asSent(result, field);
+export function sentResult(code: ActorCode, result: unknown, field: 'result' | 'event' = 'result'): unknown {
+  return sendable(codecFor(modeOfActor(code), field === 'event' ? 'event' : 'answer').write(result, field));
 }
 
 /** The method that this message calls, bound to its validated argument and caller. Throws `INVALID`. */
@@ -159,10 +157,9 @@ export async function boundMethod(
   { data: json, marks, exactMarks, as }: SentCall,
 ): Promise<(context: MethodContext) => unknown> {
   const { errors } = code;
-  const message =
-    exactMarks === undefined
-      ? withMarks({ json, marks, field: 'message' }, errors)
-      : unpacked({ json, marks: exactMarks }, 'message', { errors });
+  // The sender's mode has chosen how the marks travel.
+  const codec = codecFor(exactMarks === undefined ? 'actor' : 'exact', 'message');
+  const message = codec.read({ json, marks: exactMarks ?? marks }, 'message', { errors });
   const { type, argument, ...others } = isRecord(message) ? message : {};
   const method = methodNamed(code, type);
   const [stray] = Object.keys(others);

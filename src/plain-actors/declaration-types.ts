@@ -1,8 +1,8 @@
 /** The public types of an actor that is declared apart from its methods. */
 import type { TaskHandler } from '../sdk/tasks/task-type.ts';
 import type { StandardSchema } from '../values/standard-schema.ts';
-import type { ValuesOption } from '../values/typed-values.ts';
 import type { ActorDefinition, ActorMethods, ActorType, AnyCaller, ExactMethods } from './types.ts';
+import type { ValuesOption } from '../values/codec.ts';
 
 export interface MethodDeclaration {
   /** Schema of the argument. Callers pass its input, and the method gets its output. Default: any value, typed `unknown`. */

@@ -3,7 +3,6 @@ import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { schemaCheck } from '../sdk/steps/library.ts';
 import { received } from '../values/standard-schema.ts';
-import type { ValuesOption } from '../values/typed-values.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import type {
   ActorDeclaration,
@@ -16,6 +15,7 @@ import type {
 } from './declaration-types.ts';
 import { defineActor } from './define.ts';
 import type { ActorType, AnyCaller, HeardEvent } from './types.ts';
+import type { ValuesOption } from '../values/codec.ts';
 
 // The built package loads this file when a program first needs either function.
 export { defineActor };

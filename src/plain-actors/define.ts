@@ -5,14 +5,12 @@ import { given, isRecord } from '../domain/base/fields.ts';
 import { NAME_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import { checkInstances } from '../sdk/fleet/check-instances.ts';
-import { marksOf } from '../values/sent-values.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
 import { callback, positiveNumber } from '../sdk/options/option-values.ts';
 import { checkStepDefaults, replayChecks, schemaCheck } from '../sdk/steps/library.ts';
 import { withActorCode } from '../sdk/tasks/handler-version.ts';
 import type { Handler, TaskContext } from '../sdk/tasks/handler.ts';
-import { markingKey, type Marking } from '../values/marking.ts';
 import { actorKey, type NamedTaskHandle } from '../sdk/tasks/named.ts';
 import { intervalCheck } from '../sdk/tasks/reminders.ts';
 import { defineTask } from '../sdk/tasks/task-type.ts';
@@ -30,11 +28,11 @@ import type {
   HeardEvent,
 } from './types.ts';
 import { actorDefaults } from '../wire/messages/calls.ts';
-import { valuesCheck, type ValuesOption } from '../values/typed-values.ts';
 import { classesCheck, classesIn } from '../values/errors/error-class.ts';
+import { codecFor, markingKey, valuesCheck, type Marking, type ValuesOption } from '../values/codec.ts';
 
 const marking: Marking = {
-  eventMarks: (message) => marksOf(message, 'message'),
+  eventMarks: (message) => codecFor('actor', 'message').marksOf(message, 'message'),
   checkPayload: (json) => Promise.resolve(json),
 };
 

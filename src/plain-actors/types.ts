@@ -10,7 +10,7 @@ import type { StandardSchema } from '../values/standard-schema.ts';
 import type { TaskHandler, TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt, SendOptions, TaskRequestOptions } from '../sdk/tasks/task.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
-import type { ValuesOption } from '../values/typed-values.ts';
+import type { ValuesOption } from '../values/codec.ts';
 
 /** The functions of a method that have records. `receive` is not among them, since an actor's messages are its calls. */
 export const stepFunctions = [

@@ -9,6 +9,7 @@ import {
   storedStateOf,
   type ActorCode,
   type SentCall,
+  modeOfActor,
 } from '../plain-actors/code.ts';
 import type { ActorHandler } from '../plain-actors/declaration-types.ts';
 import { FORMAT_LATEST } from '../domain/base/format-table.ts';
@@ -25,8 +26,7 @@ import { define, derivedUuid, fakeStepScopes } from '../sdk/steps/library.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { contextIn, fakeContext, type FakeContextOptions } from './fakes.ts';
 import { remindersFor, type OwnReminder, type ReminderChanges } from '../plain-actors/reminder-changes.ts';
-import { arriving } from '../values/typed-values.ts';
-import { unpacked } from '../values/exact.ts';
+import { arriving, codecFor } from '../values/codec.ts';
 
 type FakeCall = ReturnType<typeof callFields> & Pick<SentCall, 'as'>;
 
@@ -108,7 +108,7 @@ export function fakeActor<State, Methods, Event = unknown>(
       const id = eventIdOf({ series: 1, count: (count += 1) });
       for (const { listener } of [...listeners]) listener(eventIn(code, text) as Event, id);
     }
-    return unpacked(arriving(result), 'result');
+    return codecFor(modeOfActor(code), 'answer').read(arriving(result), 'result');
   };
   const enqueue = (call: FakeCall): Promise<unknown> => {
     const result = queue.then(() => take(call));

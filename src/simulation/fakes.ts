@@ -6,7 +6,6 @@ import type { AttemptContext, Tagging } from '../runtime/agent/attempts/handler-
 import { withoutDeferral } from '../runtime/agent/attempts/retry-later.ts';
 import type { AssignedTask } from '../runtime/agent/attempts/running-task.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
-import { asSent } from '../values/standard-schema.ts';
 import { Continuation } from '../sdk/steps/continuation.ts';
 import type {
   WorkflowFunctions,
@@ -20,8 +19,6 @@ import type {
 import type { TaskHandle } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { checkTags } from '../domain/tags/tags.ts';
-import { isExact, receivedExactly } from '../values/typed-values.ts';
-import { packed, packedAsJson, packedResult, unpacked, type PackedValue } from '../values/exact.ts';
 import {
   definitionKey,
   derivedUuid,
@@ -30,6 +27,7 @@ import {
   type Definition,
   checkedStepOptions,
 } from '../sdk/steps/library.ts';
+import { codecFor, isExact } from '../values/codec.ts';
 
 const ID = '00000000000000000000000000';
 
@@ -110,8 +108,8 @@ export function contextIn(
       if (options?.atMostOnce !== undefined || options?.signal !== undefined) checkedStepOptions(options);
       const isSaved = Object.hasOwn(saved, name);
       const result = isSaved ? saved[name] : await run(name, fn, options);
-      const stored = isExact(definition) ? packedResult(result, name) : resultAsJson(result, name);
-      return receivedExactly(options?.schema ?? null, stored, name);
+      const codec = codecFor(definition, 'stepResult');
+      return codec.receive(options?.schema ?? null, codec.write(result, name), name);
     },
     sleep: nothing,
     call: needed('call'),
@@ -164,14 +162,6 @@ export function contextIn(
   return context as unknown as TaskContext;
 }
 
-function resultAsJson(result: unknown, name: string): PackedValue {
-  try {
-    return { json: asSent(result, name) };
-  } catch {
-    return packedAsJson(result, name);
-  }
-}
-
 /** The requests that a handler with exact values has accepted. */
 const exactRequests = new WeakSet<object>();
 
@@ -189,8 +179,10 @@ export function fakeRequest<Message>(message: Message): FakeRequest<Message> {
       answer ??= make();
       resolve();
     });
-  const arrived = (value: unknown): unknown =>
-    exactRequests.has(request) ? unpacked(packed(value, 'answer'), 'answer') : asSent(value, 'answer');
+  const arrived = (value: unknown): unknown => {
+    const codec = codecFor(exactRequests.has(request) ? 'exact' : 'json', 'answer');
+    return codec.read(codec.write(value, 'answer'), 'answer');
+  };
   const request: FakeRequest<Message> = {
     message,
     reply: (value) => give(() => ({ value: arrived(value) })),

@@ -3,27 +3,13 @@ import { isRecord } from '../domain/base/fields.ts';
 import { lostClassOf, restored } from './errors/stored-error.ts';
 import type { ErrorClass } from './errors/error-class.ts';
 import { isAddress } from './addresses.ts';
-import { placeholderFor } from './placeholders.ts';
+import { placeholderFor, flattened, withoutMembers } from './placeholders.ts';
 import type { Mark, Path, Serialized } from './marks.ts';
 import { unsupported } from './unsupported.ts';
-import { binaryClasses, RESPONSE, flattened, HEADERS, put } from './serialize.ts';
-
-export interface Deserializer {
-  /** `key` is undefined for a reference that has no mark. */
-  referenceTo(json: unknown, key: string | undefined): unknown;
-  /** Gives an address the methods of a reference. */
-  revived(address: object): object;
-  readonly errors: readonly ErrorClass[];
-  /** Called when the machine uses what was not stored. Default: the error is only thrown. */
-  refuse?(error: Error): never;
-  /** What has returned the value, for advice. Default `actor`. */
-  readonly producer?: 'step';
-}
-
-/** For values outside a tree of actors, in which references stay JSON. */
-export function withoutActors(errors: readonly ErrorClass[]): Deserializer {
-  return { referenceTo: (json) => json, revived: (address) => address, errors };
-}
+import type { ReadSite } from './contract.ts';
+import type { KindReader } from './kind.ts';
+import { kindOfMark, type KindName } from './kinds.ts';
+import { put } from '../lib/reserved-keys.ts';
 
 /** The marks at one place and below it. */
 interface MarkNode {
@@ -32,13 +18,14 @@ interface MarkNode {
   made?: { readonly value: unknown };
 }
 
-/** Returns a new value each time, which the machine may mutate. */
+/** Returns a new value each time, which the user's code may change. `producer` is what has returned it, for advice. */
 export function deserialize(
   { value, marks }: Serialized,
   field: string,
-  deserializer: Deserializer,
+  site: ReadSite,
+  producer: Marked['producer'] = 'actor',
 ): unknown {
-  if (marks === undefined) return copyOf(value, deserializer);
+  if (marks === undefined) return copyOf(value, site);
   const root: MarkNode = { below: new Map() };
   const nodeAt = (path: Path): MarkNode =>
     path.reduce((node: MarkNode, step) => {
@@ -54,7 +41,7 @@ export function deserialize(
   }
   const jsonAt = (path: Path): unknown => path.reduce((json, step) => Reflect.get(Object(json), step), value);
   const make = (json: unknown, node: MarkNode | undefined): unknown => {
-    if (node === undefined) return copyOf(json, deserializer);
+    if (node === undefined) return copyOf(json, site);
     const [path = [], kind, data] = node.mark ?? [];
     const contents = (): unknown => {
       if (Array.isArray(json)) return json.map((each, i) => make(each, node.below.get(String(i))));
@@ -67,37 +54,53 @@ export function deserialize(
     if (kind === 'same') return make(jsonAt(data as Path), nodeAt(data as Path));
     const where = (): string => [field, ...path].join('.');
     node.made ??= {
-      value: kind === undefined ? contents() : makers[kind]({ json, data, contents, where, deserializer }),
+      value: kind === undefined ? contents() : revived(kind, { json, data, contents, where, site, producer }),
     };
     return node.made.value;
   };
   return make(value, root);
 }
 
-function copyOf(json: unknown, deserializer: Deserializer): unknown {
+function copyOf(json: unknown, site: ReadSite): unknown {
   if (typeof json !== 'object' || json === null) return json;
-  if (Array.isArray(json)) return json.map((each) => copyOf(each, deserializer));
+  if (Array.isArray(json)) return json.map((each) => copyOf(each, site));
   const fields = json as Readonly<Record<string, unknown>>;
   if (fields['xstate$$type'] === 1 && typeof fields['id'] === 'string')
-    return deserializer.referenceTo(json, undefined);
+    return site.referenceTo?.(json, undefined) ?? json;
   const copy = {};
-  for (const key of Object.keys(fields)) put(copy, key, copyOf(fields[key], deserializer));
-  return isAddress(copy) && !('send' in copy) && !('getSnapshot' in copy) ? deserializer.revived(copy) : copy;
+  for (const key of Object.keys(fields)) put(copy, key, copyOf(fields[key], site));
+  return isAddress(copy) && !('send' in copy) && !('getSnapshot' in copy)
+    ? (site.revived?.(copy) ?? copy)
+    : copy;
 }
 
-interface Marked {
-  readonly json: unknown;
-  readonly data: unknown;
-  /** The list or object that `json` is, with its items deserialized. */
-  readonly contents: () => unknown;
+interface Marked extends Pick<KindReader, 'json' | 'data' | 'contents'> {
   readonly where: () => string;
-  readonly deserializer: Deserializer;
+  readonly site: ReadSite;
+  readonly producer: 'step' | 'actor';
 }
 
-const makers: Readonly<Record<Exclude<Mark[1], 'same'>, (marked: Marked) => unknown>> = {
+/** Throws for an unknown mark. */
+function revived(name: string, marked: Marked): unknown {
+  const { json, data, contents, site } = marked;
+  const kind = kindOfMark(name, data);
+  if (kind === undefined) return makers[name as keyof typeof makers](marked);
+  return kind.revive({
+    json,
+    data,
+    contents,
+    apart: (stored) => deserialize(stored as Serialized, '', site),
+    refusal: (className) => refusal(marked, className, useInside(marked)),
+  });
+}
+
+/** For the marks that have no row in the table of kinds. */
+const makers: Readonly<
+  Record<Exclude<Mark[1], KindName | 'same'> | 'undefined', (marked: Marked) => unknown>
+> = {
   undefined: (marked) => {
-    if (typeof marked.data !== 'string') return undefined;
-    return placeholderFor({ name: marked.data }, refusal(marked, marked.data, useInside(marked)));
+    const name = marked.data as string;
+    return placeholderFor({ name }, refusal(marked, name, useInside(marked)));
   },
   primitive: (marked) => {
     const [name, text, type, value] = marked.data as [string, string, string, string];
@@ -105,53 +108,25 @@ const makers: Readonly<Record<Exclude<Mark[1], 'same'>, (marked: Marked) => unkn
     const remedy = `build the ${name} again from its toJSON() where it is used`;
     return placeholderFor({ name, json: marked.json, text, primitive }, refusal(marked, name, remedy));
   },
-  number: ({ data }) => Number(data),
-  string: ({ data }) => String(data),
-  bigint: ({ json }) => BigInt(json as string | number),
-  Date: ({ json }) => new Date((json as string | null) ?? NaN),
-  RegExp: ({ json }) => new RegExp(...(json as [string, string])),
-  URL: ({ json }) => new URL(json as string),
-  Buffer: ({ json }) => Buffer.from(json as number[]),
-  Uint8Array: ({ json }) => Uint8Array.from(json as number[]),
-  binary: ({ data, contents }) => binaryClasses[data as string]?.(contents() as never[]),
-  Set: ({ contents }) => new Set(contents() as unknown[]),
-  Map: ({ data, contents, deserializer }) => {
-    const held = contents() as [unknown, unknown][] | Record<string, unknown>;
-    if (Array.isArray(held)) return new Map(held);
-    const keys =
-      data === undefined
-        ? Object.keys(held)
-        : (deserialize(data as Serialized, '', deserializer) as unknown[]);
-    return new Map(keys.map((key) => [key, held[String(key)]]));
-  },
-  Error: ({ data, deserializer }) => restored(data, deserializer.errors),
-  actor: ({ json, data, deserializer }) => deserializer.referenceTo(json, data as string),
+  Error: ({ data, site }) => restored(data, site.errors),
+  actor: ({ json, data, site }) => site.referenceTo?.(json, data as string) ?? json,
   instance: (marked) => {
     const object = marked.contents() as Record<string, string>;
     const [name = '', ...members] = marked.data as string[];
-    if (name === HEADERS) return new Headers(object);
     flattened.set(object, marked.data as string[]);
-    if (name === RESPONSE)
-      return asResponse(withoutMembers(object, members, refusal(marked, 'Response', useInside(marked))));
     const remedy = `keep plain data there, and build the ${name} where it is used`;
     return withoutMembers(object, members, refusal(marked, name, remedy));
   },
 };
 
-/** For `instanceof`. The class's own way to print it would read the body. */
-function asResponse(fields: object): unknown {
-  Object.defineProperty(fields, Symbol.for('nodejs.util.inspect.custom'), { value: undefined });
-  return Object.setPrototypeOf(fields, Response.prototype);
+function useInside({ producer }: Marked): string {
+  return `use it inside the ${producer}, and return plain data`;
 }
 
-function useInside({ deserializer: { producer } }: Marked): string {
-  return `use it inside the ${producer ?? 'actor'}, and return plain data`;
-}
-
-function refusal({ where, deserializer }: Marked, name: string, remedy: string): (member: string) => never {
+function refusal({ where, site }: Marked, name: string, remedy: string): (member: string) => never {
   return (member) => {
     const error = unsupported(`${where()} was a ${name}, and ${member} is not stored with it: ${remedy}`);
-    deserializer.refuse?.(error);
+    site.refuse?.(error);
     throw error;
   };
 }
@@ -163,17 +138,5 @@ export function lostClassAt(
 ): string | null {
   if (kind === 'Error') return needsListing === true ? lostClassOf(data, errors) : null;
   const [name = null] = kind === 'instance' || kind === 'primitive' ? (data as string[]) : [];
-  return name === HEADERS || name === RESPONSE ? null : name;
-}
-
-/** Makes reading these members call `refuse`. They are not enumerable, so copying the object does not read them. */
-export function withoutMembers<T extends object>(
-  object: T,
-  members: readonly string[],
-  refuse: (member: string) => never,
-): T {
-  for (const member of members)
-    if (!Object.hasOwn(object, member))
-      Object.defineProperty(object, member, { get: () => refuse(member), configurable: true });
-  return object;
+  return kindOfMark(kind, data) === undefined ? name : null;
 }

@@ -5,59 +5,46 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { VALUE_BYTES_MAX } from '../domain/values/references.ts';
-import { hasLoneSurrogate } from '../lib/cut-text.ts';
 import { errorMessage } from '../lib/error-message.ts';
-import { hasSymbols, isPlainObject, VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
-import { deserialize, withoutActors, type Deserializer } from './deserialize.ts';
-import type { ErrorClass } from './errors/error-class.ts';
-import type { Mark, Serialized } from './marks.ts';
 import {
-  flattened,
-  HEADERS,
-  put,
-  RESPONSE,
-  serialize,
-  serializeResult,
-  type Serializer,
-} from './serialize.ts';
-
-export interface PackedValue {
-  readonly json: unknown;
-  /** Undefined for plain data. Empty for `undefined` itself, which most steps with an effect return. */
-  readonly marks?: string | undefined;
-}
+  hasSymbols,
+  isPlainObject,
+  VALUE_DEPTH_MAX,
+  plain,
+  isJsonPrimitive,
+} from '../wire/encoding/plain.ts';
+import { deserialize } from './deserialize.ts';
+import type { Mark, Serialized, PackedValue } from './marks.ts';
+import { serialize } from './serialize.ts';
+import { withAddresses } from './sent-values.ts';
+import { isError, restored, storedInResult, withoutClasses } from './errors/stored-error.ts';
+import { received, receivedOrJson, type StandardSchema } from './standard-schema.ts';
+import type { ReadSite, WriteSite } from './contract.ts';
+import type { UseRules } from './uses.ts';
+import { kindOfMark } from './kinds.ts';
+import { flattened } from './placeholders.ts';
+import { put } from '../lib/reserved-keys.ts';
 
 /** Longer marks are compressed. Those of a list of rows differ only in their indexes. */
 const PLAIN_MARKS_LENGTH_MAX = 256;
 /** The quick copy leaves a value with more parts to `serialize`, which bounds the work for objects that repeat. */
 const QUICK_VALUES_MAX = 1_000_000;
 
-const serializer: Serializer = {
-  // A machine sends a reference as an address, which needs no mark.
-  referenceIn: (value) => (isReference(value) ? { json: null } : undefined),
-  losesClass: () => undefined,
-  prefersJson: true,
-  isExact: true,
-  remedy: 'give a name or plain data',
-};
-
-function isReference(value: object): boolean {
-  return 'getSnapshot' in value && 'send' in value;
+/** Throws `INVALID` or `TOO_LARGE`. */
+export function packed(value: unknown, field: string, rules: UseRules, site: WriteSite): PackedValue {
+  return (
+    quickly(value) ??
+    (rules.omitsParts ? pack(serialize(value, field, rules, site), field) : strictly(value, field, rules, {}))
+  );
 }
 
-/** A copy of a payload, message, answer or result. Throws `INVALID` or `TOO_LARGE` if a part of it cannot be sent. */
-export function packed(value: unknown, field: string): PackedValue {
-  return quickly(value) ?? strictly(value, field, { ...serializer, referenceIn: () => undefined });
+export function packedMarks(value: unknown, field: string, rules: UseRules): string | undefined {
+  return strictly(value, field, rules, withAddresses).marks;
 }
 
-/** The marks of `packed`, for a machine, which makes the JSON itself. */
-export function packedMarks(value: unknown, field: string): string | undefined {
-  return strictly(value, field, serializer).marks;
-}
-
-function strictly(value: unknown, field: string, how: Serializer): PackedValue {
+function strictly(value: unknown, field: string, rules: UseRules, site: WriteSite): PackedValue {
   try {
-    return pack(serialize(value, field, how, []), field);
+    return pack(serialize(value, field, rules, site), field);
   } catch (error) {
     // The user's getter or proxy may have thrown.
     throw error instanceof ConclaveError
@@ -66,38 +53,38 @@ function strictly(value: unknown, field: string, how: Serializer): PackedValue {
   }
 }
 
-/**
- * A copy of a step's result. Its effect has happened, so a part that cannot be stored is left out, and is refused where it is used. Throws
- * for a promise, which is a forgotten `await`. `onConverted` gets each object that comes back as what its `toJSON` returns.
- */
-export function packedResult(
+/** The result of a step in a type without exact values. What JSON can hold stays JSON. Throws `INVALID` or `TOO_LARGE`. */
+export function packedIfRefused(
   value: unknown,
   field: string,
-  onConverted?: (value: object) => void,
+  rules: UseRules,
+  site: WriteSite,
 ): PackedValue {
-  return quickly(value) ?? pack(partially(value, field, onConverted), field);
+  let hasErrors: true | undefined;
+  const convert = (part: object | bigint): unknown => {
+    if (typeof part === 'bigint' || !isError(part)) return site.onConverted?.(part);
+    if (site.restoresErrors?.() === false) return withoutClasses(storedInResult(part));
+    hasErrors = true;
+    return storedInResult(part);
+  };
+  try {
+    const json = plain(value ?? null, { field, bytesMax: VALUE_BYTES_MAX, convert });
+    return { json, hasErrors };
+  } catch (error) {
+    const isRefused = error instanceof ConclaveError && error.code === 'INVALID';
+    if (!isRefused || site.lacksExactValues === true) throw error;
+    const { value: json, marks = [] } = serialize(value, field, rules, {});
+    const partial = pack({ value: json, marks: marks.filter((mark) => isRefusedByJson(mark, json)) }, field);
+    site.onRefusedByJson?.();
+    return partial;
+  }
 }
 
-/** Like `packedResult` for a type without exact values, whose result JSON has refused. What JSON can hold stays JSON. */
-export function packedAsJson(value: unknown, field: string): PackedValue {
-  const { value: json, marks = [] } = partially(value, field);
-  return pack({ value: json, marks: marks.filter((mark) => isRefusedByJson(mark, json)) }, field);
-}
-
-function partially(value: unknown, field: string, onConverted?: (value: object) => void): Serialized {
-  const how = { ...serializer, referenceIn: () => undefined, refusesPromises: true, onConverted } as const;
-  return serializeResult(value, field, how, []);
-}
-
-function isRefusedByJson([path, kind, data]: Mark, whole: unknown): boolean {
-  const json = (): unknown => path.reduce((holder, step) => Reflect.get(Object(holder), step), whole);
-  if (kind === 'undefined') return data !== undefined;
-  if (kind === 'number') return data !== '-0';
-  if (kind === 'bigint') return typeof json() === 'string';
-  if (kind === 'Date') return json() === null;
-  if (kind === 'Map') return Array.isArray(json());
-  if (kind === 'instance') return [RESPONSE, HEADERS].includes((data as string[])[0] as string);
-  return kind === 'Error' || kind === 'same' || kind === 'string';
+function isRefusedByJson([path, name, data]: Mark, whole: unknown): boolean {
+  const kind = kindOfMark(name, data);
+  if (kind === undefined) return name !== 'instance' && name !== 'primitive';
+  const json = path.reduce((holder, step) => Reflect.get(Object(holder), step), whole);
+  return kind.isBeyondJson?.(json, data) === true;
 }
 
 function pack({ value: json, marks = [] }: Serialized, field: string): PackedValue {
@@ -109,32 +96,43 @@ function pack({ value: json, marks = [] }: Serialized, field: string): PackedVal
   return { json, marks: deflateRawSync(text).toString('base64') };
 }
 
-export interface Unpacking {
-  readonly errors?: readonly ErrorClass[] | undefined;
-  /** Is told before the use of a part that was not stored throws this error. */
-  readonly onRefused?: (error: Error) => void;
-}
-
 /** Returns a new value if there are marks, and otherwise the JSON itself. Throws `INVALID`. */
-export function unpacked({ json, marks }: PackedValue, field: string, how: Unpacking = {}): unknown {
+export function unpacked(
+  { json, marks, hasErrors }: PackedValue,
+  field: string,
+  site: ReadSite = {},
+): unknown {
+  if (hasErrors === true) return restored(json, site.errors);
   if (marks === undefined) return json;
   if (marks === '') return undefined;
-  const deserializer: Deserializer = {
-    ...withoutActors(how.errors ?? []),
-    producer: 'step',
-    refuse: (error) => {
-      how.onRefused?.(error);
-      throw error;
-    },
-  };
   try {
     const text = marks.startsWith('[')
       ? marks
       : inflateRawSync(Buffer.from(marks, 'base64'), { maxOutputLength: VALUE_BYTES_MAX }).toString();
-    return deserialize({ value: json, marks: JSON.parse(text) as Mark[] }, field, deserializer);
+    return deserialize({ value: json, marks: JSON.parse(text) as Mark[] }, field, site, 'step');
   } catch {
     throw invalidField(field, 'has marks that do not fit its JSON: send JSON without white space at its end');
   }
+}
+
+export function receivedExactly<Output>(
+  schema: StandardSchema<unknown, Output> | null,
+  sent: PackedValue,
+  field: string,
+  site?: ReadSite,
+): Promise<Output> {
+  return sent.marks === undefined
+    ? received(schema, unpacked(sent, field, site), field)
+    : receivedMarked(schema, sent, field, site);
+}
+
+async function receivedMarked<Output>(
+  schema: StandardSchema<unknown, Output> | null,
+  sent: PackedValue,
+  field: string,
+  site: ReadSite | undefined,
+): Promise<Output> {
+  return await receivedOrJson(schema, { exact: unpacked(sent, field, site), json: sent.json }, field);
 }
 
 /** Null unless the value is plain data or undefined. */
@@ -151,10 +149,8 @@ function quickly(value: unknown): PackedValue | null {
 
 /** Undefined if JSON would change any part. */
 function copyOfData(value: unknown, levels: number, budget: { left: number }): unknown {
-  if (value === null || typeof value === 'boolean') return value;
-  if (typeof value === 'string') return hasLoneSurrogate(value) ? undefined : value;
-  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0) ? value : undefined;
-  if (typeof value !== 'object' || levels === 0) return undefined;
+  if (isJsonPrimitive(value)) return value;
+  if (typeof value !== 'object' || value === null || levels === 0) return undefined;
   if (Array.isArray(value)) {
     if ((budget.left -= value.length) < 0) return undefined;
     const items: unknown[] = [];

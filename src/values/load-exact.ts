@@ -1,2 +1,2 @@
-/** The build replaces this file (`infra/lazy-modules.ts`), so that a client loads the codec only for a type with exact values. */
-export { packed, unpacked } from './exact.ts';
+/** The build replaces this file (`infra/lazy-modules.ts`), so that a client loads the code for marks only for a type that has them. */
+export { markedCodec } from './carriers.ts';

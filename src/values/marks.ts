@@ -1,13 +1,12 @@
 /** The stored form of a value. */
+import type { KindName } from './kinds.ts';
 
 export type Path = readonly (string | number)[];
 
 /** Says what the JSON at a path stands for. See `serialize.ts`. */
 export type Mark = readonly [
   path: Path,
-  kind:
-    | ('undefined' | 'number' | 'bigint' | 'string' | 'actor' | 'same' | 'instance' | 'primitive')
-    | ('Date' | 'Map' | 'Set' | 'Error' | 'RegExp' | 'URL' | 'Buffer' | 'Uint8Array' | 'binary'),
+  kind: KindName | 'actor' | 'same' | 'instance' | 'primitive' | 'Error',
   data?: unknown,
   /** Of an error: `instanceof` cannot give it its class. */
   needsListing?: true,
@@ -17,4 +16,13 @@ export type Mark = readonly [
 export interface Serialized {
   readonly value: unknown;
   readonly marks?: readonly Mark[];
+}
+
+/** A value as JSON, with its marks as one text. */
+export interface PackedValue {
+  readonly json: unknown;
+  /** Undefined for plain data. Empty for `undefined` itself, which most steps with an effect return. */
+  readonly marks?: string | undefined;
+  /** In the result of a step: the JSON has stored errors. */
+  readonly hasErrors?: true | undefined;
 }

@@ -64,3 +64,18 @@ function isProbe(key: string | symbol): boolean {
     ? key !== Symbol.iterator && key !== Symbol.asyncIterator
     : key === 'then' || key.includes('$$');
 }
+
+/** The objects that stand for instances of classes, each with its mark's data. */
+export const flattened = new WeakMap<object, readonly string[]>();
+
+/** Makes reading these members call `refuse`. They are not enumerable, so copying the object does not read them. */
+export function withoutMembers<T extends object>(
+  object: T,
+  members: readonly string[],
+  refuse: (member: string) => never,
+): T {
+  for (const member of members)
+    if (!Object.hasOwn(object, member))
+      Object.defineProperty(object, member, { get: () => refuse(member), configurable: true });
+  return object;
+}

@@ -8,9 +8,11 @@ import type { ErrorClass } from './errors/error-class.ts';
 import { asSent, received, type StandardSchema } from './standard-schema.ts';
 import { withoutStarts } from './addresses.ts';
 import type { Mark } from './marks.ts';
-import { serialize, type Serializer } from './serialize.ts';
-import { deserialize, withoutActors } from './deserialize.ts';
+import { serialize } from './serialize.ts';
+import { deserialize } from './deserialize.ts';
 import { ADDRESS_KEY } from '../wire/messages/send.ts';
+import type { WriteSite } from './contract.ts';
+import type { UseRules } from './uses.ts';
 
 export interface SentValue {
   readonly json: unknown;
@@ -19,16 +21,15 @@ export interface SentValue {
 }
 
 /** A reference travels as an address, which needs no mark. */
-const serializer: Serializer = {
+export const withAddresses: WriteSite = {
   referenceIn: (value) => ('getSnapshot' in value && 'send' in value ? { json: null } : undefined),
-  losesClass: () => undefined,
 };
 
 /** Undefined for plain data. Throws `INVALID` for a function, and leaves all else that cannot be sent to the code that sends the JSON. */
-export function marksOf(value: unknown, field: string): string | undefined {
+export function marksOf(value: unknown, field: string, rules: UseRules): string | undefined {
   let marks: readonly Mark[];
   try {
-    marks = serialize(value ?? null, field, serializer, []).marks ?? [];
+    marks = serialize(value ?? null, field, rules, withAddresses).marks ?? [];
   } catch {
     refuseFunctions(value, field);
     return undefined;
@@ -70,7 +71,7 @@ export function withMarks(
   if (marks === undefined) return json;
   try {
     const applied = marksIn(marks).filter(([, kind]) => (only ?? kind) === kind);
-    return deserialize({ value: withoutStarts(json), marks: applied }, field, withoutActors(errors));
+    return deserialize({ value: withoutStarts(json), marks: applied }, field, { errors });
   } catch {
     throw invalidField(
       field,

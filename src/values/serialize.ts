@@ -1,96 +1,52 @@
 /**
- * The codec of users' values. Each is stored as the JSON that readers outside get, with marks at the places where that JSON is not the
- * value: a `Date`, a `Map`, a reference to an actor, and so on. A value that is plain data has no marks.
+ * Writes a value as the JSON that readers outside get, with marks at the places where that JSON is not the
+ * value: a `Date`, a `Map`, a reference to an actor, and so on. Plain data has no marks. `kinds.ts` has the rules for each kind. This file
+ * has the walk through the value, and the marks for references, repeated objects, errors and the user's own classes.
  *
  * Agents and clients of release 0.4.0 fail at a kind of mark that they do not know. So an omitted value is an `undefined` with data,
  * `Headers` are an `instance`, and the mark `primitive` lies below its JSON, where they do not look.
  */
-import { fieldNameOf } from '../compat/values.ts';
 import { isRecord } from '../domain/base/fields.ts';
-import { reservedKeys } from '../lib/reserved-keys.ts';
+import { put } from '../lib/reserved-keys.ts';
 import { asSent } from './standard-schema.ts';
-import type { ErrorClass } from './errors/error-class.ts';
 import { isError, lostClassOf, storedError } from './errors/stored-error.ts';
-import { hasLoneSurrogate } from '../lib/cut-text.ts';
-import { hasSymbols, isPlainObject, VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
+import { hasSymbols, isPlainObject, VALUE_DEPTH_MAX, isJsonPrimitive } from '../wire/encoding/plain.ts';
 import type { Mark, Serialized, Path } from './marks.ts';
 import { unsupported } from './unsupported.ts';
-import { behind, convertibleOf, type Convertible, type OmittedValue } from './placeholders.ts';
-
-export interface Serializer {
-  /** The JSON of a reference to an actor, with what finds the actor again if the JSON does not. Undefined for any other object. */
-  referenceIn(
-    value: object,
-    field: () => string,
-  ): { readonly json: unknown; readonly key?: string } | undefined;
-  /** The value at `field` comes back without its class. */
-  losesClass(name: string, field: string): void;
-  /** An object that converts itself, such as a decimal, comes back as its JSON, and not as a placeholder. */
-  readonly prefersJson?: true;
-  /** A getter of a plain object is refused. Otherwise it comes back as a field with the value that it had. */
-  readonly refusesGetters?: true;
-  /** Also keeps every typed array, `ArrayBuffer` and `DataView`, and text with a lone surrogate. Only readers of ledger format 6 know those marks. */
-  readonly isExact?: true;
-  /** `serializeResult` does not leave out a promise, unless that is inside a part which is left out whole. */
-  readonly refusesPromises?: true;
-  /** Gets each object that comes back as the JSON that it converts itself to. */
-  readonly onConverted?: ((value: object) => void) | undefined;
-  /** What to do about a function or a symbol. Default: the advice for a machine. */
-  readonly remedy?: string;
-}
+import { behind, convertibleOf, type Convertible, type OmittedValue, flattened } from './placeholders.ts';
+import type { WriteSite } from './contract.ts';
+import type { UseRules } from './uses.ts';
+import type { ClassNames, KindGroup, KindWriter } from './kind.ts';
+import { kindOfValue, type NamedKind } from './kinds.ts';
+import { classNameOf, membersOf, tagOf } from './objects.ts';
 
 /** Throws `INVALID`, naming the place below `field`, for what cannot be stored. */
-export function serialize(
-  value: unknown,
-  field: string,
-  serializer: Serializer,
-  errors: readonly ErrorClass[],
-): Serialized {
-  return new Serialization(value, field, serializer, errors).result();
+export function serialize(value: unknown, field: string, rules: UseRules, site: WriteSite): Serialized {
+  try {
+    return new Serialization(value, field, rules, site).result();
+  } catch (error) {
+    if (rules.omitsParts !== true) throw error;
+    return new Serialization(value, field, rules, site).partialResult();
+  }
 }
 
-/**
- * For what an actor returns, throws or sends. Its effect has happened, and the machine may never read the value. So each part that
- * cannot be stored is left out, and is refused only where it is used.
- */
-export function serializeResult(
-  ...[value, field, serializer, errors]: Parameters<typeof serialize>
-): Serialized {
-  try {
-    return serialize(value, field, serializer, errors);
-  } catch {
-    return new Serialization(value, field, serializer, errors).partialResult();
-  }
+export function needsMark(value: object, { keeps = [] }: UseRules): boolean {
+  if (behind(value) !== undefined || flattened.has(value)) return true;
+  return !isPlainObject(value) && kindOfValue(value, namesOf(value), keeps) !== undefined;
 }
 
 /** HTTP and database clients keep their credentials in fields of these names, which are therefore stored whole or not at all. */
 const clientFields = /^(_.*|config|options|request|req|client|connection)$/;
-const responseFields = ['status', 'statusText', 'ok', 'url', 'redirected', 'type', 'headers'] as const;
-/** The names in the marks of these built-in classes. No class of the user's can have them. */
-export const RESPONSE = '[object Response]';
-export const HEADERS = '[object Headers]';
-/** By the data of a `binary` mark: makes the value from its elements or bytes. */
-export const binaryClasses: Readonly<Record<string, (items: never[]) => unknown>> = {
-  ...Object.fromEntries(
-    [
-      ...[Int8Array, Uint8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array],
-      ...[Float32Array, Float64Array, BigInt64Array, BigUint64Array],
-    ].map((each) => [each.name, (items: never[]): unknown => Reflect.construct(each, [items])]),
-  ),
-  ArrayBuffer: (bytes) => Uint8Array.from(bytes).buffer,
-  DataView: (bytes) => new DataView(Uint8Array.from(bytes).buffer),
-};
+const noNames: ClassNames = { name: '', tag: '' };
 const PRIMITIVE = 'valueOf';
 /** Bounds the work for a value that holds the same objects many times. */
 const VALUES_MAX = 8_000_000;
-/** The objects that stand for instances of classes, each with its mark's data. */
-export const flattened = new WeakMap<object, readonly string[]>();
-
-class Serialization {
+class Serialization implements KindWriter {
   readonly #value: unknown;
   readonly #field: string;
-  readonly #serializer: Serializer;
-  readonly #errors: readonly ErrorClass[];
+  readonly #rules: UseRules;
+  readonly #site: WriteSite;
+  readonly #groups: readonly KindGroup[];
   readonly #path: (string | number)[] = [];
   readonly #marks: Mark[] = [];
   /** For each object, where it was first seen. Paths share their beginnings, so that this costs little. */
@@ -104,11 +60,12 @@ class Serialization {
   #mayOmit = false;
   #hasPromise = false;
 
-  constructor(value: unknown, field: string, serializer: Serializer, errors: readonly ErrorClass[]) {
+  constructor(value: unknown, field: string, rules: UseRules, site: WriteSite) {
     this.#value = value;
     this.#field = field;
-    this.#serializer = serializer;
-    this.#errors = errors;
+    this.#rules = rules;
+    this.#site = site;
+    this.#groups = rules.keeps ?? [];
   }
 
   result(): Serialized {
@@ -136,8 +93,7 @@ class Serialization {
 
   #at(key: string | number, value: unknown): unknown {
     // Most values, for which the path is not needed.
-    if (value === null || typeof value === 'boolean' || (Number.isFinite(value) && value !== 0)) return value;
-    if (typeof value === 'string' && !hasLoneSurrogate(value)) return value;
+    if (isJsonPrimitive(value)) return value;
     this.#path.push(key);
     const json = this.#any(value);
     this.#path.pop();
@@ -145,33 +101,21 @@ class Serialization {
   }
 
   #any(value: unknown): unknown {
-    switch (typeof value) {
-      case 'boolean':
-        return value;
-      case 'string':
-        if (!hasLoneSurrogate(value)) return value;
-        // `slice` can cut an emoji in two. The JSON has the replacement character there, and the text of the marks an escape.
-        return this.#serializer.isExact
-          ? this.#mark(Buffer.from(value).toString(), 'string', value)
-          : asSent(value, this.#where());
-      case 'number':
-        if (Object.is(value, -0)) return this.#mark(0, 'number', '-0');
-        return Number.isFinite(value) ? value : this.#mark(null, 'number', String(value));
-      case 'bigint':
-        return this.#mark(Number.isSafeInteger(Number(value)) ? Number(value) : String(value), 'bigint');
-      case 'undefined':
-        return this.#mark(null, 'undefined');
-      case 'object':
-      case 'function':
-        if (value === null) return null;
-        return this.#mayOmit ? this.#objectOrOmitted(value) : this.#object(value);
-      default:
-        throw this.#notData(value);
-    }
+    if (isJsonPrimitive(value)) return value;
+    if (typeof value === 'object' || typeof value === 'function')
+      return this.#mayOmit ? this.#objectOrOmitted(value as object) : this.#object(value as object);
+    if (typeof value === 'symbol') throw this.#notData(value);
+    const kind = kindOfValue(value, noNames, this.#groups);
+    return kind === undefined ? this.json(value) : this.#ofKind(kind, value);
+  }
+
+  #ofKind(kind: NamedKind, value: unknown): unknown {
+    const [json, data] = kind.write(value, this);
+    return this.#mark(json, kind.asInstance === undefined ? kind.name : 'instance', data);
   }
 
   #notData(value: unknown): Error {
-    const { remedy = 'keep a name or plain data there, and the code in setup()' } = this.#serializer;
+    const { remedy = 'give a name or plain data' } = this.#rules;
     return unsupported(`${this.#where()} is a ${typeof value}, which cannot be stored: ${remedy}`);
   }
 
@@ -184,8 +128,7 @@ class Serialization {
       this.#repeating,
     ];
     this.#mayOmit = !clientFields.test(String(this.#path.at(-1))) && !('emit' in value && 'on' in value);
-    this.#hasPromise ||=
-      this.#mayOmit && this.#serializer.refusesPromises === true && tagOf(value) === 'Promise';
+    this.#hasPromise ||= this.#mayOmit && this.#rules.refusesPromises === true && tagOf(value) === 'Promise';
     try {
       return this.#object(value);
     } catch (error) {
@@ -217,7 +160,7 @@ class Serialization {
     if (original !== undefined) return this.#placeholder(original);
     if (typeof value === 'function') throw this.#notData(value);
     const isPlain = Array.isArray(value) || isPlainObject(value) || flattened.has(value);
-    const reference = isPlain ? undefined : this.#serializer.referenceIn(value, this.#where);
+    const reference = isPlain ? undefined : this.#site.referenceIn?.(value, this.#where);
     if (reference !== undefined)
       return reference.key === undefined
         ? reference.json
@@ -245,14 +188,14 @@ class Serialization {
   }
 
   #plain(value: object): unknown {
-    if (Array.isArray(value)) return this.#list(value);
+    if (Array.isArray(value)) return this.list(value);
     const lost = flattened.get(value);
-    if (lost !== undefined) return this.#mark(this.#fields(value), 'instance', lost);
-    if (this.#serializer.refusesGetters) this.#refuseGetters(value);
+    if (lost !== undefined) return this.#mark(this.fields(value), 'instance', lost);
+    if (this.#rules.refusesGetters) this.#refuseGetters(value);
     // Its own rules apply to an object that has `toJSON` or symbols.
     const isOdd =
       typeof (value as { toJSON?: unknown }).toJSON === 'function' || (!this.#mayOmit && hasSymbols(value));
-    return isOdd ? this.#converted(value, 'object with toJSON') : this.#fields(value);
+    return isOdd ? this.#converted(value, 'object with toJSON') : this.fields(value);
   }
 
   #refuseGetters(value: object): void {
@@ -263,14 +206,14 @@ class Serialization {
         );
   }
 
-  #list(items: readonly unknown[]): unknown[] {
+  list(items: readonly unknown[]): unknown[] {
     this.#spend(items.length);
     const json: unknown[] = [];
     for (let i = 0; i < items.length; i += 1) json.push(this.#at(i, items[i]));
     return json;
   }
 
-  #fields(value: object): object {
+  fields(value: object): object {
     const json = {};
     const keys = Object.keys(value);
     this.#spend(keys.length);
@@ -282,75 +225,37 @@ class Serialization {
     return json;
   }
 
+  entries(entries: readonly (readonly [string, unknown])[]): object {
+    this.#spend(entries.length);
+    const json = {};
+    for (const [key, value] of entries) put(json, key, this.#at(key, value));
+    return json;
+  }
+
+  json(value: unknown): unknown {
+    return asSent(value, this.#where());
+  }
+
+  apart(value: unknown): Serialized {
+    return new Serialization(value, this.#where(), this.#rules, this.#site).result();
+  }
+
   #special(value: object): unknown {
     if (isError(value)) return this.#error(value);
-    const name = classNameOf(value);
-    const tag = tagOf(value);
-    if (tag === 'Headers')
-      return this.#mark(
-        Object.fromEntries([...(value as Headers).keys()].map((key) => [key, (value as Headers).get(key)])),
-        'instance',
-        [HEADERS],
-      );
-    if (tag === 'Response') return this.#response(value as Response);
-    if (this.#serializer.isExact && Object.hasOwn(binaryClasses, tag) && !Buffer.isBuffer(value))
-      return this.#binary(value, tag);
-    if (name !== tag && !Buffer.isBuffer(value)) return this.#instance(value, name, tag);
-    switch (name) {
-      case 'Date':
-        return this.#mark((value as Date).toJSON(), 'Date');
-      case 'Set':
-        return this.#mark(this.#list([...(value as ReadonlySet<unknown>)]), 'Set');
-      case 'Map':
-        return this.#map(value as ReadonlyMap<unknown, unknown>);
-      case 'RegExp':
-      case 'URL':
-      case 'Buffer':
-      case 'Uint8Array':
-        return this.#mark(asSent(value, this.#where()), name);
-      default:
-        return this.#converted(value, name);
-    }
-  }
-
-  /** The elements of a typed array may be numbers that JSON lacks. */
-  #binary(value: object, tag: string): unknown {
-    const isBytes = tag === 'Uint8Array' || !('length' in value);
-    const json = isBytes ? asSent(value, this.#where()) : this.#list(value as readonly unknown[]);
-    return this.#mark(json, 'binary', tag);
-  }
-
-  /** Its body is a stream, and is not stored. */
-  #response(response: Response): unknown {
-    const fields = Object.fromEntries(responseFields.map((key) => [key, response[key]]));
-    const members = membersOf(response).filter((each) => !(each in fields));
-    return this.#mark(this.#fields(fields), 'instance', [RESPONSE, ...members]);
-  }
-
-  /** An object if the keys can be names of fields, and otherwise a list of pairs. */
-  #map(map: ReadonlyMap<unknown, unknown>): unknown {
-    const keys = [...map.keys()];
-    this.#spend(keys.length);
-    const names = keys.map(fieldNameOf);
-    if (names.includes(null) || new Set(names).size < names.length)
-      return this.#mark(this.#list([...map]), 'Map');
-    const json = {};
-    for (const [i, name] of (names as string[]).entries()) put(json, name, this.#at(name, map.get(keys[i])));
-    const isImplied = Object.keys(json).every((name, i) => name === keys[i]);
-    return this.#mark(
-      json,
-      'Map',
-      isImplied ? undefined : serialize(keys, this.#where(), this.#serializer, []),
-    );
+    const names = namesOf(value);
+    const kind = kindOfValue(value, names, this.#groups);
+    if (kind !== undefined) return this.#ofKind(kind, value);
+    const { name, tag } = names;
+    return name === tag ? this.#converted(value, name) : this.#instance(value, name, tag);
   }
 
   #error(error: Error): unknown {
     const stored = storedError(error);
-    const lost = isFoundByInstanceof(error) ? null : lostClassOf(stored, this.#errors);
-    if (lost !== null) this.#serializer.losesClass(lost, this.#where());
+    const lost = isFoundByInstanceof(error) ? null : lostClassOf(stored, this.#site.errors);
+    if (lost !== null) this.#site.losesClass?.(lost, this.#where());
     let json: unknown;
     try {
-      json = asSent(error, this.#where());
+      json = this.json(error);
     } catch {
       // Its cause is not data.
       json = [error.name, error.message, null];
@@ -363,17 +268,17 @@ class Serialization {
   /** Keeps the fields, and the names of the methods and getters, so that using one fails with advice. */
   #instance(value: object, name: string, tag: string): unknown {
     if (tag !== 'Object' || 'toJSON' in value) return this.#converted(value, name);
-    this.#serializer.losesClass(name, this.#where());
-    return this.#mark(this.#fields(value), 'instance', [name, ...membersOf(value)]);
+    this.#site.losesClass?.(name, this.#where());
+    return this.#mark(this.fields(value), 'instance', [name, ...membersOf(value)]);
   }
 
   #converted(value: object, name: string): unknown {
-    const json = asSent(value, this.#where());
-    this.#serializer.losesClass(name, this.#where());
-    this.#serializer.onConverted?.(value);
+    const json = this.json(value);
+    this.#site.losesClass?.(name, this.#where());
+    this.#site.onConverted?.(value);
     if (isRecord(json))
       return this.#mark(json, 'instance', [name, ...membersOf(value).filter((each) => !(each in json))]);
-    const convertible = this.#serializer.prefersJson ? undefined : convertibleOf(value, name, json);
+    const convertible = this.#rules.prefersJson ? undefined : convertibleOf(value, name, json);
     return convertible === undefined ? json : this.#placeholder(convertible);
   }
 }
@@ -384,37 +289,12 @@ function pathOf(place: Place): Path {
   return place === null || place.outer === null ? [] : [...pathOf(place.outer), place.step];
 }
 
-/** It also fits a value from another realm. */
-function tagOf(value: object): string {
-  return Object.prototype.toString.call(value).slice('[object '.length, -1);
-}
-
-function classNameOf(value: object): string {
-  return (value.constructor as { readonly name?: string } | undefined)?.name ?? 'Object';
-}
-
 /** A restored error gets its class through a method of `Error`, which only a class that was declared with `extends` inherits. */
 function isFoundByInstanceof({ constructor }: Error): boolean {
   const inherits = Object.prototype.isPrototypeOf.call(Error, constructor) && Object.isExtensible(Error);
   return inherits || Object.hasOwn(constructor, Symbol.hasInstance);
 }
 
-/** The methods and getters that a copy of the fields lacks. */
-function membersOf(value: object): string[] {
-  const names = new Set<string>();
-  for (
-    let each: unknown = value;
-    each !== null && each !== Object.prototype;
-    each = Object.getPrototypeOf(each)
-  )
-    for (const name of Object.getOwnPropertyNames(each))
-      if (each !== value || typeof Reflect.get(value, name) === 'function') names.add(name);
-  // JavaScript itself looks these up.
-  return [...names].filter((name) => !['constructor', 'toJSON', 'then'].includes(name));
-}
-
-export function put(object: Record<string, unknown>, key: string, value: unknown): void {
-  if (!reservedKeys.has(key)) object[key] = value;
-  // Assigning to `__proto__` would change the prototype.
-  else Object.defineProperty(object, key, { value, enumerable: true, configurable: true, writable: true });
+function namesOf(value: object): ClassNames {
+  return { name: classNameOf(value), tag: tagOf(value) };
 }

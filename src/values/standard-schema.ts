@@ -3,7 +3,7 @@
  * interface is declared here from the specification to avoid a dependency.
  */
 import { invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/base/errors.ts';
-import { plain, VALUE_DEPTH_MAX, type PlainOptions } from '../wire/encoding/plain.ts';
+import { plain, VALUE_DEPTH_MAX, type PlainOptions, copyOfPlain } from '../wire/encoding/plain.ts';
 
 /** `Input` and `Output` differ only if the schema converts values or fills in defaults. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -64,4 +64,18 @@ export function asSent(
 function problemIn({ message, path = [] }: SchemaIssue, field: string): FieldProblem {
   const keys = path.map((each) => String(typeof each === 'object' ? each.key : each));
   return { field: [field, ...keys].join('.'), message: `does not match its schema: ${message}` };
+}
+
+/** The schema gets the exact value, and the JSON only if it refuses that. If it refuses both, the error is about the exact value. */
+export async function receivedOrJson<Output>(
+  schema: StandardSchema<unknown, Output> | null,
+  { exact, json }: Record<'exact' | 'json', unknown>,
+  field: string,
+): Promise<Output> {
+  try {
+    return await received(schema, exact, field);
+  } catch (refusal) {
+    // A schema that was written for JSON may also throw at another value, as `z.preprocess((text) => text.trim(), …)` does.
+    return await received(schema, copyOfPlain(json), field).catch(() => Promise.reject(refusal as Error));
+  }
 }

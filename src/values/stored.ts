@@ -1,4 +1,5 @@
 /** The type of a value after it has been stored. docs/reference/values.md lists the conversions. */
+import type { KeptWhole } from './kinds.ts';
 
 /** What `T` becomes in the ledger: a `Date` is a string, a `Set` a list, a `Map` an object, and `undefined` is null. An `Error` stays one. */
 export type Stored<T> = unknown extends T
@@ -64,8 +65,7 @@ export type Exact<T> = unknown extends T
       ? undefined
       : ExactObject<T>;
 
-type Kept = bigint | undefined | Date | RegExp | URL | ArrayBuffer | ArrayBufferView;
-type Data = string | number | boolean | null | Kept | readonly Data[] | { readonly [key: string]: Data };
+type Data = boolean | null | KeptWhole | readonly Data[] | { readonly [key: string]: Data };
 
 type ExactObject<T> =
   IsError<T> extends true

@@ -265,3 +265,17 @@ export const packageHomes: Readonly<Record<string, readonly string[]>> = {
   picocolors: ['src/cli/output/styled.ts'],
   execa: ['src/cli/'],
 };
+
+/** Folders of which the rest of src may import only these parts. */
+export const entryPoints: Readonly<Record<string, readonly string[]>> = {
+  // Only `codec.ts` writes and reads marks.
+  'src/values/': [
+    'codec.ts',
+    'errors/',
+    'addresses.ts',
+    'placeholders.ts',
+    'standard-schema.ts',
+    'stored.ts',
+    'unsupported.ts',
+  ],
+};

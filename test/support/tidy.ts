@@ -5,7 +5,7 @@
  * Imports are found with regular expressions, not with a compiler: the formatter's layout makes that safe here.
  */
 import { posix } from 'node:path';
-import { importTable, packageHomes } from './import-rules.ts';
+import { entryPoints, importTable, packageHomes } from './import-rules.ts';
 
 /** Path from the repository's root (`src/ports.ts`) → text. */
 export type Files = ReadonlyMap<string, string>;
@@ -46,6 +46,15 @@ export const rules = {
         `${from}: imports ${to}, but ${row} may import only ${allowed.join(', ') || 'nothing'}. ` +
           'Move the code to the level that may, or pass what it needs in as an argument or a port.',
       ];
+    }),
+
+  'a closed folder is used through its entry points': (files) =>
+    importsOf(files).flatMap(({ from, to }) => {
+      const folder = longestPrefix(to, Object.keys(entryPoints));
+      if (folder === undefined || from.startsWith(folder) || !isSource(from)) return [];
+      const entries = entryPoints[folder] ?? [];
+      if (entries.some((entry) => to.startsWith(folder + entry))) return [];
+      return [`${from}: imports ${to}, which is private to ${folder}. Use one of ${entries.join(', ')}.`];
     }),
 
   'a package has one home': (files) =>

@@ -4,12 +4,13 @@
  */
 import { isRecord } from '../../domain/base/fields.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import { behind } from '../../values/placeholders.ts';
-import { flattened, put } from '../../values/serialize.ts';
+import { flattened } from '../../values/placeholders.ts';
 import { isError } from '../../values/errors/copy.ts';
 import { isPlainObject } from '../../wire/encoding/plain.ts';
 import { contextOptions, valueAt, type SdkOptions, type ValuePath } from '../sdk.ts';
 import { loaded, stored, withMarks } from '../stored.ts';
+import { codecFor } from '../../values/codec.ts';
+import { put } from '../../lib/reserved-keys.ts';
 
 /** An index into the table. */
 export type Ref = number;
@@ -41,7 +42,6 @@ export interface Surroundings {
 
 /** A shorter text takes no more room than a reference to it. */
 const REFERRED_LENGTH_MIN = 40;
-const builtIn = [Date, Map, Set, URL, RegExp];
 /** Where the SDK puts what it was given. These may hold functions and connections, and a replay has its own. */
 const optionKeys = new Set([
   ...contextOptions,
@@ -127,16 +127,18 @@ export class TableWriter {
   }
 
   #contents(value: object, key: string): ValueRow {
-    if (behind(value) !== undefined || flattened.has(value)) return ['stored', stored(value, key)];
+    if (value instanceof Uint8Array && !Buffer.isBuffer(value))
+      return ['bytes', this.#any(Buffer.from(value).toString('base64'), key)];
+    // A response would come back without its body.
+    const isLiveResponse = value instanceof Response && !flattened.has(value);
+    if (!isLiveResponse && codecFor(null, 'toolResult').needsMark(value))
+      return ['stored', stored(value, key)];
     if (Array.isArray(value)) return this.#list(value);
     if (isError(value)) {
       for (const [operation, error] of this.#around.errors)
         if (error === value) return ['failure', operation];
       return this.#inSteps.get(value) ?? ['stored', stored(value, key)];
     }
-    if (Buffer.isBuffer(value) || builtIn.some((each) => value.constructor === each))
-      return ['stored', stored(value, key)];
-    if (value instanceof Uint8Array) return ['bytes', this.#any(Buffer.from(value).toString('base64'), key)];
     const own = Object.keys(value);
     const keys = [...own, ...(isPlainObject(value) ? [] : gettersOfDataClass(value, key))];
     return [this.#refOf(['keys', own.length, ...keys]), ...keys.map((each) => this.#member(value, each))];

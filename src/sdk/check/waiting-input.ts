@@ -12,7 +12,7 @@ import type { AnyHandler } from '../tasks/handler.ts';
 import { readPayload, type InputRules } from '../tasks/stored-input.ts';
 import { findingOf, type ReplayFinding } from './findings.ts';
 import type { CheckedInput } from './read-input.ts';
-import { marksFor, receivedExactly } from '../../values/typed-values.ts';
+import { codecFor } from '../../values/codec.ts';
 
 const TIMEOUT_MS = 60_000;
 
@@ -45,7 +45,7 @@ export class WaitingInput {
       for (const each of durable.messages) {
         if (rules.messages === null || each.kind !== 'sent' || each.isRequest === true) continue;
         const sent = { json: receivedValue(each.data), marks: marksAfter(each.data) ?? each.marks };
-        await receivedExactly(rules.messages, { ...sent, marks: marksFor(rules, sent) }, 'message');
+        await codecFor(rules, 'message').receive(rules.messages, sent, 'message');
       }
     });
   }

@@ -32,12 +32,11 @@ import type { FleetSession } from './session.ts';
 import { asSent } from './submit.ts';
 import { sendMessage, signalIn, taskHandle, checkedMessage } from './tasks.ts';
 import { flag } from '../options/option-values.ts';
-import { markedMessageFor } from '../../values/marking.ts';
 import { replyTo } from './request.ts';
 import { waitChecks } from '../requests/wait-limit.ts';
 import { answerSchemaFor } from '../tasks/answers.ts';
 import { reminderFieldsOf, reminderNames } from '../tasks/reminders.ts';
-import { marksFor, receivedExactly } from '../../values/typed-values.ts';
+import { codecFor, markedMessageFor } from '../../values/codec.ts';
 
 export function namedHandle(session: FleetSession, given: string | TaskType, name: string): unknown {
   const definition = isTaskType(given) ? given : null;
@@ -112,10 +111,9 @@ async function requestByName(
     () => sendByName(session, definition, addressed, sending, send),
     options,
   );
-  const sent = { json: reply.json, marks: marksFor(definition, reply) };
-  return schema === null && sent.marks === undefined
-    ? sent.json
-    : await session.wait(receivedExactly(schema, sent, 'answer'));
+  return schema === null && reply.marks === undefined
+    ? reply.json
+    : await session.wait(codecFor(definition, 'answer').receive(schema, reply, 'answer'));
 }
 
 /** Checks the options, and gives the message with them to `send`. */

@@ -6,7 +6,7 @@ import { waitChecks, withinLimit, type WaitForOptions } from '../requests/wait-l
 import { replyIn } from '../../values/errors/reply-in.ts';
 import type { TaskRequestOptions } from '../tasks/task.ts';
 import type { FleetSession } from './session.ts';
-import type { PackedValue } from '../../values/exact.ts';
+import type { PackedValue } from '../../values/codec.ts';
 
 export async function requestById(
   session: FleetSession,

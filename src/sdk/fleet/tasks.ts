@@ -32,10 +32,9 @@ import { plainAwait } from '../requests/awaiter.ts';
 import type { EndedView } from '../requests/outcome-poller.ts';
 import type { RetryPlan } from '../../domain/tasks/decide-retry.ts';
 import { present } from '../../lib/assert.ts';
-import { markedMessageFor } from '../../values/marking.ts';
 import { readFiltered } from './slow-reads.ts';
 import { reminderFieldsOf, reminderNames } from '../tasks/reminders.ts';
-import { arriving, isExact, receivedExactly } from '../../values/typed-values.ts';
+import { checkSent, isExact, markedMessageFor } from '../../values/codec.ts';
 
 export function taskHandle<Result>(
   session: FleetSession,
@@ -189,7 +188,6 @@ export async function sendToTask(
     session,
     {
       ...to,
-      message,
       ...markedMessageFor(type, message),
       ...reminderFieldsOf(options),
       idempotencyKey: options.idempotencyKey,
@@ -219,7 +217,7 @@ export async function checkedMessage(
   schema: StandardSchema,
 ): Promise<Outbound> {
   const message = asSent(outbound.message, 'message');
-  await session.wait(receivedExactly(schema, arriving(message), 'message'));
+  await session.wait(checkSent(schema, message, 'message'));
   return { ...outbound, message };
 }
 

@@ -25,7 +25,7 @@ import type { OperationName } from '../../wire/operations.ts';
 import type { PreviewView, TaskView } from '../../wire/views/views.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { marksAfter } from '../../wire/encoding/marked-text.ts';
-import { sendable } from '../../values/typed-values.ts';
+import { sendable } from '../../values/codec.ts';
 
 /** Maximum size of one request, which is in memory at once: the largest value, and 1 MiB for the rest. */
 const SUBMIT_BYTES_MAX = VALUE_BYTES_MAX + 1_048_576;

@@ -8,7 +8,7 @@ import { ConclaveError } from '../../domain/base/errors.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import { originKey, type PayloadOrigin } from '../../runtime/agent/attempts/payload-origin.ts';
 import { readPayload, type InputRules } from '../tasks/stored-input.ts';
-import type { PackedValue } from '../../values/exact.ts';
+import type { PackedValue } from '../../values/codec.ts';
 
 /** Whether a saved value is the record of a step or wait, and not a checkpoint or a note. */
 export function isRecordedWork({ kind }: { readonly kind?: string | undefined }): boolean {

@@ -27,11 +27,11 @@ import type { ReplayMode } from './journal/replay-rule.ts';
 import { modeOfType, type ModeFor } from './replay-modes.ts';
 import { typeWarnings } from './warnings/typed-handler.ts';
 import { formatFor } from '../../domain/base/format-table.ts';
-import { passPackedPayload } from '../../values/typed-values.ts';
 import type { StableValues } from './steps.ts';
 import { derivedUuid } from './uuid.ts';
 import { keyIdOf } from './key-scope.ts';
 import { takePayload } from './take-payload.ts';
+import { passPackedPayload } from '../../values/codec.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {

@@ -3,10 +3,8 @@ import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { formatFor } from '../../domain/base/format-table.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import type { PayloadOrigin } from '../../runtime/agent/attempts/payload-origin.ts';
-import { type StandardSchema, asSent } from '../../values/standard-schema.ts';
-import type { PackedValue } from '../../values/exact.ts';
-import { isExact, marksFor, receivedExactly } from '../../values/typed-values.ts';
-import { packed, unpacked } from '../../values/load-exact.ts';
+import type { StandardSchema } from '../../values/standard-schema.ts';
+import { type PackedValue, codecFor } from '../../values/codec.ts';
 
 /** The options of a type that decide whether it takes a stored payload or message. */
 export interface InputRules<Payload = unknown> {
@@ -25,7 +23,7 @@ export function readPayload<Payload>(
   fromVersion: PayloadOrigin['version'],
 ): Promise<Payload> {
   const receive = (value: PackedValue): Promise<Payload> =>
-    receivedExactly(rules.payload, { json: value.json, marks: marksFor(rules, value) }, 'payload');
+    codecFor(rules, 'payload').receive(rules.payload, value, 'payload');
   return rules.migrate === undefined ? receive(sent) : migrated(rules, sent, fromVersion).then(receive);
 }
 
@@ -42,9 +40,8 @@ async function migrated(
     );
   if (fromVersion !== null && fromVersion >= rules.version) return sent;
   try {
-    const stored = marksFor(rules, sent) === undefined ? sent.json : unpacked(sent, 'payload');
-    const payload = await rules.migrate?.(stored, fromVersion);
-    return isExact(rules) ? packed(payload, 'payload') : { json: asSent(payload, 'payload') };
+    const codec = codecFor(rules, 'payload');
+    return codec.write(await rules.migrate?.(codec.read(sent, 'payload'), fromVersion), 'payload');
   } catch (cause) {
     throw Object.assign(invalidField('payload', `cannot be migrated: ${errorMessage(cause)}`), { cause });
   }

@@ -26,23 +26,22 @@ import { asSent, isStandardSchema, type StandardSchema } from '../../values/stan
 import { taskType } from './task-type-key.ts';
 import type { TaskInput, TaskOptions, TaskOutcome } from './task.ts';
 import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
-import { checkSentPayload } from '../../values/marking.ts';
 import type { AnswerSchemas } from './answers.ts';
-import {
-  arriving,
-  isExact,
-  packedPayloadOf,
-  receivedExactly,
-  sentExactly,
-  valuesCheck,
-  type ValuesOption,
-} from '../../values/typed-values.ts';
 import { marksAfter } from '../../wire/encoding/marked-text.ts';
-import { packed } from '../../values/load-exact.ts';
-import type { PackedValue } from '../../values/exact.ts';
 import { classesCheck, classesIn, type ErrorClasses } from '../../values/errors/error-class.ts';
 import { checkStepDefaults } from '../options/step-defaults.ts';
 import type { StepDefaults } from '../steps/steps.ts';
+import {
+  arriving,
+  checkSentPayload,
+  codecFor,
+  isExact,
+  packedPayloadOf,
+  sendable,
+  valuesCheck,
+  type PackedValue,
+  type ValuesOption,
+} from '../../values/codec.ts';
 import type { InputRules } from './stored-input.ts';
 
 /** A method, so that a function may declare the type of the payloads that it expects. */
@@ -286,7 +285,7 @@ export function defineTask<
         }
         if (returned instanceof Continuation) {
           const successor = arriving(returned.payload);
-          const next = await receivedExactly(payload, successor, 'payload');
+          const next = await codecFor(definition, 'payload').receive(payload, successor, 'payload');
           if (payload !== null && successor.marks === undefined)
             warnings?.ofSuccessor(context, { current: taken.payload, given: returned.payload, next });
         } else if (result !== null) await checkResult(definition, returned);
@@ -340,13 +339,13 @@ function checkDefinition(type: string, options: object): void {
 
 async function checkResult(type: Pick<TaskType, 'result' | 'values'>, returned: unknown): Promise<void> {
   const sent = arrivingAs(type, returned);
-  if (sent !== null) await receivedExactly(type.result, sent, 'result');
+  if (sent !== null) await codecFor(type, 'answer').receive(type.result, sent, 'result');
 }
 
 /** Returns null if the result cannot be serialized. The code that reports the result raises that error. */
 function arrivingAs(type: object, returned: unknown): PackedValue | null {
   try {
-    return isExact(type) ? packed(returned, 'result') : { json: asSent(returned, 'result') };
+    return codecFor(type, 'answer').write(returned, 'result');
   } catch {
     return null;
   }
@@ -370,7 +369,8 @@ export function typeOf(task: TaskInput | undefined): TaskType | null {
 export function untyped(task: TaskInput): TaskInput {
   if (typeOf(task) === null) return task;
   const { [taskType]: type, ...sent } = task as TypedTask;
-  return isExact(type) ? Object.assign(sent, { payload: sentExactly(sent.payload, 'payload') }) : sent;
+  if (!isExact(type)) return sent;
+  return Object.assign(sent, { payload: sendable(codecFor(type, 'payload').write(sent.payload, 'payload')) });
 }
 
 /** The task as the `orStart` of a message. A task type's defaults may have the omitted fields, but there the address names the task, and the message has the version. */
@@ -440,11 +440,8 @@ export async function checkedOutcomeOf<Result>(
 ): Promise<TaskOutcome<Result>> {
   const outcome = outcomeOf(ended);
   if (outcome.status !== 'completed') return outcome;
-  const marks = isExact(type) ? marksAfter(ended.result) : undefined;
-  return {
-    ...outcome,
-    result: await receivedExactly(type.result, { json: outcome.result, marks }, 'result'),
-  };
+  const sent = { json: outcome.result, marks: marksAfter(ended.result) };
+  return { ...outcome, result: await codecFor(type, 'answer').receive(type.result, sent, 'result') };
 }
 
 /** Checks the option `cleanupMs`. */

@@ -13,6 +13,8 @@ import {
   type FieldPath,
   type MarkedKind,
 } from './marks.ts';
+import { kindOfValue, type NamedKind } from '../kinds.ts';
+import { tagOf } from '../objects.ts';
 
 /** What is kept of one thrown value: characters of plain fields, of all else, of one string and of a stack, and levels of fields. */
 const LENGTH_MAX = 32_768;
@@ -22,8 +24,6 @@ const STACK_LENGTH_MAX = 2_048;
 const DEPTH_MAX = 8;
 /** Of one error. Their marks must leave room for the others. */
 const UNDEFINED_FIELDS_MAX = 64;
-/** As base64, this is the longest string. */
-const BUFFER_BYTES_MAX = (TEXT_LENGTH_MAX / 4) * 3;
 /** Charged for each value, which bounds their number. */
 const VALUE_LENGTH = 8;
 
@@ -64,7 +64,8 @@ class Copy {
     if ((this.#room.left -= VALUE_LENGTH) < 0) return undefined;
     if (typeof value === 'string') return this.#text(value, TEXT_LENGTH_MAX);
     if (typeof value === 'boolean' || value === null || Number.isFinite(value)) return value;
-    if (typeof value === 'number' || typeof value === 'bigint') return this.#number(value, path);
+    if (typeof value === 'number' || typeof value === 'bigint')
+      return this.#ofKind(kindInError(value, ''), value, path);
     if (value === undefined || path.length > DEPTH_MAX || this.#holders.has(value)) return undefined;
     this.#holders.add(value);
     try {
@@ -84,9 +85,14 @@ class Copy {
     return wellFormed(kept);
   }
 
-  #number(value: number | bigint, path: FieldPath): unknown {
-    if (this.#isResult) return Number.isSafeInteger(Number(value)) ? Number(value) : undefined;
-    return this.#marked(typeof value === 'bigint' ? 'bigint' : 'number', path, this.of(String(value), path));
+  #ofKind(kind: NamedKind | undefined, value: unknown, path: FieldPath): unknown {
+    const json = kind?.inError?.write(value, this.#isResult);
+    // A number has already been charged for.
+    if (kind === undefined || json === undefined || typeof json === 'number') return json;
+    const copy = this.of(json, path);
+    return this.#isResult && kind.inError?.isAlwaysRevived !== true
+      ? copy
+      : this.#marked(kind.name, path, copy);
   }
 
   #object(value: object, path: FieldPath): unknown {
@@ -94,7 +100,7 @@ class Copy {
       return value
         .slice(0, Math.max(0, this.#room.left) / VALUE_LENGTH)
         .map((each, i) => this.of(each, [...path, i]) ?? null);
-    if (value instanceof Date) return this.#converted('Date', path, value.toISOString());
+    if (value instanceof Date) return this.#ofKind(kindInError(value, 'Date'), value, path);
     if (isError(value) || zodTraitsOf(value) !== null) return this.#error(value, path);
     const tag = tagOf(value);
     const isConfidential = path.some((key) => confidential.test(String(key)));
@@ -106,21 +112,15 @@ class Copy {
 
   #instance(value: object, path: FieldPath): unknown {
     const tag = tagOf(value);
-    const entries = value as Iterable<[string, unknown]>;
+    const kind = kindInError(value, tag);
+    if (kind !== undefined) return this.#ofKind(kind, value, path);
     if (tag === 'Response') return this.#marked(tag, path, this.#fields(value, fetchResponseFields, path));
-    if (tag === 'Headers') return this.#marked(tag, path, this.of(Object.fromEntries(entries), path));
     if (tag === 'AxiosHeaders') return this.#marked(tag, path, this.of({ ...value }, path));
-    if (tag === 'URL') return this.#converted(tag, path, (value as URL).href);
-    if (tag === 'Map' && this.#isResult) return this.of(Object.fromEntries(entries), path);
-    if (tag === 'Set' || tag === 'Map') return this.#converted(tag, path, [...entries]);
     // A getter may have made this promise just now, and nobody else would handle its rejection.
     if (value instanceof Promise) void Promise.prototype.then.call(value, null, () => undefined);
     // Of sockets, streams and other emitters, only an HTTP response has data.
     if ('emit' in value)
       return 'statusCode' in value ? this.#fields(value, nodeResponseFields, path) : undefined;
-    // A process's output, or a response's body. In a result, it would have to become a list of numbers.
-    if (Buffer.isBuffer(value) && value.length <= BUFFER_BYTES_MAX && !this.#isResult)
-      return this.#converted('Buffer', path, value.toString('base64'));
     if (ArrayBuffer.isView(value)) return undefined;
     if ('toJSON' in value) return this.#json(value as { toJSON(): unknown }, path);
     return tag === 'Object' ? this.#allFields(value, path) : undefined;
@@ -226,11 +226,6 @@ class Copy {
     }
   }
 
-  #converted(kind: MarkedKind, path: FieldPath, json: unknown): unknown {
-    const copy = this.of(json, path);
-    return this.#isResult ? copy : this.#marked(kind, path, copy);
-  }
-
   #marked(kind: MarkedKind, path: FieldPath, copy: unknown): unknown {
     if (copy !== undefined) this.#mark(kind, path);
     return copy;
@@ -242,6 +237,12 @@ class Copy {
     if (this.#extraRoom.left > -TEXT_LENGTH_MAX)
       this.marks.push([kind, ...path.map((key) => (typeof key === 'string' ? wellFormed(key) : key))]);
   }
+}
+
+/** Here a subclass counts as its built-in class. */
+function kindInError(value: unknown, tag: string): NamedKind | undefined {
+  const kind = kindOfValue(value, { name: tag, tag }, []);
+  return kind?.inError === undefined ? undefined : kind;
 }
 
 function classFieldsOf(error: object): object {
@@ -280,10 +281,6 @@ function primitiveOf(value: { valueOf(): unknown }): unknown {
   } catch {
     return null;
   }
-}
-
-function tagOf(value: object): string {
-  return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
 
 function wellFormed(text: string): string {

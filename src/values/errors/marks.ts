@@ -1,6 +1,7 @@
 /** What JSON cannot say about the fields of a stored error. A reader that ignores the marks still finds plain data in every field. */
 import { DoNotRetry } from './do-not-retry.ts';
 import { defineHidden } from './prototypes.ts';
+import { kinds, type KindName } from '../kinds.ts';
 
 /** The field of a stored error that lists the names of its classes, the most specific first. */
 export const CLASSES = '$classes';
@@ -10,7 +11,7 @@ export const KEYS = '$keys';
 export const MARKS = '$marks';
 
 export type FieldPath = readonly (string | number)[];
-export type MarkedKind = keyof typeof revivers;
+export type MarkedKind = KindName | keyof typeof revivers;
 /**
  * - `hidden`: the field is not enumerable.
  * - `symbol`: the field `Symbol.for(key)` is true, which is how libraries recognise their errors.
@@ -18,15 +19,8 @@ export type MarkedKind = keyof typeof revivers;
  */
 export type FieldMark = readonly [kind: MarkedKind | 'hidden' | 'symbol' | 'undefined', ...path: FieldPath];
 
+/** For the forms that only a stored error has. The others are in the table of kinds. */
 const revivers = {
-  Date: (text: string) => new Date(text),
-  Buffer: (text: string) => Buffer.from(text, 'base64'),
-  URL: (text: string) => new URL(text),
-  bigint: (text: string) => BigInt(text),
-  number: (text: string) => Number(text),
-  Set: (items: unknown[]) => new Set(items),
-  Map: (entries: [unknown, unknown][]) => new Map(entries),
-  Headers: (fields: Record<string, string>) => new Headers(fields),
   AxiosHeaders: withLookup,
   Response: responseWith,
   method: methodReturning,
@@ -94,8 +88,14 @@ function apply(root: object, [kind, ...inner]: FieldMark): void {
       configurable: true,
     });
   else if (kind === 'hidden') defineHidden(holder, key, stored);
-  else if (stored !== undefined && Object.hasOwn(revivers, kind))
-    Object.defineProperty(holder, key, { value: revivers[kind](stored as never) });
+  else if (stored !== undefined)
+    Object.defineProperty(holder, key, { value: revived(kind, stored as never) });
+}
+
+/** A kind of a later release stays plain data. */
+function revived(kind: MarkedKind, stored: never): unknown {
+  if (Object.hasOwn(revivers, kind)) return revivers[kind as keyof typeof revivers](stored);
+  return kinds.find(({ name }) => name === kind)?.inError?.revive(stored) ?? stored;
 }
 
 /** A path never leads into a prototype. */

@@ -265,3 +265,10 @@ function classOf(given: object): string {
   const { constructor } = given as Readonly<Record<string, unknown>>;
   return (typeof constructor === 'function' && constructor.name) || 'special object';
 }
+
+/** Whether this is a primitive that JSON keeps as it is. */
+export function isJsonPrimitive(value: unknown): boolean {
+  if (typeof value === 'string') return !hasLoneSurrogate(value);
+  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);
+  return value === null || typeof value === 'boolean';
+}

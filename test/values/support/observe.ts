@@ -1,8 +1,7 @@
 /** Describes what has arrived of a sample, and what the ledger has stored for it. */
 import { inspect, types } from 'node:util';
 import { inflateRawSync } from 'node:zlib';
-import { behind } from '../../../src/values/placeholders.ts';
-import { flattened } from '../../../src/values/serialize.ts';
+import { behind, flattened } from '../../../src/values/placeholders.ts';
 import { marksAfter, withoutMarks } from '../../../src/wire/encoding/marked-text.ts';
 
 const printed = (value) => inspect(value, { depth: null, showHidden: Array.isArray(value) });

@@ -4,7 +4,7 @@ import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
 import type { Assignment } from '../../../wire/messages/work.ts';
 import { receivedValue } from '../../../wire/encoding/json-text.ts';
 import { marksAfter } from '../../../wire/encoding/marked-text.ts';
-import { packedPayloadKey } from '../../../values/typed-values.ts';
+import { packedPayloadKey } from '../../../values/codec.ts';
 
 /**
  * The task that a handler receives. A task runs at least once, and two of its attempts can overlap. Deduplicate effects on `id`,

@@ -27,7 +27,7 @@ import type { AgentReport } from './reports.ts';
 import type { RunningAttempt } from '../attempts/running-attempt.ts';
 import type { GivenAnswer } from '../../../domain/answers/answers-model.ts';
 import { markedText, marksAfter } from '../../../wire/encoding/marked-text.ts';
-import { sentExactly } from '../../../values/typed-values.ts';
+import { codecFor, sendable } from '../../../values/codec.ts';
 
 /** `marks` go into the stored text of the value. */
 export type ValueToSave = NonNullable<Changes['values']>[number] & { marks?: string | undefined };
@@ -51,7 +51,8 @@ export function completionOf(
   limits: { readonly resultBytesMax: number; readonly largeBytesMax: number },
 ): AgentReport {
   const mayUpload = (formats.reachableFormat ?? FORMAT_UNKNOWN) >= formatFor.valueStream;
-  const value = durable?.isResultExact === true ? sentExactly(result, 'result') : result;
+  const value =
+    durable?.isResultExact === true ? sendable(codecFor('exact', 'answer').write(result, 'result')) : result;
   const sent = resultToSend(value, mayUpload ? limits.largeBytesMax : limits.resultBytesMax);
   const report = { kind: 'completed', id, attempt, result: sent } as const;
   return mayUpload && assignment.parent !== undefined && sent.length > SMALL_VALUE_BYTES_MAX

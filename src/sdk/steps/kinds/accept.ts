@@ -2,9 +2,7 @@
 import type { GivenAnswer } from '../../../domain/answers/answers-model.ts';
 import { invalidField } from '../../../domain/base/errors.ts';
 import { answerSchemaFor } from '../../tasks/answers.ts';
-import { VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
 import { readOnce } from './read-once.ts';
-import { asSent } from '../../../values/standard-schema.ts';
 import { rejection } from '../../../values/errors/stored-error.ts';
 import { failedEnd } from '../journal/ends.ts';
 import type { Journal } from '../journal/journal.ts';
@@ -12,7 +10,7 @@ import type { End } from '../journal/operation.ts';
 import type { AcceptedRequest, ReceiveOptions } from '../steps.ts';
 import { bytesOf } from './parts.ts';
 import { receive } from './waits.ts';
-import { arriving, receivedExactly, sentExactly } from '../../../values/typed-values.ts';
+import { checkSent, codecFor, sendable } from '../../../values/codec.ts';
 
 /** Leaves room for the suffixes in the names of its answers. */
 const NAME_LENGTH_MAX = 190;
@@ -38,11 +36,11 @@ function acceptedRequest(
     message,
     reply: (given) =>
       answer(journal, `${name} (reply)`, async () => {
-        const noteLoss = schema === null ? journal.noteLosses(`answer of ${name}`) : undefined;
-        const value = journal.isExact
-          ? sentExactly(given, 'answer')
-          : asSent(given, 'answer', VALUE_DEPTH_MAX, noteLoss);
-        if (schema !== null) await receivedExactly(schema, arriving(value), 'answer');
+        const onConverted = schema === null ? journal.noteLosses(`answer of ${name}`) : undefined;
+        const value = sendable(
+          codecFor(journal.definition, 'answer').write(given, 'answer', { onConverted }),
+        );
+        if (schema !== null) await checkSent(schema, value, 'answer');
         return number === undefined ? null : { number, value };
       }),
     reject: (error) =>

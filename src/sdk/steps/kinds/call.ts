@@ -32,8 +32,8 @@ import { createHash } from 'node:crypto';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { childErrorOf } from '../../../values/errors/child-error.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
-import { marksFor, receivedExactly } from '../../../values/typed-values.ts';
 import { EncodedValue } from '../../../wire/encoding/encoded-value.ts';
+import { codecFor, isExact } from '../../../values/codec.ts';
 
 type Child = NonNullable<Changes['children']>[number];
 
@@ -334,12 +334,12 @@ async function answerOf(
       continue;
     }
     const type = typeOf(tasks[i]);
-    const [schema, marks] = [type?.result ?? null, marksFor(type, outcome)];
+    const [schema, marks] = [type?.result ?? null, isExact(type) ? outcome.marks : undefined];
     const { id, status, result: json } = outcome;
     const result =
       schema === null && marks === undefined
         ? json
-        : await receivedExactly(schema, { json, marks }, isList ? `results.${i}` : 'result');
+        : await codecFor(type, 'answer').receive(schema, { json, marks }, isList ? `results.${i}` : 'result');
     answers.push(settled === true ? { id, status, result } : result);
   }
   return isList ? answers : answers[0];

@@ -6,7 +6,6 @@ import { checkNames } from '../../../wire/validation/unknown-name.ts';
 import { asSent } from '../../../values/standard-schema.ts';
 import { asStart, isTaskType, versionFieldsOf } from '../../tasks/task-type.ts';
 import type { TaskInput } from '../../tasks/task.ts';
-import { VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
 import { Continuation } from '../continuation.ts';
 import { failedEnd } from '../journal/ends.ts';
 import { causeField, checkPayload, messageOf } from './input.ts';
@@ -20,18 +19,11 @@ import type {
   SendStepOptions,
   TaskReference,
 } from '../steps.ts';
-import { eventMarksFor } from '../../../values/marking.ts';
 import { defaultStartOf } from '../../tasks/named.ts';
 import { reminderFieldsOf, reminderName, reminderNames } from '../../tasks/reminders.ts';
 import { readOnce } from './read-once.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
-import {
-  arriving,
-  exactMessage,
-  isExact,
-  receivedExactly,
-  sentExactly,
-} from '../../../values/typed-values.ts';
+import { checkSent, codecFor, messageFields, sendable } from '../../../values/codec.ts';
 
 type Outgoing = NonNullable<Changes['sends']>[number];
 
@@ -176,11 +168,9 @@ function effect(
 export function continueAsNew(journal: Journal, payload: unknown): Continuation {
   const problem = journal.recorder.require('continueAsNew');
   if (problem !== null) void journal.fail(problem);
-  const convert =
+  const onConverted =
     journal.definition.hasPayloadSchema === true ? undefined : journal.noteLosses('payload of continueAsNew');
-  const sent = journal.isExact
-    ? sentExactly(payload, 'payload')
-    : asSent(payload, 'payload', VALUE_DEPTH_MAX, convert);
+  const sent = sendable(codecFor(journal.definition, 'payload').write(payload, 'payload', { onConverted }));
   // The successor inherits the need for an agent that reads marks.
   if (journal.isExact && journal.attempt.isSubmittedExact !== true) journal.values.keepMarks();
   const continuation = new Continuation(sent);
@@ -239,10 +229,8 @@ export async function outgoingOf(to: Recipient, content: unknown): Promise<Outgo
   const definition = isTaskType(to.type) ? to.type : null;
   const { orStart: payload = defaultStartOf(definition), startOptions, once } = to;
   const type = definition?.type ?? (to.type as string);
-  const fields = isExact(definition)
-    ? exactMessage(content)
-    : { message: asSent(content, 'message'), ...eventMarksFor(definition, content) };
-  await receivedExactly(definition?.messages ?? null, arriving(fields.message), 'message');
+  const fields = messageFields(definition, codecFor(definition, 'message').write(content, 'message'));
+  await checkSent(definition?.messages ?? null, fields.message, 'message');
   const outgoing = { to: address, ...fields, ...versionFieldsOf(definition) };
   if (once === true && payload === undefined) throw invalidField('once', 'requires orStart');
   if (payload === undefined) return outgoing;

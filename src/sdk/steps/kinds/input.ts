@@ -8,10 +8,9 @@ import { validatorFor, type MessageValidator } from '../../../wire/validation/va
 import { asSent } from '../../../values/standard-schema.ts';
 import { isTaskType, typeOf, untyped } from '../../tasks/task-type.ts';
 import type { TaskInput } from '../../tasks/task.ts';
-import { checkSentPayload, markingKey } from '../../../values/marking.ts';
 import type { Journal } from '../journal/journal.ts';
-import { isExact } from '../../../values/typed-values.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
+import { checkSentPayload, isExact, markingKey } from '../../../values/codec.ts';
 
 const taskValidator = validatorFor(TaskSchema);
 

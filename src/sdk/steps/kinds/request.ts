@@ -22,8 +22,8 @@ import { readOnce } from './read-once.ts';
 import { bytesOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
 import { isTaskType } from '../../tasks/task-type.ts';
-import { marksFor, receivedExactly } from '../../../values/typed-values.ts';
 import { causeField } from './input.ts';
+import { codecFor } from '../../../values/codec.ts';
 
 /** The record of a request that has no answer yet. */
 interface Waiting {
@@ -76,7 +76,11 @@ export function request(
       return { sends: [{ ...outgoing, request: fields, ...causeField(journal.attempt, fields.key) }] };
     },
     resultOf: async (answer) =>
-      await receivedExactly(schema, { json: replyIn(answer), marks: marksFor(type, answer) }, 'answer'),
+      await codecFor(isTaskType(type) ? type : null, 'answer').receive(
+        schema,
+        { json: replyIn(answer), marks: answer.marks },
+        'answer',
+      ),
   });
 }
 
@@ -98,9 +102,13 @@ export function awaitOutcome(
     changesOf: (fields) => ({ awaits: { to: addressOf(task), ...fields } }),
     resultOf: async (answer) => {
       const { id, status, value } = answer;
-      const sent = { json: value, marks: marksFor(type, answer) };
+      const sent = { json: value, marks: answer.marks };
       if (status === 'completed')
-        return { id, status, result: await receivedExactly(schema, sent, 'result') };
+        return {
+          id,
+          status,
+          result: await codecFor(isTaskType(type) ? type : null, 'answer').receive(schema, sent, 'result'),
+        };
       if (status === 'failed') return { id, status, error: value };
       return status === 'cancelled' ? { id, status } : replyIn(answer);
     },

@@ -30,7 +30,8 @@ import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { warnOfUnstableDefaults } from '../warnings/schema-effects.ts';
 import { warningOfAbortedRepeat, warningOfEarlierTry } from '../warnings/hidden-effects.ts';
 import { warnOfSavedInnerSteps } from '../warnings/repeated-steps.ts';
-import { parsedResult, resultIn, storedResult, type StoredResult } from './step-result.ts';
+import { parsedResult, resultIn, storedResult } from './step-result.ts';
+import type { PackedValue } from '../../../values/codec.ts';
 
 interface Step extends StepOptions {
   /** The step's own classes, and then those of its type. */
@@ -286,7 +287,7 @@ async function succeeded(step: Step, current: StepTry, result: unknown, tries: n
     journal.attempt.warn(
       `step ${operation.name} has succeeded after its attempt was stopped (${journal.attempt.interruption.reason.message}); its effect stays, but its result is not saved`,
     );
-  let stored: StoredResult;
+  let stored: PackedValue;
   try {
     stored = storedResult(step, operation, result);
   } catch (error) {

@@ -19,8 +19,8 @@ import { duration } from '../../../lib/duration.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
 import { rejection } from '../../../values/errors/stored-error.ts';
 import { invalidField } from '../../../domain/base/errors.ts';
-import { receivedExactly } from '../../../values/typed-values.ts';
 import { markBytesOf } from '../../../wire/encoding/marked-text.ts';
+import { codecFor } from '../../../values/codec.ts';
 
 /** About 30 years. A longer sleep was most likely given a timestamp. */
 const TIMESTAMP_MS_MIN = 1e12;
@@ -144,7 +144,8 @@ export function receive(
     acceptance?.checkName();
     const ms = timeoutMs === undefined ? undefined : waitMs(timeoutMs, 'timeoutMs');
     const check: Check = (message, marks, number) => {
-      const checked = receivedExactly(schema ?? null, { json: message, marks }, 'message');
+      const codec = codecFor(journal.definition, 'message');
+      const checked = codec.receive(schema ?? null, { json: message, marks }, 'message');
       if (schema !== undefined && marks === undefined)
         checked.then(
           (output) => warnOfUnstableDefaults(schema, { input: message, output }, journal.attempt),

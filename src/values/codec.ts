@@ -1,0 +1,86 @@
+/**
+ * The entry point to the codec of users' values. A caller names the type that a value belongs to and what the value is used for.
+ * `uses.ts` says how it is then written, and `kinds.ts` what can be kept.
+ */
+import { VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
+import type { ListedCodec, PackedCodec } from './contract.ts';
+import { markedCodec } from './load-exact.ts';
+import { isExact, markingKey, modeOf, type MarkingType, type SentTask } from './modes.ts';
+import { asSent, received, type StandardSchema } from './standard-schema.ts';
+import { arriving, sendable } from './typed-values.ts';
+import { uses, type CodecMode, type ListedUse, type UseRules, type ValueUse } from './uses.ts';
+import type { PackedValue } from './marks.ts';
+
+export type { ReadSite, WriteSite } from './contract.ts';
+export type { Mark, PackedValue, Serialized } from './marks.ts';
+export { isExact, markingKey, valuesCheck, type Marking, type ValuesOption } from './modes.ts';
+export { arriving, packedPayloadKey, packedPayloadOf, passPackedPayload, sendable } from './typed-values.ts';
+
+/** A task type, anything else with its option `values`, or the name of a mode. Null or undefined if the type is not known. */
+type Owner = CodecMode | object | null | undefined;
+
+const jsonCodec: PackedCodec = {
+  write: (value, field, site) => ({ json: asSent(value, field, VALUE_DEPTH_MAX, site?.onConverted) }),
+  marksOf: () => undefined,
+  read: ({ json }) => json,
+  receive: (schema, { json }, field) => received(schema, json, field),
+};
+
+const codecs = new Map<UseRules, PackedCodec | ListedCodec>();
+
+export function codecFor(type: Owner, use: ListedUse): ListedCodec;
+export function codecFor(type: Owner, use: Exclude<ValueUse, ListedUse>): PackedCodec;
+export function codecFor(type: Owner, use: ValueUse): PackedCodec | ListedCodec {
+  const rules: UseRules = uses[use][modeOf(type)];
+  if (rules.carrier === 'none') return jsonCodec;
+  let codec = codecs.get(rules);
+  if (codec === undefined) codecs.set(rules, (codec = markedCodec(rules.carrier, rules)));
+  return codec;
+}
+
+export interface MessageFields {
+  readonly message: unknown;
+  readonly eventMarks?: string;
+  /** Tells the leader that the text has marks. It then gives the message only to an agent that reads them. */
+  readonly values?: 'exact';
+}
+
+/** The fields that carry a message which the codec of this type has written. */
+export function messageFields(type: Owner, sent: PackedValue): MessageFields {
+  if (sent.marks === undefined) return { message: sent.json };
+  return uses.message[modeOf(type)].carrier === 'beside'
+    ? { message: sent.json, eventMarks: sent.marks }
+    : { message: sendable(sent), values: 'exact' };
+}
+
+/** The fields of a message for a sender that copies the JSON later. Throws `INVALID` or `TOO_LARGE`. */
+export function markedMessageFor(type: MarkingType | null | undefined, message: unknown): MessageFields {
+  const sent =
+    isExact(type) && message !== undefined
+      ? codecFor(type, 'message').write(message, 'message')
+      : { json: message, marks: type?.[markingKey]?.eventMarks(message) };
+  return messageFields(type, sent);
+}
+
+/** Gives a schema what `sendable` has returned, as the receiver will. Rejects with `INVALID`. */
+export function checkSent<Output>(
+  schema: StandardSchema<unknown, Output> | null,
+  sent: unknown,
+  field: string,
+): Promise<Output> {
+  const arrived = arriving(sent);
+  return codecFor(arrived.marks === undefined ? 'json' : 'exact', 'message').receive(schema, arrived, field);
+}
+
+/** Like `checkSent` for a payload, whose marks may be in its task. */
+export function checkSentPayload(
+  type: MarkingType,
+  payload: unknown,
+  task: SentTask,
+  field: string,
+): Promise<unknown> {
+  return (
+    type[markingKey]?.checkPayload(arriving(payload).json, task, field) ??
+    checkSent(type.payload, payload, field)
+  );
+}

@@ -1,0 +1,66 @@
+/** What a codec offers, and what its caller may tell it. A caller gives facts and callbacks, and never rules: those are in `uses.ts`. */
+import type { ErrorClass } from './errors/error-class.ts';
+import type { Mark, PackedValue, Serialized } from './marks.ts';
+import type { StandardSchema } from './standard-schema.ts';
+
+export interface WriteSite {
+  /** The classes that the reader will give to stored errors. Default none. */
+  readonly errors?: readonly ErrorClass[] | undefined;
+  /** The fleet cannot reach ledger format 6. Default false. */
+  readonly lacksExactValues?: boolean | undefined;
+  /** The JSON of a reference to an actor, with what finds the actor again if the JSON does not. Undefined for any other object. */
+  referenceIn?(
+    value: object,
+    field: () => string,
+  ): { readonly json: unknown; readonly key?: string } | undefined;
+  /** The value at `field` comes back without its class. */
+  losesClass?(name: string, field: string): void;
+  /** Gets each object and `bigint` that comes back as JSON. Of the uses with marks, only the result of a step tells of them. */
+  readonly onConverted?: ((value: object | bigint) => void) | undefined;
+  /** Asked at each error in the JSON result of a step: whether every reader can restore it. Default true. */
+  restoresErrors?(): boolean;
+  /** JSON has refused the result of a step, which is therefore written with marks. */
+  onRefusedByJson?(): void;
+}
+
+export interface ReadSite {
+  /** Stored errors get these classes at once. Default none. */
+  readonly errors?: readonly ErrorClass[] | undefined;
+  /** `key` is undefined for a reference that has no mark. Default: a reference stays JSON. */
+  referenceTo?(json: unknown, key: string | undefined): unknown;
+  /** Gives an address the methods of a reference. */
+  revived?(address: object): object;
+  /** Is told before the use of a part that was not stored throws this error. */
+  refuse?(error: Error): void;
+}
+
+/** `field` names the value in errors. */
+interface ValueCodec<Form> {
+  /** Returns a copy. Throws `INVALID` or `TOO_LARGE`, naming the place below `field`. */
+  write(value: unknown, field: string, site?: WriteSite): Form;
+  /** Throws `INVALID`. */
+  read(stored: Form, field: string, site?: ReadSite): unknown;
+}
+
+/** For a value that travels by itself. Without marks, `read` returns the JSON itself, and a use without marks ignores any. */
+export interface PackedCodec extends ValueCodec<PackedValue> {
+  /** The marks of `write`, for a sender that makes the JSON itself, with an address for each reference to an actor. */
+  marksOf(value: unknown, field: string): string | undefined;
+  /** Like `read`, but returns the output of the schema. Rejects with `INVALID`. */
+  receive<Output>(
+    schema: StandardSchema<unknown, Output> | null,
+    sent: PackedValue,
+    field: string,
+    site?: ReadSite,
+  ): Promise<Output>;
+}
+
+/** For a value inside one of Conclave's own records. `read` returns a new value each time, which the user's code may change. */
+export interface ListedCodec extends ValueCodec<Serialized> {
+  /** Whether this object is kept by a mark, so that a copy of its fields or items would not do. */
+  needsMark(value: object): boolean;
+  /** The name of the class that the value at this mark comes back without, or null. */
+  lostClassAt(mark: Mark, errors: readonly ErrorClass[]): string | null;
+  /** The same value as one whose marks were to travel beside it. */
+  listed(sent: PackedValue): Serialized;
+}
