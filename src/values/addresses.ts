@@ -1,6 +1,7 @@
 /** Keeps data from outside a machine from starting tasks. An address is plain data, so anyone can write one with `orStart`. */
 import { isRecord } from '../domain/base/fields.ts';
 import { ADDRESS_KEY } from '../wire/messages/send.ts';
+import { fieldNamesOf } from './array-names.ts';
 
 export function isAddress(value: unknown): value is Readonly<Record<typeof ADDRESS_KEY, object>> {
   return isRecord(value) && isRecord(value[ADDRESS_KEY]);
@@ -33,7 +34,18 @@ export function withoutStarts<T>(value: T, seen = new Map<object, unknown>()): T
       return [key, safe] as const;
     });
   if (!isChanged) return value;
-  const copy = Array.isArray(value) ? fields.map(([, field]) => field) : Object.fromEntries(fields);
+  const copy = Array.isArray(value)
+    ? Object.assign(copyWithFields(value), Object.fromEntries(fields))
+    : Object.fromEntries(fields);
   seen.set(value, copy);
   return copy as T;
+}
+
+function copyWithFields(array: readonly unknown[]): unknown[] {
+  const copy = [...array];
+  for (const name of fieldNamesOf(array)) {
+    const field = Object.getOwnPropertyDescriptor(array, name);
+    if (field?.enumerable === false) Object.defineProperty(copy, name, field);
+  }
+  return copy;
 }

@@ -36,6 +36,7 @@ export function deserialize(
   for (const mark of marks) {
     const [path, kind, data] = mark;
     if (kind === 'primitive') nodeAt(path.slice(0, -1)).mark = [path.slice(0, -1), kind, data];
+    else if (kind === undefined) skipIfUnknown(nodeAt(path));
     else nodeAt(path).mark = mark;
     if (kind === 'same') nodeAt(data as Path);
   }
@@ -59,6 +60,11 @@ export function deserialize(
     return node.made.value;
   };
   return make(value, root);
+}
+
+/** The optional mark at this place may be of a later release. */
+function skipIfUnknown(node: MarkNode): void {
+  if (kindOfMark(node.mark?.[1], node.mark?.[2]) === undefined) delete node.mark;
 }
 
 function copyOf(json: unknown, site: ReadSite): unknown {
@@ -96,7 +102,7 @@ function revived(name: string, marked: Marked): unknown {
 
 /** For the marks that have no row in the table of kinds. */
 const makers: Readonly<
-  Record<Exclude<Mark[1], KindName | 'same'> | 'undefined', (marked: Marked) => unknown>
+  Record<Exclude<Mark[1], KindName | 'same' | undefined> | 'undefined', (marked: Marked) => unknown>
 > = {
   undefined: (marked) => {
     const name = marked.data as string;

@@ -14,7 +14,7 @@ import {
   isJsonPrimitive,
 } from '../wire/encoding/plain.ts';
 import { deserialize } from './deserialize.ts';
-import type { Mark, Serialized, PackedValue } from './marks.ts';
+import { type Mark, type Serialized, type PackedValue, marksWhere } from './marks.ts';
 import { serialize } from './serialize.ts';
 import { withAddresses } from './sent-values.ts';
 import { isError, restored, storedInResult, withoutClasses } from './errors/stored-error.ts';
@@ -24,6 +24,7 @@ import type { UseRules } from './uses.ts';
 import { kindOfMark } from './kinds.ts';
 import { flattened } from './placeholders.ts';
 import { put } from '../lib/reserved-keys.ts';
+import { fieldNamesOf } from './array-names.ts';
 
 /** Longer marks are compressed. Those of a list of rows differ only in their indexes. */
 const PLAIN_MARKS_LENGTH_MAX = 256;
@@ -74,7 +75,10 @@ export function packedIfRefused(
     const isRefused = error instanceof ConclaveError && error.code === 'INVALID';
     if (!isRefused || site.lacksExactValues === true) throw error;
     const { value: json, marks = [] } = serialize(value, field, rules, {});
-    const partial = pack({ value: json, marks: marks.filter((mark) => isRefusedByJson(mark, json)) }, field);
+    const partial = pack(
+      { value: json, marks: marksWhere(marks, (mark) => isRefusedByJson(mark, json)) },
+      field,
+    );
     site.onRefusedByJson?.();
     return partial;
   }
@@ -152,7 +156,7 @@ function copyOfData(value: unknown, levels: number, budget: { left: number }): u
   if (isJsonPrimitive(value)) return value;
   if (typeof value !== 'object' || value === null || levels === 0) return undefined;
   if (Array.isArray(value)) {
-    if ((budget.left -= value.length) < 0) return undefined;
+    if ((budget.left -= value.length) < 0 || fieldNamesOf(value).length > 0) return undefined;
     const items: unknown[] = [];
     for (const each of value as readonly unknown[]) {
       const item = copyOfData(each, levels - 1, budget);

@@ -33,10 +33,12 @@ export interface KindReader {
 }
 
 export interface KindRow<Value = unknown> {
-  /** The first ledger format whose readers know its mark. */
+  /** The first ledger format whose readers know its mark. From format 7 on, a mark is written so that earlier readers get the JSON. */
   readonly format: number;
   /** Default: every use with marks keeps it. */
   readonly group?: KindGroup;
+  /** Its JSON is useful by itself, so its mark is dropped from a value that has too many. Default false. */
+  readonly isDispensable?: true;
   /** Its mark is an `instance` with this name, which no class of the user's can have. Default: the mark has the name of the row. */
   readonly asInstance?: string;
   is(value: unknown, names: ClassNames): boolean;

@@ -8,6 +8,8 @@ import { hasLoneSurrogate, wellFormed } from '../lib/cut-text.ts';
 import type { ClassNames, KindGroup, KindRow } from './kind.ts';
 import { membersOf, tagOf } from './objects.ts';
 import { flattened, withoutMembers } from './placeholders.ts';
+import { storedFieldsOf, withFields } from './array-fields.ts';
+import { fieldNamesOf } from './array-names.ts';
 
 /** As base64, this is the longest string that a stored error has. */
 const BUFFER_IN_ERROR_BYTES_MAX = 6_144;
@@ -136,6 +138,14 @@ const wholeKinds = {
 
 /** These hold other values, on which the type of what comes back depends. */
 const holderKinds = {
+  Array: kind<readonly unknown[]>({
+    format: formatFor.optionalMarks,
+    isDispensable: true,
+    is: (value) => Array.isArray(value) && fieldNamesOf(value).length > 0,
+    write: (array, writer) => [writer.list(array), storedFieldsOf(array)],
+    revive: ({ data, contents, refusal }) =>
+      withFields(contents() as unknown[], data as string, refusal('list with fields')),
+  }),
   Set: kind<ReadonlySet<unknown>>({
     format: formatFor.actorTrees,
     is: ofClass('Set'),

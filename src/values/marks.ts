@@ -6,7 +6,8 @@ export type Path = readonly (string | number)[];
 /** Says what the JSON at a path stands for. See `serialize.ts`. */
 export type Mark = readonly [
   path: Path,
-  kind: KindName | 'actor' | 'same' | 'instance' | 'primitive' | 'Error',
+  /** Absent in the blank that follows an optional mark. */
+  kind?: KindName | 'actor' | 'same' | 'instance' | 'primitive' | 'Error',
   data?: unknown,
   /** Of an error: `instanceof` cannot give it its class. */
   needsListing?: true,
@@ -25,4 +26,9 @@ export interface PackedValue {
   readonly marks?: string | undefined;
   /** In the result of a step: the JSON has stored errors. */
   readonly hasErrors?: true | undefined;
+}
+
+/** Like `filter`, but a blank stays or goes with the mark before it. */
+export function marksWhere(marks: readonly Mark[], isWanted: (mark: Mark) => boolean): Mark[] {
+  return marks.filter((mark, i) => isWanted(mark[1] === undefined ? (marks[i - 1] ?? mark) : mark));
 }

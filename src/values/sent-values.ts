@@ -7,12 +7,13 @@ import { ConclaveError, invalidField, invalidFields } from '../domain/base/error
 import type { ErrorClass } from './errors/error-class.ts';
 import { asSent, received, type StandardSchema } from './standard-schema.ts';
 import { withoutStarts } from './addresses.ts';
-import type { Mark } from './marks.ts';
+import { type Mark, marksWhere } from './marks.ts';
 import { serialize } from './serialize.ts';
 import { deserialize } from './deserialize.ts';
 import { ADDRESS_KEY } from '../wire/messages/send.ts';
 import type { WriteSite } from './contract.ts';
 import type { UseRules } from './uses.ts';
+import { kindOfMark } from './kinds.ts';
 
 export interface SentValue {
   readonly json: unknown;
@@ -34,6 +35,7 @@ export function marksOf(value: unknown, field: string, rules: UseRules): string 
     refuseFunctions(value, field);
     return undefined;
   }
+  if (Buffer.byteLength(JSON.stringify(marks)) > MARKS_LENGTH_MAX) marks = withoutDispensable(marks, field);
   if (marks.every(([, kind]) => kind === 'same')) return undefined;
   const text = JSON.stringify(marks);
   if (Buffer.byteLength(text) <= MARKS_LENGTH_MAX) return text;
@@ -41,6 +43,15 @@ export function marksOf(value: unknown, field: string, rules: UseRules): string 
     `the ${field} has ${marks.length} values that JSON lacks, such as dates, and so many reach the machine as JSON: send fewer at a time, or convert them with a schema`,
   );
   return undefined;
+}
+
+function withoutDispensable(marks: readonly Mark[], field: string): Mark[] {
+  const needed = marksWhere(marks, ([, kind, data]) => kindOfMark(kind, data)?.isDispensable !== true);
+  if (needed.length < marks.length)
+    process.emitWarning(
+      `the ${field} has so many arrays with fields that they arrive as plain arrays: send fewer at a time`,
+    );
+  return needed;
 }
 
 function refuseFunctions(value: unknown, field: string): void {

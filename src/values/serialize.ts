@@ -5,6 +5,9 @@
  *
  * Agents and clients of release 0.4.0 fail at a kind of mark that they do not know. So an omitted value is an `undefined` with data,
  * `Headers` are an `instance`, and the mark `primitive` lies below its JSON, where they do not look.
+ *
+ * A mark of format 7 or later is optional: a blank mark at the same path follows it. Readers before 0.7.0 use only the last mark of a
+ * path, and so get the JSON. Later readers use the optional mark if they know its kind.
  */
 import { isRecord } from '../domain/base/fields.ts';
 import { put } from '../lib/reserved-keys.ts';
@@ -19,6 +22,8 @@ import type { UseRules } from './uses.ts';
 import type { ClassNames, KindGroup, KindWriter } from './kind.ts';
 import { kindOfValue, type NamedKind } from './kinds.ts';
 import { classNameOf, membersOf, tagOf } from './objects.ts';
+import { formatFor } from '../domain/base/format-table.ts';
+import { fieldNamesOf } from './array-names.ts';
 
 /** Throws `INVALID`, naming the place below `field`, for what cannot be stored. */
 export function serialize(value: unknown, field: string, rules: UseRules, site: WriteSite): Serialized {
@@ -41,6 +46,9 @@ const noNames: ClassNames = { name: '', tag: '' };
 const PRIMITIVE = 'valueOf';
 /** Bounds the work for a value that holds the same objects many times. */
 const VALUES_MAX = 8_000_000;
+/** The characters of the dispensable marks of one value, so that they do not make it too large. */
+const DISPENSABLE_LENGTH_MAX = 1_048_576;
+
 class Serialization implements KindWriter {
   readonly #value: unknown;
   readonly #field: string;
@@ -57,6 +65,7 @@ class Serialization implements KindWriter {
   /** Above 0 inside an object that has been seen before, whose marks are at its first place. */
   #repeating = 0;
   #count = 0;
+  #dispensableLength = 0;
   #mayOmit = false;
   #hasPromise = false;
 
@@ -80,7 +89,7 @@ class Serialization implements KindWriter {
 
   readonly #where = (): string => [this.#field, ...this.#path].join('.');
 
-  #mark(json: unknown, kind: Mark[1], data?: unknown): unknown {
+  #mark(json: unknown, kind: NonNullable<Mark[1]>, data?: unknown): unknown {
     if (this.#repeating === 0)
       this.#marks.push(data === undefined ? [[...this.#path], kind] : [[...this.#path], kind, data]);
     return json;
@@ -111,7 +120,22 @@ class Serialization implements KindWriter {
 
   #ofKind(kind: NamedKind, value: unknown): unknown {
     const [json, data] = kind.write(value, this);
-    return this.#mark(json, kind.asInstance === undefined ? kind.name : 'instance', data);
+    if (kind.isDispensable && this.#repeating === 0 && !this.#hasRoomFor(data)) {
+      this.#site.onConverted?.(value as object);
+      return json;
+    }
+    this.#mark(json, kind.asInstance === undefined ? kind.name : 'instance', data);
+    if (kind.format >= formatFor.optionalMarks) this.#addBlank();
+    return json;
+  }
+
+  #hasRoomFor(data: unknown): boolean {
+    this.#dispensableLength += JSON.stringify([this.#path, data]).length;
+    return this.#dispensableLength <= DISPENSABLE_LENGTH_MAX;
+  }
+
+  #addBlank(): void {
+    if (this.#repeating === 0) this.#marks.push([[...this.#path]]);
   }
 
   #notData(value: unknown): Error {
@@ -188,7 +212,10 @@ class Serialization implements KindWriter {
   }
 
   #plain(value: object): unknown {
-    if (Array.isArray(value)) return this.list(value);
+    if (Array.isArray(value)) {
+      const kind = fieldNamesOf(value).length === 0 ? undefined : kindOfValue(value, noNames, this.#groups);
+      return kind === undefined ? this.list(value) : this.#ofKind(kind, value);
+    }
     const lost = flattened.get(value);
     if (lost !== undefined) return this.#mark(this.fields(value), 'instance', lost);
     if (this.#rules.refusesGetters) this.#refuseGetters(value);

@@ -88,7 +88,12 @@ type ExactList<T extends readonly unknown[]> = T[number][] extends T
   ? T extends unknown[]
     ? Exact<T[number]>[]
     : readonly Exact<T[number]>[]
-  : { [Index in keyof T]: Exact<T[Index]> };
+  : [FieldKeys<T>] extends [never]
+    ? { [Index in keyof T]: Exact<T[Index]> }
+    : Exact<T[number]>[] & ExactFields<Pick<T, FieldKeys<T>>>;
+
+/** The names of the fields that an array has beside its items. */
+type FieldKeys<T> = Exclude<keyof T, keyof unknown[] | `${number}`>;
 
 type ExactFields<T> = {
   [Key in keyof T as T[Key] extends Method ? MethodKey<T[Key], Key> : Key]: Exact<Required<T>[Key]>;

@@ -155,7 +155,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'node:crypto',
     'node:zlib',
   ],
-  'src/values/': ['src/domain/', 'src/compat/', 'src/wire/', 'node:zlib'],
+  'src/values/': ['src/domain/', 'src/compat/', 'src/wire/', 'node:util', 'node:zlib'],
   'src/runtime/': belowRuntime,
   ...inOrder('src/runtime/', belowRuntime, [
     'election',
@@ -273,6 +273,7 @@ export const entryPoints: Readonly<Record<string, readonly string[]>> = {
     'codec.ts',
     'errors/',
     'addresses.ts',
+    'array-names.ts',
     'placeholders.ts',
     'standard-schema.ts',
     'stored.ts',

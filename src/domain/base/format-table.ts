@@ -156,6 +156,7 @@ export const formatTable = [
       payloadVersions: 'payloads that a handler converts with `migrate`',
       holds: 'a restored fleet that is held until it is resumed',
       renumberedEvents: 'ids of events that differ from those which a restore has discarded',
+      optionalMarks: 'marks that earlier readers skip: the fields of an array, and any text in a state',
       boundedKeyExpiry: 'a bound on the keys that one entry renews or removes',
     },
   },

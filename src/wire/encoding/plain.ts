@@ -24,7 +24,7 @@ export interface PlainOptions {
   readonly bytesMax?: number;
   /** The value comes from a decoder, which represents an object as a `Map` with keys of any type. */
   readonly isDecoded?: boolean;
-  /** Returns plain data that replaces an object, or undefined to leave it to the usual rules. It is also told of each `bigint` that becomes a number. */
+  /** Returns plain data that replaces an object, or undefined to leave it to the usual rules. It is also told of each array, and of each `bigint` that becomes a number. */
   readonly convert?: (value: object | bigint) => unknown;
 }
 
@@ -127,7 +127,10 @@ class Copy {
   }
 
   #inside(given: object): unknown {
-    if (Array.isArray(given)) return this.#list(given);
+    if (Array.isArray(given)) {
+      this.#options.convert?.(given);
+      return this.#list(given);
+    }
     if (this.#options.isDecoded === true) return this.#decoded(given);
     const converted = this.#options.convert?.(given);
     if (converted !== undefined) return this.#value(converted);

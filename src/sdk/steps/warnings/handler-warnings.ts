@@ -5,6 +5,7 @@ import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-
 import { isPlainObject } from '../../../wire/encoding/plain.ts';
 import { lossInResult } from './result-losses.ts';
 import { warningOfRepeat, type Surprise } from './repeated-steps.ts';
+import { fieldNamesOf } from '../../../values/array-names.ts';
 
 /** Names may be computed, so a handler gets at most this many of these warnings. */
 const SETTLED_MAX = 100;
@@ -25,6 +26,7 @@ export class HandlerWarnings {
   storing(field: string, value: object | bigint): void {
     // A promise is refused with an error of its own.
     if (typeof value === 'object' && (isPlainObject(value) || value instanceof Promise)) return;
+    if (Array.isArray(value) && fieldNamesOf(value).length === 0) return;
     const { constructor } = Object(value) as { readonly constructor?: { readonly name?: string } };
     if (!this.#settle(`class ${constructor?.name} in ${foldedName(field)}`)) return;
     const loss = lossInResult(value);

@@ -1,14 +1,19 @@
 /** What a value loses without an error when a step returns it. Each text completes "the result of the step …". */
 import { prototypesFrom } from '../../../values/errors/prototypes.ts';
 import { isPlainObject, plain } from '../../../wire/encoding/plain.ts';
+import { fieldNamesOf } from '../../../values/array-names.ts';
 
 /** Methods that the language or a library calls only if they exist, such as `toString`, or `toPostgres` in a query's parameter. */
 const conversion = /^(?:to[A-Z]\w*|valueOf)$/;
 
-/** For a `bigint`, or an instance of a class. Its other methods are lost too, but a call of one throws. */
+/** Of the fields of an array, in one warning. */
+const NAMES_MAX = 10;
+
+/** For a `bigint`, an array, or an instance of a class. Its other methods are lost too, but a call of one throws. */
 export function lossInResult(value: object | bigint): string | null {
   if (typeof value === 'bigint')
     return "holds a bigint, which the handler gets as a number; give the type values: 'exact', or give the value a schema that restores it";
+  if (Array.isArray(value)) return lossInArray(value);
   const prototypes = prototypesFrom(Object.getPrototypeOf(value) as object | null);
   // A date that has become a string is neither earlier nor later than another date, and a set that has become a list has no size.
   if ('toJSON' in value || Object.prototype.toString.call(value) !== '[object Object]')
@@ -24,6 +29,12 @@ export function lossInResult(value: object | bigint): string | null {
   return conversions.length === 0
     ? null
     : `holds a value of the class ${prototypes[0]?.constructor.name}, which is stored without ${conversions.join(', ')}, and so converts to something else; return plain data`;
+}
+
+function lossInArray(array: readonly unknown[]): string | null {
+  const names = fieldNamesOf(array);
+  if (names.length === 0) return null;
+  return `holds an array that is stored without its fields, so these are undefined: ${names.slice(0, NAMES_MAX).join(', ')}; return them in an object, as in { rows, count: rows.count }`;
 }
 
 /** Returns the first loss in a value that a task has returned. Never throws. */
