@@ -23,10 +23,10 @@ import { checkedEvent } from './events.ts';
 import { checkKnown } from './known.ts';
 import { takeEnd, takeEvent, takeMessage, takeTimer, type Input } from './inputs.ts';
 import { restore } from './restore.ts';
-import { save } from './save.ts';
+import { save, needsExactValues } from './save.ts';
 import { hasTransition } from './sources.ts';
 import { forReaders, MACHINE, type StoredActor, type StoredMachine } from './stored.ts';
-import { type StepTime, type StepSite } from './tree-model.ts';
+import type { StepTime, StepSite } from './tree-model.ts';
 import { ActorTree } from './tree.ts';
 import { migrated } from './versions.ts';
 import { withMoves, withStoredMove, type Cause } from './moves.ts';
@@ -37,6 +37,7 @@ import { startOf } from './start.ts';
 import { answerAmong } from './answers.ts';
 import { isAboutToForget, withIgnored, type IgnoredRuns } from '../wire/messages/ignored-events.ts';
 import { rejection } from '../values/errors/stored-error.ts';
+import { VALUES_RECORD, valuesRecordOf } from '../domain/workflows/step-kinds.ts';
 
 export interface InstanceAttempt {
   readonly task: Pick<RunningTask, 'id' | 'attempt' | 'payload' | 'name' | 'parent'>;
@@ -213,7 +214,17 @@ class Batch implements StepSite {
   /** The changes of an instance that goes on. */
   #changesOf(steps: readonly MachineTransition[]): Changes {
     const { cleanup } = this.#chart;
-    return cleanup === undefined ? changesOf(steps) : { ...changesOf(steps), cleanupMs: cleanup.ms };
+    const changes = this.#withValuesRecord(changesOf(steps), steps.at(-1)?.stored);
+    return cleanup === undefined ? changes : { ...changes, cleanupMs: cleanup.ms };
+  }
+
+  #withValuesRecord(changes: Changes, stored: StoredMachine | undefined): Changes {
+    if (stored === undefined || !needsExactValues(stored) || this.#attempt.durable.saved.has(VALUES_RECORD))
+      return changes;
+    return {
+      ...changes,
+      values: [...(changes.values ?? []), valuesRecordOf({ isExact: false, outside: [] })],
+    };
   }
 
   #add(step: MachineTransition): StoredMachine {

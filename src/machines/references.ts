@@ -71,6 +71,10 @@ export class References implements WriteSite, ReadSite {
     return this.#tree.chart.errors;
   }
 
+  get lacksExactValues(): boolean | undefined {
+    return this.#tree.site.lacksExactValues;
+  }
+
   /** `isInContext`: the value is stored at once as the context of the instance's machine, where an id can be enough to find an actor. */
   serialize(value: unknown, field: string, isInContext = false): Serialized {
     const serialized = codec.write(value, field, isInContext ? this.#contextSite() : this);
@@ -190,6 +194,7 @@ export class References implements WriteSite, ReadSite {
   #contextSite(): WriteSite {
     return {
       errors: this.errors,
+      lacksExactValues: this.lacksExactValues,
       losesClass: (name, field) => this.losesClass(name, field),
       referenceIn: (value, field) => {
         const node = this.#tree.nodeOf(value);

@@ -20,7 +20,7 @@ import { activeNodes, isRunning, subscriptionsOf, syncsSnapshots } from './xstat
 import { latenessAt } from './deadlines.ts';
 import { formatFor } from '../domain/base/format-table.ts';
 import type { StepEffect } from './effects.ts';
-import { isExact } from '../values/codec.ts';
+import { isExact, codecFor } from '../values/codec.ts';
 
 /** XState keeps a spawned actor that has ended until it is stopped, which would let a long-lived instance grow without limit. */
 const ENDED_KEPT = 100;
@@ -218,4 +218,16 @@ function defined(snapshot: object): object {
 function hasExactValues(effect: StepEffect): boolean {
   if (effect.kind === 'task') return isExact(effect.child.task);
   return effect.kind === 'send' && (isExact(effect.send) || isExact(effect.send.orStart));
+}
+
+/** Whether the instance may go only to agents that announce `exactValues`. */
+export function needsExactValues({ snapshot, timers, actors }: StoredMachine): boolean {
+  const codec = codecFor('machine', 'state');
+  const isNeededBy = (part: Pick<PersistedState, 'marks'> | undefined): boolean =>
+    codec.needsExactValues(part?.marks);
+  return (
+    isNeededBy(snapshot) ||
+    timers.some(isNeededBy) ||
+    actors.some((actor) => isNeededBy(actor.state) || isNeededBy(actor.snapshot))
+  );
 }

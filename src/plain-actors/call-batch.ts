@@ -10,7 +10,8 @@ import type { InstanceMove } from '../domain/workflows/workflows-model.ts';
 import { MACHINE } from '../wire/messages/instances.ts';
 import type { Changes } from '../wire/messages/workflows.ts';
 import type { CallEvents } from './call-events.ts';
-import type { StoredActorState } from './code.ts';
+import { type StoredActorState, needsExactValues } from './code.ts';
+import { valuesRecordOf, type ValuesRecord } from '../domain/workflows/step-kinds.ts';
 
 /** What came of one call. */
 export interface TakenCall {
@@ -41,6 +42,7 @@ export class CallBatch {
   state: StoredActorState;
   singlyUpTo: number | undefined;
   readonly #bytesMax: number;
+  readonly #valuesRecord: ValuesRecord | null;
   #read: number[] = [];
   #answers: GivenAnswer<unknown>[] = [];
   #emitted: ReportedEvents[] = [];
@@ -54,14 +56,19 @@ export class CallBatch {
   #bytes = 0;
   #copiedBytes = 0;
 
-  /** `moves`: the start or migration that has led to the state. */
+  /**
+   * `moves`: the start or migration that has led to the state. `valuesRecord` is saved with a state that needs an agent with
+   * `exactValues`, and is null if the actor already goes only to those.
+   */
   constructor(
     state: StoredActorState,
     moves: InstanceMove[],
     { changesBytesMax, format }: Pick<WorkflowAttempt, 'changesBytesMax' | 'format'>,
+    valuesRecord: ValuesRecord | null,
   ) {
     this.state = state;
     this.#moves = moves;
+    this.#valuesRecord = valuesRecord;
     this.#bytesMax = changesBytesMax;
     this.#calls = format >= formatFor.callCounts ? [] : null;
     this.#origin = moves[0]?.kind;
@@ -137,6 +144,9 @@ export class CallBatch {
     return {
       values: [
         { name: MACHINE, kind: MACHINE, value: { version, snapshot, timers, singlyUpTo: this.singlyUpTo } },
+        ...(this.#valuesRecord !== null && needsExactValues(this.state)
+          ? [valuesRecordOf(this.#valuesRecord)]
+          : []),
       ],
       states: [],
       ...(this.#calls !== null && { calls: [...this.#calls] }),

@@ -5,7 +5,7 @@ import { eventBounds } from '../domain/rooms/rooms-model.ts';
 import { outputOf } from '../values/standard-schema.ts';
 import { fromJsonText, toJsonText } from '../wire/encoding/json-text.ts';
 import { marksAfter } from '../wire/encoding/marked-text.ts';
-import { sentResult, type ActorCode, modeOfActor } from './code.ts';
+import { sentResult, type ActorCode, modeOfActor, type CallState } from './code.ts';
 import { codecFor } from '../values/codec.ts';
 
 export class CallEvents {
@@ -24,14 +24,14 @@ export class CallEvents {
   }
 
   /** Throws `INVALID`, `TOO_LARGE` or `CONFLICT`, and then adds nothing. */
-  add(event: unknown): void {
+  add(event: unknown, from: CallState): void {
     const { bytes: bytesMax, callBytes, callEvents } = eventBounds;
     if (this.#format < formatFor.actorEvents)
       this.#refuse(
         'CONFLICT',
         `emit needs ledger format ${formatFor.actorEvents}: upgrade every electable agent, and raise any formatMax`,
       );
-    const text = toJsonText(sentResult(this.#code, checked(this.#code, event), 'event'));
+    const text = toJsonText(sentResult(this.#code, from, checked(this.#code, event), 'event'));
     const bytes = Buffer.byteLength(text);
     if (bytes > bytesMax) this.#refuse('TOO_LARGE', `the event has ${bytes} bytes; the limit is ${bytesMax}`);
     if (this.texts.length === callEvents || this.bytes + bytes > callBytes)

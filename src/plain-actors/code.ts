@@ -15,6 +15,7 @@ import {
   sendable,
   type MessageFields,
   type Serialized,
+  type WriteSite,
 } from '../values/codec.ts';
 
 export interface ActorCode extends ChangedCodeOptions {
@@ -51,11 +52,15 @@ export function modeOfActor({ values }: ActorCode): 'exact' | 'actor' {
 /** The saved value has two levels around the state. */
 const STATE_DEPTH_MAX = VALUE_DEPTH_MAX - 2;
 
+interface StateSite extends Pick<WriteSite, 'lacksExactValues'> {
+  readonly log?: (text: string) => void;
+}
+
 /** Throws `INVALID`, naming the place, for what cannot be stored. */
 export function storedStateOf(
   code: ActorCode,
   state: unknown,
-  log?: (text: string) => void,
+  { log, lacksExactValues }: StateSite = {},
 ): StoredActorState {
   if (typeof state !== 'object' || state === null || state instanceof Promise)
     throw invalidField('state', 'must be an object, such as { count: 0 }');
@@ -64,11 +69,16 @@ export function storedStateOf(
   const { version, errors } = code;
   const { value: context, marks } = codecFor(modeOfActor(code), 'state').write(state, 'state', {
     errors,
+    lacksExactValues,
     losesClass,
   });
   if (isDeeperThan(STATE_DEPTH_MAX, context))
     throw invalidField('state', `is nested more than ${STATE_DEPTH_MAX} levels deep`);
   return { version, snapshot: { value: {}, context, ...(marks && { marks }) }, timers: [] };
+}
+
+export function needsExactValues(stored: StoredActorState | undefined): boolean {
+  return codecFor('actor', 'state').needsExactValues(stored?.snapshot.marks);
 }
 
 export const MIGRATE_ADVICE = 'if it is a new field, raise version and add it in migrate';
@@ -108,11 +118,12 @@ export async function upToDate(
   code: ActorCode,
   name: string,
   stored: StoredActorState | undefined,
+  site?: StateSite,
 ): Promise<StoredActorState> {
   const { version, migrate } = code;
-  if (stored === undefined) return storedStateOf(code, code.state(name));
+  if (stored === undefined) return storedStateOf(code, code.state(name), site);
   if (stored.version >= version || migrate === undefined) return { ...stored, version };
-  return storedStateOf(code, await migrate(stateIn(code, stored), stored.version));
+  return storedStateOf(code, await migrate(stateIn(code, stored), stored.version), site);
 }
 
 /** Throws `INVALID` unless the actor has a method of this name. */
@@ -146,9 +157,26 @@ export function callFields(code: ActorCode, message: object): MessageFields {
   return messageFields(mode, codecFor(mode, 'message').write(message, 'message'));
 }
 
-/** A method's result or event as it is sent. Throws `INVALID` or `TOO_LARGE`. */
-export function sentResult(code: ActorCode, result: unknown, field: 'result' | 'event' = 'result'): unknown {
-  return sendable(codecFor(modeOfActor(code), field === 'event' ? 'event' : 'answer').write(result, field));
+/** The state of a call: as it was stored, and as its method has it. */
+export interface CallState {
+  readonly before: StoredActorState;
+  readonly state: object;
+}
+
+/**
+ * A method's result or event as it is sent. JSON refuses a lone surrogate, so one in the state would reject every later call that shows
+ * the state. Such calls give U+FFFD instead, as a page sees in the state. Throws `INVALID` or `TOO_LARGE`.
+ */
+export function sentResult(
+  code: ActorCode,
+  { before, state }: CallState,
+  result: unknown,
+  field: 'result' | 'event' = 'result',
+): unknown {
+  const codec = codecFor(modeOfActor(code), field === 'event' ? 'event' : 'answer');
+  const isFromCutText = (): boolean =>
+    needsExactValues(before) || needsExactValues(storedStateOf(code, state));
+  return sendable(codec.write(result, field, { isFromCutText }));
 }
 
 /** The method that this message calls, bound to its validated argument and caller. Throws `INVALID`. */

@@ -40,6 +40,7 @@ import {
   upToDate,
   type ActorCode,
   type StoredActorState,
+  needsExactValues,
 } from './code.ts';
 import { methodContextOf } from './method-context.ts';
 import { idleWakeOf, warnOfExpiry } from './lifetime.ts';
@@ -47,6 +48,7 @@ import { hasRepeating, remindersFor, reportedReminders, type ReminderChanges } f
 import { rejectionErrorOf } from './rejection-error.ts';
 import { StepGuard } from './step-guard.ts';
 import { warningOfMinified } from '../values/errors/error-class.ts';
+import { isValuesRecord } from '../domain/workflows/step-kinds.ts';
 
 type Call = Extract<MailboxMessage, { readonly kind: 'sent' }>;
 
@@ -66,15 +68,18 @@ export async function runActor(code: ActorCode, task: RunningTask, context: Task
   attempt.blame({});
   if (attempt.reachableFormat < formatFor.actorCalls)
     await journalOf(context).requireFormat(formatFor.actorCalls, 'an actor');
-  if (code.values === 'exact' && attempt.reachableFormat < formatFor.exactValues)
+  const lacksExactValues = attempt.reachableFormat < formatFor.exactValues;
+  if (code.values === 'exact' && lacksExactValues)
     await journalOf(context).requireFormat(formatFor.exactValues, "values: 'exact'");
   if (stored !== undefined && stored.version > code.version && !attempt.isLowered)
     throw new NeedsVersion(stored.version);
   const warning = warningOfMinified(code.errors);
   if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
   warnOfExpiry(code, attempt);
-  const state = await upToDate(code, task.name ?? task.id, stored);
-  const batch = new CallBatch(state, movesTo(code, stored, attempt.at), attempt);
+  const state = await upToDate(code, task.name ?? task.id, stored, { lacksExactValues });
+  const isRestricted = attempt.isSubmittedExact === true || needsExactValues(stored);
+  const record = isRestricted ? null : { isExact: code.values === 'exact', outside: [] };
+  const batch = new CallBatch(state, movesTo(code, stored, attempt.at), attempt, record);
   return new ActorAttempt({ code, task, context, attempt, batch, stored }).run();
 }
 
@@ -146,7 +151,10 @@ class ActorAttempt {
   #finish(hasMore: boolean): Promise<null> {
     const { code, attempt, batch } = this.#parts;
     this.#stopWatching?.();
-    const changes: Changes = this.#journal === null ? batch.take() : { endsCall: true, ...batch.take() };
+    const taken = batch.take();
+    // The end of a call also removes the values record, with which the actor would not stay resident.
+    const hasRecords = this.#journal !== null || taken.values?.some(isValuesRecord) === true;
+    const changes: Changes = hasRecords ? { endsCall: true, ...taken } : taken;
     if (this.#hasEnded) {
       attempt.completeWith(changes);
       return Promise.resolve(null);
@@ -176,8 +184,9 @@ class ActorAttempt {
       return;
     }
     try {
-      const answer = { number: call.number, value: sentResult(code, outcome.value) };
-      const after = this.#hasEnded ? before : storedStateOf(code, state, context.log);
+      const answer = { number: call.number, value: sentResult(code, { before, state }, outcome.value) };
+      const site = { log: context.log, lacksExactValues: attempt.reachableFormat < formatFor.exactValues };
+      const after = this.#hasEnded ? before : storedStateOf(code, state, site);
       checkNewFields(code, task.name ?? task.id, before, after);
       const reminders = this.#hasEnded ? undefined : reportedReminders(task.id, this.#reminders);
       const events = this.#emitted();
@@ -318,7 +327,11 @@ class ActorAttempt {
     };
     const emit = (event: unknown): void => {
       guard?.refuseInStep('emit');
-      if (isRunning) (this.#events ??= new CallEvents(code, attempt.reachableFormat)).add(event);
+      if (isRunning)
+        (this.#events ??= new CallEvents(code, attempt.reachableFormat)).add(event, {
+          before: this.#parts.batch.state,
+          state,
+        });
       else context.log('warning: an event is not emitted, because its method has already returned');
     };
     this.#reminders = new Map();

@@ -82,7 +82,7 @@ export function fakeActor<State, Methods, Event = unknown>(
     const events = new CallEvents(code, FORMAT_LATEST);
     const emit = (event: unknown): void => {
       guard.refuseInStep('emit');
-      events.add(event);
+      events.add(event, { before: stored, state });
     };
     const changes: ReminderChanges = new Map();
     const reminders = remindersFor(code, changes, () => guard.refuseInStep('reminders'));
@@ -98,7 +98,11 @@ export function fakeActor<State, Methods, Event = unknown>(
       now: guarded.now,
       beforeStep: () => guard,
     };
-    const result = sentResult(code, await run(() => method(methodContextOf(guarded, scope))));
+    const result = sentResult(
+      code,
+      { before: stored, state },
+      await run(() => method(methodContextOf(guarded, scope))),
+    );
     stored = storedStateOf(code, next);
     for (const [key, reminder] of changes)
       if (reminder === null) pending.delete(key);

@@ -6,6 +6,7 @@ import { marksIn, marksOf, receivedWithMarks, withMarks } from './sent-values.ts
 import { needsMark, serialize } from './serialize.ts';
 import { asSent } from './standard-schema.ts';
 import type { UseRules } from './uses.ts';
+import { kindOfMark } from './kinds.ts';
 
 const carriers = {
   text: textCodec,
@@ -24,6 +25,8 @@ const carriers = {
     write: (value, field, site = {}) => serialize(value, field, rules, site),
     read: (stored, field, site = {}) => deserialize(stored, field, site),
     needsMark: (value) => needsMark(value, rules),
+    needsExactValues: (marks) =>
+      marks?.some(([, kind, data]) => kind === 'key' || kindOfMark(kind, data)?.group !== undefined) === true,
     lostClassAt,
     listed: ({ json, marks }) => ({ value: json, ...(marks !== undefined && { marks: marksIn(marks) }) }),
   }),

@@ -20,7 +20,9 @@ export { arriving, packedPayloadKey, packedPayloadOf, passPackedPayload, sendabl
 type Owner = CodecMode | object | null | undefined;
 
 const jsonCodec: PackedCodec = {
-  write: (value, field, site) => ({ json: asSent(value, field, VALUE_DEPTH_MAX, site?.onConverted) }),
+  write: (value, field, site) => ({
+    json: asSent(value, field, VALUE_DEPTH_MAX, site?.onConverted, site?.isFromCutText),
+  }),
   marksOf: () => undefined,
   read: ({ json }) => json,
   receive: (schema, { json }, field) => received(schema, json, field),

@@ -8,6 +8,8 @@ export interface WriteSite {
   readonly errors?: readonly ErrorClass[] | undefined;
   /** The fleet cannot reach ledger format 6. Default false. */
   readonly lacksExactValues?: boolean | undefined;
+  /** Asked when JSON would refuse a lone surrogate: whether the value may be made of a state that has one. It then becomes U+FFFD. */
+  readonly isFromCutText?: (() => boolean) | undefined;
   /** The JSON of a reference to an actor, with what finds the actor again if the JSON does not. Undefined for any other object. */
   referenceIn?(
     value: object,
@@ -59,6 +61,8 @@ export interface PackedCodec extends ValueCodec<PackedValue> {
 export interface ListedCodec extends ValueCodec<Serialized> {
   /** Whether this object is kept by a mark, so that a copy of its fields or items would not do. */
   needsMark(value: object): boolean;
+  /** Whether a state with these marks may go only to agents that announce `exactValues`. */
+  needsExactValues(marks: readonly Mark[] | undefined): boolean;
   /** The name of the class that the value at this mark comes back without, or null. */
   lostClassAt(mark: Mark, errors: readonly ErrorClass[]): string | null;
   /** The same value as one whose marks were to travel beside it. */

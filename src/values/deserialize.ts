@@ -10,11 +10,15 @@ import type { ReadSite } from './contract.ts';
 import type { KindReader } from './kind.ts';
 import { kindOfMark, type KindName } from './kinds.ts';
 import { put } from '../lib/reserved-keys.ts';
+import { hasLoneSurrogate } from '../lib/cut-text.ts';
 
 /** The marks at one place and below it. */
 interface MarkNode {
   mark?: Mark;
+  /** The key of this field, if the JSON has another. */
+  key?: string;
   readonly below: Map<string, MarkNode>;
+  isRepeated?: true;
   made?: { readonly value: unknown };
 }
 
@@ -36,20 +40,21 @@ export function deserialize(
   for (const mark of marks) {
     const [path, kind, data] = mark;
     if (kind === 'primitive') nodeAt(path.slice(0, -1)).mark = [path.slice(0, -1), kind, data];
+    else if (kind === 'key') nodeAt(path).key = keyIn(data);
     else if (kind === undefined) skipIfUnknown(nodeAt(path));
     else nodeAt(path).mark = mark;
-    if (kind === 'same') nodeAt(data as Path);
+    if (kind === 'same') nodeAt(data as Path).isRepeated = true;
   }
   const jsonAt = (path: Path): unknown => path.reduce((json, step) => Reflect.get(Object(json), step), value);
   const make = (json: unknown, node: MarkNode | undefined): unknown => {
-    if (node === undefined) return copyOf(json, site);
+    if (node === undefined || isOnlyRenamed(node)) return copyOf(json, site);
     const [path = [], kind, data] = node.mark ?? [];
     const contents = (): unknown => {
       if (Array.isArray(json)) return json.map((each, i) => make(each, node.below.get(String(i))));
       if (!isRecord(json)) return json;
       const copy = {};
       for (const key of new Set([...Object.keys(json), ...node.below.keys()]))
-        put(copy, key, make(json[key], node.below.get(key)));
+        put(copy, node.below.get(key)?.key ?? key, make(json[key], node.below.get(key)));
       return copy;
     };
     if (kind === 'same') return make(jsonAt(data as Path), nodeAt(data as Path));
@@ -60,6 +65,17 @@ export function deserialize(
     return node.made.value;
   };
   return make(value, root);
+}
+
+/** Any client can write marks. One must not make a key that the checks of the JSON would have found, such as `orStart`. */
+function keyIn(data: unknown): string {
+  const key = String(JSON.parse(data as string));
+  if (!hasLoneSurrogate(key)) throw new TypeError(`the key ${key} needs no mark`);
+  return key;
+}
+
+function isOnlyRenamed({ key, mark, isRepeated, below }: MarkNode): boolean {
+  return key !== undefined && (mark ?? isRepeated) === undefined && below.size === 0;
 }
 
 /** The optional mark at this place may be of a later release. */
@@ -102,7 +118,7 @@ function revived(name: string, marked: Marked): unknown {
 
 /** For the marks that have no row in the table of kinds. */
 const makers: Readonly<
-  Record<Exclude<Mark[1], KindName | 'same' | undefined> | 'undefined', (marked: Marked) => unknown>
+  Record<Exclude<Mark[1], KindName | 'same' | 'key' | undefined> | 'undefined', (marked: Marked) => unknown>
 > = {
   undefined: (marked) => {
     const name = marked.data as string;

@@ -25,6 +25,7 @@ import { kindOfMark } from './kinds.ts';
 import { flattened } from './placeholders.ts';
 import { put } from '../lib/reserved-keys.ts';
 import { fieldNamesOf } from './array-names.ts';
+import { hasLoneSurrogate } from '../lib/cut-text.ts';
 
 /** Longer marks are compressed. Those of a list of rows differ only in their indexes. */
 const PLAIN_MARKS_LENGTH_MAX = 256;
@@ -171,7 +172,7 @@ function copyOfData(value: unknown, levels: number, budget: { left: number }): u
   const copy = {};
   for (const key of keys) {
     const field = copyOfData((value as Readonly<Record<string, unknown>>)[key], levels - 1, budget);
-    if (field === undefined) return undefined;
+    if (field === undefined || hasLoneSurrogate(key)) return undefined;
     put(copy, key, field);
   }
   return copy;

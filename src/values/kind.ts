@@ -7,9 +7,11 @@ export interface ClassNames {
 }
 
 /** The kinds that only some uses keep. `uses.ts` says which. */
-export type KindGroup = 'binary' | 'cutText';
+export type KindGroup = 'binary' | 'cutText' | 'escapedText';
 
 export interface KindWriter {
+  /** Whether the use keeps text with a lone surrogate. */
+  readonly keepsAnyText: boolean;
   /** The JSON of these items or fields, which get marks of their own. */
   list(items: readonly unknown[]): unknown[];
   fields(value: object): object;

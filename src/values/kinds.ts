@@ -65,6 +65,14 @@ const wholeKinds = {
     revive: ({ data }) => String(data),
     isBeyondJson: () => true,
   }),
+  // The same for marks that are stored as JSON, whose strings the leader requires to be valid Unicode.
+  escaped: kind<string>({
+    format: formatFor.optionalMarks,
+    group: 'escapedText',
+    is: isCutText,
+    write: (text) => [wellFormed(text), JSON.stringify(text)],
+    revive: ({ data }) => String(JSON.parse(data as string)),
+  }),
   Date: kind<Date>({
     format: formatFor.actorTrees,
     is: ofClass('Date'),
@@ -76,8 +84,8 @@ const wholeKinds = {
   RegExp: kind<RegExp>({
     format: formatFor.actorTrees,
     is: ofClass('RegExp'),
-    write: (pattern, writer) => [writer.json(pattern)],
-    revive: ({ json }) => new RegExp(...(json as [string, string])),
+    write: (pattern, writer) => [writer.list([pattern.source, pattern.flags])],
+    revive: ({ contents }) => new RegExp(...(contents() as [string, string])),
   }),
   URL: kind<URL>({
     format: formatFor.actorTrees,
@@ -160,7 +168,9 @@ const holderKinds = {
     write: (map, writer) => {
       const keys = [...map.keys()];
       const names = keys.map(fieldNameOf);
-      if (names.includes(null) || new Set(names).size < names.length) return [writer.list([...map])];
+      const hasCutKey = writer.keepsAnyText && names.some(isCutText);
+      if (hasCutKey || names.includes(null) || new Set(names).size < names.length)
+        return [writer.list([...map])];
       const json = writer.entries((names as string[]).map((name, i) => [name, map.get(keys[i])]));
       const isImplied = Object.keys(json).every((name, i) => name === keys[i]);
       return [json, isImplied ? undefined : writer.apart(keys)];

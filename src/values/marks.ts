@@ -7,7 +7,7 @@ export type Path = readonly (string | number)[];
 export type Mark = readonly [
   path: Path,
   /** Absent in the blank that follows an optional mark. */
-  kind?: KindName | 'actor' | 'same' | 'instance' | 'primitive' | 'Error',
+  kind?: KindName | 'actor' | 'same' | 'key' | 'instance' | 'primitive' | 'Error',
   data?: unknown,
   /** Of an error: `instanceof` cannot give it its class. */
   needsListing?: true,

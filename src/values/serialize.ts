@@ -24,6 +24,7 @@ import { kindOfValue, type NamedKind } from './kinds.ts';
 import { classNameOf, membersOf, tagOf } from './objects.ts';
 import { formatFor } from '../domain/base/format-table.ts';
 import { fieldNamesOf } from './array-names.ts';
+import { hasLoneSurrogate, wellFormed } from '../lib/cut-text.ts';
 
 /** Throws `INVALID`, naming the place below `field`, for what cannot be stored. */
 export function serialize(value: unknown, field: string, rules: UseRules, site: WriteSite): Serialized {
@@ -50,6 +51,7 @@ const VALUES_MAX = 8_000_000;
 const DISPENSABLE_LENGTH_MAX = 1_048_576;
 
 class Serialization implements KindWriter {
+  readonly keepsAnyText: boolean;
   readonly #value: unknown;
   readonly #field: string;
   readonly #rules: UseRules;
@@ -74,7 +76,8 @@ class Serialization implements KindWriter {
     this.#field = field;
     this.#rules = rules;
     this.#site = site;
-    this.#groups = rules.keeps ?? [];
+    this.#groups = site.lacksExactValues === true ? [] : (rules.keeps ?? []);
+    this.keepsAnyText = this.#groups.includes('cutText') || this.#groups.includes('escapedText');
   }
 
   result(): Serialized {
@@ -244,12 +247,27 @@ class Serialization implements KindWriter {
     const json = {};
     const keys = Object.keys(value);
     this.#spend(keys.length);
+    let taken: Set<string> | undefined;
     for (const key of keys) {
       const field = (value as Readonly<Record<string, unknown>>)[key];
-      const copy = this.#at(key, field);
-      if (field !== undefined) put(json, key, copy);
+      const name =
+        this.keepsAnyText && hasLoneSurrogate(key) ? this.#renamed(key, (taken ??= new Set(keys))) : key;
+      const copy = this.#at(name, field);
+      if (field !== undefined) put(json, name, copy);
     }
     return json;
+  }
+
+  /** The JSON needs a valid name that no other field has. An optional mark at that field has the key itself. */
+  #renamed(key: string, taken: Set<string>): string {
+    let name = wellFormed(key);
+    for (let number = taken.size; taken.has(name); number += 1) name = `${wellFormed(key)}${number}`;
+    taken.add(name);
+    this.#path.push(name);
+    this.#mark(null, 'key', JSON.stringify(key));
+    this.#addBlank();
+    this.#path.pop();
+    return name;
   }
 
   entries(entries: readonly (readonly [string, unknown])[]): object {
@@ -284,8 +302,10 @@ class Serialization implements KindWriter {
     try {
       json = this.json(error);
     } catch {
-      // Its cause is not data.
-      json = [error.name, error.message, null];
+      // Its cause is not data, or its message is cut inside a character.
+      json = [error.name, error.message, null].map((each) =>
+        typeof each === 'string' ? wellFormed(each) : each,
+      );
     }
     if (lost === null) return this.#mark(json, 'Error', stored);
     if (this.#repeating === 0) this.#marks.push([[...this.#path], 'Error', stored, true]);

@@ -57,8 +57,15 @@ export function asSent(
   field: string,
   depthMax = VALUE_DEPTH_MAX,
   convert?: PlainOptions['convert'],
+  mendsText?: PlainOptions['mendsText'],
 ): unknown {
-  return plain(value ?? null, { field, depthMax, bytesMax: BYTES_MAX, ...(convert && { convert }) });
+  return plain(value ?? null, {
+    field,
+    depthMax,
+    bytesMax: BYTES_MAX,
+    mendsText,
+    ...(convert && { convert }),
+  });
 }
 
 function problemIn({ message, path = [] }: SchemaIssue, field: string): FieldProblem {

@@ -14,7 +14,7 @@ export interface UseRules {
    * - `list`: they are a list in the record that also has the JSON.
    */
   readonly carrier: 'none' | 'text' | 'textIfRefused' | 'beside' | 'list';
-  /** The kinds that it keeps beyond those which every use with marks keeps. */
+  /** The kinds that it keeps beyond those which every use with marks keeps. They need ledger format 6. */
   readonly keeps?: readonly KindGroup[];
   /** An object that converts itself, such as a decimal, comes back as its JSON, and not as a placeholder. */
   readonly prefersJson?: true;
@@ -33,9 +33,16 @@ const beside = { carrier: 'beside' } as const;
 const exact = { carrier: 'text', keeps: ['binary', 'cutText'], prefersJson: true } as const;
 const exactStep = { ...exact, omitsParts: true, refusesPromises: true } as const;
 const jsonStep = { ...exactStep, carrier: 'textIfRefused' } as const;
-const state = { carrier: 'list', refusesGetters: true, remedy: 'keep a name or plain data there' } as const;
+const state = {
+  carrier: 'list',
+  keeps: ['escapedText'],
+  refusesGetters: true,
+  remedy: 'keep a name or plain data there',
+} as const;
+const exactState = { ...state, keeps: ['binary', 'escapedText'] } as const;
 const context = {
   carrier: 'list',
+  keeps: ['escapedText'],
   remedy: 'keep a name or plain data there, and the code in setup()',
 } as const;
 
@@ -48,7 +55,7 @@ export const uses = {
   /** What an actor emits. */
   event: { json, exact, actor: json, machine: json },
   /** Of a machine: its context, and all else that it keeps or gives to its own actors. */
-  state: { json: state, exact: state, actor: state, machine: context },
+  state: { json: state, exact: exactState, actor: state, machine: context },
   /** What a promise, callback or observable of a machine returns, throws or sends. */
   promiseResult: inEveryMode({ ...context, omitsParts: true }),
   /** Also the answer of a model. */

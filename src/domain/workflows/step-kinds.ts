@@ -107,6 +107,17 @@ export const recordKinds = {
 /** The name of the part that says with which `values` a task has begun. A task that has it may have records with marks. Format 6. */
 export const VALUES_RECORD = '(values)';
 
+export interface ValuesRecord {
+  readonly isExact: boolean;
+  /** The steps of a wrapper around the handler, which it began before the type had told its `values`. */
+  readonly outside: readonly string[];
+}
+
+/** Once a task has saved this, it goes only to agents that announce `exactValues`, even after the record is removed. */
+export function valuesRecordOf(value: ValuesRecord): { name: string; kind: string; value: ValuesRecord } {
+  return { name: VALUES_RECORD, kind: recordKinds.part, value };
+}
+
 export function isValuesRecord({
   name,
   kind,

@@ -4,7 +4,7 @@
  * `docs/reference/values.md` lists the conversions.
  */
 import { convertInstance, fieldNameOf } from '../../compat/values.ts';
-import { hasLoneSurrogate, truncated } from '../../lib/cut-text.ts';
+import { hasLoneSurrogate, truncated, wellFormed } from '../../lib/cut-text.ts';
 import { ConclaveError, invalidFields, PROBLEMS_MAX, type FieldProblem } from '../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { reservedKeys } from '../../lib/reserved-keys.ts';
@@ -26,6 +26,8 @@ export interface PlainOptions {
   readonly isDecoded?: boolean;
   /** Returns plain data that replaces an object, or undefined to leave it to the usual rules. It is also told of each array, and of each `bigint` that becomes a number. */
   readonly convert?: (value: object | bigint) => unknown;
+  /** Asked at a lone surrogate: whether it becomes U+FFFD. Default: it is refused. */
+  readonly mendsText?: (() => boolean) | undefined;
 }
 
 /** Returns a plain-data copy. Throws `INVALID` listing the fields that cannot be sent, or `TOO_LARGE`. */
@@ -57,6 +59,7 @@ class Copy {
   readonly #holders: object[] = [];
   readonly #problems: FieldProblem[] = [];
   #bytesLeft: number;
+  #mendsText: boolean | undefined;
 
   constructor(options: PlainOptions) {
     this.#options = options;
@@ -101,7 +104,9 @@ class Copy {
 
   #text(text: string): string {
     this.#take(text.length);
-    if (hasLoneSurrogate(text)) this.#refuse('contains a lone surrogate, which is not valid Unicode');
+    if (!hasLoneSurrogate(text)) return text;
+    if ((this.#mendsText ??= this.#options.mendsText?.() === true)) return wellFormed(text);
+    this.#refuse('contains a lone surrogate, which is not valid Unicode');
     return text;
   }
 
@@ -204,10 +209,10 @@ class Copy {
     return copy;
   }
 
-  #put(copy: Record<string, unknown>, key: string, value: unknown): void {
+  #put(copy: Record<string, unknown>, name: string, value: unknown): void {
     // Omit undefined fields, as JSON does.
     if (value === undefined) return;
-    this.#text(key);
+    const key = this.#text(name);
     if (!reservedKeys.has(key)) copy[key] = this.#value(value);
     // Assigning to `__proto__` would change the copy's prototype.
     else

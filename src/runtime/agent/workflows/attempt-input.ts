@@ -1,5 +1,5 @@
 /** What an attempt is given of its task, from the cache or the leader, and the saved values that it leaves in the cache. */
-import { isStepKind, recordKinds } from '../../../domain/workflows/step-kinds.ts';
+import { isStepKind, recordKinds, isValuesRecord } from '../../../domain/workflows/step-kinds.ts';
 import {
   FIRST_CURSOR,
   type Changes,
@@ -60,7 +60,9 @@ export class AttemptInput {
   stored({ values = [], endsCall }: Changes): void {
     // The end of an actor's call leaves only the state, which comes with it.
     if (endsCall === true && this.#records !== null) this.#records = new SavedRecords();
-    for (const each of values) this.#records?.set(new SavedRecord(each, copyBehind(each)));
+    for (const each of values)
+      if (endsCall !== true || each.kind === recordKinds.machine)
+        this.#records?.set(new SavedRecord(each, copyBehind(each)));
     if ((this.#records?.memoryBytes ?? 0) > this.#host.cache.bytesMax) this.#records = null;
   }
 
@@ -107,6 +109,8 @@ export class AttemptInput {
     for (const record of records.byName.values()) {
       this.saved.set(record.name, new AttemptValue(record));
       if (record.kind === recordKinds.machine) continue;
+      // An instance may have saved it for its state alone.
+      if (isValuesRecord(record) && records.byName.has(recordKinds.machine)) continue;
       this.hasSteps ||= isStepKind(record.kind) || Object.hasOwn(recordKinds, record.kind ?? '');
     }
   }

@@ -6,18 +6,18 @@
  * For the same reason, no handler follows the records of another language.
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import { isStepKind, recordKinds, VALUES_RECORD } from '../../../domain/workflows/step-kinds.ts';
+import {
+  isStepKind,
+  recordKinds,
+  VALUES_RECORD,
+  valuesRecordOf,
+  type ValuesRecord,
+} from '../../../domain/workflows/step-kinds.ts';
 import { markDivergence, type NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import type { JournalParts } from './sequencer.ts';
 
 /** The part that an SDK in another language saves with its first record. */
 const LANGUAGE_RECORD = '(language)';
-
-interface ValuesRecord {
-  readonly isExact: boolean;
-  /** The steps of a wrapper around the handler, which it began before the type had told its `values`. */
-  readonly outside: readonly string[];
-}
 
 export class ValueMode {
   readonly #parts: JournalParts;
@@ -65,10 +65,7 @@ export class ValueMode {
 
   #save(record: ValuesRecord): void {
     [this.#record, this.#isSaved] = [record, true];
-    this.#parts.outbox.add(
-      { values: [{ name: VALUES_RECORD, kind: recordKinds.part, value: record }] },
-      'lazily',
-    );
+    this.#parts.outbox.add({ values: [valuesRecordOf(record)] }, 'lazily');
   }
 }
 
