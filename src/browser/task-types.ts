@@ -21,7 +21,8 @@ export type AnswerOf<Type, Message> = Stored<SideOf<Field<Field<Type, 'answers'>
 
 export type MethodOf<Actor> = keyof Field<Actor, 'answers'> & string;
 
-export type ResultOf<Actor, Method> = SideOf<Field<Field<Actor, 'answers'>, Method>, 'output'>;
+/** A page gets JSON, also from an actor with exact values. */
+export type ResultOf<Actor, Method> = Stored<SideOf<Field<Field<Actor, 'answers'>, Method>, 'output'>>;
 
 /** A page sends JSON, so a method gets a date only if its schema makes one of a string. */
 type Sent<Argument> = Argument extends undefined ? undefined : Stored<Argument>;

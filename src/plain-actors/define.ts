@@ -29,7 +29,14 @@ import type {
 } from './types.ts';
 import { actorDefaults } from '../wire/messages/calls.ts';
 import { classesCheck, classesIn } from '../values/errors/error-class.ts';
-import { codecFor, markingKey, valuesCheck, type Marking, type ValuesOption } from '../values/codec.ts';
+import {
+  codecFor,
+  markingKey,
+  valuesCheck,
+  type Marking,
+  type ValuesOption,
+  type NamedValues,
+} from '../values/codec.ts';
 
 const marking: Marking = {
   eventMarks: (message) => codecFor('actor', 'message').marksOf(message, 'message'),
@@ -52,7 +59,11 @@ export function defineActor<
   definition: ActorDefinition<State, Methods, Values, Caller, Event> & {
     readonly methods: ActorMethods<NoInfer<State>, Values, NoInfer<Caller>, NoInfer<Event>>;
   },
-): ActorType<State, [Values] extends ['exact'] ? ExactMethods<Methods> : Methods, HeardEvent<Event, Values>> {
+): ActorType<
+  State,
+  [NamedValues<Values>] extends ['exact'] ? ExactMethods<Methods> : Methods,
+  HeardEvent<Event, Values>
+> {
   const code = codeOf(definition);
   const { version, values } = code;
   const handler: Handler = (task, context) => runActor(code, task, context as TaskContext);

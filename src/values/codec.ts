@@ -13,7 +13,15 @@ import type { PackedValue } from './marks.ts';
 
 export type { ReadSite, WriteSite } from './contract.ts';
 export type { Mark, PackedValue, Serialized } from './marks.ts';
-export { isExact, markingKey, valuesCheck, type Marking, type ValuesOption } from './modes.ts';
+export {
+  isExact,
+  markingKey,
+  valuesCheck,
+  type Marking,
+  type NamedValues,
+  type UnnamedValues,
+  type ValuesOption,
+} from './modes.ts';
 export { arriving, packedPayloadKey, packedPayloadOf, passPackedPayload, sendable } from './typed-values.ts';
 
 /** A task type, anything else with its option `values`, or the name of a mode. Null or undefined if the type is not known. */

@@ -35,6 +35,16 @@ export function valuesCheck(value: unknown): string | null {
 
 export type ValuesOption = 'exact' | 'json' | undefined;
 
+/**
+ * The `values` of options whose type does not name them. Such options may hold either word. They must also fit a call like
+ * `defineTask<Payload>(type, options)`, where the compiler infers nothing and takes the default.
+ */
+// oxlint-disable-next-line typescript/no-explicit-any -- No other type is assignable in both directions.
+export type UnnamedValues = any;
+
+/** `UnnamedValues` selects neither mode. */
+export type NamedValues<Values> = unknown extends Values ? ValuesOption : Values;
+
 export function modeOf(type: CodecMode | object | null | undefined): CodecMode {
   if (typeof type !== 'object' || type === null) return type ?? 'json';
   if (isExact(type)) return 'exact';

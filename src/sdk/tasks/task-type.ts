@@ -41,6 +41,8 @@ import {
   valuesCheck,
   type PackedValue,
   type ValuesOption,
+  type NamedValues,
+  type UnnamedValues,
 } from '../../values/codec.ts';
 import type { InputRules } from './stored-input.ts';
 
@@ -57,7 +59,7 @@ export interface TaskTypeOptions<
   MessageInput = unknown,
   Message = MessageInput,
   Answers = unknown,
-  Values extends ValuesOption = ValuesOption,
+  Values extends ValuesOption = UnnamedValues,
 > {
   /**
    * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
@@ -218,7 +220,7 @@ export function defineTask<
     Answers,
     Values
   > = {},
-): [Values] extends ['exact']
+): [NamedValues<Values>] extends ['exact']
   ? ExactTaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers>
   : TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
   checkDefinition(type, options);

@@ -1,0 +1,59 @@
+/** A type says what arrives. `make types` checks this file. */
+import { expectTypeOf, test } from 'vitest';
+import { remoteActor } from '../../src/browser/index.ts';
+import {
+  defineActor,
+  defineTask,
+  defineWorkflow,
+  type ActorDefinition,
+  type ActorMethods,
+  type ActorType,
+  type Exact,
+  type ExactTaskType,
+  type TaskType,
+  type TaskTypeOptions,
+} from '../../src/index.ts';
+
+test('a page gets JSON from an actor with exact values', () => {
+  const auction = defineActor('auction', {
+    values: 'exact',
+    state: () => ({}),
+    methods: { closes: () => ({ at: new Date(0), bidders: new Set(['ada']) }), close: () => undefined },
+  });
+  const page = remoteActor<typeof auction>({ url: '/', token: () => '' });
+  expectTypeOf(() => page.call('closes')).returns.resolves.toEqualTypeOf<{ at: string; bidders: string[] }>();
+  expectTypeOf(() => page.call('close')).returns.resolves.toBeNull();
+});
+
+test('generic wrappers need not name the option values', () => {
+  type Options<Payload> = TaskTypeOptions<Payload, Payload, unknown, unknown>;
+  const task = <Payload>(options: Options<Payload>) => defineTask<Payload>('a', options);
+  const spread = <Payload>(options: Options<Payload>) => defineTask<Payload>('a', { version: 2, ...options });
+  const inferred = <Payload>(options: Options<Payload>) => defineTask('a', options);
+  const workflow = <Payload>(options: Options<Payload>) => defineWorkflow('a', options);
+  expectTypeOf(task<number>({})).toEqualTypeOf<TaskType<number>>();
+  expectTypeOf(spread<number>({})).toEqualTypeOf<TaskType<number>>();
+  expectTypeOf(inferred<number>({ values: 'exact' })).toEqualTypeOf<TaskType<number>>();
+  expectTypeOf(workflow<number>({})).toEqualTypeOf<ExactTaskType<number>>();
+
+  const actor = <S extends object, M extends ActorMethods<S>>(
+    definition: ActorDefinition<S, M>,
+  ): ActorType<S, M> => defineActor<S, M>('a', definition);
+  const inferredActor = <S extends object, M extends ActorMethods<S>>(
+    definition: ActorDefinition<S, M>,
+  ): ActorType<S, M> => defineActor('a', definition);
+  expectTypeOf(actor).toEqualTypeOf(inferredActor);
+  // @ts-expect-error Its steps would be typed as JSON.
+  defineTask<number>('a', { values: 'exact' });
+});
+
+test('an exact array with fields is still an array', () => {
+  interface Row {
+    at: Date;
+  }
+  type Rows = Exact<Row[] & { count: number }>;
+  expectTypeOf<Rows['count']>().toBeNumber();
+  expectTypeOf((rows: Rows) => rows.map(({ at }) => at)).returns.toEqualTypeOf<Date[]>();
+  expectTypeOf<Exact<[Row, 1]>>().toEqualTypeOf<[{ at: Date }, 1]>();
+  expectTypeOf<Exact<RegExpExecArray>['index']>().toBeNumber();
+});
