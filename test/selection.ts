@@ -59,6 +59,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/integration/old-server.test.ts',
       'test/integration/python-agent.test.ts',
       'test/integration/releases.test.ts',
+      'test/values/libraries.test.ts',
     ],
   },
   'processes of earlier releases': {
@@ -77,6 +78,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/compat/rolling-upgrade.test.ts',
       'test/compat/rolling-workflows.test.ts',
       'test/compat/waits-0-4.test.ts',
+      'test/values/older-readers.test.ts',
     ],
   },
   'limits and scale': {

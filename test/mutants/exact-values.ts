@@ -59,4 +59,31 @@ export const exactValues: readonly Mutant[] = [
       'a use fails the task, and no catch begins a step: result of step query._types was',
     ),
   },
+  {
+    rule: 'exact values',
+    breaks: 'an agent without the feature gets an actor whose state needs it',
+    file: 'src/plain-actors/call-batch.ts',
+    find: 'needsExactValues(this.state)',
+    replace: 'false',
+    tests: of('values/cut-text', 'only with it does an actor need an agent with exactValues'),
+  },
+  {
+    rule: 'exact values',
+    breaks: 'an agent without the feature gets an instance whose context needs it',
+    file: 'src/machines/driver.ts',
+    find: '!needsExactValues(stored)',
+    replace: 'true',
+    tests: of('values/cut-text', 'only with it does a machine need an agent with exactValues'),
+  },
+  {
+    rule: 'exact values',
+    breaks: 'passing an array on reads the fields that were not stored',
+    file: 'src/values/array-fields.ts',
+    find: 'refusingGetters.add(get);',
+    replace: '',
+    tests: of(
+      'values/array-fields',
+      'a workflow can pass such an array on, and fails before any catch if it reads what is missing',
+    ),
+  },
 ];

@@ -17,16 +17,17 @@ export function cellOf(arrived, sample): string {
   return `\`${JSON.stringify(arrived)}\``;
 }
 
-/** The texts in these events that hold the field `sample`, or its marks. Marks in white space are spelled out. */
-export function storedTextsIn(events): string[] {
-  if (typeof events === 'object' && events !== null) return Object.values(events).flatMap(storedTextsIn);
+/** The texts in these events that contain `wanted`. Marks in white space are spelled out. */
+export function storedTextsIn(events, wanted = '"sample"'): string[] {
+  if (typeof events === 'object' && events !== null)
+    return Object.values(events).flatMap((each) => storedTextsIn(each, wanted));
   if (typeof events !== 'string') return [];
   const packed = marksAfter(events);
   const marks = packed?.match(/^[^[]/)
     ? `deflated ${inflateRawSync(Buffer.from(packed, 'base64')).toString()}`
     : packed;
   const text = marks === undefined ? events : `${withoutMarks(events)} + ${marks}`;
-  return text.includes('"sample"') ? [stable(text)] : [];
+  return text.includes(wanted) ? [stable(text)] : [];
 }
 
 /** Without the times of timers, and the members of `Response`, which depend on the version of Node. */

@@ -1,6 +1,6 @@
 /**
  * Sends every kind of value along every way of a simulated fleet. `recorded.txt` has what arrives and what the ledger stores, which
- * earlier and later releases must read.
+ * earlier and later releases must read. The tables of docs/reference/values.md are made from what arrives.
  */
 import { types } from 'node:util';
 import { beforeAll, expect, test } from 'vitest';
@@ -10,6 +10,9 @@ import { stage } from '../simulation/support/workflow-stage.ts';
 import { cellOf, storedTextsIn } from './support/observe.ts';
 import { samples } from './support/samples.ts';
 import { waysFor } from './support/ways.ts';
+import { laidOut, textOf } from '../support/docs.ts';
+import { kinds } from '../../src/values/kinds.ts';
+import { tablesOf } from './support/tables.ts';
 
 const probe = {};
 const ways = waysFor(probe);
@@ -57,4 +60,20 @@ test('what arrives and what is stored are as recorded', async () => {
     return [name, ...[...alike].map(([text, names]) => `  ${names.join(', ')}: ${text}`)];
   });
   await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot('recorded.txt');
+});
+
+test('every row of the table of kinds has a sample', () => {
+  const stored = [...outcomes.values()]
+    .flat()
+    .flatMap((each) => each.stored)
+    .join();
+  const unused = kinds.filter(({ name, asInstance }) => !stored.includes(asInstance ?? `],"${name}"`));
+  expect(unused.map(({ name }) => name)).toEqual([]);
+});
+
+test('the reference has these tables', async () => {
+  const path = 'docs/reference/values.md';
+  const tables = tablesOf(ways, outcomes);
+  const page = textOf(path).replaceAll(/(?:^\|.*\n)+/gm, (table) => tables.shift() ?? table);
+  await expect(await laidOut(page)).toMatchFileSnapshot(`../../${path}`);
 });
