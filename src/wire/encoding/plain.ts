@@ -102,6 +102,13 @@ class Copy {
     }
   }
 
+  /** Most items are such primitives, for which no path is needed. */
+  #takesAsItIs(value: unknown): boolean {
+    if (!isJsonPrimitive(value)) return false;
+    this.#take(typeof value === 'string' ? 1 + value.length : 1);
+    return true;
+  }
+
   #text(text: string): string {
     this.#take(text.length);
     if (!hasLoneSurrogate(text)) return text;
@@ -163,8 +170,13 @@ class Copy {
     this.#take(length);
     const copy: unknown[] = [];
     for (let i = 0; i < length; i += 1) {
+      const item = given[i] ?? null;
+      if (this.#takesAsItIs(item)) {
+        copy.push(item);
+        continue;
+      }
       this.#path.push(i);
-      copy.push(this.#value(given[i] ?? null));
+      copy.push(this.#value(item));
       this.#path.pop();
     }
     return copy;
@@ -266,7 +278,7 @@ export function isPlainObject(given: object): boolean {
 
 export function hasSymbols(given: object): boolean {
   const symbols = Object.getOwnPropertySymbols(given);
-  return symbols.some((key) => Object.prototype.propertyIsEnumerable.call(given, key));
+  return symbols.length > 0 && symbols.some((key) => Object.prototype.propertyIsEnumerable.call(given, key));
 }
 
 function classOf(given: object): string {
@@ -277,6 +289,6 @@ function classOf(given: object): string {
 /** Whether this is a primitive that JSON keeps as it is. */
 export function isJsonPrimitive(value: unknown): boolean {
   if (typeof value === 'string') return !hasLoneSurrogate(value);
-  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);
+  if (typeof value === 'number') return Number.isFinite(value) && (value !== 0 || 1 / value > 0);
   return value === null || typeof value === 'boolean';
 }
