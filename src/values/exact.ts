@@ -25,12 +25,13 @@ import { kindOfMark } from './kinds.ts';
 import { flattened } from './placeholders.ts';
 import { put } from '../lib/reserved-keys.ts';
 import { fieldNamesOf } from './array-names.ts';
-import { hasLoneSurrogate } from '../lib/cut-text.ts';
 
 /** Longer marks are compressed. Those of a list of rows differ only in their indexes. */
 const PLAIN_MARKS_LENGTH_MAX = 256;
 /** The quick copy leaves a value with more parts to `serialize`, which bounds the work for objects that repeat. */
 const QUICK_VALUES_MAX = 1_000_000;
+/** This many characters of a text or a key count as one more part. */
+const PART_LENGTH = 32;
 
 /** Throws `INVALID` or `TOO_LARGE`. */
 export function packed(value: unknown, field: string, rules: UseRules, site: WriteSite): PackedValue {
@@ -71,7 +72,7 @@ export function packedIfRefused(
   };
   try {
     const json = plain(value ?? null, { field, bytesMax: VALUE_BYTES_MAX, convert });
-    return { json, hasErrors };
+    return { json, hasErrors, isChecked: true };
   } catch (error) {
     const isRefused = error instanceof ConclaveError && error.code === 'INVALID';
     if (!isRefused || site.lacksExactValues === true) throw error;
@@ -145,7 +146,7 @@ function quickly(value: unknown): PackedValue | null {
   if (value === undefined) return { json: null, marks: '' };
   try {
     const json = copyOfData(value, VALUE_DEPTH_MAX, { left: QUICK_VALUES_MAX });
-    return json === undefined ? null : { json };
+    return json === undefined ? null : { json, isChecked: true };
   } catch {
     // A getter or a proxy threw.
     return null;
@@ -154,6 +155,7 @@ function quickly(value: unknown): PackedValue | null {
 
 /** Undefined if JSON would change any part. */
 function copyOfData(value: unknown, levels: number, budget: { left: number }): unknown {
+  if (typeof value === 'string' && (budget.left -= value.length / PART_LENGTH) < 0) return undefined;
   if (isJsonPrimitive(value)) return value;
   if (typeof value !== 'object' || value === null || levels === 0) return undefined;
   if (Array.isArray(value)) {
@@ -172,7 +174,7 @@ function copyOfData(value: unknown, levels: number, budget: { left: number }): u
   const copy = {};
   for (const key of keys) {
     const field = copyOfData((value as Readonly<Record<string, unknown>>)[key], levels - 1, budget);
-    if (field === undefined || hasLoneSurrogate(key)) return undefined;
+    if (field === undefined || copyOfData(key, levels, budget) === undefined) return undefined;
     put(copy, key, field);
   }
   return copy;

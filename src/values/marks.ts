@@ -26,6 +26,8 @@ export interface PackedValue {
   readonly marks?: string | undefined;
   /** In the result of a step: the JSON has stored errors. */
   readonly hasErrors?: true | undefined;
+  /** The JSON is known to be plain data of a bounded depth and size, so it needs no further check. */
+  readonly isChecked?: true | undefined;
 }
 
 /** Like `filter`, but a blank stays or goes with the mark before it. */

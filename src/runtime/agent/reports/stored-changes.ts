@@ -20,7 +20,7 @@ import {
   type Wake,
 } from '../../../wire/messages/workflows.ts';
 import { jsonTextToSend, receivedValue, toJsonText } from '../../../wire/encoding/json-text.ts';
-import { plain, VALUE_DEPTH_MAX } from '../../../wire/encoding/plain.ts';
+import { plain, VALUE_DEPTH_MAX, copyOfPlain } from '../../../wire/encoding/plain.ts';
 import { validatorFor, type Admitted } from '../../../wire/validation/validator.ts';
 import { VALUE_BYTES_MAX } from '../../../domain/values/references.ts';
 import type { AgentReport } from './reports.ts';
@@ -28,9 +28,16 @@ import type { RunningAttempt } from '../attempts/running-attempt.ts';
 import type { GivenAnswer } from '../../../domain/answers/answers-model.ts';
 import { markedText, marksAfter } from '../../../wire/encoding/marked-text.ts';
 import { codecFor, sendable } from '../../../values/codec.ts';
+import { hasLoneSurrogate } from '../../../lib/cut-text.ts';
 
-/** `marks` go into the stored text of the value. */
-export type ValueToSave = NonNullable<Changes['values']>[number] & { marks?: string | undefined };
+/**
+ * `marks` go into the stored text of the value. `isChecked`: the codec has made the value, which is plain data. That field is not
+ * enumerable, so no copy of the item has it.
+ */
+export type ValueToSave = NonNullable<Changes['values']>[number] & {
+  marks?: string | undefined;
+  isChecked?: true;
+};
 
 type StoredForm = ReturnType<typeof toJsonText>;
 
@@ -156,13 +163,14 @@ function storedItem(each: ValueToSave, bytesMax: number): NonNullable<Changes['v
   const { name, value } = each;
   if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
     throw invalidField('name', `must be a string of 1 to ${NAME_LENGTH_MAX} characters`);
-  plain(name, { field: 'name' });
+  if (hasLoneSurrogate(name)) plain(name, { field: 'name' });
   const field = `value ${name}`;
-  const copy = plain(value ?? null, { field, bytesMax: copyBytesMax(bytesMax) });
+  const copy = each.isChecked ? value : plain(value ?? null, { field, bytesMax: copyBytesMax(bytesMax) });
   const stored = limited(markedText(toJsonText(copy), each.marks), field, bytesMax);
   const result = { ...each, value: stored };
   if ('marks' in result) delete result.marks;
-  if (stored.length >= COPY_KEPT_LENGTH_MIN || each.kind === recordKinds.machine) copies.set(result, copy);
+  if (stored.length >= COPY_KEPT_LENGTH_MIN || each.kind === recordKinds.machine)
+    copies.set(result, each.isChecked ? copyOfPlain(copy) : copy);
   return result;
 }
 

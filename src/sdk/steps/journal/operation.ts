@@ -43,6 +43,8 @@ export interface End {
 export interface EndRecord extends Pick<JournalEntry, 'message' | 'tries' | 'mark' | 'hasErrors'> {
   readonly value: unknown;
   readonly marks?: string | undefined;
+  /** The codec has already checked the value. */
+  readonly isChecked?: true | undefined;
   /** A failed step's record has a name of its own, so that the step's name can be used again. */
   readonly isFailure?: true;
   /** The value has the form of release 0.3.0, and so gets no journal entry. */

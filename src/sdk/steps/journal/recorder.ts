@@ -110,7 +110,7 @@ export class Recorder {
 
   ended(
     operation: Operation,
-    { value, marks, isFailure, isEarlier, message, tries, mark, hasErrors }: EndRecord,
+    { value, marks, isChecked, isFailure, isEarlier, message, tries, mark, hasErrors }: EndRecord,
     { order, at, beside, others, isAlone }: Place,
   ): Value {
     const { name, kind, use, startedAt } = operation;
@@ -120,6 +120,8 @@ export class Recorder {
         ? { name: failureName(name, use), kind: recordKinds.failure, value, tookMs }
         : { name, kind, value, tookMs };
     if (marks !== undefined) record.marks = marks;
+    if (isChecked && typeof value === 'object' && value !== null)
+      Object.defineProperty(record, 'isChecked', { value: true });
     if (!this.isOrdered || isEarlier === true) return this.#noted(operation, record);
     // Values without an entry come first, in the order of their saves, so a plain step at the start needs none.
     const isPlain = kind === 'step' && (isFailure ?? tries ?? hasErrors) === undefined;

@@ -293,7 +293,7 @@ async function succeeded(step: Step, current: StepTry, result: unknown, tries: n
   } catch (error) {
     return journal.fail(unstorable(operation.name, error), operation);
   }
-  const { json, marks, hasErrors } = stored;
+  const { json, marks, hasErrors, isChecked } = stored;
   const value =
     schema === undefined
       ? resultIn(step, operation, stored)
@@ -302,7 +302,13 @@ async function succeeded(step: Step, current: StepTry, result: unknown, tries: n
     warnOfUnstableDefaults(schema, { input: json, output: value }, journal.attempt);
   const divergence = journal.scopes.returned(current);
   if (divergence !== null) return journal.fail(divergence, operation);
-  const record = { value: json, marks, ...(tries > 1 && { tries }), ...(hasErrors && { hasErrors }) };
+  const record = {
+    value: json,
+    marks,
+    isChecked,
+    ...(tries > 1 && { tries }),
+    ...(hasErrors && { hasErrors }),
+  };
   return { outcome: { value }, record, stored: 'first', writer: current };
 }
 
