@@ -2,7 +2,7 @@
 import type { TaskHandler } from '../sdk/tasks/task-type.ts';
 import type { StandardSchema } from '../values/standard-schema.ts';
 import type { ActorDefinition, ActorMethods, ActorType, AnyCaller, ExactMethods } from './types.ts';
-import type { ValuesOption, NamedValues, UnnamedValues } from '../values/codec.ts';
+import type { ValuesOption } from '../values/codec.ts';
 
 export interface MethodDeclaration {
   /** Schema of the argument. Callers pass its input, and the method gets its output. Default: any value, typed `unknown`. */
@@ -16,7 +16,7 @@ export type MethodDeclarations = Readonly<Record<string, MethodDeclaration>>;
 export interface ActorDeclaration<
   State,
   Declared,
-  Values extends ValuesOption = UnnamedValues,
+  Values extends ValuesOption = ValuesOption,
   Caller = AnyCaller,
   Event = unknown,
 > extends Omit<ActorDefinition<State, unknown, Values, Caller, Event>, 'methods' | 'schemas'> {
@@ -37,7 +37,7 @@ type CalledMethods<Declared> = {
 };
 
 /** The methods as their callers see them. */
-export type DeclaredMethods<Declared, Values> = [NamedValues<Values>] extends ['exact']
+export type DeclaredMethods<Declared, Values> = [Values] extends ['exact']
   ? ExactMethods<CalledMethods<Declared>>
   : CalledMethods<Declared>;
 

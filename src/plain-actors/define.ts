@@ -35,7 +35,7 @@ import {
   valuesCheck,
   type Marking,
   type ValuesOption,
-  type NamedValues,
+  type WithOpenValues,
 } from '../values/codec.ts';
 
 const marking: Marking = {
@@ -56,14 +56,10 @@ export function defineActor<
 >(
   type: string,
   // As the constraint of `Methods`, this would give them their context before the compiler has inferred `State` from `(name) => …`.
-  definition: ActorDefinition<State, Methods, Values, Caller, Event> & {
+  definition: WithOpenValues<ActorDefinition<State, Methods, Values, Caller, Event>, Values> & {
     readonly methods: ActorMethods<NoInfer<State>, Values, NoInfer<Caller>, NoInfer<Event>>;
   },
-): ActorType<
-  State,
-  [NamedValues<Values>] extends ['exact'] ? ExactMethods<Methods> : Methods,
-  HeardEvent<Event, Values>
-> {
+): ActorType<State, [Values] extends ['exact'] ? ExactMethods<Methods> : Methods, HeardEvent<Event, Values>> {
   const code = codeOf(definition);
   const { version, values } = code;
   const handler: Handler = (task, context) => runActor(code, task, context as TaskContext);

@@ -10,7 +10,7 @@ import type { StandardSchema } from '../values/standard-schema.ts';
 import type { TaskHandler, TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt, SendOptions, TaskRequestOptions } from '../sdk/tasks/task.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
-import type { ValuesOption, NamedValues, UnnamedValues } from '../values/codec.ts';
+import type { ValuesOption } from '../values/codec.ts';
 
 /** The functions of a method that have records. `receive` is not among them, since an actor's messages are its calls. */
 export const stepFunctions = [
@@ -89,7 +89,7 @@ export type ActorMethods<State, Values = undefined, Caller = AnyCaller, Event = 
   Record<
     string,
     (
-      context: [NamedValues<Values>] extends ['exact']
+      context: [Values] extends ['exact']
         ? ExactMethodContext<State, Caller, Event>
         : MethodContext<State, Caller, Event>,
       argument: never,
@@ -125,14 +125,12 @@ export type CallMessage<Methods> = {
 }[keyof Methods];
 
 /** An event as its listeners get it. */
-export type HeardEvent<Event, Values> = [NamedValues<Values>] extends ['exact']
-  ? Exact<Event>
-  : Stored<Event>;
+export type HeardEvent<Event, Values> = [Values] extends ['exact'] ? Exact<Event> : Stored<Event>;
 
 export interface ActorDefinition<
   State,
   Methods,
-  Values extends ValuesOption = UnnamedValues,
+  Values extends ValuesOption = ValuesOption,
   Caller = AnyCaller,
   Event = unknown,
 > {

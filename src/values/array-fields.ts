@@ -60,7 +60,9 @@ export function withFields(array: unknown[], stored: string, refuse: (name: stri
     refusingGetters.add(get);
     Object.defineProperty(array, name, {
       get,
-      set: (given) => define(name, given, true),
+      set: (given) => {
+        define(name, given, true);
+      },
       configurable: true,
     });
   }
@@ -69,8 +71,8 @@ export function withFields(array: unknown[], stored: string, refuse: (name: stri
 
 /** Undefined if the field cannot be kept. */
 function encodedFieldOf(array: object, name: string): EncodedField | undefined {
-  const { get }: { readonly get?: object } = Object.getOwnPropertyDescriptor(array, name) ?? {};
-  if (get !== undefined && refusingGetters.has(get)) return undefined;
+  const field: { readonly get?: object } = Object.getOwnPropertyDescriptor(array, name) ?? {};
+  if (field.get !== undefined && refusingGetters.has(field.get)) return undefined;
   try {
     const value: unknown = Reflect.get(array, name);
     // A getter may have made this promise just now, and nobody else would handle its rejection.

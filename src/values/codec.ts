@@ -18,8 +18,7 @@ export {
   markingKey,
   valuesCheck,
   type Marking,
-  type NamedValues,
-  type UnnamedValues,
+  type WithOpenValues,
   type ValuesOption,
 } from './modes.ts';
 export { arriving, packedPayloadKey, packedPayloadOf, passPackedPayload, sendable } from './typed-values.ts';
@@ -65,10 +64,11 @@ export function messageFields(type: Owner, sent: PackedValue): MessageFields {
 
 /** The fields of a message for a sender that copies the JSON later. Throws `INVALID` or `TOO_LARGE`. */
 export function markedMessageFor(type: MarkingType | null | undefined, message: unknown): MessageFields {
+  if (type === null || type === undefined) return { message };
   const sent =
     isExact(type) && message !== undefined
       ? codecFor(type, 'message').write(message, 'message')
-      : { json: message, marks: type?.[markingKey]?.eventMarks(message) };
+      : { json: message, marks: type[markingKey]?.eventMarks(message) };
   return messageFields(type, sent);
 }
 

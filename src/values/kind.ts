@@ -34,7 +34,7 @@ export interface KindReader {
   readonly refusal: (name: string) => (member: string) => never;
 }
 
-export interface KindRow<Value = unknown> {
+export interface KindRules<Value = unknown> {
   /** The first ledger format whose readers know its mark. From format 7 on, a mark is written so that earlier readers get the JSON. */
   readonly format: number;
   /** Default: every use with marks keeps it. */

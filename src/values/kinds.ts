@@ -5,7 +5,7 @@
 import { fieldNameOf } from '../compat/values.ts';
 import { formatFor } from '../domain/base/format-table.ts';
 import { hasLoneSurrogate, wellFormed } from '../lib/cut-text.ts';
-import type { ClassNames, KindGroup, KindRow } from './kind.ts';
+import type { ClassNames, KindGroup, KindRules } from './kind.ts';
 import { membersOf, tagOf } from './objects.ts';
 import { flattened, withoutMembers } from './placeholders.ts';
 import { storedFieldsOf, withFields } from './array-fields.ts';
@@ -212,11 +212,11 @@ export type KindName = keyof typeof wholeKinds | keyof typeof holderKinds;
 /** The types that `Exact` leaves as they are. */
 export type KeptWhole = ReturnType<(typeof wholeKinds)[keyof typeof wholeKinds]['revive']>;
 
-export interface NamedKind extends KindRow {
+export interface NamedKind extends KindRules {
   readonly name: KindName;
 }
 
-export const kinds: readonly NamedKind[] = Object.entries<KindRow>({ ...wholeKinds, ...holderKinds }).map(
+export const kinds: readonly NamedKind[] = Object.entries<KindRules>({ ...wholeKinds, ...holderKinds }).map(
   ([name, row]) => ({ name: name as KindName, ...row }),
 );
 
@@ -241,12 +241,12 @@ export function kindOfMark(name: string | undefined, data: unknown): NamedKind |
   return found?.asInstance === undefined ? undefined : found;
 }
 
-function kind<Value>(row: KindRow<Value>): KindRow<Value> {
+function kind<Value>(row: KindRules<Value>): KindRules<Value> {
   return row;
 }
 
 /** A subclass does not match, since it would come back without its own members. */
-function ofClass(builtIn: string): KindRow['is'] {
+function ofClass(builtIn: string): KindRules['is'] {
   return (_, { name, tag }) => name === builtIn && tag === builtIn;
 }
 

@@ -36,14 +36,14 @@ export function valuesCheck(value: unknown): string | null {
 export type ValuesOption = 'exact' | 'json' | undefined;
 
 /**
- * The `values` of options whose type does not name them. Such options may hold either word. They must also fit a call like
- * `defineTask<Payload>(type, options)`, where the compiler infers nothing and takes the default.
+ * The options of a definition, as a parameter. In a call like `defineTask<Payload>(type, options)`, the compiler infers nothing, so
+ * `Values` is undefined. This then also admits options whose type leaves `values` open. A literal with `values: 'exact'` is still an error.
+ * `defaults` stays outside the condition, where a function would not get its parameter typed.
  */
-// oxlint-disable-next-line typescript/no-explicit-any -- No other type is assignable in both directions.
-export type UnnamedValues = any;
-
-/** `UnnamedValues` selects neither mode. */
-export type NamedValues<Values> = unknown extends Values ? ValuesOption : Values;
+export type WithOpenValues<Options extends { readonly defaults?: unknown }, Values> =
+  | Options
+  | (Pick<Options, 'defaults'> &
+      ([Values] extends [undefined] ? Omit<Options, 'values' | 'defaults'> : never));
 
 export function modeOf(type: CodecMode | object | null | undefined): CodecMode {
   if (typeof type !== 'object' || type === null) return type ?? 'json';

@@ -36,7 +36,7 @@ async function expectInWorkflow(give, read, expected) {
   const type = defineWorkflow('work', { steps: { retries: 0 } });
   const { fleet, world } = await stage([
     type.handle(async (_, { step, sleep }) => {
-      seen.push(read(await step('call', give).catch((error) => error)));
+      seen.push(read(await step('call', give).catch((error: unknown) => error)));
       await sleep('replay', MINUTE);
     }),
   ]);
@@ -57,7 +57,7 @@ async function expectError(call, read, expected) {
     .then(call)
     .then(
       () => expect.unreachable(),
-      (thrown) => thrown,
+      (thrown: unknown) => thrown as Error,
     );
   expect(read(error)).toEqual(expected);
   await expectInWorkflow(() => Promise.reject(error), read, expected);
@@ -181,7 +181,7 @@ describe('HTTP clients', () => {
         .end('{"id":1}');
   });
   const url = (path) => `http://127.0.0.1:${server.address().port}/${path}`;
-  beforeAll(async () => void (await once(server.listen(0, '127.0.0.1'), 'listening')));
+  beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'));
   afterAll(() => server.close().closeAllConnections());
 
   test('fetch', async () => {

@@ -47,6 +47,23 @@ test('generic wrappers need not name the option values', () => {
   defineTask<number>('a', { values: 'exact' });
 });
 
+test('the functions among the options still get their parameters typed', () => {
+  defineTask<number>('a', { defaults: (priority) => ({ priority }) });
+  const wrapped: typeof defineTask = (type, options) => defineTask(type, { version: 2, ...options });
+  expectTypeOf(wrapped('a', { values: 'exact' })).toEqualTypeOf<ExactTaskType>();
+  for (const values of ['exact', undefined] as const)
+    defineActor('a', {
+      values,
+      state: (name) => ({ name }),
+      methods: { read: ({ state }) => expectTypeOf(state.name).toBeString() },
+    });
+  defineActor('a', {
+    state: (name) => ({ name }),
+    migrate: (_, from) => ({ name: from.toFixed() }),
+    methods: { read: ({ state }) => expectTypeOf(state.name).toBeString() },
+  });
+});
+
 test('an exact array with fields is still an array', () => {
   interface Row {
     at: Date;

@@ -4,7 +4,7 @@ import { checkObject } from '../../wire/validation/unknown-name.ts';
 import { checkStepDefaults, mergedDefaults } from '../options/step-defaults.ts';
 import type { StepDefaults } from '../steps/steps.ts';
 import { defineTask, type ExactTaskType, type TaskType, type TaskTypeOptions } from './task-type.ts';
-import type { ValuesOption, NamedValues } from '../../values/codec.ts';
+import type { ValuesOption } from '../../values/codec.ts';
 
 /** The five pauses last between one and two minutes in all, which outlasts the restart of a database. */
 const stepDefaults: StepDefaults = { retries: 5, backoff: { firstMs: 4_000 } };
@@ -39,7 +39,7 @@ export function defineWorkflow<
     Answers,
     Values
   > = {},
-): [NamedValues<Values>] extends ['json']
+): [Values] extends ['json']
   ? TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers>
   : ExactTaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
   checkObject(options, 'options');

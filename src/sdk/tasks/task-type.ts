@@ -41,8 +41,7 @@ import {
   valuesCheck,
   type PackedValue,
   type ValuesOption,
-  type NamedValues,
-  type UnnamedValues,
+  type WithOpenValues,
 } from '../../values/codec.ts';
 import type { InputRules } from './stored-input.ts';
 
@@ -59,7 +58,7 @@ export interface TaskTypeOptions<
   MessageInput = unknown,
   Message = MessageInput,
   Answers = unknown,
-  Values extends ValuesOption = UnnamedValues,
+  Values extends ValuesOption = ValuesOption,
 > {
   /**
    * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
@@ -210,23 +209,17 @@ export function defineTask<
   Values extends ValuesOption = undefined,
 >(
   type: string,
-  options: TaskTypeOptions<
-    PayloadInput,
-    Payload,
-    ResultInput,
-    Result,
-    MessageInput,
-    Message,
-    Answers,
+  options: WithOpenValues<
+    TaskTypeOptions<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers, Values>,
     Values
   > = {},
-): [NamedValues<Values>] extends ['exact']
+): [Values] extends ['exact']
   ? ExactTaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers>
   : TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
   checkDefinition(type, options);
   const { payload = null, result = null, defaults = {}, version = FIRST_VERSION } = options;
   const { messages, answers, cleanupMs, replay, changed = [] } = options;
-  const values = options.values === 'exact' ? ('exact' as const) : undefined;
+  const values = isExact(options) ? ('exact' as const) : undefined;
   const exactly = values === undefined ? null : { values };
   const forSteps = {
     hasPayloadSchema: payload !== null,

@@ -38,7 +38,7 @@ export function tablesOf(ways, outcomes): string[] {
         ...names.map((name) => cells.get(columns[name])[i]),
       ]),
     ]);
-  const [types, uses] = ['type', 'use'].map((field) => [...new Set(ways.map((way) => way[field]))]);
+  const [types, uses] = ['type', 'use'].map((field) => [...new Set<string>(ways.map((way) => way[field]))]);
   return [
     tableOf([
       ['use', ...types],

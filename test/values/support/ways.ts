@@ -88,14 +88,12 @@ function actorWays(probe, values) {
       'event',
       ({ emit }) => emit(probe.make()),
       async (actor) => {
-        let isHeard = false;
-        const stop = actor.on((event) => {
-          isHeard = true;
-          probe.see(event);
-        });
+        const heard = [];
+        const stop = actor.on((event) => heard.push(event));
         try {
           await actor.call('method');
-          while (!isHeard) await actor.state();
+          while (heard.length === 0) await actor.state();
+          probe.see(heard[0]);
         } finally {
           stop();
         }
