@@ -49,6 +49,7 @@ test('generic wrappers need not name the option values', () => {
 
 test('the functions among the options still get their parameters typed', () => {
   defineTask<number>('a', { defaults: (priority) => ({ priority }) });
+  defineTask('a', { migrate: (payload, from) => (from === 1 ? [payload] : payload) });
   const wrapped: typeof defineTask = (type, options) => defineTask(type, { version: 2, ...options });
   expectTypeOf(wrapped('a', { values: 'exact' })).toEqualTypeOf<ExactTaskType>();
   for (const values of ['exact', undefined] as const)
