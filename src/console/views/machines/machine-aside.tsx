@@ -83,7 +83,7 @@ export function Change({
         </>
       )}
       {entered.length === 0 && 'stayed in '}
-      <b>{labelsOf(diagram, entered.length === 0 ? to : entered)}</b>
+      <b>{labelsOf(diagram, entered.length === 0 ? to : entered) || 'its only state'}</b>
     </>
   );
 }

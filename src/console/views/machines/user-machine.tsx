@@ -171,10 +171,12 @@ function Now(props: {
 }) {
   const { diagram, workflow, since } = props;
   const { states, status, task_id: id } = workflow;
+  // A machine without child states lists none, even after it has saved its start.
+  const unnamed = workflow.totals.saved > 0 ? 'its only state' : 'not started';
   return (
     <>
       {hasEnded(workflow) && <b class={status === 'failed' ? 'bad' : ''}>{status} in </b>}
-      <b class="accent">{states.length === 0 ? 'not started' : labelsOf(diagram, states)}</b>
+      <b class="accent">{states.length === 0 ? unnamed : labelsOf(diagram, states)}</b>
       {since !== undefined && !hasEnded(workflow) && ` for ${duration(shownAt.value - since)}`}
       {' · '}
       <a class="accent" href={hrefOf({ view: 'tasks', id })}>

@@ -78,11 +78,11 @@ export function lifetimeText({ cleanup, successor, diverged }: Task, now: number
 }
 
 function suspendedText({ waiting }: Task, now: number): string {
-  const { kind, note = null, wake_at: wakeAt = null, unread = 0, actor } = waiting ?? {};
+  const { note = null, states = [], wake_at: wakeAt = null, unread = 0, actor } = waiting ?? {};
   const until = wakeAt === null ? '' : `until ${clock(wakeAt, now)}`;
   const held = unread === 0 ? '' : plural(unread, actor === undefined ? 'unread message' : 'open call');
   // An instance's note repeats its states, which have a column of their own.
-  return [held, kind === 'machine' ? '' : (note ?? ''), until].filter((part) => part !== '').join(', ');
+  return [held, states.length > 0 ? '' : (note ?? ''), until].filter((part) => part !== '').join(', ');
 }
 
 function pendingText(task: Task, { overview, limits = [], now }: FleetFacts): string {
