@@ -11,7 +11,7 @@ import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 import { logOf } from '../workflows/support/log.ts';
 import { cut } from './support/samples.ts';
 
-const roomWith = (values, previews = []) =>
+const roomWith = (values, previews: string[] = []) =>
   defineActor('work', {
     values,
     state: () => ({ previews }),
