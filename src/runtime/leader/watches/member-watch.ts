@@ -65,7 +65,10 @@ export class MemberWatch {
 
   /** Call when the member's removal or expiry is committed. */
   forget(id: AgentId): void {
-    this.#leader.options.roster.forget(id);
+    const { state, options } = this.#leader;
+    // After a long outage, a member expires just as a new process comes back under its id. The heartbeat is then that of the new one.
+    if (state.members.has(id) || id === options.author.id) return;
+    options.roster.forget(id);
     this.#loadSetBy.delete(id);
     this.#announced.delete(id);
   }
