@@ -172,7 +172,8 @@ export type {
   RequestFunctions,
   SendStepOptions,
 } from './sdk/steps/steps.ts';
-export type { Exact, Stored } from './values/stored.ts';
+export type { Exact } from './values/exact-type.ts';
+export type { Stored } from './values/stored.ts';
 export type { ExactTaskType } from './sdk/tasks/task-type.ts';
 export type { ExactContext } from './sdk/tasks/handler.ts';
 export type { ExactMethodContext } from './plain-actors/types.ts';

@@ -2,7 +2,8 @@
 import type { ActorListener, ListenOptions, StopListening } from '../lib/listening.ts';
 import type { HistoryOptions } from '../sdk/fleet/history.ts';
 import type { ExactFunctions, StepDefaults } from '../sdk/steps/steps.ts';
-import type { Exact, Stored } from '../values/stored.ts';
+import type { Exact } from '../values/exact-type.ts';
+import type { Stored } from '../values/stored.ts';
 import type { ErrorClasses } from '../values/errors/error-class.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import type { CallableType, NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';

@@ -1,5 +1,4 @@
 /** The type of a value after it has been stored. docs/reference/values.md lists the conversions. */
-import type { KeptWhole } from './kinds.ts';
 
 /** What `T` becomes in the ledger: a `Date` is a string, a `Set` a list, a `Map` an object, and `undefined` is null. An `Error` stays one. */
 export type Stored<T> = unknown extends T
@@ -30,7 +29,7 @@ type StoredObject<T> = T extends ArrayBuffer | ArrayBufferView
             : StoredFields<T>;
 
 /** Any object with a name and a message extends `Error`. */
-type IsError<T> = T extends Error ? ('stack' extends keyof T ? true : false) : false;
+export type IsError<T> = T extends Error ? ('stack' extends keyof T ? true : false) : false;
 
 type StoredError<Own> = [keyof Own] extends [never] ? Error : Error & StoredFields<Own>;
 
@@ -45,56 +44,10 @@ type StoredFields<T> = {
   [Key in keyof T as T[Key] extends Method ? MethodKey<T[Key], Key> : Key]: StoredField<Required<T>[Key]>;
 };
 
-type Method = (...args: never[]) => unknown;
+export type Method = (...args: never[]) => unknown;
 
 /** Methods are dropped. A field of type `any` also extends `Method`, and stays. */
-type MethodKey<Value, Key> = unknown extends Value ? Key : never;
+export type MethodKey<Value, Key> = unknown extends Value ? Key : never;
 
 /** A field that is undefined is left out, and so still reads as undefined. */
 type StoredField<T> = unknown extends T ? T : T extends undefined ? undefined : Stored<T>;
-
-/**
- * What `T` becomes with `values: 'exact'`. Data stays as it is, with its dates, maps, sets, bytes, big integers and `undefined`. An instance
- * of another class has only its fields, or is what its `toJSON` returns.
- */
-export type Exact<T> = unknown extends T
-  ? T
-  : T extends Data
-    ? T
-    : T extends void
-      ? undefined
-      : ExactObject<T>;
-
-type Data = boolean | null | KeptWhole | readonly Data[] | { readonly [key: string]: Data };
-
-type ExactObject<T> =
-  IsError<T> extends true
-    ? T
-    : T extends { toJSON(): infer Converted }
-      ? Stored<Converted>
-      : T extends readonly unknown[]
-        ? ExactList<T>
-        : T extends Map<infer Key, infer Value>
-          ? Map<Exact<Key>, Exact<Value>>
-          : T extends ReadonlyMap<infer Key, infer Value>
-            ? ReadonlyMap<Exact<Key>, Exact<Value>>
-            : T extends Set<infer Item>
-              ? Set<Exact<Item>>
-              : T extends ReadonlySet<infer Item>
-                ? ReadonlySet<Exact<Item>>
-                : ExactFields<T>;
-
-type ExactList<T extends readonly unknown[]> = T[number][] extends T
-  ? T extends unknown[]
-    ? Exact<T[number]>[]
-    : readonly Exact<T[number]>[]
-  : [FieldKeys<T>] extends [never]
-    ? { [Index in keyof T]: Exact<T[Index]> }
-    : Exact<T[number]>[] & ExactFields<Pick<T, FieldKeys<T>>>;
-
-/** The names of the fields that an array has beside its items. */
-type FieldKeys<T> = Exclude<keyof T, keyof unknown[] | `${number}`>;
-
-type ExactFields<T> = {
-  [Key in keyof T as T[Key] extends Method ? MethodKey<T[Key], Key> : Key]: Exact<Required<T>[Key]>;
-};

@@ -277,6 +277,7 @@ export const entryPoints: Readonly<Record<string, readonly string[]>> = {
     'placeholders.ts',
     'standard-schema.ts',
     'stored.ts',
+    'exact-type.ts',
     'unsupported.ts',
   ],
 };

@@ -7,7 +7,8 @@ import type { StandardSchema } from '../../values/standard-schema.ts';
 import type { taskType } from '../tasks/task-type-key.ts';
 import type { TaskInput, TaskOptions, ReminderOptions } from '../tasks/task.ts';
 import type { Continuation } from './continuation.ts';
-import type { Exact, Stored } from '../../values/stored.ts';
+import type { Exact } from '../../values/exact-type.ts';
+import type { Stored } from '../../values/stored.ts';
 import type { AnswerFor, MessageType } from '../tasks/answers.ts';
 import type { ErrorClass, ErrorClasses } from '../../values/errors/error-class.ts';
 
