@@ -43,7 +43,16 @@ const literals: readonly RowBuilder[] = [
   (v) => ({ id: v[0], status: v[1], result: v[2], agent: v[3], attempt: v[4] }),
   // A call as a client sends it, then `task.messaged`, and the task that it would start.
   (v) => ({ ticket: v[0], type: v[1], name: v[2], message: v[3], orStart: v[4] }),
-  (v) => ({ type: v[0], id: v[1], number: v[2], messageType: v[3], data: v[4], start: v[5], request: v[6] }),
+  (v) => ({
+    type: v[0],
+    id: v[1],
+    number: v[2],
+    messageType: v[3],
+    data: v[4],
+    start: v[5],
+    request: v[6],
+    keySalt: v[7],
+  }),
   (v) => ({
     digest: v[0],
     type: v[1],
