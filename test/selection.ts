@@ -115,6 +115,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
     inCi: 'test/integration/leader-kills.test.ts',
     files: [
       'test/integration/faults.test.ts',
+      'test/restores/survivors.test.ts',
       // It removes each transition of the protocol's charts in turn.
       'test/simulation/chart-edges.test.ts',
     ],
