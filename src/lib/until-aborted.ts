@@ -18,7 +18,8 @@ export function untilAborted<T>(
   return new Promise((resolve, reject) => {
     const abort = (): void => {
       onAbort?.();
-      reject(signal.reason as Error);
+      const reason = signal.reason as Error;
+      reject(reason);
     };
     const stopListening = (): void => signal.removeEventListener('abort', abort);
     void promise.finally(stopListening).then(resolve, reject);

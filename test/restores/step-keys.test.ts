@@ -236,7 +236,9 @@ describe('beside an agent that ignores seeds', () => {
     /** For each payment, whether its key begins with the id of its task. */
     const usesIds = async () => {
       const { id } = await s.fleet.actor(slowActor, 'one').current();
-      return s.asked.map(({ what, key }) => key.startsWith(what === 'call' ? `${id}-1/` : `${what}/`));
+      return s.asked.map(({ what, key }) =>
+        key.startsWith(what === 'call' ? `${id}-1/` : `${String(what)}/`),
+      );
     };
     return { s, begin, usesIds };
   }
