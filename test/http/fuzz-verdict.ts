@@ -18,6 +18,8 @@ const longInteger = /[:,[](-?\d{16,})(?:\.0+)?(?=[,\]}])/g;
 const deciders = /"(people|approvals|agents)"\s*:/;
 /** Task options that exclude or need others, also within a batch. Only their descriptions say so. */
 const relatedOptions = /"(run_at|backoff|idempotency_key|name|replaces|max_delay_ms|to_each)"\s*:/;
+/** A reminder's name needs a delay, and its interval needs a name. */
+const reminderOptions = /"(reminder|every_ms)"\s*:/;
 /** Parameters whose rules are only in their descriptions: times, time zones and event kinds. */
 const saidInWords = new Set([
   'at',
@@ -136,6 +138,7 @@ function ofBody(document: ApiDocument, { operation, body, contentType }: FuzzReq
   // So are the valid field combinations of limits, schedules and task tokens.
   if (['setLimit', 'setSchedule', 'mintTaskToken'].includes(operation.id)) return 'open';
   if (breaksDescription(value)) return 'refused';
+  if (operation.id.startsWith('sendMessage') && reminderOptions.test(body.toString('utf8'))) return 'open';
   if (operation.id === 'createTask' && relatedOptions.test(body.toString('utf8'))) return 'open';
   if (
     operation.id.startsWith('sendMessage') &&
