@@ -57,7 +57,8 @@ export interface RunOptions {
 const linked = ['node_modules', '.local'];
 const WITHIN_MS = 240_000;
 /** These tests need no build. */
-const pure = /^test\/(unit|machines|workflows|simulation|scenarios|tidy)\b/;
+const pure =
+  /^test\/(unit|machines|workflows|simulation|scenarios|tidy|plain-actors|steps|deployments|keys|restores\/(hold|step-keys|seen-ledger))\b/;
 
 export class Copy {
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-mutants-'));
