@@ -1,7 +1,7 @@
 /** What the check does beyond a plain replay. `stored-inputs.test.ts` compares its verdicts with deployments. */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { defineWorkflow } from '../../src/index.ts';
+import { defineActor, defineWorkflow } from '../../src/index.ts';
 import { deployedFleet } from '../simulation/support/deployed-fleet.ts';
 import { DAY, MINUTE } from '../simulation/support/workflow-stage.ts';
 
@@ -20,6 +20,8 @@ test('it runs no handler for waiting input, sees through a wrapper, and leaves o
   const { fleet } = await deployedFleet();
   const { id } = await fleet.submit({ type: 'order', payload: 12 });
   await fleet.schedule('daily', { everyMs: DAY, task: { type: 'order', payload: 12 } });
+  // The process remembers this actor, and must not take the wrapper for one around it.
+  defineActor('order', { state: () => ({}), methods: { open: () => null } }).handle();
   let runs = 0;
   const wrapped = { ...order({ payload: z.string() }), handler: () => (runs += 1) };
   expect(await fleet.check(wrapped)).toMatchObject({ ok: false, counts: { refused: 2 } });

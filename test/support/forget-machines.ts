@@ -5,3 +5,5 @@
 import { processWide } from '../../src/lib/process-wide.ts';
 
 processWide('machineVersions', () => new Map()).clear();
+processWide('instanceChecks', () => new Map()).clear();
+processWide('actorTypes', () => new Set()).clear();

@@ -60,7 +60,9 @@ export async function checkHandlers(
   const instanceChecks = new Map<string, MachineCheck>();
   for (const [type, handler] of functions) {
     const check = instanceCheckOf(type, handler) as MachineCheck | undefined;
-    if (check !== undefined) instanceChecks.set(type, check);
+    // A handler of `defineTask` is no instance, even if this process has also defined a machine or an actor of its type.
+    const isTask = codeOf(handlers[type] ?? handler)?.input !== undefined;
+    if (check !== undefined && !isTask) instanceChecks.set(type, check);
   }
   return await new Check(session, handlers, instanceChecks, options).run();
 }
