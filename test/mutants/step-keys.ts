@@ -35,7 +35,7 @@ export const stepKeys: readonly Mutant[] = [
     file: 'src/domain/reports/seeded-changes.ts',
     find: '[generation, durable?.repairs ?? 0]',
     replace: '[0]',
-    tests: keys('a child that the repair %o replaces pays again'),
+    tests: keys('a child that the repair %j replaces pays again'),
   },
   {
     rule,
@@ -43,7 +43,7 @@ export const stepKeys: readonly Mutant[] = [
     file: 'src/sdk/steps/kinds/call.ts',
     find: 'i >= submitted &&',
     replace: 'i >= 0 &&',
-    tests: keys('a child that the repair %o replaces pays again'),
+    tests: keys('a child that the repair %j replaces pays again'),
   },
   {
     rule,

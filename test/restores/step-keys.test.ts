@@ -156,7 +156,7 @@ describe('without a restore', () => {
   });
 
   test.each([{ skip: true }, { from: 'child' }, { fresh: true }])(
-    'a child that the repair %o replaces pays again',
+    'a child that the repair %j replaces pays again',
     async (repair) => {
       let child;
       const more = ({ pay }) => [
