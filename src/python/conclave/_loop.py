@@ -7,11 +7,10 @@ import asyncio
 import contextvars
 import inspect
 import math
-import threading
 from collections.abc import Callable
 from typing import Any
 
-from ._output import current_try
+from ._threads import in_thread
 
 
 class Activity:
@@ -79,45 +78,16 @@ class HandlerLoop(asyncio.SelectorEventLoop):
         return work
 
 
-async def call(function: Callable[..., Any], *arguments: object) -> Any:
-    """Calls an `async def` on the loop, and any other function in a thread. An awaitable result is awaited."""
-    is_async = inspect.iscoroutinefunction(function)
-    result = function(*arguments) if is_async else await _in_thread(function, arguments)
+async def call(function: Callable[..., Any], *arguments: object, on_begin: Callable[[], object] = lambda: None) -> Any:
+    """
+    Calls an `async def` on the loop, and any other function in a thread. An awaitable result is awaited.
+    `on_begin` is called when the function no longer waits for a thread.
+    """
+    if inspect.iscoroutinefunction(function):
+        on_begin()
+        return await function(*arguments)
+    result = await in_thread(lambda: function(*arguments), on_begin)
     return await result if inspect.isawaitable(result) else result
-
-
-async def _in_thread(function: Callable[..., Any], arguments: tuple[object, ...]) -> Any:
-    """
-    Each call has its own thread, so the slots are the only limit, and one that hangs does not keep the process from
-    exiting. A thread cannot be interrupted, so a cancellation takes effect when the function has returned.
-    The function of a step that has not noticed the cancellation has had its whole effect, so its outcome is kept.
-    """
-    loop, context = asyncio.get_running_loop(), contextvars.copy_context()
-    ended: asyncio.Future[tuple[Any, BaseException | None]] = loop.create_future()
-
-    def run() -> None:
-        try:
-            outcome = (context.run(function, *arguments), None)
-        except BaseException as error:
-            outcome = (None, error)  # type: ignore[assignment]
-        if not loop.is_closed():
-            loop.call_soon_threadsafe(ended.set_result, outcome)
-
-    threading.Thread(target=run, name="conclave handler", daemon=True).start()
-    try:
-        result, error = await asyncio.shield(ended)
-    except asyncio.CancelledError:
-        await asyncio.wait([ended])
-        result, error = ended.result()
-        if inspect.iscoroutine(result):
-            result.close()
-        current = current_try.get()
-        if current is None or not current.is_stopped or current.has_noticed or inspect.isawaitable(result):
-            raise
-        current.has_run_on = True
-    if error is not None:
-        raise error
-    return result
 
 
 def as_failure(error: BaseException) -> Exception:

@@ -170,11 +170,17 @@ class Step(Operation):
     async def _call(self, journal: "Journal", current: Try) -> None:
         self._task = asyncio.current_task()
         limit = None if self.tries.timeout_ms is None else self.tries.timeout_ms / 1000
-        timer = None if limit is None else asyncio.get_running_loop().call_later(limit, self.stop, journal)
+        timer: asyncio.TimerHandle | None = None
+
+        def start_timer() -> None:
+            nonlocal timer
+            if limit is not None:
+                timer = asyncio.get_running_loop().call_later(limit, self.stop, journal)
+
         result, error = None, None
         try:
             if not current.is_stopped:
-                result = await _loop.call(self.function, *self.arguments)
+                result = await _loop.call(self.function, *self.arguments, on_begin=start_timer)
         except BaseException as raised:
             error = _loop.as_failure(raised)
         if timer is not None:

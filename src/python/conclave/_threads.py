@@ -1,0 +1,114 @@
+"""
+The threads in which plain functions run. Libraries such as Django keep a connection for each thread, so threads are
+few and are used again. They are daemons, unlike those of an executor: one that hangs must not keep the process alive.
+"""
+
+import asyncio
+import contextlib
+import contextvars
+import inspect
+import queue
+import threading
+from collections.abc import Callable
+from typing import Any
+
+from ._output import current_try
+
+#: The same bound as that of `asyncio.to_thread`.
+_THREADS_OF_ATTEMPT = 32
+
+#: What a function has returned, or else what it has raised.
+_Outcome = tuple[Any, BaseException | None]
+#: The work of one thread. None ends the thread.
+_Jobs = queue.SimpleQueue[Callable[[], None] | None]
+
+
+class Threads:
+    """Starts threads as they are needed. Use it on one event loop."""
+
+    def __init__(self, count: int = _THREADS_OF_ATTEMPT) -> None:
+        self._free = asyncio.Semaphore(count)
+        #: A stack, so that calls in a row get the same thread.
+        self._idle: list[_Jobs] = []
+        self._is_closed = False
+
+    async def begin(self, function: Callable[[], Any]) -> asyncio.Future[_Outcome]:
+        """Returns when a thread has the function. If it is cancelled before that, the function is never called."""
+        await self._free.acquire()
+        try:
+            jobs = self._idle.pop() if self._idle else _start_thread()
+        except RuntimeError:
+            self._free.release()
+            raise
+        loop, context = asyncio.get_running_loop(), contextvars.copy_context()
+        ended: asyncio.Future[_Outcome] = loop.create_future()
+
+        def run() -> None:
+            try:
+                outcome: _Outcome = (context.run(function), None)
+            except BaseException as error:
+                outcome = (None, error)
+            try:
+                loop.call_soon_threadsafe(self._finish, jobs, ended, outcome)
+            except RuntimeError:  # The loop is closed.
+                jobs.put(None)
+
+        jobs.put(run)
+        return ended
+
+    def _finish(self, jobs: _Jobs, ended: asyncio.Future[_Outcome], outcome: _Outcome) -> None:
+        if self._is_closed:
+            jobs.put(None)
+        else:
+            self._idle.append(jobs)
+        self._free.release()
+        ended.set_result(outcome)
+
+    def close(self) -> None:
+        """Ends each thread as soon as it is idle, which frees what libraries keep for it."""
+        self._is_closed = True
+        while self._idle:
+            self._idle.pop().put(None)
+
+
+def _start_thread() -> _Jobs:
+    jobs = _Jobs()
+
+    def work() -> None:
+        while (job := jobs.get()) is not None:
+            job()
+            # An idle thread must not keep the arguments and the result alive.
+            del job
+
+    threading.Thread(target=work, name="conclave handler", daemon=True).start()
+    return jobs
+
+
+#: The worker sets this for each attempt.
+current_threads: contextvars.ContextVar[Threads | None] = contextvars.ContextVar("conclave.threads", default=None)
+
+
+async def in_thread(function: Callable[[], Any], on_begin: Callable[[], object] = lambda: None) -> Any:
+    """
+    Calls the function in a thread of the current attempt, and `on_begin` on the loop once there is such a thread.
+    A thread cannot be interrupted, so from then on a cancellation takes effect when the function has returned.
+    The function of a step that has not noticed the cancellation has had its whole effect, so its outcome is kept.
+    """
+    threads = current_threads.get()
+    with contextlib.nullcontext(threads) if threads else contextlib.closing(Threads(1)) as chosen:
+        ended = await chosen.begin(function)
+    on_begin()
+    try:
+        result, error = await asyncio.shield(ended)
+    except asyncio.CancelledError:
+        await asyncio.wait([ended])
+        result, error = ended.result()
+        if inspect.iscoroutine(result):
+            result.close()
+        current = current_try.get()
+        if current is None or not current.is_stopped or current.has_noticed or inspect.isawaitable(result):
+            raise
+        current.has_run_on = True
+    if error is not None:
+        raise error
+    return result
