@@ -65,12 +65,18 @@ groups:
           summary: One append in a hundred takes longer than half a second.
           description: Every answer waits for one. Look at the broker's disk, and at the network between its replicas.
       - alert: ConclaveWorkNotDone
-        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks|short_lived_keys"}) > 0
+        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks|short_lived_keys|unfinished_cleanups|unfinished_calls"}) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: Agents are alive, but work does not get done.
           description: The label `cause` says why. `conclave status` names the agent or the task type, and the remedy.
+      - alert: ConclaveWorkUnfinished
+        expr: max by (job, cause) (conclave_work_problems{cause=~"unfinished_cleanups|unfinished_calls"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: A cleanup or an actor's call was given up half-way, and nothing will try it again.
+          description: Finish or undo its work by hand, even after this alert has ended. The leader's log names each task.
       - alert: ConclaveTasksDiverged
         expr: max by (job, type) (conclave_tasks_diverged) > 0
         for: 1m

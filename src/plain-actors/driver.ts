@@ -49,6 +49,8 @@ import { rejectionErrorOf } from './rejection-error.ts';
 import { StepGuard } from './step-guard.ts';
 import { warningOfMinified } from '../values/errors/error-class.ts';
 import { isValuesRecord } from '../domain/workflows/step-kinds.ts';
+import { rejectionBounds } from '../domain/base/ended-calls.ts';
+import { firstCharacters } from '../lib/cut-text.ts';
 
 type Call = Extract<MailboxMessage, { readonly kind: 'sent' }>;
 
@@ -115,6 +117,8 @@ class ActorAttempt {
   #staleReminders: Set<string | undefined> | undefined;
   /** What the journal has refused in the current call, perhaps after its method had returned. */
   #mistake: StepOutcome | null = null;
+  /** The recorded work that the current call has not reached, for the leader. Such a call is the last of its attempt. */
+  #omitted: string | undefined;
   #abandonMethod: ((error: unknown) => void) | undefined;
   /** The latest call whose method has begun. */
   #begun: Call | null = null;
@@ -274,7 +278,8 @@ class ActorAttempt {
   }
 
   #endOf({ number }: Call): TakenCall['ended'] {
-    return { number, tookMs: Math.min(YEAR_MS, Math.max(0, this.#parts.attempt.now() - this.#takenAt)) };
+    const tookMs = Math.min(YEAR_MS, Math.max(0, this.#parts.attempt.now() - this.#takenAt));
+    return this.#omitted === undefined ? { number, tookMs } : { number, tookMs, omitted: this.#omitted };
   }
 
   async #outcomeOf(call: Call, state: object): Promise<StepOutcome> {
@@ -306,7 +311,9 @@ class ActorAttempt {
 
   /** A replay may end before work that the call has done. Its own error would then tell the caller that nothing has happened. */
   #withOmission({ type }: Call, outcome: StepOutcome, omitted: OmittedWork): StepOutcome {
-    const text = `a replay of ${type} has ended without ${omitted.kind} ${omitted.name}, which has run before and whose effects stay; guard changed code with startVersion, and read the time inside a step`;
+    const text = `a replay of ${type} has ended without ${omitted.kind} ${omitted.name}, which has run before and whose effects stay; guard changed code with startVersion, and read the time with now()`;
+    if (this.#parts.attempt.reachableFormat >= formatFor.unfinishedCalls)
+      this.#omitted = firstCharacters(omitted.name, rejectionBounds.word);
     this.#parts.attempt.warn(text, { isAboutReplay: true });
     if (!('error' in outcome)) return outcome;
     return { error: Object.assign(new ConclaveError('CONFLICT', text), { cause: outcome.error }) };

@@ -180,9 +180,9 @@ function previewText({ text: start, bytes, hash }: PreviewView, length: number):
 }
 
 /** The name, the states and the time in them. */
-function runCells({ name, waiting, enteredAt, endedAt }: TaskView): Cell[] {
+function runCells({ name, waiting, enteredAt, failingSince, endedAt }: TaskView): Cell[] {
   const isOpen = enteredAt !== undefined && endedAt === null;
-  const stay = isOpen ? duration(Math.max(0, Date.now() - enteredAt)) : null;
+  const stay = isOpen ? duration(Math.max(0, Date.now() - (failingSince ?? enteredAt))) : null;
   return [clipped(name ?? '', 40), clipped(waiting?.states.join(', ') ?? '', 40), stay];
 }
 

@@ -33,6 +33,7 @@ export function taskBytes(task: Task): number {
   if ((task.addedTags ?? task.inheritedTags) !== undefined)
     bytes += valueBytes(task.addedTags) + valueBytes(task.inheritedTags);
   if (task.logs !== undefined) bytes += logBytes(task);
+  if (task.cold?.failing !== undefined) bytes += valueBytes(task.cold.failing);
   if (task.segments !== undefined)
     bytes += bytesInPage.part * sumOf(task.segments, ({ parts }) => parts.length);
   if (isCompressible(task)) bytes -= task.cold === undefined ? savedInPlace(task) : savedByCompression(task);

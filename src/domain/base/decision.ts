@@ -13,6 +13,9 @@ import type { FleetState, Member, Task } from './state.ts';
 import type { DroppedMessage } from '../messages/messages-model.ts';
 import type { Calendar, ClockReading } from '../schedules/calendar.ts';
 
+/** A cleanup that has thrown or was cut off, or an actor's call that has ended without reaching its recorded effects. */
+export type UnfinishedKind = 'cleanup' | 'call';
+
 export interface DecisionContext {
   readonly state: FleetState;
   readonly settings: Settings;
@@ -51,8 +54,8 @@ export interface DecisionContext {
   readonly clockReading?: ClockReading | null;
   /** Logs a dropped message once the decision is committed. Below format 4, the ledger has no event for it. */
   logDropped?(message: DroppedMessage): void;
-  /** Warns that the task's cleanup has thrown or was cut off, so that what it should undo may still be in effect. */
-  logUnfinishedCleanup?(task: Task, reason: string): void;
+  /** Reports work that was given up half-way, so that what it has done or should have undone may still be in effect. */
+  reportUnfinished?(kind: UnfinishedKind, task: Task, reason: string): void;
   /** Marks the start of a separate decision, which may go into another entry. `bytes` adds to its estimated size. */
   mayBreak?(bytes?: number): void;
 }

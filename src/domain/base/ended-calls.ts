@@ -13,6 +13,8 @@ export interface ReportedCall {
   readonly number: number;
   /** The time that it took in this attempt. Absent if an agent before 0.6.0 has run it. */
   readonly tookMs?: number;
+  /** The first recorded step or wait that its last run did not reach. The leader reports it, and does not store it. Format 7. */
+  readonly omitted?: string;
   /** Why it was rejected. */
   readonly error?: TaskError;
   /** The actor has no method of its name. */

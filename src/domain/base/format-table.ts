@@ -150,6 +150,8 @@ export const formatTable = [
     adds: {
       causalKeys: 'step keys that derive from the cause and the input of a task or call',
       atMostOnce: 'steps that begin at most once',
+      failingSteps: 'the step of a cold task that keeps failing',
+      unfinishedCalls: 'the report of a call that has ended without reaching its recorded effects',
       retiredAgents: 'agents that get only the tasks which need their code',
       passedRuns: 'schedules that pass over a diverged run of a lenient type',
       cleanupWaits: 'the types of messages that a cleanup waits for',

@@ -6,9 +6,9 @@ import { namesAndRest } from '../../lib/name-list.ts';
 
 /** What one of the leader's checks has found. */
 export interface WorkFinding {
-  /** The worst affected agent or task type. */
+  /** The worst affected agent, task or task type. */
   readonly subject: string;
-  /** How many agents or task types are affected. */
+  /** How many of them are affected. */
   readonly count: number;
   readonly text: string;
   readonly remedy: string;

@@ -92,7 +92,7 @@ function depart(state: FleetState, task: Task, { add, drop, stubs }: Departure):
   }
   const used = new Set(segmentsNeededBy(task));
   removeSegments(state, task, ({ kind, id }) => (kind === 'saved' || kind === 'state') && !used.has(id));
-  if (core !== undefined) removeCore(task, core.id);
+  if (core !== undefined) removeCore(task, core.id, state.format);
 }
 
 function stubValues(task: Task, { id: segment }: Segment, names: readonly string[]): void {

@@ -6,6 +6,7 @@ import type { TaskId } from '../base/ids.ts';
 import type { Reference } from '../base/stored-value.ts';
 import type { Segment } from '../values/segments.ts';
 import { internal } from '../values/values-model.ts';
+import type { FailingStep } from '../workflows/workflows-model.ts';
 
 /** What a task keeps while its core is in the value stream. Replaced, never changed in place. */
 export interface Cold {
@@ -17,6 +18,8 @@ export interface Cold {
   readonly isJournaled?: true;
   /** Its latest agent is likely to have its saved values. */
   readonly isCached?: true;
+  /** The step that has been failing longest. Format 7. */
+  readonly failing?: FailingStep;
 }
 
 /** What leaves the memory of one task. */

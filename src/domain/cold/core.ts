@@ -29,6 +29,8 @@ import {
 import { storedBytes } from '../base/stored-bytes.ts';
 import { attemptsIn, fitsRun, runOf, type AttemptRun } from './attempt-runs.ts';
 import { isCachedAfter } from '../workflows/cached-values.ts';
+import { pausedStepsOf } from '../workflows/failing-steps.ts';
+import { formatFor } from '../base/format-table.ts';
 
 export type Piece =
   | { readonly payload: JsonText }
@@ -100,7 +102,7 @@ function movablePastOf({ durable }: Task): readonly Child[] {
 }
 
 /** Removes what `piecesOf` returns. Large values stay, since the task holds them, and so does a stub of a machine's state. */
-export function removeCore(task: Task, segment: number): void {
+export function removeCore(task: Task, segment: number, format: number): void {
   const { result, durable } = task;
   stubPayload(task, segment);
   if (isMovable(result)) task.result = stub({ segment, bytes: utf8Length(result) });
@@ -111,6 +113,7 @@ export function removeCore(task: Task, segment: number): void {
   const hints = given({
     isJournaled: (durable?.journaled ?? 0) > 0 || undefined,
     isCached: (last !== undefined && isCachedAfter(task, last)) || undefined,
+    failing: format >= formatFor.failingSteps && task.endedAt === null ? pausedStepsOf(task)[0] : undefined,
   });
   task.cold = { values: durable?.saved.size ?? 0, recalled: 0, ...hints };
   if (durable === undefined) return;

@@ -142,6 +142,8 @@ export const reasonTable = {
     page: 'failures',
     link: ({ subject }) => ({ filter: { status: 'failed', type: subject } }),
   },
+  unfinished_cleanups: { ...byLeader, page: 'tasks', link: ({ subject }) => ({ id: subject }) },
+  unfinished_calls: { ...byLeader, page: 'tasks', link: ({ subject }) => ({ id: subject }) },
   failed_actors: {
     ...byLeader,
     page: 'tasks',

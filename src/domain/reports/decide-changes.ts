@@ -24,7 +24,7 @@ import {
   isRouted,
 } from './changes.ts';
 import { conflictsOf, createRefused } from './duplicate-children.ts';
-import { endedCallsOf } from './ended-calls.ts';
+import { reportUnfinishedCall, endedCallsOf } from './ended-calls.ts';
 import type { Emitted, ReportedEvents } from '../rooms/rooms-model.ts';
 import { emittedBy } from '../rooms/series.ts';
 import { nameRecordOf } from '../workflows/names.ts';
@@ -111,6 +111,7 @@ export function emitChanges(
     freesSlot: (changes.freesSlot === true && mayFreeSlot(context, task)) || undefined,
     lastRead: isOfInstance(changes) ? lastReadInOrder(context, task, read) : undefined,
   });
+  reportUnfinishedCall(context, task, changes);
   if (Object.keys(fields).length > 0)
     context.emit(Object.assign({ type: 'task.saved', id, attempt: task.attempt } as const, fields));
   for (const child of cancelled) if (context.state.orphans.has(child.id)) cancelOrphan(context, child.id);

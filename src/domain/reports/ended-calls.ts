@@ -28,13 +28,27 @@ export function endedCallsOf(
   for (const message of read) if (message.kind === 'sent') types.set(message.number, message.type);
   const calls: LoggedCall[] = [];
   for (const reported of changes.calls ?? callsInMoves(state, task, changes, types)) {
-    const call = withWaits(task, reported, at);
+    const call = withWaits(task, withoutOmission(reported), at);
     const type = types.get(call.number);
     if (type === undefined) continue;
     types.delete(call.number);
     calls.push(call.error === undefined ? call : withCause(task, call, methodOf(call, type), call.error));
   }
   return calls;
+}
+
+/** Only a call with steps can omit one, and that is the call which the task has begun. */
+export function reportUnfinishedCall(context: DecisionContext, task: Task, { calls }: TaskChanges): void {
+  const number = task.durable?.call;
+  const omitted = number === undefined ? undefined : calls?.find((each) => each.number === number)?.omitted;
+  if (omitted !== undefined)
+    context.reportUnfinished?.('call', task, `call ${number} did not reach ${omitted}`);
+}
+
+function withoutOmission(call: ReportedCall): ReportedCall {
+  if (call.omitted === undefined) return call;
+  const { omitted: _, ...stored } = call;
+  return stored;
 }
 
 /** An agent knows only of its own attempt, and a call with steps may have begun in an earlier one. */

@@ -67,7 +67,7 @@ export function endFailed(context: DecisionContext, task: Task, failure: Failure
 export function endCleanup(context: DecisionContext, task: Task, cleanup: Cleanup, ending: Ending): void {
   const { expiry, by, reason } = cleanup;
   const problem = ending.error?.name === CANCELLED ? undefined : ending.error;
-  if (problem !== undefined) context.logUnfinishedCleanup?.(task, errorText(problem));
+  if (problem !== undefined) context.reportUnfinished?.('cleanup', task, errorText(problem));
   if (expiry === undefined) {
     // The blame only labels a try, which is not worth raising the format for.
     const blame =

@@ -329,5 +329,15 @@ export interface FailedTry {
   readonly startedAt?: number;
 }
 
+/** A step that has failed, and is being tried again. The times are ledger times. */
+export interface FailingStep {
+  readonly step: string;
+  /** When it was first tried. */
+  readonly since: number;
+  /** The message and the time of its latest error. */
+  readonly error: string;
+  readonly failedAt: number;
+}
+
 /** The error of a dropped call in its actor's history, and the reason with which its attempt is aborted. */
 export const CALL_DROPPED = 'the call was dropped';

@@ -48,7 +48,7 @@ export const metricList = {
   conclave_fleet_health: gauge('fleet', '1 for the current health: healthy, degraded or unhealthy', 'health'),
   conclave_work_problems: gauge(
     'fleet',
-    `Agents, task types or streams that degrade the fleet, by cause: ${leaderCauses.join(', ')}`,
+    `Agents, task types, streams, cleanups or calls that degrade the fleet, by cause: ${leaderCauses.join(', ')}`,
     'cause',
   ),
   conclave_capacity_used_ratio: gauge(

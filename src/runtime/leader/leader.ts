@@ -9,7 +9,7 @@ import type { MemberEvent } from '../../domain/members/apply-member.ts';
 import { decidePlacement } from '../../domain/placement/decide-placement.ts';
 import { MailboxWaits } from '../../domain/messages/mailbox-waits.ts';
 import { decideTimer } from '../../domain/fleet/decide-time.ts';
-import type { DecisionContext, Seeding } from '../../domain/base/decision.ts';
+import type { DecisionContext, Seeding, UnfinishedKind } from '../../domain/base/decision.ts';
 import { eventTable } from '../../domain/fleet/event-table.ts';
 import type { Asked, Entry, HandoverReason, LedgerEvent } from '../../domain/base/events.ts';
 import { Placement } from '../../domain/placement/placement.ts';
@@ -204,7 +204,7 @@ export class Leader {
       },
       mayBreak: (bytes = 0) => this.committer.admit(bytes),
       logDropped: this.#logDropped,
-      logUnfinishedCleanup: this.#logUnfinishedCleanup,
+      reportUnfinished: this.#reportUnfinished,
     };
   }
 
@@ -281,9 +281,8 @@ export class Leader {
     this.committer.afterCommit(() => this.options.log.warn(fields, 'a message was dropped'));
   };
 
-  readonly #logUnfinishedCleanup = ({ spec }: Task, reason: string): void => {
-    const fields = { task: spec.id, type: spec.type, reason };
-    this.committer.afterCommit(() => this.options.log.warn(fields, 'a cleanup did not finish'));
+  readonly #reportUnfinished = (kind: UnfinishedKind, task: Task, reason: string): void => {
+    this.committer.afterCommit(() => this.workHealth.reportUnfinished(kind, task, reason));
   };
 
   /** Each poll of the ledger's stream reads its mark again, so a restore that an older member holds up is recorded later. */

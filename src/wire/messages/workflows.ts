@@ -159,6 +159,7 @@ const rejectionFields = {
 /** A call that an actor has ended: see `ReportedCall`. */
 const EndedCallSchema = Closed({
   number: Count,
+  omitted: Type.Optional(Text(rejectionBounds.word)),
   tookMs: Type.Optional(Type.Integer({ minimum: 0, maximum: YEAR_MS })),
   error: Type.Optional(
     Closed({

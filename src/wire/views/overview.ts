@@ -72,6 +72,7 @@ const ConcernSchema = Closed({
       type: Type.Optional(Text('a task type')),
       status: Type.Optional(Text('a task status')),
       state: Type.Optional(Text('a state')),
+      step: Type.Optional(Text('a step')),
       diverged: Type.Optional(Text('true, if only diverged tasks are meant')),
       sort: Type.Optional(Text('the order of the list')),
       since: Type.Optional(Text('how far back it looks')),

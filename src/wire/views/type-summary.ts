@@ -36,7 +36,10 @@ const StepSummarySchema = Closed({
     'step, sleep, call, ask, receive, start or send; null if the sample does not tell',
   ),
   waiting: Count('tasks that wait there now, also for another try'),
-  oldestAt: Nullable(Type.Number(), 'since when the first of them has waited; null if none waits'),
+  oldestAt: Nullable(
+    Type.Number(),
+    'since when the first of them has waited, from its first try; null if none waits or keeps failing',
+  ),
   running: Count('tasks that run it now, according to the latest heartbeats'),
   failed: Count('retained tasks that have failed there'),
   tries: Count('in the sample: its tries that have ended'),

@@ -221,6 +221,9 @@ const taskFields = {
       'only of a task with a name or saved state: when it entered its states or, without a statechart, its status',
     ),
   ),
+  failingSince: Type.Optional(
+    Time('only while a step has failed and is tried again: when it was first tried'),
+  ),
   type: Text('task type, which selects the handler'),
   priority: Type.Integer({ minimum: 1, maximum: 10, description: '10 goes first' }),
   target: Nullable(Type.String(), 'free text given at submission'),

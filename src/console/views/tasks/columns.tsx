@@ -83,8 +83,8 @@ function columnsOf(shape: Shape): readonly Column<Task>[] {
       head: <SortHead name="In state" sort="entered" />,
       width: 88,
       isNumber: true,
-      cell: ({ entered_at: at, ended_at: endedAt }) =>
-        at !== undefined && endedAt === null && <Age at={at} />,
+      cell: ({ entered_at: at, failing_since: since, ended_at: endedAt }) =>
+        at !== undefined && endedAt === null && <Age at={since ?? at} />,
     },
     hasVersions &&
       isWide && {

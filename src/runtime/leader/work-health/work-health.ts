@@ -31,12 +31,14 @@ import { zoneWarning } from '../../../lib/parse/zone-abbreviations.ts';
 import { cronCalendar } from '../../reads/views/cron-calendar.ts';
 import { fullFleet, type Capacity } from '../../../domain/capacity/fullness.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
-import { isPresent, type FleetState } from '../../../domain/base/state.ts';
+import { isPresent, type FleetState, type Task } from '../../../domain/base/state.ts';
 import { isOversizedState } from '../../../domain/capacity/ledger-size.ts';
 import { failedActorsProblem } from '../../../domain/retention/failed-actors.ts';
 import { shortLivedKeys } from '../../../domain/capacity/key-shortage.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import { holdProblem } from '../../../domain/restores/hold.ts';
+import type { UnfinishedKind } from '../../../domain/base/decision.ts';
+import { unfinishedKinds, UnfinishedWork } from './unfinished-work.ts';
 
 export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly clock: Pick<Clock, 'now' | 'ledgerClock'>;
@@ -68,6 +70,7 @@ export class WorkHealth {
   readonly #hung = new HungHandlers();
   readonly #starved: StarvedTasks;
   readonly #failing: FailingTypes;
+  readonly #unfinished: UnfinishedWork;
   readonly #mailboxes: FullMailboxes;
   /** The latest warning for each cause. */
   readonly #warnings = new Map<string, Warning>();
@@ -79,6 +82,7 @@ export class WorkHealth {
       ...announcementsIn(options.roster),
     });
     this.#failing = new FailingTypes(options.fleet, options.state);
+    this.#unfinished = new UnfinishedWork(options.fleet, options.state);
     this.#mailboxes = new FullMailboxes(options.fleet, options.state);
     for (const name of options.state.schedules.keys()) this.#warnOfZone(name);
   }
@@ -88,6 +92,12 @@ export class WorkHealth {
     this.#failing.observe(event);
     this.#options.stream?.observe(event);
     if (event.type === 'schedule.set') this.#warnOfZone(event.id);
+  }
+
+  /** Call once the end of the work is committed. */
+  reportUnfinished(kind: UnfinishedKind, { spec }: Task, reason: string): void {
+    this.#options.log.warn({ task: spec.id, type: spec.type, reason }, unfinishedKinds[kind].warning);
+    this.#unfinished.add(kind, spec, this.#options.ledgerNow());
   }
 
   /** The current problems. The cost grows with members, queues, task types and diverged tasks, not with other tasks. */
@@ -102,6 +112,8 @@ export class WorkHealth {
       hung_handlers: this.#hung.check(state, now),
       starved_tasks: this.#starved.check(now, at),
       failing_tasks: this.#failing.check(at),
+      unfinished_cleanups: this.#unfinished.check('cleanup', at),
+      unfinished_calls: this.#unfinished.check('call', at),
       failed_actors: failedActorsProblem(fleet, state),
       diverged_tasks: divergedProblem(fleet, state, at),
       fleet_full: this.#mailboxes.named(fullFleet(fleet, this.#options.capacity()), now),
@@ -135,6 +147,8 @@ export class WorkHealth {
     const { log } = this.#options;
     for (const problem of problems) {
       const { cause, subject, count } = problem;
+      // Each of these has had a warning of its own.
+      if (cause === 'unfinished_cleanups' || cause === 'unfinished_calls') continue;
       const key = `${subject} ${count}`;
       const last = this.#warnings.get(cause);
       if (last !== undefined && (last.key === key || now - last.at < WARNING_PAUSE_MS)) continue;

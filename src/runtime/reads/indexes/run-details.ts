@@ -15,6 +15,7 @@ import { BlockMap } from '../../../lib/block-map.ts';
 import { Facet } from './facet.ts';
 import { StepIndex } from './step-index.ts';
 import { isBlockedByCall } from '../../../domain/workflows/current-call.ts';
+import { FailingStepIndex } from './failing-step-index.ts';
 
 /** Tasks that are examined in one turn of the event loop. Each takes some tens of microseconds. */
 export const EXAMINED_AT_ONCE = 500;
@@ -28,6 +29,7 @@ const facets = [...versionFilters, 'ranVersion'] as const;
 
 export class RunDetails {
   readonly steps = new StepIndex();
+  readonly failing = new FailingStepIndex();
   readonly by = {
     onVersion: new Facet<number>(),
     startVersion: new Facet<number>(),
@@ -62,6 +64,7 @@ export class RunDetails {
   /** `task` is undefined if it was dropped. */
   touch(ordinal: number, task: Task | undefined): void {
     this.steps.touch(ordinal, task);
+    this.failing.touch(ordinal, task);
     if (task !== undefined && isBlockedByCall(task)) this.blockedActors.set(ordinal, task.spec.type);
     else this.blockedActors.delete(ordinal);
     if (task !== undefined && waitsWithUnread(task)) this.withUnread.set(ordinal);

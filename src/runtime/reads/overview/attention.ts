@@ -1,6 +1,7 @@
 /**
  * What needs a person in the user's work, although the fleet may be healthy, and the rows of workflows, actors and machines. A problem that
- * is among the reasons of the fleet's health is not repeated. It iterates over types, states and schedules, never over tasks.
+ * is among the reasons of the fleet's health is not repeated. It iterates over types, states and schedules, and over no
+ * tasks but those with a failing step.
  */
 import { given } from '../../../domain/base/fields.ts';
 import type { FleetState, Proposal } from '../../../domain/base/state.ts';
@@ -21,6 +22,7 @@ import { failureRows, rejectionRows } from './failure-rows.ts';
 import { kindOf } from '../../../domain/base/task-kind.ts';
 import { blockingCalls } from './blocking-calls.ts';
 import { isBlockedByCall } from '../../../domain/workflows/current-call.ts';
+import { failingStepRows } from './failing-steps.ts';
 
 type Concern = OverviewView['attention'][number];
 type RunRow = OverviewView['runs'][number];
@@ -59,6 +61,7 @@ export function attentionRows(sources: Sources): Concern[] {
     ...limited(unhandled, 'error', { view: 'failures' }),
     ...limited(divergedRows(sources), 'diverged type', { view: 'tasks', filter: { diverged: 'true' } }),
     ...limited(rejectionRows(sources), 'rejection', { view: 'failures' }),
+    ...limited(failingStepRows(sources.catalog, sources.at), 'failing step', { view: 'tasks' }),
     ...limited(failingSchedules(sources), 'schedule', { view: 'schedules' }),
     ...limited(expiringVotes(sources), 'vote', { view: 'votes' }),
     ...limited(blockingCalls(sources.catalog, sources.at), 'blocked actor', {
@@ -189,7 +192,7 @@ export function runRows({
       ...(hasActors(catalog, row.type) && { isActor: true }),
       oldestAt: lanes.reduce<number | null>(
         (at, lane) => Math.min(at ?? Infinity, oldestIn(lane).since),
-        null,
+        hasSteps ? failingSince(catalog, row.type) : null,
       ),
       states: lanes.slice(0, STATES_SHOWN).map(({ label, states, runs }) => ({
         label,
@@ -197,6 +200,12 @@ export function runRows({
         runs: runs.size,
       })),
     }));
+}
+
+function failingSince({ details }: Catalog, type: string): number | null {
+  let first: number | null = null;
+  for (const { since } of details.failing.of(type)) first = Math.min(first ?? since, since);
+  return first;
 }
 
 function busiestSteps({ details }: Catalog, type: string): Pick<RunRow, 'steps'> {

@@ -53,7 +53,7 @@ export function stepSummaries(
 }
 
 function countCurrent(catalog: Catalog, type: string, version: number | undefined, tallyOf: TallyOf): void {
-  const { steps, by } = catalog.details;
+  const { steps, failing, by } = catalog.details;
   const ofVersion = version === undefined ? null : by.onVersion.get(version);
   if (ofVersion === undefined) return;
   for (const { step, status, runs } of steps.groupsOf(type)) {
@@ -67,6 +67,9 @@ function countCurrent(catalog: Catalog, type: string, version: number | undefine
       if (ofVersion === null) break;
     }
   }
+  // Each pause between two tries is a new suspension, but the task has been at the step since the first try.
+  for (const { step, since, ordinal } of failing.of(type))
+    if (ofVersion?.has(ordinal) !== false) tallyOf(step).oldestAt = Math.min(tallyOf(step).oldestAt, since);
   for (const { task, names } of catalog.runningSteps())
     if (task.spec.type === type && ofVersion?.has(task.ordinal) !== false)
       for (const step of new Set(names.map(foldedName))) tallyOf(step).running += 1;

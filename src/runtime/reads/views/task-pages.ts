@@ -18,6 +18,7 @@ import type { QueriesSource } from '../queries-source.ts';
 import { keyOfRun, runKeyIn } from '../paging/sorted-page.ts';
 import { taskPreview, taskView } from './views.ts';
 import { recordedStepsOf } from '../../../domain/workflows/current-steps.ts';
+import { failingStepsOf } from '../../../domain/workflows/failing-steps.ts';
 
 export function shownTask(stored: Task, source: QueriesSource, cold: ColdReader, preview?: number): TaskView {
   const { task, problem } = cold.shown(stored);
@@ -28,6 +29,8 @@ export function shownTask(stored: Task, source: QueriesSource, cold: ColdReader,
   const runningSteps = runningStepsOf(task, source.roster);
   const steps = runningSteps === null ? recordedStepsOf(task) : unfinishedSteps(task, runningSteps);
   if (steps.length > 0) Object.assign(view, { atSteps: steps });
+  const [failing] = failingStepsOf(task);
+  if (failing !== undefined) Object.assign(view, { failingSince: failing.since });
   return runningSteps === null ? view : { ...view, runningSteps };
 }
 

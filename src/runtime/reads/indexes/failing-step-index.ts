@@ -1,0 +1,45 @@
+/** The open tasks that have a failing step. It is empty while all is well, so its readers may iterate over it. */
+import type { Task } from '../../../domain/base/state.ts';
+import { failingStepsOf } from '../../../domain/workflows/failing-steps.ts';
+import { foldedName } from '../../../domain/workflows/step-names.ts';
+import type { FailingStep } from '../../../domain/workflows/workflows-model.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+
+/** Its `step` is the folded name. */
+export interface FailingRun extends FailingStep {
+  readonly ordinal: number;
+}
+
+export class FailingStepIndex {
+  /** By type, then by ordinal. */
+  readonly #runs = new Map<string, Map<number, readonly FailingRun[]>>();
+  /** By ordinal. */
+  readonly #types = new Map<number, string>();
+
+  /** `task` is undefined if it was dropped. */
+  touch(ordinal: number, task: Task | undefined): void {
+    this.#remove(ordinal);
+    const steps = task === undefined ? [] : failingStepsOf(task);
+    if (task === undefined || steps.length === 0) return;
+    const runs = steps.map((each) => ({ ...each, ordinal, step: foldedName(each.step) }));
+    getOrMake(this.#runs, task.spec.type, () => new Map()).set(ordinal, runs);
+    this.#types.set(ordinal, task.spec.type);
+  }
+
+  get types(): Iterable<string> {
+    return this.#runs.keys();
+  }
+
+  *of(type: string): Iterable<FailingRun> {
+    for (const runs of this.#runs.get(type)?.values() ?? []) yield* runs;
+  }
+
+  #remove(ordinal: number): void {
+    const type = this.#types.get(ordinal);
+    if (type === undefined) return;
+    this.#types.delete(ordinal);
+    const runs = this.#runs.get(type);
+    runs?.delete(ordinal);
+    if (runs?.size === 0) this.#runs.delete(type);
+  }
+}

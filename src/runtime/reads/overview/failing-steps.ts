@@ -1,0 +1,40 @@
+/** The rows of "needs attention" for steps that keep failing. They still have tries left, so they do not affect the health. */
+import { counted } from '../../../lib/counted.ts';
+import { truncated } from '../../../lib/cut-text.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import type { OverviewView } from '../../../wire/views/overview.ts';
+import type { Catalog } from '../indexes/catalog.ts';
+import type { FailingRun } from '../indexes/failing-step-index.ts';
+
+type Concern = OverviewView['attention'][number];
+
+/** A step needs attention once it has been tried for this long without success. */
+const FAILING_MS = 300_000;
+const NAME_MAX = 60;
+const ERROR_MAX = 120;
+
+/** One row for each step of a type, the longest first. `at`: ledger time. There are none until the index is built. */
+export function failingStepRows(catalog: Catalog, at: number): Concern[] {
+  if (!catalog.buildDetails()) return [];
+  const { failing } = catalog.details;
+  const rows = [...failing.types].flatMap((type) => {
+    const byStep = new Map<string, FailingRun[]>();
+    for (const run of failing.of(type))
+      if (run.since <= at - FAILING_MS) getOrMake(byStep, run.step, () => []).push(run);
+    return Array.from(byStep.values(), (runs) => rowOf(catalog, type, runs));
+  });
+  return rows.sort((a, b) => (a.since ?? 0) - (b.since ?? 0) || (a.text < b.text ? -1 : 1));
+}
+
+function rowOf(catalog: Catalog, type: string, runs: readonly FailingRun[]): Concern {
+  const { step, error, ordinal } = runs.reduce((a, b) => (b.failedAt > a.failedAt ? b : a));
+  const tasks = new Set(runs.map((each) => each.ordinal)).size;
+  return {
+    kind: 'stuck',
+    text: `step \`${truncated(step, NAME_MAX)}\` keeps failing in ${counted(tasks, 'task')} of \`${type}\``,
+    detail: truncated(error, ERROR_MAX),
+    since: runs.reduce((first, { since }) => Math.min(first, since), Infinity),
+    view: 'tasks',
+    ...(tasks === 1 ? { id: catalog.taskAt(ordinal).spec.id } : { filter: { type, step } }),
+  };
+}
