@@ -202,6 +202,8 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Options of chatSession', '', 'ChatOptions'],
   ['Conversation', 'What `chatSession` returns.', 'Conversation', 'ChatSession'],
   ['Request of a chat', '', 'ChatRequest'],
+  ['Options of handle', '', 'HandleOptions'],
+  ['Argument of onFailure', 'See [failure hooks](tasks.md#failure-hooks).', 'FailedTask'],
   ['Options of RetryLater', '', 'RetryLaterOptions'],
   [
     'Argument of whileLeading',

@@ -1,5 +1,7 @@
 /** Makes a task type of an XState machine. */
 import { taskType as taskTypeKey } from '../sdk/tasks/task-type-key.ts';
+import { companionTypeOf } from '../wire/companion-types.ts';
+import { hookCodeOf, type HandleOptions } from '../sdk/tasks/on-failure.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import { withCode, withMachineCode } from '../sdk/tasks/handler-version.ts';
 import type { AnyStateMachine, EventFromLogic, InputFrom, OutputFrom } from 'xstate';
@@ -38,7 +40,6 @@ import {
   warningOfMinified,
   type ErrorClasses,
 } from '../values/errors/error-class.ts';
-import { createHash } from 'node:crypto';
 import { instanceOf, type InstanceHandle } from './instance.ts';
 import { checkedSnapshot } from './start.ts';
 import { codecFor, markingKey, type Marking } from '../values/codec.ts';
@@ -93,6 +94,9 @@ export interface MachineType<
   readonly events: StandardSchema<Event, unknown> | null;
   /** Builds the handler that runs instances, for the `tasks` option of `joinFleet`. */
   handle(): TaskHandler;
+  /** The same with options, such as `onFailure`. */
+  // oxlint-disable-next-line typescript/unified-signatures -- Only the first signature lets this type pass for a `TaskType`.
+  handle(options: HandleOptions | undefined): TaskHandler;
 }
 
 /**
@@ -120,7 +124,7 @@ export function defineMachine<
   );
   const { actors = {} } = options;
   const errors = classesIn(options.errors, 'type');
-  const actorType = actorTypeOf(type);
+  const actorType = companionTypeOf(type, ACTOR_SUFFIX);
   const cleanup = cleanupOf(tablesOf(machine), options);
   const chart = chartOf(machine, {
     version,
@@ -158,9 +162,14 @@ export function defineMachine<
     machine,
     version,
     events,
-    handle: () => ({
+    handle: (handleOptions?: HandleOptions) => ({
       type,
-      handler: withMachineCode(type, handler, { ...code, companions, check }),
+      handler: withMachineCode(type, handler, {
+        ...code,
+        companions,
+        check,
+        ...hookCodeOf(handleOptions, { errors }),
+      }),
       version: announced,
     }),
     [extendNamed]: (handle: NamedHandle, session: FleetSession) =>
@@ -233,16 +242,6 @@ function chartsFrom(type: string, chart: CompiledChart): Map<string, CompiledCha
       if (child !== undefined && !found.has(each.type)) found.set(each.type, child);
     }
   return found;
-}
-
-const TYPE_LENGTH_MAX = 63;
-
-/** A long name is cut, and a digest keeps it distinct. */
-function actorTypeOf(type: string): string {
-  const room = TYPE_LENGTH_MAX - ACTOR_SUFFIX.length;
-  if (type.length <= room) return type + ACTOR_SUFFIX;
-  const digest = createHash('sha256').update(type).digest('hex').slice(0, 8);
-  return type.slice(0, room - digest.length) + digest + ACTOR_SUFFIX;
 }
 
 function checkDefinition(machine: unknown, options: unknown): void {

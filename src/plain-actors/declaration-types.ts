@@ -1,5 +1,6 @@
 /** The public types of an actor that is declared apart from its methods. */
 import type { TaskHandler } from '../sdk/tasks/task-type.ts';
+import type { HandleOptions } from '../sdk/tasks/on-failure.ts';
 import type { StandardSchema } from '../values/standard-schema.ts';
 import type { ActorDefinition, ActorMethods, ActorType, AnyCaller, ExactMethods } from './types.ts';
 import type { ValuesOption } from '../values/codec.ts';
@@ -60,7 +61,7 @@ export interface DeclaredActor<
    * Builds the handler that runs the actors, for the `tasks` option of `joinFleet` or for `fakeActor`. `methods` is an object, or an instance
    * of a class, with a function for each declared method. Its other members cannot be called. Throws `INVALID`.
    */
-  handle(methods: Implemented): ActorHandler<State, Methods, Event>;
+  handle(methods: Implemented, options?: HandleOptions): ActorHandler<State, Methods, Event>;
 }
 
 /** The handler of a declared actor. */

@@ -1,5 +1,6 @@
 /** Declares a type of actors without the code of its methods, which an agent adds. */
 import { invalidField } from '../domain/base/errors.ts';
+import type { HandleOptions } from '../sdk/tasks/on-failure.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { schemaCheck } from '../sdk/steps/library.ts';
 import { received } from '../values/standard-schema.ts';
@@ -48,9 +49,9 @@ export function declareActor<
     const methods = Object.fromEntries(declared.map(([name, method]) => [name, methodOf(name, method)]));
     return defineActor(type, { ...declaration, methods, schemas } as never);
   };
-  const handle = (methods: unknown): ActorHandler<object, object> => {
+  const handle = (methods: unknown, options?: HandleOptions): ActorHandler<object, object> => {
     const actor = definedWith((name, method) => implementationOf(methods, name, method));
-    return { ...actor.handle(), actor };
+    return { ...actor.handle(options), actor };
   };
   // A client needs only the names of the methods. Only `fakeActor`, given the declaration itself, could run these.
   const withoutCode = definedWith((name) => () => {

@@ -1,5 +1,6 @@
 /** Makes a task type of a state and its methods. */
 import { isXStateType } from '../domain/base/actor-tasks.ts';
+import { hookCodeOf, type HandleOptions } from '../sdk/tasks/on-failure.ts';
 import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { NAME_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
@@ -71,7 +72,11 @@ export function defineActor<
       values,
       defaults: { ...actorDefaults, ...given(definition.defaults ?? {}) },
     }),
-    handle: () => ({ type, handler: withActorCode(type, handler, { version, check }), version }),
+    handle: (options?: HandleOptions) => ({
+      type,
+      handler: withActorCode(type, handler, { version, check, ...hookCodeOf(options, code) }),
+      version,
+    }),
     [actorKey]: (named: NamedTaskHandle, session: FleetSession) => handleOf(code, named, session),
     [actorCodeKey]: code,
     [checkKey]: check,

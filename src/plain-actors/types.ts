@@ -1,5 +1,6 @@
 /** The public types of plain actors. */
 import type { ActorListener, ListenOptions, StopListening } from '../lib/listening.ts';
+import type { HandleOptions } from '../sdk/tasks/on-failure.ts';
 import type { HistoryOptions } from '../sdk/fleet/history.ts';
 import type { ExactFunctions, StepDefaults } from '../sdk/steps/steps.ts';
 import type { Exact } from '../values/exact-type.ts';
@@ -186,6 +187,9 @@ export interface ActorType<State = unknown, Methods = unknown, Event = unknown>
     CallableType<ActorHandle<State, Methods, Event>> {
   /** Builds the handler that runs the actors, for the `tasks` option of `joinFleet`. */
   handle(): TaskHandler;
+  /** The same with options, such as `onFailure`. */
+  // oxlint-disable-next-line typescript/unified-signatures -- Only the first signature lets this type pass for a `TaskType`.
+  handle(options: HandleOptions | undefined): TaskHandler;
 }
 
 /** What `fleet.actor` returns. Later releases may add members. */

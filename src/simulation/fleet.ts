@@ -1,5 +1,6 @@
 /** A fleet in a simulated world, with direct access to its nodes and clients. */
 import { versionsOfHandlers } from '../sdk/tasks/handler-version.ts';
+import { announcedHooksOf } from '../sdk/options/hook-handlers.ts';
 import { DEFAULT_FLEET } from '../sdk/options/defaults.ts';
 import type { Profile } from '../domain/base/events.ts';
 import { given } from '../domain/base/fields.ts';
@@ -69,6 +70,7 @@ export class SimulatedFleet implements Victims {
       electable: options.electable ?? true,
       labels: {},
       handles: Object.keys(options.handlers ?? {}).sort(),
+      ...announcedHooksOf(options.handlers ?? {}),
     };
     const { charts, rank } = this.#options;
     const subjects = subjectsOf(this.name);

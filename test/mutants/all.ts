@@ -8,6 +8,7 @@ import { answers } from './answers.ts';
 import { callCounts } from './call-counts.ts';
 import { caches } from './caches.ts';
 import { callKeys } from './call-keys.ts';
+import { failureHooks } from './failure-hooks.ts';
 import { hold } from './hold.ts';
 import { overdueKeys } from './overdue-keys.ts';
 import { divergence } from './divergence.ts';
@@ -99,6 +100,7 @@ export const mutants: readonly Mutant[] = [
   ...callCosts,
   ...callKeys,
   ...overdueKeys,
+  ...failureHooks,
   ...hold,
   ...rooms,
   ...stepKeys,

@@ -182,8 +182,8 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'a task with an unreadable record is assigned again and again',
     file: 'src/domain/placement/placement.ts',
-    find: 'this.#options.isUnreadable?.(task) !== true',
-    replace: 'task.ordinal >= 0',
+    find: 'this.#options.isUnreadable?.(task) === true) this.#unreadable',
+    replace: 'task.ordinal < 0) this.#unreadable',
     tests: unreadable,
   },
   {

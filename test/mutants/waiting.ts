@@ -114,8 +114,8 @@ export const waiting: readonly Mutant[] = [
     rule: 'waiting, retention',
     breaks: "a workflow's child is deleted as if it were an actor",
     file: 'src/domain/retention/attached-tasks.ts',
-    find: 'isOwn && isEnded(actor)',
-    replace: 'isEnded(actor)',
+    find: '(isOwnActor || each.spec.failure !== undefined) && isEnded(each)',
+    replace: 'isEnded(each)',
     tests: of('simulation/deletion', "are told from a workflow's child of such a type"),
   },
   {

@@ -115,7 +115,7 @@ const domainOrder = [
   ['keys', 'step-keys'],
   'workflows',
   ['answers', 'statecharts', 'incidents', 'restores', 'leadership', 'rooms'],
-  'tags',
+  ['tags', 'failure-hooks'],
   'formats',
   'settings',
   'values',

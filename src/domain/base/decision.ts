@@ -4,6 +4,7 @@
  * Time, randomness and soft state come from the context; the events record the outcome.
  */
 import type { FeaturesOf } from '../formats/agent-features.ts';
+import type { JsonText } from './stored-value.ts';
 import type { VersionsOf } from '../versions/versions.ts';
 import type { Asked, LedgerEvent } from './events.ts';
 import { problem, type ErrorCode, type FieldProblem, type Problem } from './errors.ts';
@@ -42,6 +43,8 @@ export interface DecisionContext {
   readonly versionsOf?: VersionsOf;
   /** Whether a client waits for the outcome of this task and has not been sent it. Default: none does. */
   readonly isAwaited?: (id: TaskId) => boolean;
+  /** The payload of a task that has only its stub, or null if it is lost. Undefined while it is being read; the leader then decides again. */
+  readonly coldPayloadOf?: (id: TaskId) => JsonText | null | undefined;
   /** Gives tasks turns at the reserve of a full fleet. Default: no task gets one. */
   readonly roomQueue?: RoomKeeper;
   /** Default: no cycle of waits for room in mailboxes is seen. */

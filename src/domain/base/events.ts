@@ -5,6 +5,7 @@
  * I2  All events of one decision are in one entry.
  */
 import type { TaskError } from './task-error.ts';
+import type { FailureHook } from './failure-hook.ts';
 import type { FeatureEventFields } from '../fleet/models.ts';
 import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, TaskId } from './ids.ts';
@@ -44,6 +45,8 @@ export interface Profile {
   readonly handles: readonly string[];
   /** Default: `json`. */
   readonly encoding?: Encoding;
+  /** Its handlers with `onFailure`. Both types of each are in `handles`. Never empty. Format 7. */
+  readonly failureHooks?: readonly FailureHook[];
   /** It gets only the tasks that need its code: see `placement/retirement.ts`. Format 7. */
   readonly retired?: true;
 }

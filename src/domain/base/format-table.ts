@@ -153,6 +153,7 @@ export const formatTable = [
       failingSteps: 'the step of a cold task that keeps failing',
       unfinishedCalls: 'the report of a call that has ended without reaching its recorded effects',
       retiredAgents: 'agents that get only the tasks which need their code',
+      failureHooks: 'the workflows that follow final failures, and the types that have them',
       passedRuns: 'schedules that pass over a diverged run of a lenient type',
       cleanupWaits: 'the types of messages that a cleanup waits for',
       payloadVersions: 'payloads that a handler converts with `migrate`',

@@ -97,6 +97,10 @@ export interface Task {
   startAt?: number;
   /** What its step keys derive from in place of its id: see `step-keys/seeds.ts`. Format 7. */
   keySeed?: string;
+  /** How often it has failed for good while its type had a failure hook. Format 7. */
+  hookedFailures?: number;
+  /** It is the failure hook of a task that has been deleted. Format 7. */
+  isDeletedAtEnd?: true;
   /** Its latest manual retry came with that of its parent. Format 4. */
   isRetriedWithParent?: true;
   status: TaskStatus;

@@ -91,5 +91,7 @@ export function shortfallText({ settings }: LimitedState, lack: Shortfall): stri
 }
 
 export function hasBegun(task: Task): boolean {
+  // A failure hook finishes the work of its task.
+  if (task.spec.failure !== undefined) return true;
   return task.spec.parent !== undefined || savedCountOf(task) + (task.durable?.children.size ?? 0) > 0;
 }

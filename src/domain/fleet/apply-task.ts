@@ -1,5 +1,11 @@
 /** How ledger events change tasks, and the slots that their attempts take. */
 import { diverge, endDivergence, settleDivergence } from '../divergence/apply-divergence.ts';
+import {
+  keepErrorForHook,
+  listFailure,
+  noteHookStatus,
+  noteHookSubmitted,
+} from '../failure-hooks/apply-failure-hooks.ts';
 import { formatFor } from '../base/format-table.ts';
 import {
   noteAssigned,
@@ -119,6 +125,8 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   }
   if (isEnded(task) === wasEnded) return;
   noteEnd(state, task);
+  if (event.type === 'task.failed') listFailure(state, task, event);
+  if (task.spec.failure !== undefined) noteHookStatus(state, task, task.spec.failure);
   if (status === 'completed' || status === 'cancelled') forgetReminders(state, task);
   if (event.type !== 'task.retried') settleUnanswered(state, task);
   if (task.spec.tick !== undefined && !isContinued) noteScheduledTask(state, task);
@@ -162,6 +170,7 @@ function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Char
   state.tasksCreated += 1;
   state.counts.tasks[status] += 1;
   state.counts.tasksByType.set(spec.type, (state.counts.tasksByType.get(spec.type) ?? 0) + 1);
+  if (spec.failure !== undefined) noteHookSubmitted(state, task, spec.failure);
   if (event.predecessor !== undefined) takeOver(state, task, event.predecessor);
   else if (hasRelations(task)) relateNew(state, task, event, moveMessageKey);
 }
@@ -298,6 +307,7 @@ function retry(state: FleetState, task: Task, event: EventOf<'task.retried'>): v
   if (task.durable !== undefined) prepareRetry(state, task.durable, event, task.error);
   settleHoldings(state, task);
   if (task.status === 'failed') delete task.durable?.cleanup;
+  keepErrorForHook(state, task);
   task.error = null;
   task.endedAt = null;
   if (event.fresh === true && task.output !== undefined)

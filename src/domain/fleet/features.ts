@@ -1,5 +1,6 @@
 /** The behaviour of all features, as `apply`, the timers and the checkers call it. */
 import { divergenceFeature, noteFollowed } from '../divergence/apply-divergence.ts';
+import { failureHooksFeature } from '../failure-hooks/failure-hooks-feature.ts';
 import { callsFeature, countCalls } from '../calls/calls-feature.ts';
 import { limitsFeature } from '../limits/limits-feature.ts';
 import type { Entry, EventOf, LedgerEvent } from '../base/events.ts';
@@ -91,6 +92,7 @@ const features = Object.values({
   hold: holdFeature,
   rooms: roomsFeature,
   divergence: divergenceFeature,
+  failureHooks: failureHooksFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

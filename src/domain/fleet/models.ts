@@ -1,5 +1,6 @@
 /** The models of all features, and the event types, state fields, snapshot fields and copies that follow from them. */
 import { divergenceModel } from '../divergence/divergence-model.ts';
+import { failureHooksModel } from '../failure-hooks/failure-hooks-model.ts';
 import { callsModel } from '../calls/calls-model.ts';
 import { limitsModel } from '../limits/limits-model.ts';
 import type { Fields } from '../base/fields.ts';
@@ -50,6 +51,7 @@ const models = {
   hold: holdModel,
   rooms: roomsModel,
   divergence: divergenceModel,
+  failureHooks: failureHooksModel,
 };
 
 export type FeatureName = keyof typeof models;

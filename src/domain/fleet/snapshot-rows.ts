@@ -3,6 +3,7 @@
  * are kept side by side. A row shares only immutable values with its record.
  */
 import { valuesIn } from '../base/bytes.ts';
+import type { FailureHook } from '../base/failure-hook.ts';
 import {
   encodings,
   type AttemptEnd,
@@ -89,11 +90,14 @@ const addedFields = [
   'freshGeneration',
   'startAt',
   'keySeed',
+  'hookedFailures',
+  'isDeletedAtEnd',
 ] as const satisfies readonly (keyof Task)[];
 
 function addedOf(task: Task): object | undefined {
   let added: Record<string, unknown> | undefined;
   for (const name of addedFields) if (task[name] !== undefined) (added ??= {})[name] = task[name];
+  if (task.spec.failure !== undefined) (added ??= {})['failure'] = task.spec.failure;
   return added;
 }
 
@@ -155,11 +159,11 @@ export function taskIn(row: unknown, format: number): Task {
     const durable = fields.orNull(workflowRow.read);
     if (durable !== null) task.durable = durable;
   }
-  if (hasAdded)
-    Object.assign(
-      task,
-      fields.entries((value) => value),
-    );
+  if (hasAdded) {
+    const { failure, ...added } = fields.entries((value) => value);
+    Object.assign(task, added);
+    if (failure !== undefined) Object.assign(task.spec, { failure });
+  }
   task.valueBytes = valuesIn(task);
   return task;
 }
@@ -245,7 +249,7 @@ export function memberIn(row: unknown): Member {
 
 function profileIn(value: unknown): Profile {
   const field = Fields.named(value, 'a profile');
-  const { encoding, retired } = value as Profile;
+  const { encoding, failureHooks, retired } = value as Profile;
   return {
     capabilities: field('capabilities').texts(),
     priority: field('priority').number(),
@@ -257,8 +261,14 @@ function profileIn(value: unknown): Profile {
     }),
     handles: field('handles').texts(),
     ...(encoding === undefined ? {} : { encoding: field('encoding').oneOf(encodings) }),
+    ...(failureHooks !== undefined && { failureHooks: field('failureHooks').list(failureHookIn) }),
     ...(retired === true && { retired }),
   };
+}
+
+function failureHookIn(value: unknown): FailureHook {
+  const field = Fields.named(value, 'a failure hook');
+  return { type: field('type').text(), hookType: field('hookType').text() };
 }
 
 export function rememberedRow([key, remembered]: readonly [string, Remembered]): Row {

@@ -3,7 +3,7 @@ import { IdMap } from '../base/id-map.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { Task } from '../base/state.ts';
 import { CompressedTask, type Tasks } from '../base/task-store.ts';
-import { ActorIndex, hasActorType } from './actor-index.ts';
+import { CompanionIndex, mayBeCompanion } from './companion-index.ts';
 import { TaskCompressor, decompressTask } from './compressed-tasks.ts';
 
 export type StoredTask = Task | CompressedTask;
@@ -40,7 +40,7 @@ export class TaskTable implements Tasks<Task> {
   /** A new leader asks for these many times in a row. Null after any change. */
   #uncompressed: Task[] | null = null;
   /** Null until it is first needed, which it never is in most processes. */
-  #actors: ActorIndex | null = null;
+  #companions: CompanionIndex | null = null;
 
   constructor(tasks: Iterable<StoredTask> = []) {
     for (const task of tasks) this.set(idOf(task), task);
@@ -81,7 +81,7 @@ export class TaskTable implements Tasks<Task> {
 
   set(id: TaskId, task: StoredTask): void {
     if (this.isCompressed(id)) this.#compressed -= 1;
-    if (this.#actors !== null && !this.#tasks.has(id)) this.#actors.add(task);
+    if (this.#companions !== null && !this.#tasks.has(id)) this.#companions.add(task);
     this.#tasks.set(id, task);
     this.#uncompressed = null;
     if (task instanceof CompressedTask) this.#compressed += 1;
@@ -91,8 +91,8 @@ export class TaskTable implements Tasks<Task> {
   delete(id: TaskId): boolean {
     if (this.isCompressed(id)) this.#compressed -= 1;
     this.#uncompressed = null;
-    const stored = this.#actors === null ? undefined : this.#tasks.get(id);
-    if (stored !== undefined) this.#actors?.remove(stored);
+    const stored = this.#companions === null ? undefined : this.#tasks.get(id);
+    if (stored !== undefined) this.#companions?.remove(stored);
     return this.#tasks.delete(id);
   }
 
@@ -127,12 +127,12 @@ export class TaskTable implements Tasks<Task> {
     return [...this.#uncompressed];
   }
 
-  actorsOf(parent: TaskId): Task[] {
-    if (this.#actors === null) {
-      this.#actors = new ActorIndex();
-      for (const stored of this.heads(hasActorType)) this.#actors.add(stored);
+  companionsOf(owner: TaskId): Task[] {
+    if (this.#companions === null) {
+      this.#companions = new CompanionIndex();
+      for (const stored of this.heads(mayBeCompanion)) this.#companions.add(stored);
     }
-    return this.#actors.of(parent).map((id) => readable(this.#tasks.get(id) as StoredTask));
+    return this.#companions.of(owner).map((id) => readable(this.#tasks.get(id) as StoredTask));
   }
 
   *where(test: (compressed: CompressedTask) => boolean): IterableIterator<Task> {

@@ -63,12 +63,23 @@ export function requireFormatOfProfile(
 ): Refusal | null {
   if (profile.retired === true)
     return requireFormatToJoin(context, id, formatFor.retiredAgents, 'a retired agent');
+  if (profile.failureHooks !== undefined) {
+    const refusal = requireFormatToJoin(context, id, formatFor.failureHooks, 'onFailure');
+    // If the format cannot be raised, the agent joins without its hooks.
+    if (refusal?.problem.code !== 'CONFLICT') return refusal;
+  }
   if (context.state.format >= formatFor.wideNames) return null;
   const labels = Object.keys(profile.labels);
   const wide =
     wideName([...profile.handles.filter((type) => type !== '*'), ...profile.capabilities, ...labels]) ??
     (labels.some((key) => reservedKeys.has(key)) ? RESERVED_KEY : null);
   return wide === null ? null : requireFormatToJoin(context, id, formatFor.wideNames, wide);
+}
+
+/** The profile as a ledger in this format can store it. */
+export function storableProfile(profile: Profile, format: number): Profile {
+  const { failureHooks: _, ...withoutHooks } = profile;
+  return format >= formatFor.failureHooks ? profile : withoutHooks;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** How ledger events change members. */
 import { assert, assertNever, present } from '../../lib/assert.ts';
+import { reviewFailureHooks } from '../failure-hooks/announced-hooks.ts';
 import type { EventOf, EventType } from '../base/events.ts';
 import { formatFor } from '../base/format-table.ts';
 import { REFUNDS_MAX } from '../tasks/interruptions.ts';
@@ -61,6 +62,7 @@ export function applyMember(state: FleetState, event: MemberEvent, chart: Chart)
       assertNever(event);
   }
   forgetScopes(state, event.id, dropped);
+  reviewFailureHooks(state, event.id);
 }
 
 /** Excuses an attempt whose agent was wrongly declared dead. An open task gets its retry back, up to `REFUNDS_MAX` times. */

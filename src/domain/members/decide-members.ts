@@ -7,7 +7,7 @@ import type { AgentId, Incarnation } from '../base/ids.ts';
 import { resumableOf } from '../tasks/late-results.ts';
 import { lossAtDeathOf } from '../tasks/running-alone.ts';
 import { isPresent, presentMember, type Member } from '../base/state.ts';
-import { requireFormatOfProfile } from '../formats/wide-input.ts';
+import { requireFormatOfProfile, storableProfile } from '../formats/wide-input.ts';
 import { formatFor } from '../base/format-table.ts';
 import { requireFormat } from '../formats/format.ts';
 
@@ -51,8 +51,10 @@ export function decideJoin(
     if (member.incarnation === incarnation) {
       if (sameProfile(member.profile, profile)) return accepted(null);
       const refusal = requireFormatOfProfile(context, id, profile);
-      if (refusal === null) context.emit({ type: 'member.updated', id, profile });
-      return refusal ?? accepted(null);
+      if (refusal !== null) return refusal;
+      const stored = storableProfile(profile, state.format);
+      if (!sameProfile(member.profile, stored)) context.emit({ type: 'member.updated', id, profile: stored });
+      return accepted(null);
     }
     const verdict = holder?.incarnation === member.incarnation ? holder.verdict : 'silent';
     if (verdict === 'alive') {
@@ -75,7 +77,12 @@ export function decideJoin(
   if (member !== undefined && isPresent(member)) decideDeath(context, member, 'was restarted');
   const survived = member?.incarnation === incarnation ? [...member.lost] : [];
   const resumed = resumableOf(state, { agent: id, incarnation }, survived);
-  const joined = { type: 'member.joined', id, incarnation, profile } as const;
+  const joined = {
+    type: 'member.joined',
+    id,
+    incarnation,
+    profile: storableProfile(profile, state.format),
+  } as const;
   context.emit(survived.length === 0 ? joined : { ...joined, survived });
   for (const attempt of resumed) {
     context.mayBreak?.();

@@ -18,6 +18,8 @@ import type { AgentFeature, FeaturesOf } from '../formats/agent-features.ts';
 export interface Ability {
   /** Task types that it handles; `*`: every type. */
   readonly handles: ReadonlySet<string>;
+  /** The types of the failure hooks that it has announced, if any. */
+  readonly hookTypes?: readonly string[] | undefined;
   readonly capabilities: ReadonlySet<string>;
   readonly isRetired?: boolean;
   /** The `max_payload` of its NATS server. Absent if there is no known limit. */
@@ -33,12 +35,18 @@ export interface Ability {
 }
 
 /** Equal for profiles that have the same handlers and capabilities, and are both retired or both not. */
-export function abilityKeyOf({ handles, capabilities, retired }: Profile): string {
-  return `${handles.join(' ')}|${capabilities.join(' ')}${retired === true ? '|retired' : ''}`;
+export function abilityKeyOf({ handles, capabilities, retired, failureHooks = [] }: Profile): string {
+  const hooks = failureHooks.map(({ type }) => `>${type}`).join('');
+  return `${handles.join(' ')}${hooks}|${capabilities.join(' ')}${retired === true ? '|retired' : ''}`;
 }
 
-export function abilityOf({ handles, capabilities, retired }: Profile): Ability {
-  return { handles: new Set(handles), capabilities: new Set(capabilities), isRetired: retired === true };
+export function abilityOf({ handles, capabilities, retired, failureHooks }: Profile): Ability {
+  return {
+    handles: new Set(handles),
+    hookTypes: failureHooks?.map(({ hookType }) => hookType),
+    capabilities: new Set(capabilities),
+    isRetired: retired === true,
+  };
 }
 
 /** Reads what members announce in their heartbeats. Without a function, or before the first heartbeat, nothing is ruled out. */
@@ -94,7 +102,8 @@ export function presentAbilities(
   return [...abilities.values()];
 }
 
-export function canHandle(ability: Ability, type: string): boolean {
+export function canHandle(ability: Ability, { type, isHook }: Requirement): boolean {
+  if (isHook === true) return ability.hookTypes?.includes(type) === true;
   return ability.handles.has(type) || ability.handles.has('*');
 }
 
@@ -132,7 +141,7 @@ function isAddressed({ agents }: Ability, { agent }: Requirement): boolean {
 export function isQualified(ability: Ability, requirement: Requirement): boolean {
   return (
     isAddressed(ability, requirement) &&
-    canHandle(ability, requirement.type) &&
+    canHandle(ability, requirement) &&
     missingOf(ability, requirement).length === 0
   );
 }
@@ -195,7 +204,7 @@ export function lackOf(requirement: Requirement, abilities: Iterable<Ability>): 
       features = missingFeatures(ability, requirement);
       if (features.length === 0) maxPayload = Math.max(maxPayload, ability.maxPayload ?? 0);
     }
-    isHandled ||= canHandle(ability, requirement.type);
+    isHandled ||= canHandle(ability, requirement);
     missing = missing.filter((each) => !ability.capabilities.has(each));
   }
   if (hasRetired) return { kind: 'retired' };

@@ -40,7 +40,7 @@ export function decidePlacement(context: DecisionContext, placement: Placement, 
 function assign(context: DecisionContext, { seedSupport }: Placement, task: Task, agent: AgentId): void {
   const versions = assignedVersions(context, task, agent);
   const event = { type: 'task.assigned', id: task.spec.id, agent, attempt: task.attempt + 1 } as const;
-  if (mayHaveNewSeeds(task) && !seedSupport.isUnanimous(task.spec.type))
+  if (mayHaveNewSeeds(task) && !seedSupport.isUnanimous(task.spec))
     Object.assign(event, { dropsSeeds: true });
   context.emit(versions === null ? event : { ...event, ...versions });
 }

@@ -1,5 +1,6 @@
 /** The text of an explanation: what a task is waiting for, and the remedy. */
 import { departureText, remediesFor } from '../divergence/divergence-text.ts';
+import { waitsForHook } from '../failure-hooks/announced-hooks.ts';
 import { isDiverged, type DivergenceRecord } from '../workflows/workflow-state.ts';
 import { NAMES_MAX, namesAndRest } from '../../lib/name-list.ts';
 import { presentAbilities, type Announcements, lackOf, tooLargeText } from './ability.ts';
@@ -121,6 +122,8 @@ function statusText(facts: Facts): string {
     case 'scheduled':
       return scheduledText(facts);
     case 'pending': {
+      if (waitsForHook(facts.state, task.spec))
+        return `waits for the end of its failure hook${hookText(facts)}`;
       const { why, isCertain } = facts.streamWait ?? {};
       if (isCertain === true)
         return `waits for its data: ${why}; that uses no retry, and conclave doctor has the remedies`;
@@ -143,7 +146,7 @@ function statusText(facts: Facts): string {
       if (task.durable?.successor !== undefined) return `continues as task ${task.durable.successor}`;
       return `was completed by ${currentAttempt(task)?.agent ?? 'nobody'}${hasWaited(task) ? '' : ` in attempt ${task.attempt}`}`;
     case 'failed':
-      return `has failed${triesText(task)}: ${errorText(task.error)}`;
+      return `has failed${triesText(task)}: ${errorText(task.error)}${hookText(facts)}`;
     case 'cancelled':
       return cancelledText(task);
     default:
@@ -191,6 +194,16 @@ function scheduledText({ task, until, now }: Facts): string {
   if (error?.code === RETRY_LATER)
     return `runs again ${inTime}, as its handler asked in attempt ${attempt} (${error.message}); that uses no retry`;
   return `will be retried ${inTime}: attempt ${attempt} failed (${errorText(error)})`;
+}
+
+/** The clause for a task whose failure hook has not ended, or an empty string. */
+function hookText({ task, state }: Facts): string {
+  const { id } = task.spec;
+  const [open] = state.openHooks.get(id)?.hooks ?? [];
+  if (open !== undefined) return `; its onFailure is the open task ${open}`;
+  return state.dueHooks.has(id)
+    ? '; its onFailure is submitted once the fleet has room and the payload can be read'
+    : '';
 }
 
 function pendingText(facts: Facts): string {

@@ -130,14 +130,14 @@ export function obstaclesOf(
   const { spec } = task;
   const ability = abilityOf(member.profile);
   const found: Obstacle[] = [];
-  if (!canHandle(ability, spec.type)) found.push(handlerText(spec.type));
+  if (!canHandle(ability, requirementOf(task))) found.push(handlerText(spec.type));
   const missing = missingOf(ability, requirementOf(task));
   if (missing.length > 0) found.push(capabilityText(missing));
   const needed = maxPayloadFor(spec, task.addedTags);
   if (needed > maxPayload) found.push(sizeText(needed, maxPayload));
   const unannounced = missingFeatures({ ...ability, features }, requirementOf(task));
   if (unannounced.length > 0) found.push(featureText(unannounced));
-  if (canHandle(ability, spec.type) && !hasVersion({ versions }, requirementOf(task)))
+  if (canHandle(ability, requirementOf(task)) && !hasVersion({ versions }, requirementOf(task)))
     found.push(versionText(requirementOf(task), versions));
   if (holding !== undefined && isHeldBack({ holding }, requirementOf(task)))
     found.push(heldResultsText(holding, spec.type));
@@ -164,7 +164,7 @@ function chancesOf(fleet: FleetState, task: Task, sight: LiveFacts): Chance[] {
   const only = task.spec.options?.agent;
   const candidates = [...members.values()].filter((member) =>
     only === undefined
-      ? isPresent(member) || canHandle(abilityOf(member.profile), task.spec.type)
+      ? isPresent(member) || canHandle(abilityOf(member.profile), requirementOf(task))
       : member.id === only,
   );
   const chances = candidates.map((member) => {
@@ -174,7 +174,7 @@ function chancesOf(fleet: FleetState, task: Task, sight: LiveFacts): Chance[] {
     if (avoided.has(codeIn(announced.versions, task.spec.type))) obstacles.unshift(otherCodeText);
     if (avoidsRetired && member.profile.retired === true) obstacles.unshift(retiredText(member));
     // A handler with other code is closer than none.
-    const base = canHandle(abilityOf(member.profile), task.spec.type) ? 0 : 0.5;
+    const base = canHandle(abilityOf(member.profile), requirementOf(task)) ? 0 : 0.5;
     const farness = obstacles.reduce((sum, { kind }) => sum + farnessOf[kind], base);
     return { chance: { id: member.id, state, canTake: obstacles.length === 0, obstacles }, farness };
   });

@@ -21,7 +21,12 @@ export type MaxPayloadOf = (member: Member) => number | null;
 
 /** The `max_payload` needed to receive this task, or 0 if any will do. */
 export function maxPayloadFor(
-  { payload, target, options }: Partial<Pick<TaskSpec, 'payload' | 'target' | 'options'>>,
+  {
+    payload,
+    target,
+    options,
+    failure,
+  }: Partial<Pick<TaskSpec, 'payload' | 'target' | 'options' | 'failure'>>,
   addedTags?: readonly string[],
 ): number {
   // A large value is fetched in parts.
@@ -34,6 +39,7 @@ export function maxPayloadFor(
     jsonBytes(options?.group) +
     jsonBytes(options?.tags) +
     jsonBytes(addedTags) +
+    jsonBytes(failure) +
     jsonBytes(options?.inputMarks) +
     ESCAPED_BYTES_MAX *
       ((target?.length ?? 0) + (options?.tracestate?.length ?? 0) + (options?.name?.length ?? 0));
@@ -42,6 +48,6 @@ export function maxPayloadFor(
   return bytes <= RECEIVABLE_BYTES ? 0 : Math.ceil(bytes / STEP_BYTES) * STEP_BYTES;
 }
 
-function jsonBytes(value: string | readonly string[] | undefined): number {
+function jsonBytes(value: string | object | undefined): number {
   return value === undefined ? 0 : utf8Length(JSON.stringify(value));
 }

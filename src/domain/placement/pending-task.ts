@@ -61,6 +61,8 @@ export interface Requirement {
   readonly decliners?: readonly string[];
   /** The leader must read the value stream before the task can run. */
   readonly isCold?: true;
+  /** The task is a failure hook, which the agent must have announced as one. */
+  readonly isHook?: true;
   /** The task runs such an actor of a statechart. */
   readonly role?: RunningRole;
 }
@@ -102,6 +104,7 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
     ...(version > FIRST_VERSION && continuesWork(task) && { continuesVersion: true as const }),
     ...(forSeeds === 'heartbeat' && { needsHeartbeat: true as const }),
     ...(role !== undefined && { role }),
+    ...(spec.failure !== undefined && { isHook: true as const }),
     ...(decliners.length > 0 && { decliners }),
     ...(needsStream(task) && { isCold: true as const }),
   };
@@ -145,7 +148,8 @@ export function signatureOf(
   const maxPayload = maxPayloadFor(spec, task.addedTags);
   const feature = featureForValue(spec.payload);
   const size = feature === 'largeValues' ? 'large' : maxPayload;
-  const sized = size === 0 ? spec.type : `${spec.type}>${size}`;
+  const handler = spec.failure === undefined ? spec.type : `${spec.type}>hook`;
+  const sized = size === 0 ? handler : `${handler}>${size}`;
   const keyed = feature === 'anyKeys' ? `${sized}>anyKeys` : sized;
   const agent = spec.options?.agent;
   const kind = spec.options?.fromSnapshot === true ? 'snapshot' : runningRoleOf(spec);

@@ -16,6 +16,7 @@
  * implementation.
  */
 import { abilityOf, canTake, classKeyOf, presentAbilities, type PresentAbility } from './ability.ts';
+import { HookWaits } from './hook-waits.ts';
 import { codesToAvoid } from './other-code.ts';
 import { codeIn, versionIn } from '../versions/versions.ts';
 import { Heap, KeyedHeap } from '../../lib/heap.ts';
@@ -76,6 +77,7 @@ export class Placement {
   readonly #waiting = new Queues();
   /** Tasks that have left their queues because of `isUnreadable`, so that those behind them go on. */
   readonly #unreadable = new Set<TaskId>();
+  readonly #hookWaits: HookWaits;
   readonly #limiter: Limiter;
   readonly #replayShares: ReplayShares;
   readonly #classes = new Map<string, AgentClass>();
@@ -102,6 +104,7 @@ export class Placement {
   constructor(state: FleetState, options: PlacementOptions) {
     this.#state = state;
     this.#options = options;
+    this.#hookWaits = new HookWaits(state, (task) => this.#add(task));
     this.#limiter = new Limiter(state, this.#waiting);
     this.#replayShares = new ReplayShares(state);
     this.offers = new Offers(state, {
@@ -148,6 +151,7 @@ export class Placement {
     this.#limiter.observe(event);
     this.offers.observe(event);
     this.#replayShares.observe(event);
+    this.#hookWaits.observe(event);
     // The next event assigns it, so it enters no queue.
     if (event.type === 'task.woken' && event.cause === 'offer') return;
     if (event.type === 'task.cleanupStarted') this.#noteActor(this.#state.tasks.get(event.id));
@@ -264,7 +268,7 @@ export class Placement {
       if (room === undefined || !this.#limiter.hasPlace(queue)) continue;
       // Its group may have ended its turn in another queue since it was sorted.
       const isCurrent = !this.#hasTurns || (nextBucket(queue) === bucket && bucket.turn === head.turn);
-      if (isCurrent && !this.#setAsideIfUnreadable(bucket) && this.#limiter.admitGroup(bucket)) {
+      if (isCurrent && !this.#setAsideIfBlocked(bucket) && this.#limiter.admitGroup(bucket)) {
         const task = firstTask(bucket) as Task;
         const preferred = this.#siblingsAgent(queue, task) ?? this.#cachingAgent(queue, task, room);
         if (postponed !== null && this.#replayShares.wouldExceed(preferred ?? room.key, task)) {
@@ -280,11 +284,12 @@ export class Placement {
     return placed;
   }
 
-  #setAsideIfUnreadable(bucket: Bucket): boolean {
+  #setAsideIfBlocked(bucket: Bucket): boolean {
     const task = firstTask(bucket) as Task;
-    if (this.#options.isUnreadable?.(task) !== true) return false;
+    if (this.#options.isUnreadable?.(task) === true) this.#unreadable.add(task.spec.id);
+    else if (!this.#hookWaits.holds(task)) return false;
     this.#limiter.release(task);
-    this.#waiting.take(bucket, () => this.#unreadable.add(task.spec.id));
+    this.#waiting.take(bucket, () => undefined);
     return true;
   }
 

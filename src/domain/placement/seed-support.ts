@@ -1,5 +1,6 @@
 /** Which task types have a present agent that ignores the seeds of step keys: see `src/domain/step-keys/choice.ts`. */
 import { getOrMake } from '../../lib/get-or-make.ts';
+import type { TaskSpec } from '../base/events.ts';
 import type { AgentId } from '../base/ids.ts';
 import { isPresent, type Member } from '../base/state.ts';
 import type { FeaturesOf } from '../formats/agent-features.ts';
@@ -9,8 +10,9 @@ export class SeedSupport {
   readonly #lacking = new Map<string, Set<AgentId>>();
   readonly #handles = new Map<AgentId, readonly string[]>();
 
-  isUnanimous(type: string): boolean {
-    return !this.#lacking.has(type) && !this.#lacking.has('*');
+  /** A failure hook never goes to the handler of all types. */
+  isUnanimous({ type, failure }: TaskSpec): boolean {
+    return !this.#lacking.has(type) && (failure !== undefined || !this.#lacking.has('*'));
   }
 
   /**

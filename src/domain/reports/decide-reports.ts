@@ -302,9 +302,11 @@ function endContinued(
     result: storeValue(context, result),
     successor: id,
   });
+  // A failure has one hook, also if an agent in another language lets that continue.
+  const { failure: _, ...inherited } = successorSpec(task);
   context.emit({
     type: 'task.submitted',
-    task: { ...successorSpec(task), id, payload, notBefore: null, proposal: null },
+    task: { ...inherited, id, payload, notBefore: null, proposal: null },
     predecessor: spec.id,
   });
 }

@@ -1,4 +1,4 @@
-/** The tasks that are removed together with another one: the earlier tasks of its chain, and the actors of a machine. */
+/** The tasks that are removed together with another one: the earlier tasks of its chain, its failure hooks, and the actors of a machine. */
 import { ACTOR_SUFFIX, runningRoleOf } from '../base/actor-tasks.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
@@ -6,16 +6,19 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { CompressedTask } from '../base/task-store.ts';
 import { kindOf } from '../base/task-kind.ts';
 
-/** The ended tasks of type `TYPE:actor` that ran the promises and listeners of this instance. They hold its inputs and outputs. */
-export function endedActorsOf({ tasks }: FleetState, task: Task): TaskId[] {
-  const { spec, durable } = task;
-  if (durable === undefined) return [];
+/**
+ * The ended tasks that hold copies of this one's data: its failure hooks, and the tasks of type `TYPE:actor` that ran the promises and
+ * listeners of an instance.
+ */
+export function endedCompanionsOf({ tasks }: FleetState, task: Task): TaskId[] {
+  const { spec, durable, hookedFailures } = task;
+  if ((durable ?? hookedFailures) === undefined) return [];
   const isMachine = kindOf(task) === 'machine';
-  return tasks.actorsOf(spec.id).flatMap((actor) => {
+  return tasks.companionsOf(spec.id).flatMap((each) => {
     // Below format 4 an actor has no role, and only the types tell it from a child that a workflow called.
-    const isOwn =
-      runningRoleOf(actor.spec) !== undefined || (isMachine && actor.spec.type === spec.type + ACTOR_SUFFIX);
-    return isOwn && isEnded(actor) ? actor.spec.id : [];
+    const isOwnActor =
+      runningRoleOf(each.spec) !== undefined || (isMachine && each.spec.type === spec.type + ACTOR_SUFFIX);
+    return (isOwnActor || each.spec.failure !== undefined) && isEnded(each) ? each.spec.id : [];
   });
 }
 

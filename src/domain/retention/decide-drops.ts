@@ -6,8 +6,8 @@ import { bytesInEntry } from '../base/sizes.ts';
 import { DROP_BATCH_MAX, oldestToDrop, type Kept } from '../settings/retention.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { FleetState, Task } from '../base/state.ts';
-import { endedActorsOf, isLeftBehind } from './attached-tasks.ts';
-import { keptIn, type TaskRetentionSettings } from './task-retention.ts';
+import { endedCompanionsOf, isLeftBehind } from './attached-tasks.ts';
+import { keptIn, mustStay, type TaskRetentionSettings } from './task-retention.ts';
 import { usedBytesOf, usedTasksOf, type LimitedState } from '../capacity/capacity.ts';
 import { bytesIn, type EndedQueue, isFailedActor } from '../base/ended-tasks.ts';
 import { bytesWithGate } from '../base/bytes.ts';
@@ -25,8 +25,8 @@ export function decideTasksDrop(context: DecisionContext, queue: EndedQueue = 'e
 }
 
 /** The ledger time at which an ended task's own `keepMs` has passed, or null. */
-export function keptUntil({ spec, endedAt }: Task): number | null {
-  const keepMs = spec.options?.keepMs;
+export function keptUntil({ spec, endedAt, isDeletedAtEnd }: Task): number | null {
+  const keepMs = isDeletedAtEnd === true ? 0 : spec.options?.keepMs;
   return keepMs === undefined || endedAt === null ? null : endedAt + Math.max(keepMs, JUST_ENDED_MS);
 }
 
@@ -36,16 +36,17 @@ export function ownDropAt(state: FleetState, task: Task): number | null {
   return task.endedAt !== null && isLeftBehind(state, task) ? task.endedAt + JUST_ENDED_MS : keptUntil(task);
 }
 
-/** Drops a task at its `ownDropAt`, with its ended actors. */
+/** Drops a task at its `ownDropAt`, with its ended actors and failure hooks. */
 export function decideOwnDrop(context: DecisionContext, id: TaskId): void {
   const { state, at } = context;
   const task = state.tasks.get(id);
   const isDue = task !== undefined && (ownDropAt(state, task) ?? Infinity) <= at;
-  if (!isDue || context.isAwaited?.(id) === true) return;
-  dropTasks(context, [...endedActorsOf(state, task), id]);
+  if (!isDue || mustStay(context, id)) return;
+  dropTasks(context, [...endedCompanionsOf(state, task), id]);
   // The state does not say whether the instance was deleted, or only dropped. Any deletion in the actor's time may have been that one.
-  if (isLeftBehind(state, task) && (state.erasure?.deletedAt ?? -Infinity) >= task.submittedAt)
-    context.emit({ type: 'erasure.requested', id });
+  const mayBeDeleted =
+    isLeftBehind(state, task) && (state.erasure?.deletedAt ?? -Infinity) >= task.submittedAt;
+  if (mayBeDeleted || task.isDeletedAtEnd === true) context.emit({ type: 'erasure.requested', id });
 }
 
 /** Whether `tasks` new tasks from a client would be refused for lack of room. */
@@ -58,7 +59,7 @@ export function lacksRoomFor({ state, settings }: LimitedState, tasks: number): 
  * results, and failed runs last. At most one batch, and nothing if the new tasks would be refused anyway.
  */
 export function decideDropForRoom(context: DecisionContext, tasks: number): void {
-  const { state, settings, isAwaited } = context;
+  const { state, settings } = context;
   if (usedBytesOf(state) >= settings.keptBytesMax || usedTasksOf(state) + tasks > settings.tasksMax) return;
   let excessBytes = state.bytes.kept - settings.keptBytesMax;
   let excess = state.tasks.size + tasks - settings.tasksMax;
@@ -69,7 +70,7 @@ export function decideDropForRoom(context: DecisionContext, tasks: number): void
     for (const id of state[queue]) {
       if ((excessBytes < 0 && excess <= 0) || ids.length === DROP_BATCH_MAX) break;
       const task = present(state.tasks.get(id), 'task ', id);
-      if ((queue === 'ended' && task.status === 'failed') || isAwaited?.(id) === true) continue;
+      if ((queue === 'ended' && task.status === 'failed') || mustStay(context, id)) continue;
       excessBytes -= bytesWithGate(state, task);
       excess -= 1;
       ids.push(id);

@@ -7,12 +7,14 @@
  * and two rounds, and the next round drops the snapshots that this made useless.
  */
 import { present } from '../../lib/assert.ts';
+import type { TaskId } from '../base/ids.ts';
+import { markHooksOfDeleted } from '../failure-hooks/apply-failure-hooks.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { Feature } from '../base/feature.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { requireFormat } from '../formats/format.ts';
-import { endedActorsOf, keptChainsOf } from './attached-tasks.ts';
+import { endedCompanionsOf, keptChainsOf } from './attached-tasks.ts';
 import { dropTasks } from './decide-drops.ts';
 import { dropAnswersOf } from '../answers/decide-answers.ts';
 
@@ -28,19 +30,26 @@ export function decideDelete(context: DecisionContext, latest: Task): Refusal | 
   return decideDeletions(context, [latest]);
 }
 
-/** Deletes ended tasks, each with the rest of its chain and with their ended actors. */
+/** Deletes ended tasks, each with the rest of its chain and with their ended actors and failure hooks. */
 export function decideDeletions(context: DecisionContext, tasks: readonly Task[]): Refusal | null {
   const { state } = context;
   const refusal = requireFormat(context, formatFor.erasure, 'deleting a task');
   if (refusal !== null) return refusal;
+  const chains = keptChainsOf(state, tasks);
+  const unreported = chains.flat().find(({ spec }) => state.dueHooks.has(spec.id));
+  if (unreported !== undefined)
+    return refused(
+      'LIMIT_REACHED',
+      `the failure hook of task ${unreported.spec.id} waits for room in the fleet, or for the value stream; retry later`,
+    );
   dropAnswersOf(
     context,
     tasks.map(({ spec }) => spec.id),
   );
-  for (const chain of keptChainsOf(state, tasks)) {
+  for (const chain of chains) {
     // The latest task goes last, so that a retry finds what a lost entry has left. An actor may have gone with its instance already.
     const ids = chain
-      .flatMap((task) => [...endedActorsOf(state, task), task.spec.id])
+      .flatMap((task) => [...endedCompanionsOf(state, task), task.spec.id])
       .filter((id) => state.tasks.has(id));
     const id = ids.at(-1);
     dropTasks(context, ids);
@@ -63,7 +72,8 @@ export function valuesToErase({ erasure, valueStream }: FleetState): number {
 
 export const erasureFeature: Feature<'erasure'> = {
   apply: {
-    'erasure.requested': (state) => {
+    'erasure.requested': (state, { id }) => {
+      markHooksOfDeleted(state, id as TaskId);
       const { at, erasure } = state;
       const earlier = erasure ?? { since: at, nextAt: null, sequence: 0, stream: null, valuesUpTo: 0 };
       const start = earlier.nextAt === null && { since: at, nextAt: at + ROUND_MS };

@@ -7,6 +7,7 @@
  * compressed task must be decompressed to be measured, so that is done once for each, and a few at a time.
  */
 import { KeyedHeap } from '../../lib/heap.ts';
+import { mustStay } from './task-retention.ts';
 import { sumOf } from '../../lib/sum.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import { endedQueues } from '../base/ended-tasks.ts';
@@ -88,7 +89,7 @@ export class StreamDrops {
 
   /** Drops at most one batch. Returns how many tasks that was. */
   decide(context: DecisionContext, { bytesMax, wanted }: StreamPressure): number {
-    const { state, at, isAwaited } = context;
+    const { state, at } = context;
     const liveBytesMax = streamShares.ended * bytesMax;
     if (state.liveValueBytes <= Math.min(liveBytesMax, ...wanted)) return 0;
     // Nothing is dropped for a value that would be refused anyway.
@@ -107,7 +108,7 @@ export class StreamDrops {
       excess -= bytes;
       if (isSmall) smallExcess -= bytes;
       const isYoung = (state.tasks.head(id)?.endedAt ?? at) + JUST_ENDED_MS > at;
-      if (!isYoung && isAwaited?.(id) !== true) ids.push(id);
+      if (!isYoung && !mustStay(context, id)) ids.push(id);
     }
     dropTasks(context, ids, state.format >= formatFor.earlyDrops);
     return ids.length;

@@ -3,6 +3,7 @@
  * free. From format 3 on, young results may exceed their byte limit, and a task stays while a client waits for its outcome.
  */
 import { present } from '../../lib/assert.ts';
+import type { DecisionContext } from '../base/decision.ts';
 import { bytesWithGate } from '../base/bytes.ts';
 import { formatFor } from '../base/format-table.ts';
 import { bytesIn, endedQueues, type EndedQueue } from '../base/ended-tasks.ts';
@@ -27,6 +28,14 @@ const LATEST_BYTES_SHARE = 0.25;
 
 const isNeverAwaited = (): boolean => false;
 
+/** Whether an ended task stays beyond every limit: a client waits for its outcome, or its failure hook is yet to be submitted. */
+export function mustStay(
+  { state, isAwaited }: Pick<DecisionContext, 'state' | 'isAwaited'>,
+  id: TaskId,
+): boolean {
+  return state.dueHooks.has(id) || isAwaited?.(id) === true;
+}
+
 export function keptIn(
   state: FleetState,
   settings: TaskRetentionSettings,
@@ -42,7 +51,8 @@ export function keptIn(
     bytesOf: (id) => bytesWithGate(state, present(state.tasks.get(id), 'task ', id)),
     bytes: () => bytesIn(state, queue),
     spareBytes: () => (hasYoung ? ceilingOf(settings) - state.bytes.kept : -Infinity),
-    isAwaited: state.format >= formatFor.youngResults ? isAwaited : isNeverAwaited,
+    isAwaited:
+      state.format >= formatFor.youngResults ? (id) => mustStay({ state, isAwaited }, id) : isNeverAwaited,
     max: countMaxOf(state, settings, queue),
     bytesMax: bytesMaxOf(state, settings, queue),
     ms: isFailed ? Math.max(FAILED_TASKS_MS, ms) : ms,

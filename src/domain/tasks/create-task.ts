@@ -54,6 +54,7 @@ export function createTask(
   if (options !== undefined) spec.options = options;
   if (request.tick !== undefined) spec.tick = request.tick;
   if (request.parent !== undefined) spec.parent = request.parent;
+  if (request.failure !== undefined) spec.failure = request.failure;
   const by = context.asked?.by;
   const type = 'task.submitted';
   const event: EventOf<typeof type> = by === undefined ? { type, task: spec } : { type, task: spec, by };

@@ -1,5 +1,9 @@
-/** Decides what earlier events have left to do: cancelling orphans and waking tasks. The state lists both, so a new leader continues. */
+/**
+ * Decides what earlier events have left to do: cancelling orphans, waking tasks and submitting failure hooks. The state lists all of
+ * these, so a new leader continues.
+ */
 import { beginCleanup } from './cleanup.ts';
+import { decideFailureHooks } from './decide-failure-hooks.ts';
 import { runningRoleOf } from '../base/actor-tasks.ts';
 import { formatFor } from '../base/format-table.ts';
 import { present } from '../../lib/assert.ts';
@@ -13,8 +17,8 @@ import type { WakeCause } from '../workflows/workflows-model.ts';
 import { lacksItsName } from '../workflows/names.ts';
 import { kindOf } from '../base/task-kind.ts';
 
-export function hasFollowUps({ orphans, waking }: FleetState): boolean {
-  return orphans.size + waking.size > 0;
+export function hasFollowUps({ orphans, waking, dueHooks }: FleetState): boolean {
+  return orphans.size + waking.size + dueHooks.size > 0;
 }
 
 /** `room` returns how many more events fit into the open entry. Both sets may grow during the iteration, which then visits the additions. */
@@ -28,6 +32,7 @@ export function decideFollowUps(context: DecisionContext, room: () => number): v
     if (room() <= 0) return;
     context.emit({ type: 'task.woken', id, cause: causeOf(present(tasks.get(id), 'task ', id)) });
   }
+  decideFailureHooks(context, room);
 }
 
 export function cancelOrphan(context: DecisionContext, id: TaskId | ProposalId): void {

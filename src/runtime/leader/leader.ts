@@ -6,6 +6,7 @@
  * I12  A broken invariant ends the term: the speculative state is dropped and the node replays.
  */
 import type { MemberEvent } from '../../domain/members/apply-member.ts';
+import { FailureLog } from './failure-log.ts';
 import { decidePlacement } from '../../domain/placement/decide-placement.ts';
 import { MailboxWaits } from '../../domain/messages/mailbox-waits.ts';
 import { decideTimer } from '../../domain/fleet/decide-time.ts';
@@ -68,6 +69,7 @@ export class Leader {
   readonly #serverClock = new ServerClockWatch(this);
   #seeding: Seeding | undefined;
   readonly #feed: Feed;
+  readonly #failureLog: FailureLog;
   readonly #ownStarts = new OwnStarts(this);
   readonly #formatWatch: FormatWatch;
   /** Who requested an election. */
@@ -84,6 +86,7 @@ export class Leader {
       onCommitted: (entry, sequence) => this.#committed(entry, sequence),
       onOutcome: options.onOver,
     });
+    this.#failureLog = new FailureLog(state, options);
     this.requestQueue = new RequestQueue(this);
     this.room = new LeaderRoom(this);
     this.#mailboxWaits = new MailboxWaits(this.state);
@@ -195,6 +198,7 @@ export class Leader {
       emit: (event) => this.committer.emit(event),
       isAccepted: (agent, task) => this.dispatch.isDelivered(agent, task),
       isAwaited: this.waits.isAwaited,
+      coldPayloadOf: this.values.payloads.take,
       roomQueue: this.room.queue,
       mailboxWaits: this.#mailboxWaits,
       idleBacklog: () => this.values.idleBacklog,
@@ -273,6 +277,7 @@ export class Leader {
     this.#alarm.close();
     this.listIndex.close();
     this.values.close();
+    this.#failureLog.flush();
   }
 
   readonly #logDropped = (dropped: DroppedMessage): void => {
@@ -308,6 +313,7 @@ export class Leader {
     this.waits.applied(event);
     this.values.observe(event);
     this.#ownStarts.observe(event);
+    if (event.type === 'task.failed') this.committer.afterCommit(this.#failureLog.prepare(event));
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
     if (eventTable[event.type].about === 'member') this.liveness.observe(event as MemberEvent);
   }

@@ -1,5 +1,6 @@
 /** Validates the option `tasks`, and arranges its handlers by type. */
 import { inheritedMembers } from '../../compat/handler-objects.ts';
+import { withHookHandlers } from './hook-handlers.ts';
 import { invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { HANDLERS_MAX } from '../../domain/versions/versions.ts';
@@ -36,7 +37,7 @@ export function handlersIn(tasks: Listed = {}, fields: FieldProblem[]): Readonly
     if (Object.keys(tasks).length === 0)
       for (const type of inheritedMembers(tasks))
         fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
-    return withCompanions(tasks);
+    return withHookHandlers(withCompanions(tasks), fields);
   }
   const handlers = new Map<string, [TaskHandler, ...TaskHandler[]]>();
   for (const [i, each] of (tasks as readonly unknown[]).entries()) {
@@ -55,7 +56,7 @@ export function handlersIn(tasks: Listed = {}, fields: FieldProblem[]): Readonly
     ([type, [first, ...others]]) =>
       [type, withHigher([listedHandler(first), ...others.map(listedHandler)])] as const,
   );
-  return withCompanions(Object.fromEntries(entries));
+  return withHookHandlers(withCompanions(Object.fromEntries(entries)), fields);
 }
 
 /** Why a handler cannot be listed beside these others of its type, or null. */

@@ -1,5 +1,6 @@
 /** Options of `connectFleet` and `joinFleet`, and their validation. An error names every invalid field and its allowed values. */
 import { warnOfInheritedHandlers } from '../../compat/handler-objects.ts';
+import { announcedHooksOf } from './hook-handlers.ts';
 import {
   effectiveSettings,
   publicDefaults,
@@ -224,7 +225,12 @@ export function profileFrom(options: JoinOptions): Profile {
     fields.push(...renamed);
   }
   if (fields.length > 0) throw invalidFields(fields);
-  return { ...profile, capabilities: sorted(profile.capabilities), handles: sorted(profile.handles) };
+  return {
+    ...profile,
+    capabilities: sorted(profile.capabilities),
+    handles: sorted(profile.handles),
+    ...announcedHooksOf(handlers),
+  };
 }
 
 /** Throws `INVALID`. */

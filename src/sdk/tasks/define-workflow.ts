@@ -1,13 +1,10 @@
 /** `defineTask` with the defaults that suit a workflow. */
 import { given } from '../../domain/base/fields.ts';
 import { checkObject } from '../../wire/validation/unknown-name.ts';
-import { checkStepDefaults, mergedDefaults } from '../options/step-defaults.ts';
+import { checkStepDefaults, mergedDefaults, workflowStepDefaults } from '../options/step-defaults.ts';
 import type { StepDefaults } from '../steps/steps.ts';
 import { defineTask, type ExactTaskType, type TaskType, type TaskTypeOptions } from './task-type.ts';
 import type { ValuesOption } from '../../values/codec.ts';
-
-/** The five pauses last between one and two minutes in all, which outlasts the restart of a database. */
-const stepDefaults: StepDefaults = { retries: 5, backoff: { firstMs: 4_000 } };
 
 /**
  * Defines a type of workflows. It is `defineTask` with other defaults: `replay` is `'strict'`, `values` is `'exact'`, and `steps` is
@@ -49,6 +46,6 @@ export function defineWorkflow<
     replay: 'strict',
     values: 'exact',
     ...given(options),
-    steps: mergedDefaults(stepDefaults, steps),
+    steps: mergedDefaults(workflowStepDefaults, steps),
   }) as never;
 }

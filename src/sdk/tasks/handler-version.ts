@@ -21,6 +21,10 @@ interface Code extends Omit<TypeVersion, 'type' | 'higher'> {
   readonly input?: InputRules;
   /** For an actor or a machine: checks the stored states of its instances. */
   readonly check?: InstanceCheck;
+  /** The handler of the type's `TYPE:failed`. */
+  readonly onFailure?: AnyHandler;
+  /** It is such a handler. */
+  readonly isHook?: true;
   /** The handlers, by type, that an agent with this one needs too. */
   readonly companions?: Readonly<Record<string, AnyHandler>>;
 }
@@ -61,7 +65,7 @@ export function withMachineCode<Given extends AnyHandler>(type: string, handler:
 export function withActorCode<Given extends AnyHandler>(
   type: string,
   handler: Given,
-  code: Pick<Code, 'version' | 'check'>,
+  code: Pick<Code, 'version' | 'check' | 'onFailure'>,
 ): Given {
   actors.add(type);
   checks.set(type, code.check);

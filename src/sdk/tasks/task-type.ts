@@ -9,6 +9,7 @@ import {
   PROBLEMS_MAX,
   type FieldProblem,
 } from '../../domain/base/errors.ts';
+import { hookCodeOf, type HandleOptions } from './on-failure.ts';
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { FIRST_VERSION, type VersionFields } from '../../domain/versions/versions.ts';
 import type { AssignedTask } from '../../runtime/agent/attempts/running-task.ts';
@@ -165,6 +166,7 @@ export interface TaskType<
       task: AssignedTask<Payload>,
       context: TaskContext<Message, PayloadInput, Answers>,
     ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
+    options?: HandleOptions,
   ): TaskHandler;
 }
 
@@ -185,6 +187,7 @@ export interface ExactTaskType<
       task: AssignedTask<Payload>,
       context: ExactContext<Message, PayloadInput, Answers>,
     ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
+    options?: HandleOptions,
   ): TaskHandler;
 }
 
@@ -257,7 +260,7 @@ export function defineTask<
       payload: sent,
       [taskType]: definition,
     }),
-    handle: (run) => {
+    handle: (run, handleOptions) => {
       if (typeof run !== 'function') throw invalidField('handler', 'must be a function');
       // Looking for what a parent does not get costs a copy, so only the first results are examined.
       let resultsToExamine = 10;
@@ -289,7 +292,12 @@ export function defineTask<
             warnings?.ofChildResult(context, type, returned) === true ? 0 : resultsToExamine - 1;
         return returned;
       };
-      return { type, handler: withCode(handler, { version, input }), version, [inputKey]: input };
+      return {
+        type,
+        handler: withCode(handler, { version, input, ...hookCodeOf(handleOptions, forSteps) }),
+        version,
+        [inputKey]: input,
+      };
     },
   };
   return definition as never;

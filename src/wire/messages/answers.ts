@@ -23,6 +23,8 @@ export const JoinReplySchema = Type.Object({
   heartbeatIntervalMs: Type.Integer({ minimum: 1, maximum: 3_600_000 }),
   /** Ledger time of the leader. */
   ledgerAt: Type.Number({ minimum: 0 }),
+  /** The ledger has stored the failure hooks that the agent announced. */
+  hasFailureHooks: Type.Optional(Type.Boolean()),
 });
 export type JoinReply = Shown<typeof JoinReplySchema>;
 

@@ -135,6 +135,17 @@ const ResumptionSchema = Type.Object({
 });
 export type Resumption = Static<typeof ResumptionSchema>;
 
+/** The leader's own errors need not keep the limits of a reported one. */
+const FailureSchema = Type.Object({
+  id: Id,
+  type: TypeName,
+  error: Type.Object({ message: Type.String() }),
+  name: Type.Optional(Type.String()),
+  parent: Type.Optional(Id),
+  inputMarks: Type.Optional(Type.String()),
+  isPayloadLost: Type.Optional(Type.Boolean()),
+});
+
 export const AssignmentSchema = Type.Object({
   ...ofAttempt,
   fencingToken: Count,
@@ -184,6 +195,8 @@ export const AssignmentSchema = Type.Object({
   keepOutput: Type.Optional(Type.Boolean()),
   /** Id of the task that submitted this one as its child. */
   parent: Type.Optional(Id),
+  /** Only for a failure hook: the task that has failed, whose payload this one has. */
+  failure: Type.Optional(FailureSchema),
   /** It runs such an actor of a statechart, and may use no slot. */
   actor: Type.Optional(Type.Enum(['promise', 'listener'])),
   /** Only for a task that has saved, suspended or been sent a message, and only to an agent with the feature `durable`. */

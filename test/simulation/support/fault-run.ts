@@ -1,5 +1,6 @@
 /** Runs one seed: a random fleet works under injected faults, and then all work must end in a healed world. */
 import { FORMAT_BASE, FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
+import { hookHandlers, keepFailing } from './hook-workload.ts';
 import { charts } from '../../../actors/table.ts';
 import { isEnded } from '../../../src/domain/base/state.ts';
 import {
@@ -103,7 +104,12 @@ async function run(options: RunOptions): Promise<Verdict> {
       priority: random.below(3),
       slots: 1 + random.below(4),
       electable: i < 3 || random.next() < 0.6,
-      handlers: { work: handlerOn(id, id, work), flow: workflows.handlerOn(id), ...instanceHandlers },
+      handlers: {
+        work: handlerOn(id, id, work),
+        flow: workflows.handlerOn(id),
+        ...instanceHandlers,
+        ...(hasHooks(seed) && hookHandlers(work)),
+      },
       vote: () => (['approve', 'approve', 'reject', 'abstain'] as const)[random.below(4)] ?? 'abstain',
     });
   }
@@ -112,6 +118,7 @@ async function run(options: RunOptions): Promise<Verdict> {
   if (hasSchedules(seed)) workloads.push(keepScheduling(fleet.client('scheduler', 120_000), work));
   if (hasWorkflows(seed)) workloads.push(workflows.keepStarting(fleet.client('workflows', 120_000)));
   if (hasInstances(seed)) workloads.push(keepMessaging(fleet.client('instances', 120_000), work));
+  if (hasHooks(seed)) workloads.push(keepFailing(fleet.client('hooks', 120_000), work));
   let strikes = 0;
   const onStrike = (kind: StrikeKind, hostId: string): void => {
     strikes += 1;
@@ -174,6 +181,9 @@ const hasWorkflows = (seed: number): boolean => seed % 7 !== 0;
 
 /** A third of the fleets have instances of statecharts that send each other messages. */
 const hasInstances = (seed: number): boolean => seed % 3 === 1;
+
+/** A fifth of the fleets have failure hooks. All of these start in the latest format. */
+const hasHooks = (seed: number): boolean => seed % 5 === 3;
 
 /** Two thirds of the worlds have three ledger replicas, and therefore longer timeouts. */
 const replicasOf = (seed: number): number => (seed % 3 === 0 ? 1 : 3);

@@ -88,5 +88,6 @@ export function assignedTaskOf(assignment: Assignment): AssignedTask {
   if (assignment.name !== undefined) Object.assign(task, { name: assignment.name });
   if (assignment.group !== undefined) Object.assign(task, { group: assignment.group });
   if (assignment.parent !== undefined) Object.assign(task, { parent: assignment.parent });
+  if (assignment.failure !== undefined) Object.assign(task, { failure: assignment.failure });
   return task;
 }

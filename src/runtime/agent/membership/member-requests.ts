@@ -3,7 +3,7 @@
  * agent's statechart interprets the replies. A profile update is resent until the leader accepts it or refuses it permanently.
  */
 import { errorKinds, problem, type Problem } from '../../../domain/base/errors.ts';
-import type { Profile } from '../../../domain/base/events.ts';
+import { HookAnnouncement, type HookAnnouncementOptions } from './hook-announcement.ts';
 import { JoinReplySchema, type JoinReply } from '../../../wire/messages/answers.ts';
 import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
 import { validatorFor } from '../../../wire/validation/validator.ts';
@@ -20,9 +20,8 @@ export type JoinVerdict =
   | { readonly kind: 'postponed'; readonly by: Problem | Silence }
   | { readonly kind: 'refused'; readonly problem: Problem };
 
-export interface MemberRequestsOptions extends AgentDependencies {
+export interface MemberRequestsOptions extends AgentDependencies, HookAnnouncementOptions {
   readonly inbox: Pick<Inbox, 'listen' | 'ignore'>;
-  readonly profile: () => Profile;
   /** Whether the agent is a member and connected. */
   readonly isActive: () => boolean;
   /** Called just before a changed profile is sent. */
@@ -36,10 +35,10 @@ export interface MemberRequestsOptions extends AgentDependencies {
 type Answer = Answered<JoinReply>;
 
 const validator = validatorFor(JoinReplySchema);
-const headers = { 'Content-Type': contentTypes.json };
 
 export class MemberRequests {
   readonly #options: MemberRequestsOptions;
+  readonly #hooks: HookAnnouncement;
   /** The profile has changed since it was last sent. */
   #isUpdateDue = false;
   /** Another process holds the id. Stay off its inbox, or the broker could not report no responders once it is gone. */
@@ -48,6 +47,7 @@ export class MemberRequests {
 
   constructor(options: MemberRequestsOptions) {
     this.#options = options;
+    this.#hooks = new HookAnnouncement(options);
   }
 
   /** Sends one join request, without retrying. */
@@ -55,7 +55,9 @@ export class MemberRequests {
     const { incarnation, profile, inbox } = this.#options;
     this.#isUpdateDue = false;
     if (!this.#isHeld) inbox.listen();
-    this.#request({ kind: 'join', incarnation, profile: { ...profile(), encoding: 'columns' } }, (answer) => {
+    const { failureHooks: _, ...sent } = profile();
+    this.#request({ kind: 'join', incarnation, profile: { ...sent, encoding: 'columns' } }, (answer) => {
+      if (answer.kind === 'answer') this.#hooks.answered(answer.value, () => this.update());
       done(verdictOf(answer));
     });
   }
@@ -93,12 +95,14 @@ export class MemberRequests {
   /** Ignores all further replies. */
   close(): void {
     this.#isClosed = true;
+    this.#hooks.close();
   }
 
   #request(message: JoinMessage, done: (answer: Answer) => void): void {
     const { clock, bus, subjects, id, inbox, rejections, onWelcome, onNobody } = this.#options;
     const subject = subjects.agent('join', id);
     const askedAt = clock.now();
+    const headers = { 'Content-Type': contentTypes.json, ...this.#hooks.headers };
     bus.request({ subject, data: encode(message, 'json'), headers, timeoutMs: 2 * RESEND_MS }, (outcome) => {
       if (this.#isClosed) return;
       const answer: Answer = answered(outcome, { validator, subject, rejections });

@@ -89,6 +89,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (startAt !== undefined) assignment.startAt = startAt;
   if (task.freshGeneration !== undefined) assignment.freshGeneration = task.freshGeneration;
   if (task.keySeed !== undefined) assignment.keySeed = task.keySeed;
+  if (spec.failure !== undefined) Object.assign(assignment, { failure: spec.failure });
   const charts = knownDigests(draft.state, type, now);
   if (charts !== undefined) assignment.charts = charts;
   const instance = instanceInputOf(task, draft);

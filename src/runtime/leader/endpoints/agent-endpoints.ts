@@ -3,6 +3,9 @@
  * waits until its entry is committed.
  */
 import { accepted, refused } from '../../../domain/base/decision.ts';
+import type { FailureHook } from '../../../domain/base/failure-hook.ts';
+import { FAILURE_HOOKS_HEADER } from '../../../wire/messages/headers.ts';
+import { failureHookOf } from '../../../wire/companion-types.ts';
 import { decideBallot } from '../../../domain/votes/decide-proposals.ts';
 import {
   decideDrain,
@@ -13,10 +16,10 @@ import {
   type JoinRequest,
   type ProbedHolder,
 } from '../../../domain/members/decide-members.ts';
-import { problem } from '../../../domain/base/errors.ts';
+import { invalid, problem } from '../../../domain/base/errors.ts';
 import type { Profile } from '../../../domain/base/events.ts';
 import type { AgentId, Incarnation, ProposalId } from '../../../domain/base/ids.ts';
-import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
+import { LARGE_VALUE_HINT, valueBytes } from '../../../domain/base/value-bytes.ts';
 import { presentMember } from '../../../domain/base/state.ts';
 import type { Incoming, Subscription } from '../../../ports.ts';
 import type { JoinReply } from '../../../wire/messages/answers.ts';
@@ -46,6 +49,12 @@ const ballotValidator = validatorFor(BallotSchema);
 
 /** The answer when the last token of the subject is not an agent's id. */
 const nobody = problem('INVALID', `the subject names no agent: an id is ${nameRules.id.allowed}`);
+const unhandledHook = invalid([
+  {
+    field: FAILURE_HOOKS_HEADER,
+    message: 'must list only types for which `handles` has both TYPE and TYPE:failed',
+  },
+]);
 
 export function openAgentEndpoints(leader: Leader): Subscription[] {
   const { bus, subjects, settings } = leader.options;
@@ -92,14 +101,33 @@ function admit<T>(
 
 function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming): void {
   const incarnation = body.incarnation as Incarnation;
+  const failureHooks = failureHooksIn(message);
   // The agent acts on these replies, so `isRefusal` makes the leader confirm that it still leads before sending them.
   const answer = (decide: Request<unknown>['decide']): void => {
-    const bytes = message.data.length + bytesOfSurvivors(leader.state.members.get(id));
-    leader.requestQueue.decide(message, { bytes, decide, view: () => joined(leader), isRefusal: () => true });
+    const bytes =
+      message.data.length + valueBytes(failureHooks) + bytesOfSurvivors(leader.state.members.get(id));
+    leader.requestQueue.decide(message, {
+      bytes,
+      decide,
+      view: () => joined(leader, id),
+      isRefusal: () => true,
+    });
   };
   switch (body.kind) {
     case 'join': {
-      const request: JoinRequest = { id, incarnation, profile: normal(body.profile) };
+      const { handles } = body.profile;
+      if (
+        failureHooks?.some(({ type, hookType }) => !handles.includes(type) || !handles.includes(hookType)) ===
+        true
+      ) {
+        leader.requestQueue.reject(message, unhandledHook);
+        break;
+      }
+      const request: JoinRequest = {
+        id,
+        incarnation,
+        profile: normal({ ...body.profile, ...given({ failureHooks }) }),
+      };
       if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);
       probeHolder(leader, request, (holder) => answer((context) => decideJoin(context, request, holder)));
       break;
@@ -117,7 +145,12 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
   }
 }
 
-function joined(leader: Leader): JoinReply {
+function failureHooksIn({ headers }: Incoming): FailureHook[] | undefined {
+  const types = new Set(headers[FAILURE_HOOKS_HEADER]?.match(/[^\s,]+/g));
+  return types.size === 0 ? undefined : [...types].sort().map(failureHookOf);
+}
+
+function joined(leader: Leader, id: AgentId): JoinReply {
   const { author, ledgerNow } = leader.options;
   const { heartbeatIntervalMs } = leader.directives;
   const { term, incarnation } = author;
@@ -129,6 +162,7 @@ function joined(leader: Leader): JoinReply {
     terms: startsOf(terms),
     heartbeatIntervalMs,
     ledgerAt: ledgerNow(),
+    ...(leader.state.members.get(id)?.profile.failureHooks !== undefined && { hasFailureHooks: true }),
   };
 }
 
@@ -173,9 +207,9 @@ function hearsayOf(leader: Leader, id: AgentId, incarnation: Incarnation): Holde
 /** Sorts and deduplicates the lists, so that equal profiles compare equal. */
 function normal(profile: Profile): Profile {
   const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort();
-  const { priority, slots, electable, labels, encoding, retired } = profile;
+  const { priority, slots, electable, labels, encoding, failureHooks, retired } = profile;
   const lists = { capabilities: sorted(profile.capabilities), handles: sorted(profile.handles) };
-  return { ...lists, priority, slots, electable, labels, ...given({ encoding, retired }) };
+  return { ...lists, priority, slots, electable, labels, ...given({ encoding, failureHooks, retired }) };
 }
 
 function ballot(leader: Leader, voter: AgentId, body: BallotMessage, message: Incoming): void {

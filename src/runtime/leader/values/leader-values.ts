@@ -6,6 +6,7 @@ import {
   type IdleBacklog,
   type Verdict,
 } from '../../../domain/base/decision.ts';
+import { ColdPayloads } from './cold-payloads.ts';
 import { invalid, problem } from '../../../domain/base/errors.ts';
 import type { EventOf, LedgerEvent } from '../../../domain/base/events.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
@@ -76,6 +77,7 @@ export class LeaderValues {
   readonly losses: LossRequests;
   readonly bases: AttemptBases;
   readonly results: ColdResults;
+  readonly payloads: ColdPayloads;
   readonly #leader: ValuesLeader;
   readonly #collector: Collector;
   readonly #drops: EarlyDrops;
@@ -101,6 +103,7 @@ export class LeaderValues {
     this.keeper = new StreamKeeper(leader);
     this.bases = new AttemptBases(leader, this.keeper.segments.bases);
     this.results = new ColdResults(leader);
+    this.payloads = new ColdPayloads(leader);
     this.losses = new LossRequests(leader, this.keeper);
     this.uploads = new Uploads(leader, this.keeper);
     this.notice = new DropNotice(leader, this.keeper, this.uploads);
@@ -204,6 +207,7 @@ export class LeaderValues {
     this.#mover?.close();
     this.recaller?.close();
     this.#merger?.close();
+    this.payloads.close();
     this.#collector.close();
     this.keeper.close();
   }

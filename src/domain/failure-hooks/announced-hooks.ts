@@ -1,0 +1,47 @@
+/** Which failure hooks the agents have, and what follows from that for the fleet and for a retried task. */
+import type { AgentId, TaskId } from '../base/ids.ts';
+import { isPresent, type FleetState, type Member } from '../base/state.ts';
+
+/** A retired agent gets no new task, so neither its hooks nor their absence count. */
+function isInService(member: Member): boolean {
+  return isPresent(member) && member.profile.retired !== true;
+}
+
+function hasHook({ profile }: Member, type: string): boolean {
+  return profile.failureHooks?.some((each) => each.type === type) === true;
+}
+
+/** `absent`: no agent in service names the type, which says nothing about its code. */
+export function hookAmongAgents({ members }: FleetState, type: string): 'announced' | 'lacking' | 'absent' {
+  let isNamed = false;
+  for (const member of members.values()) {
+    if (!isInService(member)) continue;
+    if (hasHook(member, type)) return 'announced';
+    isNamed ||= member.profile.handles.includes(type);
+  }
+  return isNamed ? 'lacking' : 'absent';
+}
+
+/** Call after any event of this member. */
+export function reviewFailureHooks(state: FleetState, id: AgentId): void {
+  const member = state.members.get(id);
+  if (member !== undefined && isInService(member))
+    for (const hook of member.profile.failureHooks ?? []) state.failureHooks.set(hook.type, hook);
+  for (const type of state.failureHooks.keys())
+    if (hookAmongAgents(state, type) === 'lacking') state.failureHooks.delete(type);
+}
+
+/**
+ * Whether a retried task must not run yet, because its hook could still record "failed" after the task has recorded "shipped". It does
+ * not wait for a hook that no agent would run.
+ */
+export function waitsForHook(
+  state: FleetState,
+  { id, type }: { readonly id: TaskId; readonly type: string },
+): boolean {
+  if (!state.dueHooks.has(id) && !state.openHooks.has(id)) return false;
+  if (hookAmongAgents(state, type) === 'announced') return true;
+  // An agent that has been retired still finishes its attempts.
+  const { hooks = [] } = state.openHooks.get(id) ?? {};
+  return [...state.members.values()].some(({ held }) => hooks.some((hook) => held.has(hook)));
+}

@@ -1,0 +1,114 @@
+/** Submits the hooks of the failures that `apply` has listed. The submission takes a failure off that list, so each gets one hook. */
+import { present } from '../../lib/assert.ts';
+import { truncated } from '../../lib/cut-text.ts';
+import { sumOf } from '../../lib/sum.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { Failure } from '../base/failure-hook.ts';
+import { given } from '../base/fields.ts';
+import { bytesInEntry } from '../base/sizes.ts';
+import type { Task } from '../base/state.ts';
+import { isLargeValue, isStub, type JsonText, type LedgerValue } from '../base/stored-value.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import type { DueHooks } from '../failure-hooks/failure-hooks-model.ts';
+import { lacksRoomFor } from '../retention/decide-drops.ts';
+import { canSeed, seedOf } from '../step-keys/seeds.ts';
+import { createTask } from './create-task.ts';
+import type { TaskRequest } from './task-spec.ts';
+
+/** The open hooks that a full fleet admits. */
+const OPEN_HOOKS_MAX = 100;
+/** How many failures one decision passes over because their payloads are still to be read. */
+export const UNREAD_PAYLOADS_MAX = 100;
+/** Characters of the message of an error that does not fit beside its payload. */
+const SHORT_MESSAGE_LENGTH = 200;
+
+/** `room` returns how many more events fit into the open entry. */
+export function decideFailureHooks(context: DecisionContext, room: () => number): void {
+  const { dueHooks, tasks } = context.state;
+  let unread = 0;
+  // A large payload opens another entry, which has room again. This keeps the decision to about the size of one.
+  let bytesLeft = context.settings.entryBytesMax;
+  for (const due of dueHooks.values()) {
+    if (room() <= 0 || bytesLeft <= 0 || unread === UNREAD_PAYLOADS_MAX || !admitsHook(context)) return;
+    const task = present(tasks.get(due.id), 'task ', due.id);
+    const payload = payloadOf(context, task);
+    if (payload === undefined) {
+      unread += 1;
+      continue;
+    }
+    const request = hookOf(context, task, due, payload);
+    const bytes = bytesInEntry.task + valueBytes(request);
+    bytesLeft -= bytes;
+    context.mayBreak?.(bytes);
+    createTask(context, request);
+  }
+}
+
+function admitsHook(context: DecisionContext): boolean {
+  const { openHooks } = context.state;
+  if (!lacksRoomFor(context, 1) && (context.refusalOfNew?.() ?? null) === null) return true;
+  if (openHooks.size >= OPEN_HOOKS_MAX) return false;
+  return sumOf([...openHooks.values()], ({ hooks }) => hooks.length) < OPEN_HOOKS_MAX;
+}
+
+/** Undefined until it has been read, and null if it is lost. A large payload is not copied: the hook becomes another of its holders. */
+function payloadOf(context: DecisionContext, { spec }: Task): LedgerValue | null | undefined {
+  const { id, payload } = spec;
+  if (isStub(payload)) return context.coldPayloadOf?.(id);
+  if (!isLargeValue(payload)) return payload satisfies JsonText | null;
+  return context.state.values.get(payload.hash)?.records.length === 0 ? null : payload;
+}
+
+function hookOf(
+  context: DecisionContext,
+  task: Task,
+  due: DueHooks,
+  payload: LedgerValue | null,
+): TaskRequest<LedgerValue> {
+  const { id, priority, traceparent, options } = task.spec;
+  // Which of the task's failures this is. Its error and attempt may differ when it is repeated after a restore.
+  const number = (task.hookedFailures ?? 0) - due.errors.length + 1;
+  const cause = ['failure', context.state.genesis, task.keySeed ?? id, number];
+  return {
+    type: due.hookType,
+    payload: payload ?? ('null' as JsonText),
+    failure: failureOf(context, task, due, payload),
+    target: id,
+    priority,
+    tagsFrom: id,
+    options: given({ keepMs: options?.keepMs, tracestate: options?.tracestate }),
+    ...given({ traceparent }),
+    ...(canSeed(context) && { keySeed: seedOf(context, cause) }),
+    requiredCapabilities: [],
+    maxRetries: null,
+    runTimeoutMs: null,
+    delayMs: null,
+    idempotencyKey: null,
+    digest: '',
+    approval: null,
+  };
+}
+
+function failureOf(
+  { settings }: DecisionContext,
+  task: Task,
+  due: DueHooks,
+  payload: LedgerValue | null,
+): Failure {
+  const { id, type, options, parent } = task.spec;
+  const error = present(due.errors[0] ?? task.error, 'error of task ', id);
+  const failure: Failure = {
+    id,
+    type,
+    error,
+    ...given({ name: options?.name, parent: parent?.id }),
+    ...(payload === null ? { isPayloadLost: true } : given({ inputMarks: options?.inputMarks })),
+  };
+  // The payload and the error have each fitted into an entry, and a message holds two entries. This leaves room for the rest.
+  if (valueBytes(payload) + valueBytes(failure) <= 1.5 * settings.entryBytesMax) return failure;
+  const { message, name, code } = error;
+  return {
+    ...failure,
+    error: { message: truncated(message, SHORT_MESSAGE_LENGTH), ...given({ name, code }) },
+  };
+}

@@ -1,0 +1,57 @@
+/** Announces an agent's failure hooks with its joins, and has the join repeated until the fleet can store them. */
+import type { Profile } from '../../../domain/base/events.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
+import { supportedFormat } from '../../../domain/formats/format.ts';
+import type { Settings } from '../../../domain/settings/settings.ts';
+import type { JoinReply } from '../../../wire/messages/answers.ts';
+import { FAILURE_HOOKS_HEADER } from '../../../wire/messages/headers.ts';
+import type { AgentDependencies } from '../../messaging/dependencies.ts';
+import { Timeout } from '../../messaging/timeout.ts';
+
+const REPEAT_MS = 5_000;
+
+export interface HookAnnouncementOptions extends Pick<AgentDependencies, 'clock' | 'log'> {
+  readonly settings: Settings;
+  readonly profile: () => Profile;
+}
+
+export class HookAnnouncement {
+  readonly #options: HookAnnouncementOptions;
+  readonly #repeat: Timeout;
+  #hasWarned = false;
+
+  constructor(options: HookAnnouncementOptions) {
+    this.#options = options;
+    this.#repeat = new Timeout(options.clock);
+  }
+
+  get headers(): Readonly<Record<string, string>> {
+    return this.#isAnnouncing ? { [FAILURE_HOOKS_HEADER]: this.#types.join() } : {};
+  }
+
+  /** Call when a join has been accepted. */
+  answered({ hasFailureHooks }: JoinReply, joinAgain: () => void): void {
+    const types = this.#types;
+    if (types.length === 0 || hasFailureHooks === true) return;
+    if (this.#isAnnouncing) this.#repeat.set(REPEAT_MS, joinAgain);
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    this.#options.log.warn(
+      { types },
+      `onFailure needs ledger format ${formatFor.failureHooks}, and does not run until then: upgrade every electable agent, and raise any formatMax`,
+    );
+  }
+
+  close(): void {
+    this.#repeat.clear();
+  }
+
+  get #types(): string[] {
+    return this.#options.profile().failureHooks?.map(({ type }) => type) ?? [];
+  }
+
+  /** An announcement raises the fleet's format, which this agent's own `formatMax` may forbid. */
+  get #isAnnouncing(): boolean {
+    return this.#types.length > 0 && supportedFormat(this.#options.settings) >= formatFor.failureHooks;
+  }
+}

@@ -1,0 +1,96 @@
+/** The option `onFailure` of `handle`, and the handler of the workflow `TYPE:failed` that runs it. */
+import type { Failure } from '../../domain/base/failure-hook.ts';
+import type { ErrorClass } from '../steps/steps.ts';
+import type { TaskError } from '../../domain/base/task-error.ts';
+import { codecFor, packedPayloadOf, type PackedValue } from '../../values/codec.ts';
+import { DoNotRetry } from '../../values/errors/do-not-retry.ts';
+import { checkNames } from '../../wire/validation/unknown-name.ts';
+import { callback } from '../options/option-values.ts';
+import { workflowStepDefaults } from '../options/step-defaults.ts';
+import { Continuation } from '../steps/continuation.ts';
+import { define, requireJournal, type Definition } from '../steps/definition.ts';
+import type { AnyHandler, ExactContext } from './handler.ts';
+
+/** The task that has failed, as it was at that failure. */
+export interface FailedTask {
+  /** Id of the task. */
+  readonly id: string;
+  /** Type of the task. */
+  readonly type: string;
+  /** The task's name, if it has one. */
+  readonly name?: string;
+  /** The payload as it was submitted. Neither the schema nor `migrate` has seen it, since either may be what refused it. */
+  readonly payload: unknown;
+  /** Set if the value stream has lost the payload, which is then null. */
+  readonly isPayloadLost?: true;
+  /** The error as the ledger stores it, which is not an `Error`. */
+  readonly error: TaskError;
+  /** Id of the task that submitted this one as its child, if any. */
+  readonly parent?: string;
+}
+
+/** A workflow with the defaults of `defineWorkflow`. Its result is discarded. */
+export type FailureHandler = (failed: FailedTask, context: Omit<ExactContext, 'continueAsNew'>) => unknown;
+
+/** The options of a type's `handle`. */
+export interface HandleOptions {
+  /**
+   * Runs as the workflow `TYPE:failed` each time a task of this type fails for good, whatever the cause. Needs ledger format 7.
+   * Default none.
+   */
+  readonly onFailure?: FailureHandler | undefined;
+}
+
+/** What a hook shares with its type. */
+type Shared = Pick<Definition, 'errors' | 'changed'>;
+
+/** What these options add to the code of a type's handler. Throws `INVALID`. */
+export function hookCodeOf(
+  options: HandleOptions | undefined,
+  shared: Shared,
+): { readonly onFailure?: AnyHandler } {
+  // `functions.map(type.handle)` passes an index.
+  if (options === undefined || typeof options === 'number') return {};
+  checkNames<HandleOptions>(options, { onFailure: callback });
+  return options.onFailure === undefined ? {} : { onFailure: handlerOf(options.onFailure, shared) };
+}
+
+function handlerOf(run: FailureHandler, { errors = [], changed = [] }: Shared): AnyHandler {
+  const definition: Definition = {
+    replay: 'strict',
+    values: 'exact',
+    steps: workflowStepDefaults,
+    errors,
+    changed,
+  };
+  return async (task, context) => {
+    const { failure } = task as { readonly failure?: Failure };
+    if (failure === undefined)
+      throw new DoNotRetry(`${task.type} runs onFailure, and only the fleet can submit it`);
+    const { inputMarks, ...failed } = failure;
+    const payload = payloadOf(packedPayloadOf(task.payload, context), inputMarks, errors);
+    define(context, definition);
+    try {
+      const returned = await run({ ...failed, payload }, context as ExactContext);
+      if (returned instanceof Continuation) throw new DoNotRetry('onFailure cannot use continueAsNew');
+      return null;
+    } finally {
+      requireJournal(context);
+    }
+  };
+}
+
+function payloadOf(
+  sent: PackedValue,
+  inputMarks: string | undefined,
+  errors: readonly ErrorClass[],
+): unknown {
+  try {
+    return inputMarks === undefined
+      ? codecFor('exact', 'payload').read(sent, 'payload', { errors })
+      : codecFor('machine', 'payload').read({ json: sent.json, marks: inputMarks }, 'payload', { errors });
+  } catch {
+    // Marks that do not fit their JSON have failed the task, and must not fail its hook too.
+    return sent.json;
+  }
+}

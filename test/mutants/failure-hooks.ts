@@ -1,0 +1,100 @@
+/** Mutants of `onFailure`. */
+import { of, type Mutant, type Tests } from './mutant.ts';
+
+const named = (name: string): Tests => of('hooks/on-failure', name);
+
+const mutants: readonly Omit<Mutant, 'rule'>[] = [
+  {
+    breaks: 'a child whose name is in use gets a hook',
+    file: 'src/domain/failure-hooks/apply-failure-hooks.ts',
+    find: ' || isRefusedChild(event)',
+    replace: '',
+    tests: named('a child whose parent catches it has one, and a child whose name is in use has none'),
+  },
+  {
+    breaks: 'a retry erases the error of a failure that waits for its hook',
+    file: 'src/domain/fleet/apply-task.ts',
+    find: 'keepErrorForHook(state, task);',
+    replace: '',
+    tests: named('a full fleet admits 100 open hooks, and keeps the other failures until they have theirs'),
+  },
+  {
+    breaks: 'a task is dropped before its hook is submitted',
+    file: 'src/domain/retention/task-retention.ts',
+    find: 'state.dueHooks.has(id) || ',
+    replace: '',
+    tests: named('a full fleet admits 100 open hooks, and keeps the other failures until they have theirs'),
+  },
+  {
+    breaks: 'a task is deleted before its hook is submitted',
+    file: 'src/domain/retention/erasure-feature.ts',
+    find: 'state.dueHooks.has(spec.id)',
+    replace: 'false',
+    tests: named('a full fleet admits 100 open hooks, and keeps the other failures until they have theirs'),
+  },
+  {
+    breaks: 'a full fleet admits any number of hooks',
+    file: 'src/domain/tasks/decide-failure-hooks.ts',
+    find: ' || !admitsHook(context)',
+    replace: '',
+    tests: named('a full fleet admits 100 open hooks, and keeps the other failures until they have theirs'),
+  },
+  {
+    breaks: 'two failures of a task share their step keys',
+    file: 'src/domain/tasks/decide-failure-hooks.ts',
+    find: 'task.keySeed ?? id, number]',
+    replace: 'task.keySeed ?? id]',
+    tests: named('that fails again has another hook, with other step keys'),
+  },
+  {
+    breaks: 'a hook that is repeated after a restore has new step keys',
+    file: 'src/domain/tasks/decide-failure-hooks.ts',
+    find: 'canSeed(context) &&',
+    replace: 'false &&',
+    tests: named('after a restore, a repeated hook waits for the end of the hold and has the same step keys'),
+  },
+  {
+    breaks: 'a hook goes to an agent that has not announced it',
+    file: 'src/domain/placement/ability.ts',
+    find: 'if (isHook === true)',
+    replace: 'if (false)',
+    tests: named('neither * nor a plain handler of that name gets it'),
+  },
+  {
+    breaks: 'a retried task runs beside its hook',
+    file: 'src/domain/placement/placement.ts',
+    find: '!this.#hookWaits.holds(task)',
+    replace: 'true',
+    tests: named('waits until the open hook %s'),
+  },
+  {
+    breaks: 'a hook outlives the code that had it',
+    file: 'src/domain/failure-hooks/announced-hooks.ts',
+    find: 'state.failureHooks.delete(type)',
+    replace: 'void type',
+    tests: named('none is submitted once the last agent with the hook %s'),
+  },
+  {
+    breaks: 'an open hook keeps the payload of a deleted task',
+    file: 'src/domain/retention/erasure-feature.ts',
+    find: 'markHooksOfDeleted(state, id as TaskId);',
+    replace: '',
+    tests: named('a deletion takes an %s hook and its large payload along'),
+  },
+  {
+    breaks: 'a payload that cannot be read now counts as lost',
+    file: 'src/runtime/leader/values/cold-payloads.ts',
+    find: 'errorKinds[outcome.problem.code].isRetryable',
+    replace: 'false',
+    tests: named('the payload of a cold task once the stream can be read, also from a new leader'),
+  },
+  {
+    breaks: 'hooks are stored in format 6',
+    file: 'src/domain/formats/wide-input.ts',
+    find: '? profile : withoutHooks',
+    replace: '? profile : profile',
+    tests: named('in format 6 the agent warns once, and its hook runs after the upgrade'),
+  },
+];
+
+export const failureHooks: readonly Mutant[] = mutants.map((each) => ({ rule: 'failure hooks', ...each }));
