@@ -13,7 +13,7 @@ import { seedsRequire, type SeededTask } from '../step-keys/choice.ts';
 /** What placement reads of a task's durable state. */
 type Kept = Pick<
   WorkflowState,
-  'journaled' | 'cleanupMs' | 'large' | 'hasMarks' | 'hasOnceStep' | 'predecessor'
+  'journaled' | 'cleanupMs' | 'large' | 'hasMarks' | 'hasOnceStep' | 'hasTypeMarks' | 'predecessor'
 > &
   Versioned['durable'] &
   SeededTask['durable'];
@@ -91,6 +91,7 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
   if (spec.options?.fromSnapshot === true) features.push('snapshotStarts');
   if (needsExactValues(task)) features.push('exactValues');
   if (task.durable?.hasOnceStep === true) features.push('atMostOnce');
+  if (task.durable?.hasTypeMarks === true) features.push('typeMarks');
   const forSeeds = seedsRequire(task);
   if (forSeeds === 'feature') features.push('causalKeys');
   const role = runningRoleOf(spec);
@@ -131,7 +132,8 @@ export function variantOf(task: Changing): string {
   const forSeeds = seedsRequire(task);
   const seeded = forSeeds === null ? needs : `${needs}>${forSeeds}`;
   const once = task.durable?.hasOnceStep === true ? '>once' : '';
-  const featured = `${seeded}${once}${needsStream(task) ? '>cold' : ''}${needsExactValues(task) ? '>exact' : ''}`;
+  const typed = durable?.hasTypeMarks === true ? '>typed' : '';
+  const featured = `${seeded}${once}${typed}${needsStream(task) ? '>cold' : ''}${needsExactValues(task) ? '>exact' : ''}`;
   const announced = ranVersion(task) > FIRST_VERSION ? '!' : '';
   const versioned =
     version === FIRST_VERSION

@@ -54,7 +54,7 @@ import { refusalOfDuplicates } from './duplicate-children.ts';
 import { callBytesOf, refusalOfCall } from './actor-calls.ts';
 import { refusalOfMessages } from './sends.ts';
 import { refusalOfAwait, refusalOfCancel, type AwaitedTask } from './other-tasks.ts';
-import { isValuesRecord, onceStateOf } from '../workflows/step-kinds.ts';
+import { isTypeMarksRecord, isValuesRecord, onceStateOf } from '../workflows/step-kinds.ts';
 import { hasMarksInText } from '../tasks/decide-send.ts';
 
 export interface ChildRequest {
@@ -208,6 +208,7 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
   if (tooNew !== null) return tooNew;
   if (values.some((each) => onceStateOf(each) !== null))
     return requireFormat(context, formatFor.atMostOnce, 'a step with atMostOnce');
+  if (values.some(isTypeMarksRecord)) return requireFormat(context, formatFor.typeMarks, 'typeMarks');
   if (changes.emitted !== undefined) return requireFormat(context, formatFor.actorEvents, 'emit');
   if (values.some(isValuesRecord) || sends.some(hasMarksInText))
     return requireFormat(context, formatFor.exactValues, 'a value with marks');

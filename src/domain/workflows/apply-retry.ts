@@ -44,6 +44,7 @@ export function prepareRetry(
   if (fresh === true || from !== undefined) delete durable.late;
   if (fresh !== true) return;
   delete durable.hasOnceStep;
+  delete durable.hasTypeMarks;
   durable.note = null;
   durable.states = [];
 }

@@ -128,6 +128,11 @@ export function isValuesRecord({
   return kind === recordKinds.part && name === VALUES_RECORD;
 }
 
+/** A workflow that has saved this part has acted on type marks, so an agent that ignores them would replay it with other values. Format 7. */
+export function isTypeMarksRecord({ name, kind }: Parameters<typeof isValuesRecord>[0]): boolean {
+  return kind === recordKinds.part && name === '(marks)';
+}
+
 /** The value of a step's record before its end. The journal entry counts the tries that have failed. */
 export interface TryRecord {
   readonly use: number;

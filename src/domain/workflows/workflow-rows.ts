@@ -93,6 +93,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of
   repairs: column.added(),
   effectCounts: column.added(),
   hasOnceStep: column.added(),
+  hasTypeMarks: column.added(),
 });
 
 export const workflowRow: RowCodec<WorkflowState> = {

@@ -204,6 +204,8 @@ export interface WorkflowState extends Totals {
   hasMarks?: true;
   /** It, or an actor's current call, has begun a step with `atMostOnce`, and so needs an agent that knows the option. Format 7. */
   hasOnceStep?: true;
+  /** It has acted on type marks, and so needs an agent that reads those. Format 7. */
+  hasTypeMarks?: true;
   /** Of an actor that works off a backlog: the calls that its latest attempt may be sent. Format 6. */
   window?: CallWindow;
   /** Only while the `idleMs` of its `wake` counts: the ledger time at which that runs out. Format 6. */

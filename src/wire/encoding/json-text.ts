@@ -20,7 +20,7 @@ import { hasReservedKey } from '../../lib/reserved-keys.ts';
 import { hasLongString, JsonWriter, LONG_STRING_LENGTH_MIN } from './json-bytes.ts';
 import { ESCAPED_BYTES_MAX, forwardedBytesMax, NUMBER_BYTES_MAX } from './json-growth.ts';
 import { EncodedValue } from './encoded-value.ts';
-import { hasMarks, markedText, marksAfter } from './marked-text.ts';
+import { hasMarks, markedText, marksAfter, typeMarkedText, typeMarksAfter } from './marked-text.ts';
 
 /** A value sent on its own may nest as deeply as a message with a list of values. */
 const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
@@ -73,8 +73,9 @@ export function receivedValue(field: unknown): unknown {
 }
 
 /** Converts a message's value to its stored form. Text that could grow too long is re-encoded, so limits see its real size. */
-export function storedFrom(received: unknown, format: Encoding): JsonText {
-  if (format !== 'columns' || typeof received !== 'string') return toJsonText(received);
+export function storedFrom(received: unknown, format: Encoding, typeMarks?: string): JsonText {
+  if (format !== 'columns' || typeof received !== 'string')
+    return typeMarkedText(toJsonText(received), typeMarks);
   if (!mayGrowTooLong(received)) return received;
   // Valid JSON grows only in its numbers.
   const value = fromJsonText(received);
@@ -101,6 +102,15 @@ export function encodedFor(format: Encoding, stored: StoredValue | NoValue): unk
   if (typeof stored === 'string') return format === 'columns' ? stored : fromJsonText(stored);
   if (isLargeValue(stored) || isStub(stored)) return format === 'columns' ? 'null' : null;
   return stored satisfies NoValue;
+}
+
+/** What a message has beside a value with type marks. In `columns`, and in a large value, they stay in the text. */
+export function typeMarksFor(
+  format: Encoding,
+  stored: StoredValue | NoValue,
+): { readonly typeMarks: string } | null {
+  const typeMarks = format === 'columns' ? undefined : typeMarksAfter(stored);
+  return typeMarks === undefined ? null : { typeMarks };
 }
 
 /** What a message has beside the null that stands for a large value. Undefined for any other value. */

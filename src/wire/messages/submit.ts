@@ -4,7 +4,7 @@ import { Closed } from '../views/views.ts';
 import { idempotencyKey, key, LONGEST_MS, Ms, Text, PersonName, TypeName } from './fields.ts';
 import { people } from './votes.ts';
 import { optionSchemas } from './task-options.ts';
-import { UploadId } from './values.ts';
+import { typeMarks, UploadId } from './values.ts';
 
 export const TaskSchema = Closed({
   type: TypeName,
@@ -27,6 +27,7 @@ export type TaskMessage = Static<typeof TaskSchema>;
 export const SubmittedTaskSchema = Closed({
   ...TaskSchema.properties,
   payloadUpload: Type.Optional(UploadId),
+  typeMarks,
 });
 export type SubmittedTask = Static<typeof SubmittedTaskSchema>;
 

@@ -95,3 +95,6 @@ export const LossReplySchema = Type.Object({
   holdersTotal: Type.Optional(Count),
 });
 export type LossReply = Static<typeof LossReplySchema>;
+
+/** Beside a value: see `marked-text.ts`. An upload has its marks in its text, and a client sends an empty string beside it. Format 7. */
+export const typeMarks = Type.Optional(Type.String());

@@ -9,7 +9,7 @@ import { ProblemSchema } from './answers.ts';
 import { Count, Id, key, Text, TypeName, Ticket } from './fields.ts';
 import { EventBatchSchema, MessageDeliverySchema, SnapshotBatchSchema } from './instances.ts';
 import { Label } from './workflows.ts';
-import { LargeSchema } from './values.ts';
+import { typeMarks, LargeSchema } from './values.ts';
 import { answerStatuses } from '../../domain/answers/answers-model.ts';
 
 /** The most waits that one request adds or removes, and that one reply ends. */
@@ -57,7 +57,10 @@ function sessionOf<Wait extends TSchema, Result extends TSchema>(wait: Wait, res
   };
 }
 
-export const outcomeSession = sessionOf(Closed({ id: Id }), OutcomeViewSchema);
+export const outcomeSession = sessionOf(
+  Closed({ id: Id }),
+  Closed({ ...OutcomeViewSchema.properties, typeMarks }),
+);
 
 /** Without `states`, the fields are those of a long poll for snapshots, and so is the result. */
 const InstanceWaitSchema = Closed({
@@ -99,6 +102,7 @@ export const AnswerViewSchema = Closed({
   status: Type.Enum([...answerStatuses]),
   /** The reply or the stored error, encoded like a payload. Null for any other status, and beside `large`. */
   value: Type.Unknown(),
+  typeMarks,
   large: Type.Optional(LargeSchema),
 });
 export type AnswerView = Shown<typeof AnswerViewSchema>;

@@ -14,7 +14,7 @@ import {
 } from './workflows.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
 import { ChunkReportSchema, ReportedOutputSchema } from './output.ts';
-import { UploadId, LargeSchema } from './values.ts';
+import { typeMarks, UploadId, LargeSchema } from './values.ts';
 import type { JsonText } from '../../domain/base/stored-value.ts';
 
 /** Limits of one error: the number of causes, and the length of the stack. */
@@ -57,6 +57,7 @@ const OneReportSchema = Type.Union([
     result: Type.Unknown(),
     /** The result is this upload, and `result` is ignored. Only if the fleet can reach format 4. */
     resultUpload: Type.Optional(UploadId),
+    typeMarks,
     /** The leader may refuse the result of a child with the field `resultUpload`, to have it uploaded. Likewise format 4. */
     mayUpload: Type.Optional(Type.Literal(true)),
     changes: Type.Optional(ChangesSchema),
@@ -185,6 +186,7 @@ export const AssignmentSchema = Type.Object({
   payloadVersion: Type.Optional(Count),
   /** The task was submitted with `values: 'exact'`. */
   isExact: Type.Optional(Type.Boolean()),
+  typeMarks,
   /** Ledger time at which the task began, or was last retried with `fresh`. Default: the time in its id. */
   startAt: Type.Optional(Type.Number()),
   /** The `generation` that its latest retry with `fresh` began. Default 0. */

@@ -24,7 +24,7 @@ import { Closed, type Shown } from '../views/views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
 import { SubmittedTaskSchema, TaskSchema } from './submit.ts';
 import { PREVIEW_LENGTH } from '../../domain/values/references.ts';
-import { Hash, LargeSchema, UploadId } from './values.ts';
+import { Hash, LargeSchema, typeMarks, UploadId } from './values.ts';
 import { ProposeSchema } from './votes.ts';
 import { answerStatuses } from '../../domain/answers/answers-model.ts';
 
@@ -49,12 +49,13 @@ const upload = Type.Optional(UploadId);
 /** The fields of a message as the leader gets it. `messageType` is the field `type` of an uploaded one. */
 export const uploadFields = {
   messageUpload: upload,
+  typeMarks,
   messageType: Type.Optional(Text(NAME_LENGTH_MAX)),
   /** For a machine: like the task option `inputMarks`. A leader before 0.5.0 rejects it. */
   eventMarks: startFields.inputMarks,
   /** The message's text has marks, so its task needs an agent that reads them. Format 6. */
   values: startFields.values,
-  orStart: Type.Optional(Closed({ ...startFields, payloadUpload: upload })),
+  orStart: Type.Optional(Closed({ ...startFields, payloadUpload: upload, typeMarks })),
 };
 /** Only for an agent with the feature `largeValues`. */
 const large = Type.Optional(LargeSchema);
@@ -180,6 +181,7 @@ export const ChangesSchema = Closed({
         name: Label,
         value: Type.Unknown(),
         valueUpload: upload,
+        typeMarks,
         kind: Type.Optional(Text(KIND_LENGTH_MAX)),
         tookMs: Type.Optional(Elapsed),
         /** When a step without `journal` ended. Default: when it is stored. Only in format 6. */
@@ -246,6 +248,7 @@ export const ChangesSchema = Closed({
         number: Count,
         value: Type.Unknown(),
         valueUpload: upload,
+        typeMarks,
         isError: Type.Optional(Type.Literal(true)),
       }),
     ),
@@ -259,7 +262,7 @@ export const ChangesSchema = Closed({
   /** With the first state of an actor. From then on, no retention drops the task if it fails. Format 5. */
   isActor: Type.Optional(Type.Literal(true)),
   /** Only with a result: the task ends, and a new one continues in its place. Format 4. */
-  successor: Type.Optional(Closed({ payload: Type.Unknown(), payloadUpload: upload })),
+  successor: Type.Optional(Closed({ payload: Type.Unknown(), payloadUpload: upload, typeMarks })),
   /** From now on, a cancellation or expiry leaves the task this long to clean up. Format 4. */
   cleanupMs: Type.Optional(Type.Integer({ minimum: 1, maximum: YEAR_MS })),
   /** Only with a suspension: the attempt knows of the cancellation. Without it, a task that is cleaning up is woken at once. */
@@ -355,6 +358,7 @@ export const MessageSchema = Type.Union([
     keySeed: Type.Optional(Type.String()),
     keySalt: Type.Optional(Type.String()),
     large,
+    typeMarks,
   }),
   Type.Object({
     kind: Type.Literal('child'),
@@ -365,6 +369,7 @@ export const MessageSchema = Type.Union([
     result: Type.Optional(Type.Unknown()),
     answer: Type.Optional(Type.Enum([...answerStatuses])),
     large,
+    typeMarks,
     error: Type.Optional(
       Type.Object({ ...errorCause, causes: Type.Optional(Type.Array(Type.Object(errorCause))) }),
     ),
@@ -391,6 +396,7 @@ const pageFields = {
       name: Label,
       value: Type.Unknown(),
       large,
+      typeMarks,
       kind: Type.Optional(Type.String()),
       journal: Type.Optional(Type.Object(journalFields)),
       /** Work with an `order` ended this long after its `startedAt`, and a step without `journal` ended `at`. */

@@ -9,7 +9,7 @@ import { knownDigests } from '../../../domain/statecharts/decide-statecharts.ts'
 import { segmentsOf } from '../../../domain/values/segments.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { isLongPayload, type Assignment } from '../../../wire/messages/work.ts';
-import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
+import { encodedFor, largeIn, typeMarksFor } from '../../../wire/encoding/json-text.ts';
 import { pageOf } from './workflow-pages.ts';
 import type { WorkflowState } from '../../../domain/workflows/workflow-state.ts';
 import { isCachedAfter, isResidentAfter } from '../../../domain/workflows/cached-values.ts';
@@ -61,6 +61,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
     target,
     priority,
   };
+  Object.assign(assignment, typeMarksFor(format, payload));
   const largePayload = largeIn(payload);
   if (largePayload !== undefined) assignment.largePayload = largePayload;
   if (isOmitted) assignment.isPayloadOmitted = true;

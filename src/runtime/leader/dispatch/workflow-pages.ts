@@ -21,7 +21,7 @@ import {
 import { storedBytes } from '../../../domain/base/stored-bytes.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { NEWS_CURSOR, type WorkflowPage, type MailboxMessage } from '../../../wire/messages/workflows.ts';
-import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
+import { encodedFor, largeIn, typeMarksFor } from '../../../wire/encoding/json-text.ts';
 import { MARKS_IN_TEXT } from '../../../domain/base/actor-tasks.ts';
 
 export interface PageOptions {
@@ -56,15 +56,18 @@ export function pageOf(
       bytes += size;
       if (typeof item === 'string') page.open.push(item);
       else if ('number' in item) page.messages.push(messageFor(format, item));
-      else
+      else {
+        const stored = read?.(item) ?? item.value;
         page.saved.push({
           name: item.name,
-          value: encodedFor(format, read?.(item) ?? item.value),
+          value: encodedFor(format, stored),
+          ...typeMarksFor(format, stored),
           ...largeField(item.value),
           ...(item.kind !== undefined && { kind: item.kind }),
           ...(item.journal !== undefined && { journal: item.journal }),
           ...endTimeField(item),
         });
+      }
     }
     position += 1;
   }
@@ -158,6 +161,7 @@ function messageFor(format: Format, message: StoredMessage): MailboxMessage {
         at,
         type,
         data: encodedFor(format, data),
+        ...typeMarksFor(format, data),
         ...largeField(data),
         ...(marks !== undefined && marks !== MARKS_IN_TEXT && { marks }),
         ...(as !== undefined && { as }),
@@ -170,7 +174,12 @@ function messageFor(format: Format, message: StoredMessage): MailboxMessage {
     case 'child':
       return message.result === undefined
         ? message
-        : { ...message, result: encodedFor(format, message.result), ...largeField(message.result) };
+        : {
+            ...message,
+            result: encodedFor(format, message.result),
+            ...typeMarksFor(format, message.result),
+            ...largeField(message.result),
+          };
     case 'started':
       return message;
     case 'vote':

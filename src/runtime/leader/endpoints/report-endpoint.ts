@@ -132,7 +132,7 @@ function withoutChanges(leader: Leader, agent: AgentId, sent: WireReport, format
   const each = sent as Report;
   if (each.kind === 'completed') {
     // Measure the stored size: as JSON, a result can be six times as long as in MessagePack.
-    const result = storedFrom(each.result, format);
+    const result = storedFrom(each.result, format, 'typeMarks' in sent ? sent.typeMarks : undefined);
     return {
       report: result === each.result ? each : { ...each, result },
       bytes: Buffer.byteLength(result),

@@ -17,12 +17,15 @@ import { decideOnce, type TaskRequest } from '../../../domain/tasks/decide-tasks
 import { parseCron } from '../../../lib/parse/cron.ts';
 import type { Incoming } from '../../../ports.ts';
 import { digestOfValue } from '../../../wire/encoding/digest.ts';
+import { typeMarksAfter } from '../../../wire/encoding/marked-text.ts';
 import type { Admitted } from '../../../wire/validation/validator.ts';
 import type { RunScheduleMessage, ScheduleMessage } from '../../../wire/messages/schedules.ts';
+import type { RequestOf } from '../../../wire/operations.ts';
 import { scheduleView } from '../../reads/views/schedule-views.ts';
 import type { Leader } from '../leader.ts';
 import { bytesOfTasks } from '../requests/request-bytes.ts';
 import { digestOfTask, nameOf, readNestedTask } from '../requests/submission.ts';
+import { bringsTypeMarks, requireTypeMarks } from '../requests/type-marks.ts';
 
 type Definition = ScheduleDefinition<RequestValue> & { readonly task: TaskRequest };
 
@@ -45,7 +48,7 @@ export function unschedule(leader: Leader, body: ScheduleMessage, message: Incom
 /** A `definition` of null removes the schedule. */
 function changeSchedule(
   leader: Leader,
-  body: ScheduleMessage,
+  body: RequestOf<'schedule'>,
   message: Incoming,
   definition: Definition | null,
 ): void {
@@ -54,6 +57,8 @@ function changeSchedule(
   leader.requestQueue.decide(message, {
     bytes: bytesInEntry.schedule + (definition === null ? 0 : bytesOfTasks([definition.task], leader.state)),
     decide: (context) => {
+      const tooNew = requireTypeMarks(context, bringsTypeMarks(body.task));
+      if (tooNew !== null) return tooNew;
       const decide = () => decideSchedule(withReason(context, body), name, definition);
       // Every process may declare the schedule at its start, so a repeat writes nothing, not even a request key.
       const verdict = isUnchanged(context, name, definition)
@@ -113,7 +118,16 @@ function definitionOf(
   // A deployment or a rollback that changes only the version must still replace the schedule.
   const asked = askedVersion(task.value.options);
   const version = asked === FIRST_VERSION ? undefined : asked;
-  const digest = digestOfValue({ timing, overlap, lateMs, version, task: digestOfTask(task.value) });
+  // So must a payload that differs only in its type, such as another member of a union.
+  const typeMarks = typeMarksAfter(task.value.payload);
+  const digest = digestOfValue({
+    timing,
+    overlap,
+    lateMs,
+    version,
+    typeMarks,
+    task: digestOfTask(task.value),
+  });
   return {
     kind: 'ok',
     value: { timing, overlap, lateMs, task: task.value, bytes: valueBytes(task.value), digest },

@@ -28,6 +28,7 @@ import type { Leader } from '../leader.ts';
 import { bytesOfOutgoing, checkSize, readOutgoing } from '../requests/read-changes.ts';
 import { entryBytesMaxOf } from '../requests/request-queue.ts';
 import { nameOf } from '../requests/submission.ts';
+import { bringsTypeMarks, requireTypeMarks } from '../requests/type-marks.ts';
 import { firstIdOf } from '../../../domain/workflows/chains.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { holderOf } from '../../../domain/workflows/names.ts';
@@ -87,7 +88,8 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
   leader.requestQueue.decide<readonly MessageReceipt[]>(message, {
     bytes,
     decide: (context) => {
-      const verdict = decideSend(context, request, messages);
+      const verdict =
+        requireTypeMarks(context, sent.some(bringsTypeMarks)) ?? decideSend(context, request, messages);
       if (body.delivered !== undefined) decideDelivered(context, body.delivered);
       return verdict;
     },

@@ -9,6 +9,7 @@ import { withoutDelayDigests } from '../requests/delay-digests.ts';
 import type { Leader } from '../leader.ts';
 import { bytesOfTasks } from '../requests/request-bytes.ts';
 import { limitsOf, readSubmission } from '../requests/submission.ts';
+import { requireTypeMarks } from '../requests/type-marks.ts';
 
 export function submit(leader: Leader, _: unknown, message: Incoming): void {
   const { settings, random, subjects, log } = leader.options;
@@ -22,7 +23,7 @@ export function submit(leader: Leader, _: unknown, message: Incoming): void {
     leader.requestQueue.reject(message, read.problem);
     return;
   }
-  const { request, isMany, toEach, sent } = read.value;
+  const { request, isMany, toEach, hasTypeMarks, sent } = read.value;
   for (const task of request.tasks) warnOfApprovalVoters(log, task);
   const tasks = toEach ? expanded(leader, request.tasks) : request.tasks;
   const tooLarge = toEach ? limitsOf(tasks, settings) : null;
@@ -35,6 +36,8 @@ export function submit(leader: Leader, _: unknown, message: Incoming): void {
     bytes: bytesOfTasks(tasks, leader.state),
     events: tasks.length,
     decide: (context) => {
+      const tooNew = requireTypeMarks(context, hasTypeMarks);
+      if (tooNew !== null) return tooNew;
       const named = withoutDelayDigests(context, request);
       return decideSubmit(
         context,

@@ -45,6 +45,12 @@ interface Reading {
   readonly upload: (id: string) => UploadedValue | null;
 }
 
+interface WireValue {
+  readonly value: unknown;
+  readonly upload: string | undefined;
+  readonly typeMarks: string | undefined;
+}
+
 type WireSend = NonNullable<Changes['sends']>[number];
 type Addressed = Pick<
   WireSend,
@@ -52,6 +58,7 @@ type Addressed = Pick<
   | 'messageUpload'
   | 'messageType'
   | 'eventMarks'
+  | 'typeMarks'
   | 'values'
   | 'orStart'
   | 'minVersion'
@@ -91,9 +98,14 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
     );
   if (sends.some(({ request, to }) => request !== undefined && (states !== undefined || 'child' in to)))
     throw invalidField('changes.sends', 'may have a request only to an id or a name, and not beside states');
-  const stored = values.map(({ valueUpload: upload, ...each }) => ({
+  const stored = values.map(({ valueUpload: upload, typeMarks, ...each }) => ({
     ...each,
-    value: readValue({ value: each.value, upload }, `the value ${each.name}`, source, SAVED_VALUE_BYTES_MAX),
+    value: readValue(
+      { value: each.value, upload, typeMarks },
+      `the value ${each.name}`,
+      source,
+      SAVED_VALUE_BYTES_MAX,
+    ),
   }));
   const proposer = `task:${id}`;
   const tasksOf = (list: typeof children, field: string): ChildRequest[] =>
@@ -105,7 +117,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
   const payload =
     successor &&
     readValue(
-      { value: successor.payload, upload: successor.payloadUpload },
+      { value: successor.payload, upload: successor.payloadUpload, typeMarks: successor.typeMarks },
       "the successor's payload",
       source,
     );
@@ -139,9 +151,9 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       awaits: changes.awaits as TaskChanges['awaits'],
       cancelTask: changes.cancelTask as TaskChanges['cancelTask'],
       cancelReminders: changes.cancelReminders as TaskChanges['cancelReminders'],
-      answers: changes.answers?.map(({ number, value, valueUpload: upload, isError }) => ({
+      answers: changes.answers?.map(({ number, value, valueUpload: upload, typeMarks, isError }) => ({
         number,
-        value: readValue({ value, upload }, `the answer to message ${number}`, source),
+        value: readValue({ value, upload, typeMarks }, `the answer to message ${number}`, source),
         ...(isError && { isError }),
       })),
       accepted: changes.accepted,
@@ -172,13 +184,13 @@ function checkedEvents(call: ReportedEvents, i: number): ReportedEvents {
 
 /** The value in its stored form, or its upload. */
 function readValue(
-  { value, upload }: { readonly value: unknown; readonly upload: string | undefined },
+  { value, upload, typeMarks }: WireValue,
   what: string,
   source: Reading,
   bytesMax = source.settings.payloadBytesMax,
 ): RequestValue {
   if (upload === undefined) {
-    const stored = storedFrom(value, formatOf(source.message.data, source.message.headers));
+    const stored = storedFrom(value, formatOf(source.message.data, source.message.headers), typeMarks);
     checkSize(what, Buffer.byteLength(stored), bytesMax);
     return stored;
   }
@@ -216,7 +228,11 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
     reminder,
     everyMs: everyMs && Math.ceil(everyMs),
   });
-  const data = readValue({ value: message, upload: sent.messageUpload }, 'the message', source);
+  const data = readValue(
+    { value: message, upload: sent.messageUpload, typeMarks: sent.typeMarks },
+    'the message',
+    source,
+  );
   if (!isUploaded(data) && sent.messageType !== undefined)
     throw invalidField(`${at}messageType`, 'requires messageUpload');
   const value = isUploaded(data) ? { type: sent.messageType } : fromJsonText(data satisfies JsonText);

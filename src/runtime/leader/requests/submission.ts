@@ -40,6 +40,7 @@ import { largePreview } from '../../../domain/values/references.ts';
 import { uploadGone } from '../../../domain/values/decide-values.ts';
 import { bytesOfValue } from './request-bytes.ts';
 import { distinctTags } from '../../../domain/tags/tags.ts';
+import { bringsTypeMarks } from './type-marks.ts';
 import { hashForKey, uploadedTexts } from './uploaded-texts.ts';
 
 export interface Submission {
@@ -48,6 +49,7 @@ export interface Submission {
   readonly isMany: boolean;
   /** Each task is to be submitted once for every able agent. */
   readonly toEach: boolean;
+  readonly hasTypeMarks: boolean;
   /** Task `i` as it was sent, with its payload decoded. */
   readonly sent: (i: number) => TaskMessage;
 }
@@ -109,7 +111,13 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
   };
   return {
     kind: 'ok',
-    value: { request: Object.assign(nameOf(content, data, options.key), { tasks }), isMany, toEach, sent },
+    value: {
+      request: Object.assign(nameOf(content, data, options.key), { tasks }),
+      isMany,
+      toEach,
+      hasTypeMarks: list.tasks.some(bringsTypeMarks),
+      sent,
+    },
   };
 }
 
@@ -168,11 +176,13 @@ function tooLarge(what: string, bytesMax: number, bytes: number): Problem {
 
 /** The payload in its stored form, or its upload. Null if the leader does not have that. */
 function payloadOf(
-  { payload, payloadUpload }: SubmittedTask,
+  { payload, payloadUpload, typeMarks }: SubmittedTask,
   format: Format,
   { upload }: Pick<SubmissionOptions, 'upload'>,
 ): RequestValue | null {
-  return payloadUpload === undefined ? storedFrom(payload, format) : (upload?.(payloadUpload) ?? null);
+  return payloadUpload === undefined
+    ? storedFrom(payload, format, typeMarks)
+    : (upload?.(payloadUpload) ?? null);
 }
 
 function taskRequest(task: TaskMessage, payload: RequestValue, proposer: () => string): TaskRequest {

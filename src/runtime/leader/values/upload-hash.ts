@@ -1,8 +1,8 @@
 /** Hashes a text that arrives in parts, both whole and without the marks that may end it. */
 import { createHash, type Hash } from 'node:crypto';
-import { hasMarks, trimmedLengthOf } from '../../../wire/encoding/marked-text.ts';
+import { hasAnyMarks, trimmedLengthOf } from '../../../wire/encoding/marked-text.ts';
 
-/** More than `hasMarks` looks at. */
+/** More than `hasAnyMarks` looks at. */
 const TAIL_LENGTH = 16;
 
 export class UploadHash {
@@ -24,6 +24,6 @@ export class UploadHash {
 
   /** Undefined if the text has no marks. */
   ofJson(): string | undefined {
-    return hasMarks(this.#tail) ? this.#trimmed?.copy().digest('base64url') : undefined;
+    return hasAnyMarks(this.#tail) ? this.#trimmed?.copy().digest('base64url') : undefined;
   }
 }

@@ -11,7 +11,7 @@ import type { FleetState } from '../../../domain/base/state.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { Subscription } from '../../../ports.ts';
-import { encodedFor, largeIn } from '../../../wire/encoding/json-text.ts';
+import { encodedFor, largeIn, typeMarksFor } from '../../../wire/encoding/json-text.ts';
 import type { AnswerView, AnswerWait } from '../../../wire/messages/waits.ts';
 import { isOutcome } from '../../reads/events/public-events.ts';
 import type { Waiter } from './waiter.ts';
@@ -106,6 +106,6 @@ function viewOf(
   { format }: Waiter,
 ): AnswerView {
   const large = largeIn(value);
-  const view = { id, status, value: encodedFor(format, value) };
+  const view = { id, status, value: encodedFor(format, value), ...typeMarksFor(format, value) };
   return large === undefined ? view : { large, ...view };
 }

@@ -13,6 +13,8 @@ import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
 import { latestOf } from '../../../domain/workflows/chains.ts';
 import type { Subscription } from '../../../ports.ts';
+import type { Format } from '../../../wire/encoding/codec.ts';
+import { typeMarksFor } from '../../../wire/encoding/json-text.ts';
 import { isOutcome, outcomeOf } from '../../reads/events/public-events.ts';
 import { outcomeView } from '../../reads/views/views.ts';
 import type { ColdReader } from '../../values/cold-reader.ts';
@@ -77,21 +79,28 @@ export class OutcomeWaits {
       return;
     }
     const task = this.#state.tasks.get(event.id);
-    for (const wait of waits)
-      if (wait.waiter !== null)
-        this.#settle(wait, outcomeOf(event, { task, at, format: wait.waiter.format }), true);
+    const result = event.type === 'task.completed' ? event.result : undefined;
+    for (const wait of waits) {
+      if (wait.waiter === null) continue;
+      const { format } = wait.waiter;
+      this.#settle(
+        wait,
+        Object.assign(outcomeOf(event, { task, at, format }), typeMarksFor(format, result)),
+        true,
+      );
+    }
   }
 
   #settleFromState(wait: OutcomeWait, waiter: Waiter, task: Task): void {
     if (!needsRead(task.result)) {
-      this.#settle(wait, outcomeView(task, waiter.format), false);
+      this.#settle(wait, storedOutcome(task, waiter.format), false);
       return;
     }
     const read = (cold: ColdReader): object => {
       // Compaction may have moved the result since.
       const whole = withResult(cold, this.#state.tasks.get(wait.id) ?? task);
       if ('code' in whole) throw errorOf(whole);
-      return { ...outcomeView(whole, waiter.format), id: wait.asked };
+      return { ...storedOutcome(whole, waiter.format), id: wait.asked };
     };
     wait.waiter = null;
     waiter.settle({ kind: 'cold', read, bytes: bytesInMessage.outcome + bytesToRead(task.result) });
@@ -99,8 +108,9 @@ export class OutcomeWaits {
 
   #settle(wait: OutcomeWait, outcome: Readonly<Record<string, unknown>>, isCommitted: boolean): void {
     const { asked, id, waiter } = wait;
-    const { result, resultPreview, error } = outcome;
-    const bytes = bytesInMessage.outcome + valueBytes(resultPreview ?? result) + valueBytes(error);
+    const { result, resultPreview, typeMarks, error } = outcome;
+    const bytes =
+      bytesInMessage.outcome + valueBytes(resultPreview ?? result) + valueBytes(error ?? typeMarks);
     if (!isWhole(outcome)) this.#previewed.add(wait);
     wait.waiter = null;
     waiter?.settle(
@@ -122,6 +132,10 @@ export class OutcomeWaits {
     else this.#byTask.delete(wait.id);
     if (this.#previewed.size > 0 && this.#previewed.delete(wait)) this.#onLargeResult(wait.id);
   }
+}
+
+function storedOutcome(task: Task, format: Format): Readonly<Record<string, unknown>> {
+  return Object.assign(outcomeView(task, format), typeMarksFor(format, task.result));
 }
 
 /** A result that is lost for good becomes an error, which must not keep the client from the other outcomes. One that cannot be read now gives the reason. */
