@@ -6,6 +6,7 @@ import pytest
 from support import Cluster
 
 import conclave
+from conclave import _losses
 
 
 @pytest.fixture(scope="session")
@@ -31,6 +32,20 @@ def serve(cluster, app):
     """Starts a worker for the test's app, until the test ends."""
     with contextlib.ExitStack() as stack:
         yield lambda **options: stack.enter_context(cluster.worker(app, **options))
+
+
+@pytest.fixture
+def warned(caplog):
+    """Gives the warnings of lost values since its last call. Each may then come again."""
+
+    def take():
+        lines = [each.getMessage() for each in caplog.records if each.module == "_losses"]
+        caplog.clear()
+        _losses._warn.cache_clear()
+        return lines
+
+    take()
+    return take
 
 
 def pytest_addoption(parser):

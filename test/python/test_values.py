@@ -13,8 +13,9 @@ import pytest
 from pydantic import BaseModel, Field, ValidationError
 
 import conclave
+from conclave._annotations import annotation_of
 from conclave._stored_errors import restored_error, stored_error
-from conclave._values import annotation_of, codec_for, encode, plain
+from conclave._values import codec_for, encode, plain
 
 
 def test_the_stored_form_is_what_javascript_gives_back():

@@ -6,6 +6,7 @@ from .app import App, Handler
 from .client import Actor, Fleet, Recipient, Run, connect
 from .context import Accepted, Context, step_key
 from .errors import ChildFailed, ConclaveError, DoNotRetry, RemoteError, RetryLater, TaskFailed, Unanswered
+from .schedules import Tick
 from .tasks import TaskType, named
 from .worker import Worker
 
@@ -26,6 +27,7 @@ __all__ = [
     "Run",
     "TaskFailed",
     "TaskType",
+    "Tick",
     "Unanswered",
     "Worker",
     "blocking",

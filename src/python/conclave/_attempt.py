@@ -8,6 +8,8 @@ from typing import Any, Protocol
 
 from ._connection import INLINE_BYTES_MAX, download, is_upload_gone, with_message_uploads, with_upload
 from ._keys import CROCKFORD, key_id
+from ._mark_record import MarkRecord
+from ._marked import FIELD, MARKS_FORMAT, are_marks_stored, on_wire, value_in
 from ._output import Output, Try
 from ._reports import Reports
 from ._stored_errors import reported_error, stored_error
@@ -15,7 +17,7 @@ from ._values import Json, encode
 from .errors import ConclaveError, DoNotRetry, RetryLater, field_of
 
 _THROWN_BYTES_MAX = 65_536
-_LARGE_FIELDS = {"sent": "data", "child": "result"}
+_VALUE_FIELDS = {"sent": "data", "child": "result"}
 
 
 class Stale(Exception):
@@ -58,6 +60,8 @@ class Attempt:
         self._incarnation = incarnation
         self._clock_offset: float = self.durable.get("now", work.get("at", 0)) - time.monotonic() * 1000
         self._commits = 0
+        self._is_workflow = is_workflow
+        self._mark_record: MarkRecord | None = None
 
     def now(self) -> int:
         """Ledger time. The machine's own clock may differ from it by any amount."""
@@ -81,9 +85,15 @@ class Attempt:
 
     async def load(self) -> None:
         """Completes the assignment with its large payload, and the pages of saved values and messages."""
+        # The handler and its steps inherit the context of this call.
+        are_marks_stored.set(self.format >= MARKS_FORMAT)
+        self.assignment["payload"] = value_in(self.assignment, "payload")
         if "largePayload" in self.assignment:
             self.assignment["payload"] = await self._read("payload", self.assignment["largePayload"])
         await self._complete(self.durable)
+        if self._is_workflow:
+            self._mark_record = MarkRecord(self.durable["saved"], self.assignment["payload"])
+            self.assignment["payload"] = self._mark_record.payload
 
     async def fetch_messages(self, after: int) -> Json:
         """The leader's reply, whose `page` has all later messages."""
@@ -104,11 +114,14 @@ class Attempt:
             for field in ("saved", "messages", "open"):
                 first[field] += page[field]
         for each in first["saved"]:
-            if "large" in each:
-                each["value"] = await self._read("workflow", each["large"])
+            if "large" in each or FIELD in each:
+                await self._complete_value(each, "value")
         for each in first["messages"]:
-            if "large" in each:
-                each[_LARGE_FIELDS[each["kind"]]] = await self._read("workflow", each["large"])
+            if "large" in each or FIELD in each:
+                await self._complete_value(each, _VALUE_FIELDS[each["kind"]])
+
+    async def _complete_value(self, holder: Any, field: str) -> None:
+        holder[field] = await self._read("workflow", holder["large"]) if "large" in holder else value_in(holder, field)
 
     async def _read(self, field: str, large: Json) -> Any:
         return await download(lambda request: self._transfer("read", request), self.id, field, large)
@@ -128,6 +141,8 @@ class Attempt:
     async def report(self, report: Json, *, may_be_large: bool = True) -> None:
         """Returns when the report is in the ledger. Raises `Stale`, or the refusal."""
         report = self.name | report
+        if self._mark_record is not None:
+            report = self._mark_record.added_to(report)
         if self.output.count > 0:
             report["output"] = self.output.reported(report["kind"])
         chunks = [self.name | each for each in self.output.take_unstored()]
@@ -140,8 +155,10 @@ class Attempt:
                 if report["kind"] == "saved":
                     self._commits += 1
                     sent = sent | {"commit": self._commits}
-                if await self.link.reports.send(*chunks, sent) == "stale":
+                if await self.link.reports.send(*chunks, on_wire(sent)) == "stale":
                     raise Stale
+                if self._mark_record is not None:
+                    self._mark_record.note_stored(report)
                 return
             except ConclaveError as error:
                 # The task has too much in the leader's memory, which the value stream can take instead.

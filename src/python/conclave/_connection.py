@@ -16,8 +16,9 @@ from typing import Any, TypedDict
 import nats.errors
 from nats.aio.client import Client
 
+from ._marked import FIELD, Marked, from_text, json_of
 from ._seen import SeenLedger
-from ._values import Json, encode
+from ._values import Json, text_of
 from .errors import ConclaveError, field_of, invalid, refusal_in
 
 log = logging.getLogger("conclave")
@@ -243,19 +244,22 @@ async def download(transfer: Transfer, task: str, field: str, large: Json) -> An
         text += base64.b64decode(reply["data"])
     if base64.urlsafe_b64encode(hashlib.sha256(text).digest()).rstrip(b"=").decode() != large["hash"]:
         raise ConclaveError("INTERNAL", f"the {field} of {task} does not match its hash")
-    return json.loads(text)
+    return from_text(bytes(text))
 
 
 async def with_upload(transfer: Transfer, holder: Json, field: str, bytes_max: int = INLINE_BYTES_MAX) -> Json:
     """A copy of `holder` in which this field, if it is large, is replaced by its upload."""
-    text = encode(holder.get(field))
+    text, data = text_of(holder.get(field)), json_of(holder.get(field))
     if len(text) <= bytes_max:
         return holder
     copy = holder | {field: None, f"{field}Upload": await upload(transfer, text)}
     if field == "payload":
         del copy[field]
-    if field == "message" and isinstance(holder[field], dict) and isinstance(holder[field].get("type"), str):
-        copy["messageType"] = holder[field]["type"]
+    if isinstance(holder[field], Marked):
+        # The leader does not look into an upload, and must still refuse marks that its fleet cannot store.
+        copy[FIELD] = ""
+    if field == "message" and isinstance(data, dict) and isinstance(data.get("type"), str):
+        copy["messageType"] = data["type"]
     return copy
 
 

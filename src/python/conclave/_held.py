@@ -14,7 +14,7 @@ from typing import Any
 from ._attempt import Attempt, Stale, is_passing
 from ._connection import log
 from ._reports import Reports
-from ._values import encode
+from ._values import size_of
 from .errors import ConclaveError
 
 _BYTES_MAX = 64 * 1_048_576
@@ -41,7 +41,7 @@ class Held:
     def keep(self, attempt: Attempt) -> bool:
         """Whether there is room for the attempt's unstored commits. Call it before the deferral is sent."""
         self.forget(attempt.id, attempt.number)
-        size = len(encode(attempt.unstored))
+        size = size_of(attempt.unstored)
         if self._size + size > _BYTES_MAX:
             log.warning("the fleet is full, and no more results can be held, so task %s repeats steps", attempt.id)
             return False

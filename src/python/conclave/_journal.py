@@ -422,7 +422,7 @@ class Journal:
             record["journal"]["mark"] = "refused"
         values: list[object] = [record]
         if end.is_failure and ordered.error is not None:
-            ordered.error.__traceback__ = end.traceback
+            ordered.error.with_traceback(end.traceback)
             order = record["journal"]["order"]
             note = {"name": operation.name, "order": order}
             values.append(

@@ -14,9 +14,11 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from . import _loop
+from ._annotations import name_of
 from ._connection import log
 from ._keys import cause_field
 from ._mailbox import Mailbox
+from ._marked import on_wire, value_in
 from ._outbox import Change
 from ._output import Try, current_try
 from ._stored_errors import ErrorClasses, cut, description_of, failure_of, reply_in, restored_error, stored_error
@@ -199,11 +201,15 @@ class Step(Operation):
 
     def _returned(self, journal: "Journal", current: Try, result: object) -> None:
         try:
-            value = self.codec.pinned(self.codec.dump(result, "result"))
+            value = self.stored(result)
         except ConclaveError as error:
             journal.fail_for_result(self, error, "a retry runs the step again, with the same key")
             return
         journal.finish(self, End(value, journal.attempt.now(), self._count(), is_stored_first=True, writer=current))
+
+    def stored(self, result: object) -> Any:
+        """Raises `INVALID`. Warnings name the function, since the names of steps may be countless."""
+        return self.codec.recorded(result, "result", name_of(self.function))
 
     def _count(self) -> Json:
         return {"tries": self._failures + 1} if self._failures > 0 else {}
@@ -399,7 +405,7 @@ class Call(Keyed):
         end = journal.mailbox.ends.pop(self.name)
         outcome = {key: end[key] for key in ("id", "status", "error") if key in end}
         if end["status"] == "completed":
-            ended: Json = {"outcomes": [outcome | {"result": self.codec.pinned(end.get("result"))}]}
+            ended: Json = {"outcomes": [on_wire(outcome | {"result": self.codec.pinned(end.get("result"))})]}
         else:
             ended = {"failure": outcome | ({"thrown": end["result"]} if isinstance(end.get("result"), str) else {})}
         return End(self._value() | ended, end["at"], changes={"read": [end["number"]]})
@@ -408,7 +414,7 @@ class Call(Keyed):
         if "failure" in value:
             subject = f"child {value['failure']['id']} of {self.name}"
             raise failure_of(ChildFailed, subject, value["failure"], self.errors)
-        return self.codec.load(value["outcomes"][0]["result"], "result")
+        return self.codec.load(value_in(value["outcomes"][0], "result"), "result")
 
     @property
     def note(self) -> str:
@@ -457,7 +463,7 @@ class Request(Keyed):
             value["value"] = self.codec.pinned(value["value"])
         if "error" in end:
             value |= {"status": "rejected", "value": stored_error(ConclaveError("TOO_LARGE", end["error"]["message"]))}
-        return End(value | {"to": self.recipient}, end["at"], changes={"read": [end["number"]]})
+        return End(on_wire(value) | {"to": self.recipient}, end["at"], changes={"read": [end["number"]]})
 
     def result(self, value: Any, journal: Json) -> Any:
         if journal.get("mark") == "timedOut":

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 
 from ._attempt import Attempt, Stale, is_passing
 from ._output import Try
-from ._values import Json, encode
+from ._values import Json, size_of
 from .errors import ConclaveError
 
 #: Leaves room for one value of the largest inline size in the same entry of the ledger.
@@ -32,7 +32,7 @@ class Change:
     size: int = field(init=False)
 
     def __post_init__(self) -> None:
-        self.size = len(encode(self.fields)) + _CHILD_BYTES * len(self.fields.get("children", ())) if self.fields else 0
+        self.size = size_of(self.fields) + _CHILD_BYTES * len(self.fields.get("children", ())) if self.fields else 0
 
 
 class Outbox:

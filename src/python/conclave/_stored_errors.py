@@ -1,13 +1,25 @@
-"""Converts errors to the JSON that records, answers and reports hold, and back. TypeScript reads the same form."""
+"""
+Converts errors to the JSON that records, answers and reports hold, and back. TypeScript reads the same form.
+
+What plain JSON cannot say is in `$python.marks`. That is a JSON text, so that the leader changes none of its numbers.
+"""
 
 import contextlib
 import json
-import sys
 import traceback
+import types
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, cast
 
-from ._values import Json, as_stored, encode
+from pydantic import ValidationError
+
+from ._error_attributes import imported, tagged_attribute, untagged
+from ._losses import warn_once
+from ._marked import are_marks_stored, json_of, value_in
+from ._responses import CONFIDENTIAL
+from ._shapes import name_in
+from ._validation_errors import restored_validation, stored_validation
+from ._values import Json, as_stored, encode, is_same_json
 from .errors import ChildFailed, ConclaveError, RemoteError, TaskFailed, Unanswered
 
 ErrorClasses = Sequence[type[Exception]]
@@ -15,6 +27,8 @@ ErrorClasses = Sequence[type[Exception]]
 _DEPTH_MAX = 4
 _FIELD_BYTES_MAX = 8192
 _GROUP_MAX = 10
+#: Characters of marks, for an error together with its causes and members.
+_MARKS_LENGTH_MAX = 16_384
 _DESCRIBING = frozenset({"message", "stack", "cause", "errors"})
 _OS_ERROR_FIELDS = ("errno", "strerror", "filename")
 
@@ -41,10 +55,14 @@ def _name_of(error: BaseException) -> str:
     return cut(str(error.name if isinstance(error, RemoteError) else type(error).__name__), 255)
 
 
-def stored_error(error: BaseException, depth: int = 0) -> Json:
-    """Never raises. Attributes that are not plain JSON, such as a response object, are left out."""
+def stored_error(error: BaseException) -> Json:
+    """Never raises. Warns of the attributes that it leaves out."""
+    return _stored(error, 0, _Marker())
+
+
+def _stored(error: BaseException, depth: int, marker: "_Marker") -> Json:
     classes = [each for each in type(error).__mro__ if issubclass(each, BaseException)]
-    fields = dict(vars(error))
+    fields = _slots_of(error) | vars(error)
     if isinstance(error, OSError):
         fields |= {key: getattr(error, key) for key in _OS_ERROR_FIELDS if getattr(error, key) is not None}
     stored: Json = {"name": _name_of(error), "message": message_of(error)}
@@ -57,12 +75,72 @@ def stored_error(error: BaseException, depth: int = 0) -> Json:
         # The attributes whose names the stored form uses for itself.
         "fields": {key: value for key, value in kept.items() if key == "name" or key in _DESCRIBING},
     }
+    if not isinstance(error, BaseExceptionGroup):
+        fields["args"], kept["args"] = list(error.args), stored["$python"]["args"]
+    if marks := marker.marks_of(error, fields, kept, warns=depth == 0):
+        stored["$python"]["marks"] = json.dumps(marks, separators=(",", ":"))
     if depth < _DEPTH_MAX and error.__cause__ is not None:
-        stored["cause"] = stored_error(error.__cause__, depth + 1)
+        stored["cause"] = _stored(error.__cause__, depth + 1, marker)
     if depth < _DEPTH_MAX and isinstance(error, BaseExceptionGroup):
-        stored["errors"] = [stored_error(each, depth + 1) for each in error.exceptions[:_GROUP_MAX]]
+        stored["errors"] = [_stored(each, depth + 1, marker) for each in error.exceptions[:_GROUP_MAX]]
         stored["$python"]["args"] = [cut(error.message, 8192)]
     return stored
+
+
+def _slots_of(error: BaseException) -> Json:
+    members = (member for cls in type(error).__mro__ if "__slots__" in vars(cls) for member in vars(cls).items())
+    names = [name for name, member in members if isinstance(member, types.MemberDescriptorType)]
+    return {name: getattr(error, name) for name in names if hasattr(error, name)}
+
+
+class _Marker:
+    """Makes the marks of one error and its causes, which share their room."""
+
+    def __init__(self) -> None:
+        self._room = _MARKS_LENGTH_MAX if are_marks_stored.get() else 0
+
+    def marks_of(self, error: BaseException, fields: Json, kept: Json, *, warns: bool) -> Json:
+        """`kept` is what plain JSON has made of `fields`."""
+        marks: Json = {}
+        lost = []
+        if self._room > 0 and isinstance(error, ValidationError):
+            # The text of an input, or of a validator's error, is made by the application's code.
+            with contextlib.suppress(Exception):
+                marks["validation"] = stored_validation(error, self._room)
+                self._room -= len(json.dumps(marks))
+                lost += ["errors"] if len(marks["validation"]["lines"]) < error.error_count() else []
+        elif self._room > 0 and isinstance(type(error).__new__, types.FunctionType):
+            marks["hasOwnNew"] = True
+        for name, value in fields.items():
+            if name.startswith(("__", "$")) or (
+                name in kept and is_same_json(value, kept[name]) and repr(value) == repr(kept[name])
+            ):
+                continue
+            is_confidential = CONFIDENTIAL.search(name) is not None
+            may_hold_credentials = is_confidential and isinstance(value, dict | list | tuple) and name not in kept
+            if not may_hold_credentials and (found := self._attribute(name, value)):
+                marks.setdefault("attributes", {}).update(found)
+            elif not is_confidential:
+                lost.append(name)
+        for name in lost if warns else ():
+            warn_once("", f"{type(error).__name__}.{name}", "is not stored as it is; decide by it inside the step")
+        return marks
+
+    def _attribute(self, name: str, value: object) -> Json | None:
+        # Also a property of the application's that raises.
+        with contextlib.suppress(Exception):
+            found = {name: tagged_attribute(name, value, self._room)}
+            if (length := len(json.dumps(found))) <= self._room:
+                self._room -= length
+                return found
+        return None
+
+
+def has_marks(stored: Any) -> bool:
+    """Whether a worker that ignores marks would restore another error."""
+    if not isinstance(stored, dict) or "$python" not in stored:
+        return False
+    return "marks" in stored["$python"] or any(map(has_marks, [stored.get("cause"), *stored.get("errors", ())]))
 
 
 def _plain_fields(fields: Json) -> Json:
@@ -85,9 +163,13 @@ def restored_error(stored: Any, listed: ErrorClasses = ()) -> Exception:
     stored = json.loads(encode(stored))
     python = stored.get("$python", {})
     message = str(stored.get("message", ""))
-    error = next(each for cls in _classes_for(stored, listed) if (each := _blank(cls, stored, listed)) is not None)
+    marks = json.loads(python.get("marks", "{}"))
+    blanks = (_blank(cls, stored, marks, listed) for cls in _classes_for(stored, listed))
+    error = next(each for each in blanks if each is not None)
+    if python and (name := name_in(python["classes"][0])) != type(error).__name__:
+        warn_once("", name, f"comes back as {type(error).__name__}; import its class, or list it in errors")
     if not isinstance(error, BaseExceptionGroup):
-        error.args = tuple(python.get("args", [message]))
+        _assign(error, "args", tuple(python.get("args", [message])))
     fields = {key: value for key, value in stored.items() if key not in _DESCRIBING and not key.startswith("$")}
     if isinstance(error, RemoteError):
         # A JavaScript class that sets no name of its own is still told apart.
@@ -97,12 +179,21 @@ def restored_error(stored: Any, listed: ErrorClasses = ()) -> Exception:
         fields.pop("name", None)
     for key, value in (fields | python.get("fields", {})).items():
         with contextlib.suppress(AttributeError, TypeError):
-            setattr(error, key, value)
+            _assign(error, key, value)
+    for key, value in marks.get("attributes", {}).items():
+        # A mark that no longer fits is ignored.
+        with contextlib.suppress(Exception):
+            _assign(error, key, untagged(value))
     if "cause" in stored:
-        error.__cause__ = restored_error(stored["cause"], listed)
+        _assign(error, "__cause__", restored_error(stored["cause"], listed))
     if message_of(error) != message and not isinstance(error, BaseExceptionGroup):
         error = _with_message(error, message)
     return error
+
+
+def _assign(error: Exception, name: str, value: object) -> None:
+    """Unlike `setattr`, this also works on a frozen dataclass."""
+    BaseException.__setattr__(error, name, value)
 
 
 def _classes_for(stored: Json, listed: ErrorClasses) -> list[type[Exception]]:
@@ -119,33 +210,40 @@ def _classes_for(stored: Json, listed: ErrorClasses) -> list[type[Exception]]:
 
 
 def _imported(path: str) -> type[Exception] | None:
-    module, _, name = path.partition(":")
-    found: Any = sys.modules.get(module)
-    for part in name.split("."):
-        found = getattr(found, "__dict__", {}).get(part)
+    found = imported(path)
     return found if isinstance(found, type) and issubclass(found, Exception) else None
 
 
-def _blank(cls: type[Exception], stored: Json, listed: ErrorClasses) -> Exception | None:
-    """None for a class that cannot be made without arguments, such as pydantic's `ValidationError`."""
+def _blank(cls: type[Exception], stored: Json, marks: Json, listed: ErrorClasses) -> Exception | None:
+    """None for a class that cannot be made without arguments."""
     try:
         if issubclass(cls, ExceptionGroup):
             members = [restored_error(each, listed) for each in stored["errors"]]
             return ExceptionGroup.__new__(cls, stored["$python"]["args"][0], members)
+        if issubclass(cls, ValidationError):
+            error = restored_validation(cls, marks["validation"])
+            is_whole = message_of(error) == stored["message"]
+            return error if is_whole else restored_validation(_saying(cls, stored["message"]), marks["validation"])
+        if "hasOwnNew" in marks:
+            built_in: Any = next(each for each in cls.__mro__ if each.__module__ == "builtins")
+            return cast(Exception, built_in.__new__(cls))
         return cls.__new__(cls)
     except Exception:
         return None
 
 
+def _saying(cls: type[Exception], message: str) -> Any:
+    members = {"__str__": lambda _: message, "__module__": cls.__module__, "__qualname__": cls.__qualname__}
+    return type(cls.__name__, (cls,), members)
+
+
 def _with_message(error: Exception, message: str) -> Exception:
     """The class builds its text from something that was not stored, so a subclass gives the stored text."""
-    cls = type(error)
-    members = {"__str__": lambda _: message, "__module__": cls.__module__, "__qualname__": cls.__qualname__}
     try:
-        error.__class__ = type(cls.__name__, (cls,), members)
+        _assign(error, "__class__", _saying(type(error), message))
     except TypeError:
         # A built-in class, which stands for one that is missing.
-        error.args = (message,)
+        _assign(error, "args", (message,))
     return error
 
 
@@ -186,9 +284,9 @@ def failure_of(cls: type[TaskFailed], subject: str, end: Json, listed: ErrorClas
 
 
 def reply_in(answer: Json, listed: ErrorClasses = ()) -> Any:
-    """Returns the JSON of a reply, or raises the rejection or `Unanswered`."""
+    """Returns the stored value of a reply, or raises the rejection or `Unanswered`."""
     if answer["status"] == "replied":
-        return answer.get("value")
+        return value_in(answer, "value")
     if answer["status"] == "rejected":
-        raise restored_error(answer.get("value"), listed)
+        raise restored_error(json_of(answer.get("value")), listed)
     raise Unanswered(answer["id"], answer["status"])

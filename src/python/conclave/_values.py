@@ -1,16 +1,22 @@
-"""Converts typed values to the JSON that the fleet stores, and back."""
+"""Converts typed values to the JSON and the marks that the fleet stores, and back."""
 
 import contextlib
 import functools
 import inspect
 import json
 import math
-import typing
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
-from pydantic import PydanticUserError, TypeAdapter, ValidationError
+from pydantic import PydanticUserError, ValidationError
 
+from ._annotations import adapter_for
+from ._losses import Place, ValidatedField, losses_of, warn_once
+from ._mark_reader import read
+from ._marked import Marked, are_marks_stored, json_of, packed, text_suffix, unpacked
+from ._marks import Marks, marks_after_change, marks_at, marks_of
+from ._shapes import Shape
+from ._special_values import writable
 from .errors import ConclaveError, invalid
 
 Json = dict[str, Any]
@@ -18,11 +24,24 @@ Json = dict[str, Any]
 _SAFE_INTEGER_MAX = 2**53 - 1
 _ARRAY_INDEX_MAX = 2**32 - 2
 _encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+_measurer = json.JSONEncoder(
+    ensure_ascii=False, separators=(",", ":"), default=lambda marked: [marked.json, "    " * len(marked.marks)]
+)
 
 
 def encode(data: object) -> bytes:
     # Half of a surrogate pair has no UTF-8. Its escape is valid JSON.
     return _encoder.encode(data).encode(errors="backslashreplace")
+
+
+def text_of(stored: object) -> bytes:
+    """The text in which the leader keeps a stored value."""
+    return encode(json_of(stored)) + text_suffix(stored)
+
+
+def size_of(message: object) -> int:
+    """About how many bytes the leader needs for this part of a message, which may hold values with marks."""
+    return len(_measurer.encode(message).encode(errors="backslashreplace"))
 
 
 def as_stored(data: Any) -> Any:
@@ -37,6 +56,7 @@ def as_stored(data: Any) -> Any:
     if isinstance(data, list):
         return [as_stored(each) for each in data]
     if isinstance(data, float):
+        data = float(data)  # It may be numpy's subclass.
         if not math.isfinite(data):
             return json.dumps(data)
         if not data.is_integer() or abs(data) >= 1e21:
@@ -63,50 +83,125 @@ class Mismatch(ConclaveError):
 
 
 class Codec:
-    """Stores and rebuilds the values of one type. With `Any`, they come back as plain JSON."""
+    """
+    Stores and rebuilds the values of one type. With `Any`, they come back as plain JSON.
+
+    A writer reads its own value back. By that it finds the fields that change at every validation, and every loss.
+    """
 
     def __init__(self, annotation: Any) -> None:
+        self._annotation = annotation
         self._is_plain = annotation is Any
-        self._adapter: TypeAdapter[Any] = TypeAdapter(annotation)
+        self._adapter = adapter_for(annotation)
+        self._shape = Shape(annotation)
 
-    def dump(self, value: object, field: str) -> Any:
-        """Raises `INVALID` for what has no JSON form. The result shares nothing with `value`."""
+    def dump(self, value: object, field: str, *, allows_binary: bool = False) -> Any:
+        """The JSON alone, which shares nothing with `value`. Raises `INVALID` for what has no JSON form."""
         try:
-            data = self._adapter.dump_python(value, mode="json", by_alias=True, round_trip=True, warnings=False)
-            return as_stored(data)
+            try:
+                return self._json(value)
+            except (ValueError, TypeError):
+                return self._json(writable(value, allows_binary))
         except (ValueError, TypeError, RecursionError) as error:
             raise invalid(field, f"cannot be stored as JSON: {error}") from error
 
-    def load(self, data: Any, field: str) -> Any:
-        """Raises `Mismatch`. The result shares nothing with `data`."""
-        if self._is_plain:
-            return json.loads(encode(data)) if isinstance(data, dict | list) else data
+    def _json(self, value: object) -> Any:
+        return as_stored(self._adapter.dump_python(value, mode="json", by_alias=True, round_trip=True, warnings=False))
+
+    def load(self, stored: Any, field: str) -> Any:
+        """Raises `Mismatch`. The result shares nothing with `stored`."""
+        data = json_of(stored)
         try:
+            if data is not stored:
+                # Marks that do not fit are ignored. If the JSON is at fault, reading it alone says so.
+                with contextlib.suppress(Exception):
+                    return read(self._adapter, self._shape, data, unpacked(stored.marks), field)
+            if self._is_plain:
+                return json.loads(encode(data)) if isinstance(data, dict | list) else data
             return self._adapter.validate_json(encode(data))
         except ValidationError as error:
             raise Mismatch(field, error) from None
 
-    def dump_checked(self, value: object, field: str) -> Any:
-        """Like `dump`, and refuses what its reader would refuse."""
-        data = self.dump(value, field)
-        if not self._is_plain:
-            self.load(data, field)
-        return data
+    def dump_checked(self, value: object, field: str, owner: str = "") -> Any:
+        """The stored form of what another process reads. Refuses what that would refuse. Warnings name `owner`."""
+        data = self.dump(value, field, allows_binary=are_marks_stored.get())
+        if self._is_own_json(value, data):
+            return data
+        if self._is_plain:
+            marks = marks_of(value, data, self._shape, field, _own_marks)
+            return packed(data, marks) if are_marks_stored.get() else data
+        marks = self._marks_of(value, data, field)
+        self._verify(value, data, marks, field, owner)
+        return packed(data, marks)
 
-    def changing_defaults(self, data: Any) -> list[Any]:
-        """The path and a value for each field that `data` omits, and that two loads fill in differently."""
+    def recorded(self, value: object, field: str, owner: str = "") -> Any:
+        """The stored form of what this codec reads in each replay. A value that it would refuse is stored too."""
+        data = self.dump(value, field, allows_binary=are_marks_stored.get())
+        if self._is_own_json(value, data):
+            return data
+        return self.pinned(packed(data, self._lenient_marks(value, data, field, owner)))
+
+    def _is_own_json(self, value: object, data: Any) -> bool:
+        """The common case, in which there is nothing to mark or to verify."""
+        annotation = self._annotation
+        return (self._is_plain or annotation is type(value) or annotation is value) and is_same_json(value, data)
+
+    def _marks_of(self, value: object, data: Any, field: str) -> Marks:
+        return marks_of(value, data, self._shape, field) if are_marks_stored.get() else {}
+
+    def _lenient_marks(self, value: object, data: Any, field: str, owner: str) -> Marks:
+        marks: Marks = {}
+        # The reader's own load reports what is wrong with the value.
+        with contextlib.suppress(Exception):
+            marks = self._marks_of(value, data, field)
+            self._verify(value, data, marks, field, owner)
+        return marks
+
+    def _verify(self, value: object, data: Any, marks: Marks, field: str, owner: str) -> None:
+        """Adds marks for the fields that change at every validation, and warns of what is lost. Raises `Mismatch`."""
+        marked: set[ValidatedField] = set()
+        while True:
+            back = self.load(packed(data, marks), field)
+            losses = list(losses_of(value, back, Place(field)))
+            changed = {place.field for place, _ in losses if place.field is not None}
+            # A field that is put right may show further changes inside it, which the next round finds.
+            if not (are_marks_stored.get() and (found := self._changing(back, changed - marked, field))):
+                break
+            for each in sorted(found):
+                marks_at(marks, each.keys)["stored"] = each.class_name
+            marked |= found
+        # If the JSON is not the field's value either, as after a serializer, the field is left to its validator.
+        for each in marked & changed:
+            del marks_at(marks, each.keys)["stored"]
+        for place, problem in losses:
+            warn_once(owner, place.text, problem)
+
+    def _changing(self, value: object, fields: set[ValidatedField], field: str) -> set[ValidatedField]:
+        """Those that a further validation changes again. The others were only coerced, which stays as it is."""
+        if not fields:
+            return fields
+        try:
+            data = self.dump(value, field, allows_binary=True)
+            again = self.load(packed(data, self._marks_of(value, data, field)), field)
+        except Exception:
+            # One of them has grown beyond what its validator accepts.
+            return fields
+        return fields & {place.field for place, _ in losses_of(value, again, Place(field))}
+
+    def changing_defaults(self, stored: Any) -> list[Any]:
+        """The path and a value for each field that the JSON omits, and that two loads fill in differently."""
         if self._has_factory:
             # The caller's own load reports what is wrong with the data.
             with contextlib.suppress(Exception):
-                first, second = (self.dump(self.load(data, "value"), "value") for _ in range(2))
-                if defaults := list(_differences(data, first, second, [])):
-                    self.load(with_defaults(data, defaults), "value")
+                first, second = (self.dump(self.load(stored, "value"), "value", allows_binary=True) for _ in range(2))
+                if defaults := list(_differences(json_of(stored), first, second, [])):
+                    self.load(with_defaults(stored, defaults), "value")
                 return defaults
         return []
 
-    def pinned(self, data: Any) -> Any:
-        """The data to record, so that a default such as `uuid4` is the same in every replay."""
-        return with_defaults(data, self.changing_defaults(data))
+    def pinned(self, stored: Any) -> Any:
+        """The value to record, so that a default such as `uuid4` is the same in every replay."""
+        return with_defaults(stored, self.changing_defaults(stored))
 
     @functools.cached_property
     def _has_factory(self) -> bool:
@@ -136,12 +231,41 @@ def _differences(data: Any, first: Any, second: Any, path: list[str | int]) -> I
             yield from _differences(items[0], items[1], items[2], [*path, index])
 
 
-def with_defaults(data: Any, defaults: list[Any]) -> Any:
-    """Fills in what `changing_defaults` has found, without changing `data`."""
-    filled = json.loads(encode(data)) if defaults else data
+def with_defaults(stored: Any, defaults: list[Any]) -> Any:
+    """Fills in what `changing_defaults` has found, without changing `stored`."""
+    if not defaults:
+        return stored
+    filled = json.loads(encode(json_of(stored)))
     for (*parents, key), value in defaults:
         functools.reduce(lambda holder, each: holder[each], parents, filled).setdefault(key, value)
-    return filled
+    return Marked(filled, stored.marks) if isinstance(stored, Marked) else filled
+
+
+def with_json(stored: Any, data: Any) -> Any:
+    """The JSON into which user code has converted that of `stored`, with the marks that still hold."""
+    if isinstance(stored, Marked):
+        # Any client can write marks.
+        with contextlib.suppress(Exception):
+            return packed(data, marks_after_change(unpacked(stored.marks), stored.json, data))
+    return data
+
+
+def is_same_json(value: Any, data: Any) -> bool:
+    cls = type(value)
+    if cls is not type(data):
+        return cls is float and type(data) is int
+    if cls is dict:
+        return list(value) == list(data) and all(map(is_same_json, value.values(), data.values()))
+    return cls is not list or (len(value) == len(data) and all(map(is_same_json, value, data)))
+
+
+def _own_marks(value: object, data: Any, place: str) -> Marks:
+    try:
+        codec = codec_for(type(value), place)
+    except ConclaveError:
+        # Pydantic writes any dataclass, also one for whose annotations it has no schema.
+        codec = plain
+    return codec._lenient_marks(value, data, place, type(value).__name__)
 
 
 def _types_in(schema: Json, definitions: Json) -> list[str] | None:
@@ -184,31 +308,3 @@ def codec_for(annotation: Any, field: str) -> Codec:
     except (PydanticUserError, TypeError) as error:
         problem = f"has the type {annotation!r}, which cannot be stored: use a pydantic model, a dataclass or JSON"
         raise invalid(field, problem) from error
-
-
-def annotation_of(function: Callable[..., Any], name: str) -> Any:
-    """The type of one parameter, or of `return`. The other annotations need not be resolvable."""
-    target: Any = inspect.unwrap(function)
-    while isinstance(target, functools.partial):
-        target = inspect.unwrap(target.func)
-    if inspect.isclass(target):
-        return target
-    if not inspect.isroutine(target):
-        target = type(target).__call__
-    try:
-        annotation = getattr(target, "__annotations__", {}).get(name, Any)
-        if annotation is None or inspect.isclass(annotation):
-            return annotation
-        return _evaluated(annotation, target)
-    except NameError as error:
-        problem = f"has an annotation that cannot be resolved ({error}): define that type in its module"
-        raise invalid(getattr(target, "__name__", "function"), problem) from error
-
-
-def _evaluated(annotation: Any, function: Any) -> Any:
-    def holder() -> None: ...
-
-    holder.__annotations__ = {"value": annotation}
-    parameters = {each.__name__: each for each in getattr(function, "__type_params__", ())}
-    hints = typing.get_type_hints(holder, getattr(function, "__globals__", {}), parameters, include_extras=True)
-    return hints["value"]

@@ -6,9 +6,9 @@ from contextlib import AbstractAsyncContextManager
 from dataclasses import replace
 from typing import Any, Protocol, TypeVar, overload
 
+from ._annotations import annotation_of, signature_of
 from ._history import patterns_of
 from ._operations import Tries
-from ._values import annotation_of
 from .context import Context, StepOptions, tries_with
 from .errors import invalid
 from .tasks import Duration, TaskType
@@ -36,7 +36,7 @@ class Handler(TaskType[P, R]):
         changed: Sequence[str] = (),
     ) -> None:
         name = name or function.__name__
-        parameters = list(inspect.signature(function).parameters.values())
+        parameters = list(signature_of(function).parameters.values())
         if not parameters or any(each.default is each.empty for each in parameters[2:]):
             raise invalid(name, "must take a context and at most one payload, as in (ctx, order: Order)")
         if is_workflow and not inspect.iscoroutinefunction(function):

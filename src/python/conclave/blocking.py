@@ -110,6 +110,9 @@ class Run(Recipient, Generic[R]):
 
 class Fleet(_Twin):
     _twin: client.Fleet
+    schedule = _blocking(client.Fleet.schedule)
+    unschedule = _blocking(client.Fleet.unschedule)
+    schedules = _blocking(client.Fleet.schedules)
 
     @overload
     def submit(self, type: TaskType[P, R], payload: P, /, **options: Unpack[TaskOptions]) -> Run[R]: ...
@@ -125,6 +128,9 @@ class Fleet(_Twin):
 
     def find(self, type: TaskType[Any, R] | str, name: str) -> Run[R]:
         return Run(self._thread, self._thread.wait(self._twin.find(type, name)))
+
+    def run_schedule(self, name: str, type: TaskType[Any, R] | None = None) -> Run[R]:
+        return Run(self._thread, self._thread.wait(self._twin.run_schedule(name, type)))
 
     def named(self, type: TaskType[Any, Any] | str, name: str, *, or_start: object = _NO_START) -> Recipient:
         return Recipient(self._thread, self._twin.named(type, name, or_start=or_start))

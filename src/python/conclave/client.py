@@ -1,7 +1,7 @@
 """The client of a fleet."""
 
 import asyncio
-from collections.abc import AsyncGenerator, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
 from typing import Any, Generic, Self, TypeVar, Unpack, cast, overload
 
 from ._connection import (
@@ -17,11 +17,15 @@ from ._connection import (
     with_message_uploads,
     with_upload,
 )
+from ._losses import warn_once
+from ._marked import MARKS_FORMAT, on_wire, refuses_marks, value_in
 from ._reader import OutputReader, Piece
 from ._sessions import Session
+from ._special_values import BINARY_KEY
 from ._stored_errors import ErrorClasses, failure_of, reply_in
 from ._values import Codec, Json, codec_for, encode, plain
 from .errors import ConclaveError, TaskFailed, milliseconds
+from .schedules import ScheduleOptions, schedule_fields
 from .tasks import (
     _NO_START,
     Address,
@@ -42,6 +46,8 @@ _ACCEPT = {"Conclave-Value": "accept"}
 #: The leader holds a request of a wait session for 1.5 s.
 _HELD_TIMEOUT = 3.5
 _CONFIRMED_MAX = 250
+
+_WithUploads = Callable[[Transfer, Json], Awaitable[Json]]
 
 
 async def connect(
@@ -88,27 +94,27 @@ class _Api:
     def reads(self, operation: str) -> Transfer:
         return lambda request: self.call(operation, request, {"Conclave-Value": "read"}, is_patient=True)
 
-    async def submit(self, task: Json) -> str:
-        key = random_id()
+    async def store(self, operation: str, request: Json, with_uploads: _WithUploads) -> Json:
+        """Sends a request that has users' values. A fleet that cannot store their marks gets the JSON alone."""
         while True:
             try:
-                uploaded = await with_upload(self.uploads("submit"), task, "payload")
-                return str((await self.call("submit", {"key": key, "tasks": [uploaded]}))["ids"][0])
+                return await self.call(operation, on_wire(await with_uploads(self.uploads(operation), request)))
             except ConclaveError as error:
-                if not is_upload_gone(error):
+                if refuses_marks(error) and (bare := on_wire(request, has_marks=False)) != request:
+                    _note_dropped_marks(operation, bare, error)
+                    request = bare
+                elif not is_upload_gone(error):
                     raise
 
+    async def submit(self, task: Json) -> str:
+        return str((await self.store("submit", {"key": random_id(), "tasks": [task]}, _with_payload_upload))["ids"][0])
+
     async def send(self, address: Address, message: object, key: str | None, ticket: str | None = None) -> Json:
-        request = address.to | address.fields | {"message": plain.dump(message, "message"), "key": random_id()}
+        request = address.to | address.fields | {"message": plain.dump_checked(message, "message"), "key": random_id()}
         optional = {"idempotencyKey": key, "ticket": ticket, "delivered": self.delivered[:_CONFIRMED_MAX] or None}
         del self.delivered[:_CONFIRMED_MAX]
         request |= {name: value for name, value in optional.items() if value is not None}
-        while True:
-            try:
-                return await self.call("send", await with_message_uploads(self.uploads("send"), request))
-            except ConclaveError as error:
-                if not is_upload_gone(error):
-                    raise
+        return await self.store("send", request, with_message_uploads)
 
     async def request(self, address: Address, message: object, key: str | None) -> Json:
         ticket = random_id()
@@ -120,6 +126,22 @@ class _Api:
         if answer["status"] != "failed":
             self.delivered.append(ticket)
         return answer
+
+
+async def _with_payload_upload(transfer: Transfer, request: Json) -> Json:
+    if "task" in request:
+        return request | {"task": await with_upload(transfer, request["task"], "payload")}
+    return request | {"tasks": [await with_upload(transfer, each, "payload") for each in request["tasks"]]}
+
+
+def _note_dropped_marks(operation: str, request: Json, refusal: ConclaveError) -> None:
+    """Raises `CONFLICT` for binary data, which no reader can use without its mark."""
+    field = "message" if operation == "send" else "payload"
+    need = f"ledger format {MARKS_FORMAT}: upgrade every electable agent"
+    if b"{%s:" % encode(BINARY_KEY) in encode(request):
+        raise ConclaveError("CONFLICT", f"binary data in a {field} needs {need}") from refusal
+    owner = (request.get("task") or request.get("tasks", [request])[0]).get("type", "")
+    warn_once(owner, field, f"is sent as plain JSON, since what it has beyond that, such as unset fields, needs {need}")
 
 
 def _limit(timeout: Duration | None) -> asyncio.Timeout:
@@ -170,7 +192,7 @@ class Run(Recipient, Generic[R]):
             if "resultPreview" in outcome:
                 large = outcome["resultPreview"]
                 outcome["result"] = await download(self._api.reads("task"), self.id, "result", large)
-        return cast(R, self._result.load(outcome.get("result"), "result"))
+        return cast(R, self._result.load(value_in(outcome, "result"), "result"))
 
     async def cancel(self, *, force: bool = False) -> str:
         """Returns the task's status: `cancelled`, or `cancelling` while its handler still runs."""
@@ -281,6 +303,36 @@ class Fleet:
 
     def actor(self, type: str, name: str) -> Actor:
         return Actor(self._api, type, name)
+
+    async def schedule(
+        self, name: str, type: TaskType[Any, Any] | str, payload: object = None, /, **options: Unpack[ScheduleOptions]
+    ) -> dict[str, Any]:
+        """Creates or replaces the schedule, and returns its view. Setting the same again changes nothing."""
+        request = {"name": name, "key": random_id()} | schedule_fields(type_of(type), payload, options)
+        view: Json | None = (await self._api.store("schedule", request, _with_payload_upload))["schedule"]
+        # A repeat of the request can arrive after another client has removed the schedule.
+        if view is None:
+            raise ConclaveError("CONFLICT", f"schedule {name} was set, and has been removed since")
+        return view
+
+    async def unschedule(self, name: str) -> None:
+        """Removes the schedule, if there is one. Its open tasks go on."""
+        await self._api.call("schedule", {"name": name, "key": random_id(), "remove": True})
+
+    async def schedules(self, *, ticks: int = 5) -> list[dict[str, Any]]:
+        """The views of all schedules, as the wire protocol describes them, each with this many coming ticks."""
+        views: list[Json] = []
+        request: Json = {"ticks": ticks}
+        while True:
+            page = await self._api.call("schedules", request)
+            views += page["schedules"]
+            if page["next"] is None:
+                return views
+            request["cursor"] = page["next"]
+
+    async def run_schedule(self, name: str, type: TaskType[Any, R] | None = None) -> Run[R]:
+        """Submits the schedule's task now. Raises `NOT_FOUND`."""
+        return self.run((await self._api.call("runSchedule", {"name": name, "key": random_id()}))["id"], type)
 
     async def close(self) -> None:
         """Open waits raise `CLOSED`. Their tasks go on."""

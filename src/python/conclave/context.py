@@ -9,13 +9,15 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypedDict, TypeVar, TypeVarTuple, Unpack, overload
 
+from ._annotations import annotation_of
 from ._awaits import Awaits, must_be_awaited
 from ._keys import key_id
 from ._operations import Call, Operation, Receive, Reply, Request, Sleep, Step, Tries, rejection
 from ._output import current_try
 from ._stored_errors import cut
-from ._values import Json, annotation_of, codec_for, encode, plain
+from ._values import Json, codec_for, encode, plain
 from .errors import ConclaveError, DoNotRetry, invalid, milliseconds
+from .schedules import Tick, tick_in
 from .tasks import Address, Duration, TaskOptions, TaskType, actor_address, call_message, task_fields, type_of
 
 if TYPE_CHECKING:
@@ -110,7 +112,7 @@ class Accepted(Generic[T]):
 
     @must_be_awaited
     async def reply(self, value: object = None) -> None:
-        answer = {"number": self._number, "value": plain.dump(value, "answer")}
+        answer = {"number": self._number, "value": plain.dump_checked(value, "answer")}
         await self._context._perform(Reply(f"{self._name} (reply)", answer))
 
     @must_be_awaited
@@ -137,6 +139,8 @@ class Context:
         self.attempt: int = assignment["attempt"]
         #: The version that first ran the task.
         self.start_version: int = assignment.get("startVersion", 1)
+        #: None unless a schedule has submitted the task.
+        self.tick: Tick | None = tick_in(assignment)
 
     @property
     def is_cancelled(self) -> bool:
@@ -319,7 +323,7 @@ class Context:
             to = Address({"id": to}, {})
         elif not isinstance(to, Address):
             raise invalid("to", "must be the id of a task, or conclave.named(type, name)")
-        send = {"to": to.to, "message": plain.dump(message, "message")} | to.fields
+        send = {"to": to.to, "message": plain.dump_checked(message, "message")} | to.fields
         codec, errors = codec_for(returns, "returns"), self._handler.errors
         return await self._perform(Request(_checked_name(name), errors, send, codec, _optional_ms(timeout)))
 
@@ -330,7 +334,7 @@ class Context:
         """Return this from the handler. The task then ends, and a successor begins with `payload` and no records."""
         if not self._handler.is_workflow:
             raise DoNotRetry(f"continue_as_new is for workflows: define {self._handler.name} with @app.workflow()")
-        self._successor = Successor(self._handler.payload.dump_checked(payload, "payload"))
+        self._successor = Successor(self._handler.payload.dump_checked(payload, "payload", self._handler.name))
         return self._successor
 
 
@@ -369,6 +373,9 @@ def completion(context: Context, result: object) -> Json:
     if context._successor is not None:
         raise DoNotRetry("the handler must return the value of continue_as_new")
     try:
-        return {"kind": "completed", "result": context._handler.result.dump_checked(result, "result")}
+        return {
+            "kind": "completed",
+            "result": context._handler.result.dump_checked(result, "result", context._handler.name),
+        }
     except ConclaveError as error:
         raise DoNotRetry(f"the handler has returned, but its {error}") from error

@@ -70,7 +70,7 @@ def type_of(given: "TaskType[P, R] | str") -> TaskType[P, R]:
 
 def task_fields(type: TaskType[Any, Any], payload: object, options: Mapping[str, object]) -> Json:
     """A task on the wire, without its `type`. Raises `INVALID`; the leader checks the values of the options."""
-    fields: Json = {"payload": type.payload.dump_checked(payload, "payload")}
+    fields: Json = {"payload": type.payload.dump_checked(payload, "payload", type.name)}
     for key, value in options.items():
         if key not in TaskOptions.__annotations__:
             raise invalid(key, f"is not an option of a task; those are {', '.join(TaskOptions.__annotations__)}")

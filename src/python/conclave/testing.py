@@ -5,11 +5,13 @@ import contextvars
 import inspect
 import itertools
 import math
-from collections.abc import Iterable, Mapping
+from collections.abc import Coroutine, Iterable, Mapping
 from datetime import UTC, datetime
 from typing import Any, Generic, TypeVar
 
 from . import _loop
+from ._fake_order import TIMED_OUT, Order
+from ._marked import json_of
 from ._operations import Call, Operation, Receive, Reply, Request, Sleep, Step
 from ._output import Try, current_try
 from ._stored_errors import restored_error, stored_error
@@ -17,6 +19,7 @@ from ._values import Json, Mismatch, plain
 from .app import Handler
 from .context import Context, completion
 from .errors import RetryLater
+from .schedules import Tick
 
 P = TypeVar("P")
 R = TypeVar("R")
@@ -29,7 +32,8 @@ class WouldWait(BaseException):
 class FakeContext(Generic[P, R]):
     """
     Runs a handler once, on any event loop. Steps run, and are retried without a pause. Their results and errors pass
-    through their stored form. Waits end at once, and advance `now`.
+    through their stored form. Operations end in this order: given messages, then running steps for at most a second,
+    then the earliest deadline, which advances `now`. If nothing can end, `run` raises `WouldWait`.
 
     `results` replaces the steps, children and requests of these names with a value, an exception, or a function, which
     gets the step's arguments, the payload or the message. `messages` are in the mailbox from the start.
@@ -44,13 +48,15 @@ class FakeContext(Generic[P, R]):
         now: datetime = datetime(2026, 1, 1, tzinfo=UTC),
         name: str | None = None,
         start_version: int | None = None,
+        tick: Tick | None = None,
     ) -> None:
         self._handler = handler
         self._results = dict(results or {})
-        self._messages = [plain.dump(each, "message") for each in messages]
+        self._order = Order(now.timestamp() * 1000, [plain.dump_checked(each, "message") for each in messages])
+        self._tick = tick
+        self._mistake: str | None = None
         self._assignment = {"id": "TEST", "attempt": 1, "name": name, "startVersion": start_version or handler.version}
         self._pieces: list[tuple[Json, Try | None]] = []
-        self.time = now.timestamp() * 1000
         self.is_cancelled = False
         #: The names of the operations, in the order in which they have begun.
         self.names: list[str] = []
@@ -59,6 +65,15 @@ class FakeContext(Generic[P, R]):
         self.progress: Json | None = None
         #: The payload of `continue_as_new`, as JSON.
         self.successor: Any = None
+
+    @property
+    def time(self) -> float:
+        """In milliseconds since 1970."""
+        return self._order.time
+
+    @time.setter
+    def time(self, time: float) -> None:
+        self._order.time = time
 
     @property
     def output(self) -> list[Any]:
@@ -73,13 +88,29 @@ class FakeContext(Generic[P, R]):
         """Returns the handler's result, or None if it continues as new. Raises what it raises."""
         handler = self._handler
         context = Context(handler, self, self._assignment)
-        given = handler.payload.load(handler.payload.dump(payload, "payload"), "payload")
-        result = await _loop.call(handler.function, context, *([given] if handler.takes_payload else []))
+        context.tick = self._tick
+        given = handler.payload.load(handler.payload.dump_checked(payload, "payload", handler.name), "payload")
+        result = await self._drive(_loop.call(handler.function, context, *([given] if handler.takes_payload else [])))
         report = completion(context, result)
         if "changes" in report:
-            self.successor = report["changes"]["successor"]["payload"]
+            self.successor = json_of(report["changes"]["successor"]["payload"])
             return None  # type: ignore[return-value]
         return handler.result.load(report["result"], "result")  # type: ignore[no-any-return]
+
+    async def _drive(self, call: Coroutine[Any, Any, Any]) -> Any:
+        root = asyncio.create_task(call)
+        try:
+            awaited = await self._order.drive(root)
+        finally:
+            # As at a suspension, `finally` blocks run, and can begin no operation.
+            self._order.close()
+            root.cancel()
+            await asyncio.gather(root, return_exceptions=True)
+        if self._mistake is not None:
+            raise _Mistake(self._mistake)
+        if awaited is not None:
+            raise WouldWait(awaited)
+        return root.result()
 
     def write(self, piece: Json) -> None:
         self._pieces.append((piece, current_try.get()))
@@ -88,9 +119,13 @@ class FakeContext(Generic[P, R]):
         self.progress = progress
 
     def refuse(self, mistake: str) -> None:
+        self._mistake = self._mistake or mistake
         raise _Mistake(mistake)
 
     async def perform(self, operation: Operation) -> Any:
+        if self._order.is_over:
+            await asyncio.sleep(0)
+            raise asyncio.CancelledError
         name = operation.name
         if (outer := current_try.get()) is not None:
             self.refuse(f"{operation.kind} {name} begins inside step {outer.step}")
@@ -100,15 +135,15 @@ class FakeContext(Generic[P, R]):
         await asyncio.sleep(0)
         match operation:
             case Step():
-                return operation.codec.load(operation.codec.dump(await self._step(operation), "result"), "result")
+                return operation.codec.load(operation.stored(await self._order.work(self._step(operation))), "result")
             case Call() | Request():
                 return await self._other_task(operation)
             case Receive():
-                return self._receive(operation)
+                return await self._receive(operation)
             case Sleep():
-                self.time = max(self.time, operation.until_after(self.time))
+                await self._order.wait(operation.until_after(self.time))
             case Reply():
-                value = operation.answer["value"]
+                value = json_of(operation.answer["value"])
                 answer = restored_error(value) if "isError" in operation.answer else value
                 self.answers.setdefault(name.rpartition(" (")[0], answer)
         return None
@@ -139,32 +174,36 @@ class FakeContext(Generic[P, R]):
 
     async def _other_task(self, operation: Call | Request) -> Any:
         if operation.name not in self._results:
-            raise WouldWait(f"{operation.note}; give its outcome in results")
+            until = self._deadline(operation.timeout_ms if isinstance(operation, Request) else None)
+            await self._order.wait(until, f"{operation.note}; give its outcome in results")
+            return operation.result(None, {"mark": "timedOut"})
         sent = operation.task["payload"] if isinstance(operation, Call) else operation.send["message"]
         try:
-            result = await self._given(operation.name, sent)
+            result = await self._order.work(self._given(operation.name, json_of(sent)))
         except Exception as error:
             stored = stored_error(error)
             if isinstance(operation, Request):
                 return operation.result({"status": "rejected", "value": stored}, {})
             failure = {"id": "CHILD", "status": "failed", "error": stored}
             return operation.result({"failure": failure}, {})
-        return operation.codec.load(operation.codec.dump(result, "result"), "result")
+        return operation.codec.load(operation.codec.dump_checked(result, "result"), "result")
 
-    def _receive(self, receive: Receive) -> Any:
-        for message in list(self._messages):
-            type = message.get("type") if isinstance(message, dict) else None
-            if receive.types is None or type in receive.types:
-                self._messages.remove(message)
-                try:
-                    return receive.result(message, {"message": {"number": 0}})
-                except Mismatch:
-                    if not receive.accepts:
-                        raise
-        if receive.timeout_ms is None:
-            raise WouldWait(f"{receive.note}; give one in messages")
-        self.time += receive.timeout_ms
+    async def _receive(self, receive: Receive) -> Any:
+        def takes(message: Any) -> bool:
+            data = json_of(message)
+            return receive.types is None or (isinstance(data, dict) and data.get("type") in receive.types)
+
+        until, advice = self._deadline(receive.timeout_ms), f"{receive.note}; give one in messages"
+        while (message := await self._order.wait(until, advice, takes)) is not TIMED_OUT:
+            try:
+                return receive.result(message, {"message": {"number": 0}})
+            except Mismatch:
+                if not receive.accepts:
+                    raise
         return None
+
+    def _deadline(self, timeout_ms: int | None) -> float:
+        return math.inf if timeout_ms is None else self.time + timeout_ms
 
 
 class _Mistake(BaseException):

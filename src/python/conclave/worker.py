@@ -42,6 +42,7 @@ _FEATURES = [
     "wideNames",
     "anyKeys",
     "causalKeys",
+    "typeMarks",
 ]
 #: In seconds: how long an attempt runs before its start is reported, and how long its output outlasts it.
 _STARTED_AFTER = 0.25

@@ -1,0 +1,102 @@
+"""
+The attributes of errors that plain JSON would change. They have no annotation, so each says what it is: a value is
+either a scalar, or a list of its kind and its data. No module is imported to read one.
+"""
+
+import enum
+import sys
+from collections.abc import Callable
+from datetime import date, datetime, time, timedelta
+from decimal import Decimal
+from typing import Any
+from uuid import UUID
+from zoneinfo import ZoneInfo
+
+from ._annotations import is_numpy_scalar
+from ._mark_reader import in_zone
+from ._responses import Headers, Response, is_response, stored_headers, stored_response
+from ._shapes import path_of
+
+_DEPTH_MAX = 8
+_COLLECTIONS = (list, tuple, set, frozenset)
+
+
+def imported(path: str) -> Any:
+    """What this process has under `module:name`, or None."""
+    module, _, name = path.partition(":")
+    found: Any = sys.modules.get(module)
+    for part in name.split("."):
+        found = getattr(found, "__dict__", {}).get(part)
+    return found
+
+
+def tagged(value: Any, room: int, depth: int = 0) -> Any:
+    """Raises `ValueError` for what cannot be stored. `room` is in characters; the caller checks the final length."""
+    cls = type(value)
+    if value is None or cls in (bool, int, float, str):
+        return value
+    if isinstance(value, enum.Enum) and imported(path_of(cls)) is cls:
+        # A combination of flags has no name of its own.
+        plain = value.value if type(value.value) in (int, float, str) else None
+        return ["enum", path_of(cls), value.name, plain]
+    if isinstance(value, datetime | time):
+        zone = value.tzinfo.key if isinstance(value.tzinfo, ZoneInfo) else None
+        return ["datetime" if isinstance(value, datetime) else "time", value.isoformat(), zone]
+    if isinstance(value, timedelta):
+        return ["timedelta", value.days, value.seconds, value.microseconds]
+    for kind in (date, Decimal, UUID):
+        if isinstance(value, kind):
+            return [kind.__name__, str(value)]
+    if depth < _DEPTH_MAX:
+        if is_numpy_scalar(cls):
+            return tagged(value.item(), room, depth + 1)
+        if (cls is dict or cls in _COLLECTIONS) and len(value) < room:
+            items = [each for pair in value.items() for each in pair] if cls is dict else value
+            return [cls.__name__, *(tagged(each, room // len(value), depth + 1) for each in items)]
+    if is_response(value):
+        return ["response", stored_response(value, room * 3 // 4)]
+    raise ValueError(f"a {cls.__name__} cannot be stored")
+
+
+def tagged_attribute(name: str, value: Any, room: int) -> Any:
+    """The errors of aiohttp and urllib have the response's headers as an attribute of their own."""
+    if name in ("headers", "hdrs") and not isinstance(value, dict) and hasattr(value, "items"):
+        return ["headers", stored_headers(value, room * 3 // 4)]
+    return tagged(value, room)
+
+
+def untagged(stored: Any) -> Any:
+    return _READERS[stored[0]](*stored[1:]) if isinstance(stored, list) else stored
+
+
+def _member(path: str, name: str | None, value: Any) -> Any:
+    """A process without the enum or its member gets the plain value."""
+    cls = imported(path)
+    if isinstance(cls, type) and issubclass(cls, enum.Enum):
+        if name is not None and name in cls.__members__:
+            return cls[name]
+        if issubclass(cls, enum.Flag):
+            return cls(value)
+    return name if value is None else value
+
+
+def _zoned(value: datetime | time, zone: str | None) -> datetime | time:
+    return value if zone is None else in_zone(value, zone)
+
+
+_READERS: dict[str, Callable[..., Any]] = {
+    "enum": _member,
+    "datetime": lambda text, zone: _zoned(datetime.fromisoformat(text), zone),
+    "time": lambda text, zone: _zoned(time.fromisoformat(text), zone),
+    "timedelta": timedelta,
+    "date": date.fromisoformat,
+    "Decimal": Decimal,
+    "UUID": UUID,
+    "dict": lambda *items: dict(zip(map(untagged, items[::2]), map(untagged, items[1::2]), strict=True)),
+    "list": lambda *items: list(map(untagged, items)),
+    "tuple": lambda *items: tuple(map(untagged, items)),
+    "set": lambda *items: set(map(untagged, items)),
+    "frozenset": lambda *items: frozenset(map(untagged, items)),
+    "response": Response,
+    "headers": Headers,
+}

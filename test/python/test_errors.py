@@ -1,0 +1,155 @@
+"""An error keeps its class, and the attributes by which a handler decides."""
+
+import dataclasses
+import enum
+import http.server
+import json
+import sys
+import threading
+import urllib.request
+from decimal import Decimal
+
+import httpx2
+import pytest
+import requests
+from pydantic import BaseModel, Field, TypeAdapter, ValidationError, field_validator
+from pydantic_core import PydanticCustomError
+from support import result, until_status
+
+from conclave._stored_errors import restored_error, stored_error
+from conclave._values import encode
+
+
+class Reason(enum.Flag):
+    FUNDS = 1
+    FRAUD = 2
+
+
+@dataclasses.dataclass(frozen=True, slots=True)
+class Declined(Exception):
+    reason: Reason
+    short: Decimal
+
+
+class Coded(Exception):
+    def __new__(cls, code):
+        return super().__new__(cls, code)
+
+
+class Form(BaseModel):
+    price: Decimal = Field(gt=Decimal(1))
+    sizes: list[int]
+    name: str
+    city: str
+    password: int = 0
+
+    @field_validator("name", "city")
+    @classmethod
+    def refuse(cls, value):
+        raise ValueError("taken") if value == "Ada" else PydanticCustomError("far", "{km} km away", {"km": 9})
+
+
+def again(error):
+    return restored_error(json.loads(encode(stored_error(error))))
+
+
+def raised(action):
+    try:
+        action()
+    except Exception as error:
+        return error
+    raise AssertionError("nothing was raised")
+
+
+def test_a_validation_error_keeps_its_errors():
+    error = raised(lambda: Form(price=0, sizes=[1, "many"], name="Ada", city="Oslo"))
+    got = again(error)
+    assert (type(got), str(got), got.json()) == (ValidationError, str(error), error.json())
+
+
+def test_a_validation_error_is_bounded_and_keeps_no_credentials_as_input(warned):
+    got = again(raised(lambda: Form(password="sesame")))
+    assert isinstance(got, ValidationError) and [each["input"] for each in got.errors()] == [None] * 5
+    many = raised(lambda: TypeAdapter(list[int]).validate_python(["x"] * 1000))
+    assert len(encode(stored_error(many))) < 32_768 and 100 < again(many).error_count() < 1000
+    assert [each.split()[0] for each in warned()] == ["ValidationError.errors"]
+
+
+def test_unusual_classes_are_kept_and_nothing_is_imported():
+    error = Declined(Reason.FUNDS | Reason.FRAUD, Decimal("2.50"))
+    assert again(error) == error and type(again(Coded(7))) is Coded
+    text = encode(stored_error(error)).decode().replace(f"{__name__}:Reason", "this:Reason")
+    assert restored_error(json.loads(text)).reason == 3 and "this" not in sys.modules
+
+
+def test_a_record_without_marks_reads_as_it_did():
+    stored = stored_error(raised(Form))
+    del stored["$python"]["marks"]
+    assert type(restored_error(stored)) is ValueError
+
+
+class Busy(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response_only(429)
+        for header in {"Retry-After": "7", "Set-Cookie": "private", "X-Api-Key": "private"}.items():
+            self.send_header(*header)
+        self.end_headers()
+        self.wfile.write(b"private")
+
+
+def with_requests(url, headers):
+    with requests.Session() as session:
+        session.trust_env = False
+        session.get(url, headers=headers).raise_for_status()
+
+
+def with_httpx(url, headers):
+    httpx2.get(url, headers=headers, trust_env=False).raise_for_status()
+
+
+def with_urllib(url, headers):
+    urllib.request.build_opener(urllib.request.ProxyHandler({})).open(urllib.request.Request(url, headers=headers))
+
+
+@pytest.mark.parametrize("get", [with_requests, with_httpx, with_urllib])
+def test_a_response_keeps_its_status_and_headers_and_nothing_else(get):
+    with http.server.HTTPServer(("127.0.0.1", 0), Busy) as server:
+        threading.Thread(target=server.handle_request, daemon=True).start()
+        error = raised(lambda: get(f"http://127.0.0.1:{server.server_port}/path", {"X-Sent": "private"}))
+    stored, got = stored_error(error), again(again(error))
+    assert b"private" not in encode(stored) and "/path" not in stored["$python"]["marks"]
+    assert isinstance(got, type(error))
+    if get is with_urllib:
+        assert (got.code, got.headers["retry-after"]) == (429, "7")
+        return
+    assert (got.response.status_code, got.response.headers["retry-AFTER"]) == (429, "7")
+    assert bool(got.response) == bool(error.response)
+    for name in ("text", "url", "request"):
+        with pytest.raises(AttributeError, match=f"read {name} inside the step"):
+            getattr(got.response, name)
+
+
+def test_a_handler_decides_alike_in_its_first_run_and_in_a_replay(app, serve, fleet):
+    seen = []
+
+    def decline():
+        raise Declined(Reason.FUNDS, Decimal("2.50"))
+
+    @app.workflow(errors=[ValidationError, Declined])
+    async def deciding(ctx):
+        try:
+            await ctx.step("parse", Form)
+        except ValidationError as error:
+            seen.append(error.errors()[0]["loc"])
+        try:
+            await ctx.step("pay", decline)
+        except Declined as error:
+            seen.append((error.reason, error.short))
+        await ctx.receive("go")
+
+    serve()
+    run = fleet.submit(deciding)
+    until_status(run, "suspended")
+    run.send("go")
+    result(run)
+    assert seen == [("price",), (Reason.FUNDS, Decimal("2.50"))] * 2
