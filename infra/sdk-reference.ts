@@ -161,6 +161,13 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Result of check', '', 'CheckReport'],
   ['Options of a check of handlers', '', 'CheckOptions', 'HandlerCheckOptions'],
   ['Result of a check of handlers', '', 'HandlerCheckReport'],
+  ['Argument of an around hook', 'See [hooks](../guides/hooks.md#around).', 'Work'],
+  ['Result of run in an around hook', '', 'WorkOutcome'],
+  [
+    'Argument of onLog',
+    'It also has `task` and `carried`, like the argument of an around hook.',
+    'TaskLogLine',
+  ],
   ['Handler argument: task', '', 'RunningTask'],
   [
     'Handler argument: context',

@@ -10,7 +10,7 @@ export {
 export { DoNotRetry } from './values/errors/do-not-retry.ts';
 export type { RunningTask } from './runtime/agent/attempts/running-task.ts';
 export type { LowerVersionOptions } from './sdk/fleet/lower-version.ts';
-export type { AssignedTask } from './runtime/agent/attempts/running-task.ts';
+export type { AssignedTask, CarryingTask } from './runtime/agent/attempts/running-task.ts';
 export type {
   Handler,
   HandlerContext,
@@ -138,6 +138,8 @@ export type { EventKind, EventPattern } from './wire/views/event-kinds.ts';
 export type { EventPlace } from './sdk/requests/event-subscription.ts';
 export type { PageFilter } from './sdk/options/page.ts';
 export type { ConnectOptions, JoinOptions } from './sdk/options/options.ts';
+export type { Carried, CarriedInput } from './domain/base/carried.ts';
+export type { AroundHook, LogHook, TaskLogLine, Work, WorkOutcome } from './sdk/hooks/types.ts';
 export type { OpenTelemetryApi } from './sdk/tasks/tracing.ts';
 export { VERSION } from './sdk/version.ts';
 export { startHttpServer } from './http/start.ts';

@@ -4,6 +4,7 @@ import { given, isRecord } from '../domain/base/fields.ts';
 import { CALL_WITH_CALLER } from '../domain/base/actor-tasks.ts';
 import { isStoredOption, storedOptionsIn } from '../domain/tasks/stored-options.ts';
 import { parseTime } from '../domain/tasks/run-at.ts';
+import { rejectsField } from './older-versions.ts';
 
 /**
  * If `error` is such a rejection, returns the request without its advisory options and with `runAt` as a delay from `now`, the
@@ -62,19 +63,11 @@ export function explainOlderPoll(error: unknown): unknown {
 
 /** A leader before 0.5.0 rejects the fields of requests and reminders in `send`, and stores nothing. One before 0.6.0 rejects `everyMs`, `values` and `as`. */
 export function explainOlderRequest(error: unknown): unknown {
-  if (rejectsAnywhere(error, 'values')) return needsUpgrade("a type with values: 'exact'", error);
-  if (rejectsAnywhere(error, 'as')) return needsUpgrade(CALL_WITH_CALLER, error);
+  if (rejectsField(error, 'values')) return needsUpgrade("a type with values: 'exact'", error);
+  if (rejectsField(error, 'as')) return needsUpgrade(CALL_WITH_CALLER, error);
   if (rejects(error, 'everyMs')) return needsUpgrade('a reminder that repeats', error);
   if (rejects(error, 'delayMs') || rejects(error, 'cancelReminder')) return needsUpgrade('a reminder', error);
   return rejects(error, 'ticket') ? needsUpgrade('a request with an answer', error) : error;
-}
-
-/** The field may be in a message of a list, or in the task that a message starts. */
-function rejectsAnywhere(error: unknown, name: string): boolean {
-  const fields = error instanceof ConclaveError ? error.fields : [];
-  return fields.some(
-    ({ field, message }) => field.split('.').at(-1) === name && message.startsWith('is unknown'),
-  );
 }
 
 /** Whether the error is the reply of a leader before 0.5.0 to a request of a wait session. */

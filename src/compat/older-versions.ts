@@ -1,21 +1,28 @@
-/** Works with an older leader, which rejects a request with fields that it does not know: versions before 0.4.0, and marks before 0.5.0. */
+/** Works with an older leader, which rejects fields that it does not know: versions before 0.4.0, marks before 0.5.0, `carried` before 0.7.0. */
 import { ConclaveError } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 
-/** If `error` is such a rejection, returns the request without the fields that it can do without, and otherwise null. Throws `CONFLICT` for `minVersion`. */
+/** The fields that a request cannot do without, and their names in an error. */
+const essentialFields = { minVersion: 'the version of a task type (minVersion)', carried: 'carried' };
+
+/** If `error` is such a rejection, returns the request without the fields that it can do without, and otherwise null. Throws `CONFLICT` for the others. */
 export function withoutNewerFields(request: object, error: unknown): object | null {
-  if (!(error instanceof ConclaveError) || error.code !== 'INVALID') return null;
-  const isUnknown = (name: string): boolean =>
-    error.fields.some(
-      ({ field, message }) => field.split('.').at(-1) === name && message.startsWith('is unknown'),
-    );
-  if (isUnknown('minVersion') && has(request, 'minVersion')) {
-    const message =
-      'the version of a task type (minVersion) is not supported by the leader, which runs an older release: upgrade the electable agents';
+  const isRejected = (name: string): boolean => rejectsField(error, name) && has(request, name);
+  for (const [name, what] of Object.entries(essentialFields)) {
+    if (!isRejected(name)) continue;
+    const message = `${what} is not supported by the leader, which runs an older release: upgrade the electable agents`;
     throw new ConclaveError('CONFLICT', message, { cause: error });
   }
-  const unknown = ['machineVersion', ...markFields].filter((name) => isUnknown(name) && has(request, name));
+  const unknown = ['machineVersion', 'propagated', ...markFields].filter(isRejected);
   return unknown.length > 0 ? withoutFields(request, unknown) : null;
+}
+
+/** The field may be in an item of a list, or in the task that a message starts. */
+export function rejectsField(error: unknown, name: string): boolean {
+  const fields = error instanceof ConclaveError ? error.fields : [];
+  return fields.some(
+    ({ field, message }) => field.split('.').at(-1) === name && message.startsWith('is unknown'),
+  );
 }
 
 export const markFields = ['inputMarks', 'eventMarks'];

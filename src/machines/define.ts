@@ -3,7 +3,7 @@ import { taskType as taskTypeKey } from '../sdk/tasks/task-type-key.ts';
 import { companionTypeOf } from '../wire/companion-types.ts';
 import { hookCodeOf, type HandleOptions } from '../sdk/tasks/on-failure.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
-import { withCode, withMachineCode } from '../sdk/tasks/handler-version.ts';
+import { listItem, withCode, withMachineCode } from '../sdk/tasks/handler-version.ts';
 import type { AnyStateMachine, EventFromLogic, InputFrom, OutputFrom } from 'xstate';
 import { ACTOR_SUFFIX } from '../domain/base/actor-tasks.ts';
 import { invalidField } from '../domain/base/errors.ts';
@@ -162,16 +162,17 @@ export function defineMachine<
     machine,
     version,
     events,
-    handle: (handleOptions?: HandleOptions) => ({
-      type,
-      handler: withMachineCode(type, handler, {
-        ...code,
-        companions,
-        check,
-        ...hookCodeOf(handleOptions, { errors }),
-      }),
-      version: announced,
-    }),
+    handle: (handleOptions?: HandleOptions) =>
+      listItem(
+        type,
+        withMachineCode(type, handler, {
+          ...code,
+          companions,
+          check,
+          ...hookCodeOf(handleOptions, { errors }),
+        }),
+        announced,
+      ),
     [extendNamed]: (handle: NamedHandle, session: FleetSession) =>
       instanceOf(chart, definition, handle, session) as unknown as InstanceHandle<
         Machine,

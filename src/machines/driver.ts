@@ -17,7 +17,13 @@ import type { RunningTask } from '../runtime/agent/attempts/running-task.ts';
 import type { Cancellation, Changes, MailboxMessage } from '../wire/messages/workflows.ts';
 import type { CompiledChart } from './chart.ts';
 import { ACTOR_MESSAGE } from '../domain/base/actor-tasks.ts';
-import { changesOf, stoppedChangesOf, type ActorMessage, type MachineTransition } from './effects.ts';
+import {
+  changesOf,
+  inheritingFrom,
+  stoppedChangesOf,
+  type ActorMessage,
+  type MachineTransition,
+} from './effects.ts';
 import { takeCancellation } from './cleanup.ts';
 import { checkedEvent } from './events.ts';
 import { checkKnown } from './known.ts';
@@ -308,7 +314,8 @@ class Batch implements StepSite {
         const { message } = next;
         this.#agenda.remove(message);
         const ignored = this.#ignored;
-        stored = this.#add(Object.assign({ read: message.number }, await this.#read(stored, message)));
+        const step = inheritingFrom(message, await this.#read(stored, message));
+        stored = this.#add(Object.assign({ read: message.number }, step));
         if (next.overtaken !== undefined)
           this.#warnOfOrder(message, next.overtaken, this.#ignored !== ignored);
       } else {

@@ -4,11 +4,12 @@ import type { AnyEventObject } from 'xstate';
 import { NOTE_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
 import type { InstanceMove } from '../domain/workflows/workflows-model.ts';
 import { truncated } from '../lib/cut-text.ts';
-import type { Changes } from '../wire/messages/workflows.ts';
+import type { Changes, MailboxMessage } from '../wire/messages/workflows.ts';
 import { statePaths } from '../lib/state-paths.ts';
 import { MACHINE, needsTreeFormat, reportable, type StoredMachine } from './stored.ts';
 import type { GivenAnswer } from '../domain/answers/answers-model.ts';
 import type { Serialized } from '../values/codec.ts';
+import { carries } from '../domain/base/carried.ts';
 
 type ItemOf<Field extends keyof Changes> =
   NonNullable<Changes[Field]> extends readonly (infer Item)[] ? Item : never;
@@ -55,6 +56,17 @@ export interface MachineTransition {
   readonly output?: unknown;
   /** What it adds to the instance's history. */
   readonly moves?: readonly InstanceMove[];
+}
+
+/** One report has the effects of many events, so each names the event from which it inherits `carried`. */
+export function inheritingFrom(message: MailboxMessage, step: MachineTransition): MachineTransition {
+  if (message.kind !== 'sent' || !carries(message)) return step;
+  const carriedOf = message.number;
+  const effects = step.effects.map((effect): StepEffect => {
+    if (effect.kind === 'task') return { ...effect, child: { ...effect.child, carriedOf } };
+    return effect.kind === 'send' ? { ...effect, send: { ...effect.send, carriedOf } } : effect;
+  });
+  return { ...step, effects };
 }
 
 /** The changes of consecutive steps. */

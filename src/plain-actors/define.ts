@@ -10,7 +10,7 @@ import type { FleetSession } from '../sdk/fleet/session.ts';
 import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
 import { callback, positiveNumber } from '../sdk/options/option-values.ts';
 import { checkStepDefaults, replayChecks, schemaCheck } from '../sdk/steps/library.ts';
-import { withActorCode } from '../sdk/tasks/handler-version.ts';
+import { listItem, withActorCode } from '../sdk/tasks/handler-version.ts';
 import type { Handler, TaskContext } from '../sdk/tasks/handler.ts';
 import { actorKey, type NamedTaskHandle } from '../sdk/tasks/named.ts';
 import { intervalCheck } from '../sdk/tasks/reminders.ts';
@@ -72,11 +72,8 @@ export function defineActor<
       values,
       defaults: { ...actorDefaults, ...given(definition.defaults ?? {}) },
     }),
-    handle: (options?: HandleOptions) => ({
-      type,
-      handler: withActorCode(type, handler, { version, check, ...hookCodeOf(options, code) }),
-      version,
-    }),
+    handle: (options?: HandleOptions) =>
+      listItem(type, withActorCode(type, handler, { version, check, ...hookCodeOf(options, code) }), version),
     [actorKey]: (named: NamedTaskHandle, session: FleetSession) => handleOf(code, named, session),
     [actorCodeKey]: code,
     [checkKey]: check,

@@ -19,6 +19,7 @@ import { workflowOf, type WorkflowAttempt } from '../runtime/agent/workflows/wor
 import {
   bytesOf,
   derivedUuid,
+  inOwnContext,
   journalOf,
   scopeOfCall,
   type ActorCall,
@@ -51,6 +52,8 @@ import { warningOfMinified } from '../values/errors/error-class.ts';
 import { isValuesRecord } from '../domain/workflows/step-kinds.ts';
 import { rejectionBounds } from '../domain/base/ended-calls.ts';
 import { firstCharacters } from '../lib/cut-text.ts';
+import { carriedIn, partsOfCall } from '../domain/base/carried.ts';
+import type { HookedWork } from '../runtime/agent/attempts/attempt-hooks.ts';
 
 type Call = Extract<MailboxMessage, { readonly kind: 'sent' }>;
 
@@ -122,6 +125,8 @@ class ActorAttempt {
   #abandonMethod: ((error: unknown) => void) | undefined;
   /** The latest call whose method has begun. */
   #begun: Call | null = null;
+  /** Of that call, if the agent has hooks. */
+  #hooked: HookedWork | undefined;
   /** When this attempt turned to the current call. */
   #takenAt = 0;
   #stopWatching: (() => void) | undefined;
@@ -196,6 +201,7 @@ class ActorAttempt {
       const events = this.#emitted();
       await this.#add({ reminders, events, ended: this.#endOf(call), ...takenCall(call, after, answer) });
       for (const name of this.#reminders.keys()) (this.#staleReminders ??= new Set()).add(name);
+      this.#hooked?.completed();
     } catch (error) {
       // After a step, a rejection would tell the caller that nothing has happened, and drop the records that show otherwise.
       if (this.#journal !== null || !(error instanceof ConclaveError && isLasting(error.code)))
@@ -254,6 +260,7 @@ class ActorAttempt {
       (this.#begun !== call && error instanceof ConclaveError) ||
       (error instanceof ConclaveError && error === this.#events?.refusal) ||
       code.errors.some((listed) => error instanceof listed);
+    this.#hooked?.threw(error);
     this.#hasEnded = false;
     const renewal =
       this.#begun === call && call.reminder !== undefined ? this.#reminders.get(call.reminder) : null;
@@ -351,12 +358,19 @@ class ActorAttempt {
     // Without a guard, the call has begun no step, and any journal is that of a later call.
     const now = (): number =>
       (guard === null ? undefined : this.#journal?.now(call.at)) ?? Math.floor(call.at);
+    const carried = carriedIn(partsOfCall(call, task));
+    const hooked = (this.#hooked = attempt.hooks?.call(
+      call.type ?? '',
+      1 + (attempt.instance?.crashes ?? 0),
+      carried,
+    ));
     if (this.#isResumed) beforeStep();
     try {
       const scope = {
         state,
         name: task.name ?? task.id,
         startVersion,
+        carried,
         end,
         emit,
         reminders,
@@ -366,7 +380,11 @@ class ActorAttempt {
       };
       const value = await new Promise((resolve, reject) => {
         this.#abandonMethod = reject;
-        Promise.resolve(method(methodContextOf(context, scope))).then(resolve, reject);
+        const run = (): unknown => method(methodContextOf(context, scope));
+        Promise.resolve(inOwnContext(hooked === undefined ? run : () => hooked.run(run))).then(
+          resolve,
+          reject,
+        );
       });
       return { value };
     } catch (error) {

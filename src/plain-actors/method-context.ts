@@ -7,7 +7,7 @@ import { stepFunctions, type MethodContext } from './types.ts';
 
 export interface CallScope extends Pick<
   MethodContext,
-  'state' | 'name' | 'startVersion' | 'end' | 'emit' | 'reminders' | 'uuid' | 'now'
+  'state' | 'name' | 'startVersion' | 'carried' | 'end' | 'emit' | 'reminders' | 'uuid' | 'now'
 > {
   /** Called before each step or wait. Returns null if the call has ended without any, and so can begin none. */
   readonly beforeStep: () => StepGuard | null;
@@ -25,13 +25,14 @@ const signalProperty = {
 
 export function methodContextOf(
   context: TaskContext,
-  { state, name, startVersion, end, emit, reminders, uuid, now, beforeStep }: CallScope,
+  { state, name, startVersion, carried, end, emit, reminders, uuid, now, beforeStep }: CallScope,
 ): MethodContext {
   const { write, log, progress, tag } = context;
   const members: Record<string, unknown> = {
     state,
     name,
     startVersion,
+    carried,
     caller: null,
     end,
     emit,

@@ -13,6 +13,7 @@ import type { TaskHandler, TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt, SendOptions, TaskRequestOptions } from '../sdk/tasks/task.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
 import type { ValuesOption } from '../values/codec.ts';
+import type { Carried } from '../domain/base/carried.ts';
 
 /** The functions of a method that have records. `receive` is not among them, since an actor's messages are its calls. */
 export const stepFunctions = [
@@ -47,6 +48,8 @@ export interface MethodContext<State = object, Caller = AnyCaller, Event = unkno
   readonly name: string;
   /** The `as` of this call, or of the task token that has made it. Null for any other call. */
   readonly caller: Caller | null;
+  /** What this call carries, such as a tenant and the headers of its trace. It may be empty, and proves nothing about the caller. */
+  readonly carried: Carried;
   /** Gives an event to the actor's listeners when this method has returned, and none if it throws. Use it outside steps. Throws `INVALID` or `TOO_LARGE`. */
   readonly emit: (event: Event) => void;
   /** The `version` that began this call, for guarding a new step. */

@@ -12,6 +12,7 @@ import type { LeaderWorkOptions } from './agent/leader-work.ts';
 import type { Inspect } from './messaging/inspect-option.ts';
 import type { Log } from './messaging/log.ts';
 import type { NodeCharts } from './node-charts.ts';
+import type { Surround } from './agent/attempts/running-attempt.ts';
 
 export interface NodeOptions {
   readonly ports: Ports;
@@ -20,6 +21,7 @@ export interface NodeOptions {
   readonly id: AgentId;
   readonly profile: Profile;
   readonly handlers: Readonly<Record<string, AttemptHandler>>;
+  readonly surround?: Surround;
   readonly versions?: TypeVersions;
   readonly vote: VoteHandler | null;
   readonly whileLeading?: LeaderWorkOptions['run'] | undefined;

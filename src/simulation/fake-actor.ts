@@ -27,6 +27,7 @@ import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { contextIn, fakeContext, type FakeContextOptions } from './fakes.ts';
 import { remindersFor, type OwnReminder, type ReminderChanges } from '../plain-actors/reminder-changes.ts';
 import { arriving, codecFor } from '../values/codec.ts';
+import type { Carried } from '../domain/base/carried.ts';
 
 type FakeCall = ReturnType<typeof callFields> & Pick<SentCall, 'as'>;
 
@@ -34,6 +35,8 @@ type FakeCall = ReturnType<typeof callFields> & Pick<SentCall, 'as'>;
 export interface FakeActorOptions<State = unknown> extends FakeContextOptions {
   /** Default `test`. */
   readonly name?: string;
+  /** What every call carries. Default none. */
+  readonly carried?: Carried | undefined;
   /** Default: the initial state. */
   readonly state?: State;
 }
@@ -55,7 +58,7 @@ export interface FakeActor<State = unknown, Methods = unknown, Event = unknown> 
  */
 export function fakeActor<State, Methods, Event = unknown>(
   type: ActorType<State, Methods, Event> | ActorHandler<State, Methods, Event>,
-  { name = 'test', state: first, ...members }: FakeActorOptions<NoInfer<State>> = {},
+  { name = 'test', state: first, carried = {}, ...members }: FakeActorOptions<NoInfer<State>> = {},
 ): FakeActor<State, Methods, Event> {
   const actor: unknown = (type as Partial<ActorHandler> | undefined)?.actor ?? type;
   const code = (actor as { readonly [actorCodeKey]?: ActorCode } | undefined)?.[actorCodeKey];
@@ -92,6 +95,7 @@ export function fakeActor<State, Methods, Event = unknown>(
       state,
       name,
       startVersion: code.version,
+      carried,
       end,
       emit,
       uuid,

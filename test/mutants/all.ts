@@ -9,6 +9,7 @@ import { callCounts } from './call-counts.ts';
 import { caches } from './caches.ts';
 import { callKeys } from './call-keys.ts';
 import { failureHooks } from './failure-hooks.ts';
+import { hooks } from './hooks.ts';
 import { hold } from './hold.ts';
 import { overdueKeys } from './overdue-keys.ts';
 import { divergence } from './divergence.ts';
@@ -102,6 +103,7 @@ export const mutants: readonly Mutant[] = [
   ...overdueKeys,
   ...failureHooks,
   ...hold,
+  ...hooks,
   ...rooms,
   ...stepKeys,
   ...plainActors,

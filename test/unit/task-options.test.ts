@@ -28,6 +28,7 @@ const sampleOf = (value: ValueKind) =>
     tags: () => ['a b'],
     time: () => 0,
     flag: () => true,
+    strings: () => ({ tenant: 'acme' }),
     fields: () => ({}),
   })[value.kind]();
 

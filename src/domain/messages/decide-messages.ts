@@ -36,6 +36,8 @@ import { backlogAt, backlogKeyOf } from '../tasks/backlogs.ts';
 import { nextIn, routeOf, type Route } from './routes.ts';
 import { storeMessage, valuesOfMessage } from '../values/decide-values.ts';
 import { seedOfReminder } from '../step-keys/seeds.ts';
+import { carriedFieldsOf } from '../base/carried.ts';
+import { inheriting, storableCarried } from '../tasks/inherit-carried.ts';
 
 /** The messages of one report. */
 export interface Sending {
@@ -97,7 +99,11 @@ function firstTryOf({ attempts }: Task): number | undefined {
 /** Stores, delays or drops the message. Call only if its sender has no reason to wait. */
 export function routeMessage(context: DecisionContext, sender: Task, outgoing: AddressedMessage): void {
   const { state, at } = context;
-  const message = Object.assign(messageOf(state, sender, outgoing, at), storableMarks(context, outgoing));
+  const message = Object.assign(
+    messageOf(state, sender, outgoing, at),
+    storableMarks(context, outgoing),
+    storableCarried(context, outgoing),
+  );
   const route = routeOf(state, message, at);
   const backlog = backlogAt(state, outgoing.to);
   // The message that the recipient waits for passes those of other senders, which wait for it in turn.
@@ -179,7 +185,10 @@ function started(
   if (route.kind !== 'start') return { recipient: route.task.spec.id, message };
   const { start, ...rest } = message;
   return {
-    recipient: createTask(context, startedByTask(start as TaskRequest<DecidedValue>, message.minVersion)),
+    recipient: createTask(
+      context,
+      startedByTask(inheriting(message, start as TaskRequest<DecidedValue>), message.minVersion),
+    ),
     message: rest,
   };
 }
@@ -187,7 +196,12 @@ function started(
 function store(context: DecisionContext, { recipient, message }: Delivery, keySeed = message.keySeed): void {
   const { id: from, messageType, data, marks, as, start, once, reminder, minVersion: version } = message;
   const optional = given({ start: once === true ? undefined : start, version, marks, as, reminder });
-  emitMessage(context, recipient, { keySeed }, { messageType, data, ...optional, from });
+  emitMessage(
+    context,
+    recipient,
+    { keySeed },
+    { messageType, data, ...optional, ...carriedFieldsOf(message), from },
+  );
 }
 
 function delay(

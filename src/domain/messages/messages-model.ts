@@ -8,6 +8,7 @@ import type { TaskId } from '../base/ids.ts';
 import type { Address } from '../base/request-fields.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import type { LedgerValue } from '../base/stored-value.ts';
+import type { CarriedFields } from '../base/carried.ts';
 
 /** `ended`: the recipient has ended, and cannot be retried. `unheld`: no task held the name in time. */
 export type DropCause = (typeof dropCauses)[number];
@@ -23,7 +24,7 @@ interface Envelope {
   readonly messageType: string | null;
 }
 
-interface Content<Value = LedgerValue> extends Envelope {
+interface Content<Value = LedgerValue> extends Envelope, CarriedFields {
   readonly data: Value;
   /** Format 5. */
   readonly marks?: string;

@@ -7,6 +7,7 @@ import type { TaskSpec } from '../base/events.ts';
 import { bytesInMessage } from '../base/sizes.ts';
 import type { Member } from '../base/state.ts';
 import { isStub, type LargeValue, type NoValue } from '../base/stored-value.ts';
+import { carriedBytes } from '../base/carried.ts';
 
 /** Every agent is assumed to receive this much, also before its first heartbeat has said how much. */
 export const RECEIVABLE_BYTES = 8_192;
@@ -40,6 +41,7 @@ export function maxPayloadFor(
     jsonBytes(options?.tags) +
     jsonBytes(addedTags) +
     jsonBytes(failure) +
+    carriedBytes(options) +
     jsonBytes(options?.inputMarks) +
     ESCAPED_BYTES_MAX *
       ((target?.length ?? 0) + (options?.tracestate?.length ?? 0) + (options?.name?.length ?? 0));

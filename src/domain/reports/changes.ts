@@ -56,8 +56,9 @@ import { refusalOfMessages } from './sends.ts';
 import { refusalOfAwait, refusalOfCancel, type AwaitedTask } from './other-tasks.ts';
 import { isTypeMarksRecord, isValuesRecord, onceStateOf } from '../workflows/step-kinds.ts';
 import { hasMarksInText } from '../tasks/decide-send.ts';
+import { refusalOfCarried, type Effect } from './carried-changes.ts';
 
-export interface ChildRequest {
+export interface ChildRequest extends Effect {
   readonly key: string;
   readonly task: TaskRequest;
   /** No priority was given. */
@@ -70,7 +71,7 @@ export interface ChildRequest {
   readonly cause?: string;
 }
 
-export interface ReportedMessage extends OutgoingMessage {
+export interface ReportedMessage extends OutgoingMessage, Effect {
   readonly to: Address | { readonly child: string };
   /** As for a child. */
   readonly cause?: string;
@@ -164,6 +165,7 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
     refusalOfUploads(context.state, valuesOf(changes)) ??
     refusalOfValues(context, task, changes, removals) ??
     refusalOfChildren(context, task, changes, removals) ??
+    refusalOfCarried(task, changes) ??
     refusalOfStarts(context, task, changes, true) ??
     refusalOfSends(context, task, changes, true) ??
     (changes.awaits && refusalOfAwait(context.state, task, changes.awaits)) ??
@@ -263,6 +265,7 @@ export function refusalOfFinal(context: DecisionContext, task: Task, changes: Ta
     refusalOfUploads(context.state, valuesOf(changes)) ??
     refusalOfCall(task, changes) ??
     refusalOfChildren(context, task, changes, removalsOf(task, changes)) ??
+    refusalOfCarried(task, changes) ??
     refusalOfStarts(context, task, changes, false) ??
     refusalOfSends(context, task, changes, false) ??
     requireFormatOf(context, changes)
@@ -396,17 +399,6 @@ function unreadStartsOf({ mailbox }: WorkflowState, read: readonly number[]): nu
     .length;
 }
 
-/** A task belongs to the trace of the one that starts it, unless it has its own. */
-export function withTraceOf({ traceparent, options }: Task['spec'], task: TaskRequest): TaskRequest {
-  if (traceparent === undefined || task.traceparent !== undefined) return task;
-  const tracestate = options?.tracestate;
-  return {
-    ...task,
-    traceparent,
-    ...(tracestate !== undefined && { options: { tracestate, ...task.options } }),
-  };
-}
-
 /** Only an instance of a statechart reports its states. */
 export function isOfInstance({ states }: TaskChanges): boolean {
   return states !== undefined;
@@ -418,10 +410,9 @@ export function isRouted(changes: TaskChanges): boolean {
 }
 
 /** The sends with children addressed by id. Those to an unknown key are left out, and a workflow's to a child that has ended. */
-export function messagesOf({ durable, spec }: Task, changes: TaskChanges): AddressedMessage[] {
+export function messagesOf({ durable }: Task, changes: TaskChanges): AddressedMessage[] {
   return changes.sends.flatMap(({ to, ...outgoing }) => {
-    if (!('child' in to))
-      return { to, ...outgoing, start: outgoing.start && withTraceOf(spec, outgoing.start) };
+    if (!('child' in to)) return { to, ...outgoing };
     const child = durable?.children.get(to.child);
     return child?.kind === 'child' && (child.status === 'open' || isOfInstance(changes))
       ? { to: { id: child.id as TaskId }, ...outgoing }

@@ -17,7 +17,6 @@ import {
   messagesOf,
   noChanges,
   removalsOf,
-  withTraceOf,
   type ChildRequest,
   type Removals,
   type TaskChanges,
@@ -48,6 +47,7 @@ import { withStaleReminders } from './stale-reminders.ts';
 import { cancelOther, loggedAwait } from './other-tasks.ts';
 import { withSeeds } from './seeded-changes.ts';
 import { startedByTask } from '../tasks/create-task.ts';
+import { withCarried } from './carried-changes.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
@@ -56,7 +56,7 @@ export function emitChanges(
   reported: TaskChanges,
   commit?: number,
 ): void {
-  const changes = withSeeds(context, task, reported);
+  const changes = withSeeds(context, task, withCarried(task, reported));
   const { id } = task.spec;
   context.mailboxWaits?.delete(id);
   if (changes.tags !== undefined) {
@@ -233,7 +233,7 @@ function childRequestOf(parent: Task, child: ChildRequest): TaskRequest {
   return { ...requestOf(parent, child), parent: { id, key, level, ...given({ cancellable, actor }) } };
 }
 
-/** A task inherits the priority, group and trace of the one that starts it, unless it has its own, and always the tags. */
+/** A task inherits the priority and group of the one that starts it, unless it has its own, and always the tags. */
 function requestOf(starter: Task, { task, inheritsPriority, actor }: ChildRequest): TaskRequest {
   const { spec } = starter;
   const version = inheritedVersion(starter, task.type);
@@ -243,10 +243,10 @@ function requestOf(starter: Task, { task, inheritsPriority, actor }: ChildReques
     ...(version > FIRST_VERSION && { minVersion: version }),
     ...task.options,
   };
-  return withTraceOf(spec, {
+  return {
     ...task,
     priority: inheritsPriority ? spec.priority : task.priority,
     ...(tagsOf(starter).length > 0 && { tagsFrom: spec.id }),
     ...(Object.keys(options).length === 0 ? {} : { options }),
-  });
+  };
 }

@@ -50,6 +50,7 @@ export function createTask(
   if (request.traceparent !== undefined) spec.traceparent = request.traceparent;
   // If the format cannot be raised, the machine gets the JSON alone.
   if (request.options?.inputMarks !== undefined) requireFormat(context, formatFor.valueMarks, 'inputMarks');
+  if (request.options?.propagated !== undefined) requireFormat(context, formatFor.carried, 'a trace');
   const options = request.options === undefined ? undefined : storableOptions(request.options, state.format);
   if (options !== undefined) spec.options = options;
   if (request.tick !== undefined) spec.tick = request.tick;

@@ -42,9 +42,11 @@ import { backlogAt } from './backlogs.ts';
 import { cancelReminder, hasReminder, refusalOfReminders, remindersKeyOf } from './reminders.ts';
 import { callSeedFor, type MessageCause } from '../step-keys/seeds.ts';
 import { present } from '../../lib/assert.ts';
+import { withoutTrace, type CarriedFields } from '../base/carried.ts';
+import { inheriting, storableCarried } from './inherit-carried.ts';
 
 /** A validated message. */
-export interface OutgoingMessage extends VersionFields {
+export interface OutgoingMessage extends VersionFields, CarriedFields {
   readonly type: string | null;
   readonly data: RequestValue;
   readonly marks?: string;
@@ -163,6 +165,9 @@ function refusalOfNewMessages(
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   return (
     refusalOfReminders(context.state, found.value) ??
+    (messages.some(({ carried }) => carried !== undefined)
+      ? requireFormat(context, formatFor.carried, 'a message with carried')
+      : null) ??
     (messages.some(hasMarksInText)
       ? requireFormat(context, formatFor.exactValues, 'a message with exact values')
       : null) ??
@@ -335,10 +340,14 @@ export function store(
   const task = found.value;
   const { type, data, start, once, request } = outgoing;
   const version = neededVersionOf(state, outgoing, sender.from && state.tasks.get(sender.from));
-  const starting = start as TaskRequest;
+  const carried = storableCarried(
+    context,
+    outgoing.everyMs === undefined ? outgoing : withoutTrace(outgoing),
+  );
+  const starting = (): TaskRequest => inheriting(outgoing, start as TaskRequest);
   const id =
     task?.spec.id ??
-    createReplacing(context, sender.from === undefined ? starting : startedByTask(starting, version));
+    createReplacing(context, sender.from === undefined ? starting() : startedByTask(starting(), version));
   if (outgoing.delayMs !== undefined) {
     context.emit({
       type: 'reminder.set',
@@ -353,6 +362,7 @@ export function store(
         marks: outgoing.marks,
         as: outgoing.as,
       }),
+      ...carried,
       ...(version > FIRST_VERSION && { minVersion: version }),
       ...sender,
     });
@@ -362,6 +372,7 @@ export function store(
     messageType: type,
     ...storableMarks(context, outgoing),
     ...(outgoing.as !== undefined && { as: outgoing.as }),
+    ...carried,
     data,
     ...(task !== null && start !== null && once !== true && { start }),
     ...(version > FIRST_VERSION && { version }),

@@ -10,6 +10,7 @@ import { createTask } from './create-task.ts';
 import type { TaskRequest } from './task-spec.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
 import { storeValue } from '../values/decide-values.ts';
+import { inheriting } from './inherit-carried.ts';
 
 type Cancellation = Omit<EventOf<'task.cancelled'>, 'type' | 'id'>;
 
@@ -48,5 +49,9 @@ export function emitCancelled(context: DecisionContext, { spec }: Task, how: Can
 function restartForUnread(context: DecisionContext, task: Task): void {
   const [first] = messagesToPassOn(task.durable);
   if (first === undefined || holderOf(context.state, task.spec) !== undefined) return;
-  createTask(context, { ...(first.start as TaskRequest<LedgerValue>), payload: null }, { isRestart: true });
+  createTask(
+    context,
+    { ...inheriting(first, first.start as TaskRequest<LedgerValue>), payload: null },
+    { isRestart: true },
+  );
 }

@@ -43,6 +43,7 @@ export interface OptionField {
 export function optionFieldsFor(surface: OptionSurface): readonly OptionField[] {
   return optionNamesFor(surface).flatMap((option): OptionField[] => {
     const { value, label, help, flag = flagOf(option) } = rows[option];
+    if (value.kind === 'strings') return [];
     if (value.kind !== 'fields') return [{ option, value, label, help, flag }];
     return Object.entries(value.fields).map(([part, field]) => ({ option, part, ...field }));
   });

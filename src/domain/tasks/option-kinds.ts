@@ -39,7 +39,10 @@ interface FieldsKind<Name extends PropertyKey> {
   >;
 }
 
-export type ValueKind = SingleKind | FieldsKind<string>;
+/** A map of strings. Only programs set one, so it has no flag or form field. */
+type StringsKind = { readonly kind: 'strings' };
+
+export type ValueKind = SingleKind | StringsKind | FieldsKind<string>;
 
 /** The kinds that can describe a value of this type. */
 export type ValueKindOf<Value> = [Value] extends [number]
@@ -52,4 +55,6 @@ export type ValueKindOf<Value> = [Value] extends [number]
         ? FlagKind
         : string extends Value
           ? TimeKind
-          : FieldsKind<keyof Value>;
+          : string extends keyof Value
+            ? StringsKind
+            : FieldsKind<keyof Value>;

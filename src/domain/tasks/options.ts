@@ -8,6 +8,7 @@ import { AMOUNT_MAX, GROUP_LENGTH_MAX, GROUP_PATTERN, RESERVED_KIND_PATTERN } fr
 import { NAME_LENGTH_MAX } from '../base/workflow-bounds.ts';
 import { formatFor, type NamedFormat } from '../base/format-table.ts';
 import { MARKS_LENGTH_MAX } from '../base/actor-tasks.ts';
+import type { CarriedInput } from '../base/carried.ts';
 
 export interface TaskOptionValues {
   /** From 1 to 10. Tasks with 10 run first. Default 5. */
@@ -99,6 +100,13 @@ export interface TaskOptionValues {
   readonly traceparent?: string | undefined;
   /** The W3C `tracestate` that accompanies `traceparent`. Default: that of the active trace. */
   readonly tracestate?: string | undefined;
+  /**
+   * Strings that the handler reads as `task.carried`, and that the task's children and messages inherit: at most 2 KiB. They are added to
+   * those of the client's option `carried`, or of the parent. Default none.
+   */
+  readonly carried?: CarriedInput | undefined;
+  /** The other headers of the task's trace. Like `carried`, except that an older fleet drops them. Default: those of the active trace. */
+  readonly propagated?: CarriedInput | undefined;
 }
 
 /** W3C Trace Context: version, trace, parent and flags. */
@@ -305,6 +313,22 @@ export const taskOptions = {
     help: 'the W3C `tracestate` of the task; over HTTP, the default is the header of that name',
     hiddenFrom: ['command', 'mcp', 'console'],
     format: formatFor.storedOptions,
+    isAdvisory: true,
+  },
+  carried: {
+    value: { kind: 'strings' },
+    label: 'Carried',
+    help: 'strings that handlers read as `carried`, and that children and messages inherit; at most 2 KiB as JSON',
+    hiddenFrom: ['command', 'mcp', 'console'],
+    format: formatFor.carried,
+    mayDiffer: true,
+  },
+  propagated: {
+    value: { kind: 'strings' },
+    label: 'Trace headers',
+    help: 'headers of a trace; like `carried`, but a fleet below ledger format 7 drops them instead of refusing the request',
+    hiddenFrom: ['command', 'mcp', 'console'],
+    format: formatFor.carried,
     isAdvisory: true,
   },
 } as const satisfies {

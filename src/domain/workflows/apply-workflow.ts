@@ -53,6 +53,7 @@ import { arrivalTime } from '../restores/hold.ts';
 import { noEffects, withEffects } from './effect-counts.ts';
 import { bytesInSnapshot } from '../base/sizes.ts';
 import { noteCleanupWaits } from './cleanup-waits.ts';
+import { carriedFieldsOf } from '../base/carried.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeWorkflow(
@@ -207,6 +208,7 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     ...(version !== undefined && { version }),
     ...(marks !== undefined && { marks }),
     ...(as !== undefined && { as }),
+    ...carriedFieldsOf(event),
     ...(reminder !== undefined && { reminder }),
     ...(request !== undefined && { isRequest: true as const }),
     ...(start !== undefined && { start }),

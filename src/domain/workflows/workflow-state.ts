@@ -17,6 +17,7 @@ import type { CallSeed, Decline, JournalEntry, NamedValue, Start, WakeCondition 
 import type { Cleanup } from './lifetime-model.ts';
 import type { AnswerStatus } from '../answers/answers-model.ts';
 import type { EffectCounts } from './effect-counts.ts';
+import { carriedBytes, type CarriedFields } from '../base/carried.ts';
 
 export interface DurableValue extends NamedValue<StoredValue> {
   /** Ledger time at which it was saved. */
@@ -30,7 +31,7 @@ interface Stored {
   readonly at: number;
 }
 
-export interface SentMessage extends Stored, CallSeed {
+export interface SentMessage extends Stored, CallSeed, CarriedFields {
   readonly kind: 'sent';
   readonly type: string | null;
   /** A retry makes a message of the saved value that has read it, after `lackedByRetry` has had a stub replaced. */
@@ -464,6 +465,8 @@ function countMessage(totals: Totals, message: StoredMessage, sign: Sign): void 
   if (isSent && message.version !== undefined) totals.versioned += sign;
   if (message.kind === 'child') countLarge(totals, message.result, sign, sign);
   if (!isSent) return;
+  // It takes memory, but no room in the mailbox, so that tracing a program does not change what it can send.
+  totals.otherBytes += sign * carriedBytes(message);
   if (hasSeed(message)) {
     totals.seeded += sign;
     totals.otherBytes += sign * bytesInSnapshot.keySeed;

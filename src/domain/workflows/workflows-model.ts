@@ -11,6 +11,7 @@ import type { EditOutcome, LedgerValue } from '../base/stored-value.ts';
 import type { LoggedCall } from '../base/ended-calls.ts';
 import type { Emitted, Series } from '../rooms/rooms-model.ts';
 import type { GivenAnswer, RequestFields } from '../answers/answers-model.ts';
+import type { CarriedFields } from '../base/carried.ts';
 
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */
 export interface WakeCondition {
@@ -231,28 +232,29 @@ export interface WorkflowEvents {
   };
   'task.woken': { readonly id: TaskId; readonly cause: WakeCause };
   /** A message was sent to the task, which from format 4 on may have failed. The ends of children and votes become messages without an event. */
-  'task.messaged': CallSeed & {
-    readonly id: TaskId;
-    readonly number: number;
-    readonly messageType: string | null;
-    readonly data: LedgerValue;
-    /** If the task ends without reading the message, this starts its successor. */
-    readonly start?: Start;
-    /** The sender's version of the task's type, if it is above 1. Format 4. */
-    readonly version?: number;
-    /** See `SentMessage`. Format 5. */
-    readonly marks?: string;
-    readonly reminder?: string;
-    /** See `SentMessage`. Format 6. */
-    readonly as?: string;
-    /** Format 5. */
-    readonly request?: RequestFields;
-    /** The request of a task stays open when that task begins to clean up. */
-    readonly cancellable?: false;
-    /** The task that sent it, or the client's name if that is known. */
-    readonly from?: TaskId;
-    readonly by?: string;
-  };
+  'task.messaged': CarriedFields &
+    CallSeed & {
+      readonly id: TaskId;
+      readonly number: number;
+      readonly messageType: string | null;
+      readonly data: LedgerValue;
+      /** If the task ends without reading the message, this starts its successor. */
+      readonly start?: Start;
+      /** The sender's version of the task's type, if it is above 1. Format 4. */
+      readonly version?: number;
+      /** See `SentMessage`. Format 5. */
+      readonly marks?: string;
+      readonly reminder?: string;
+      /** See `SentMessage`. Format 6. */
+      readonly as?: string;
+      /** Format 5. */
+      readonly request?: RequestFields;
+      /** The request of a task stays open when that task begins to clean up. */
+      readonly cancellable?: false;
+      /** The task that sent it, or the client's name if that is known. */
+      readonly from?: TaskId;
+      readonly by?: string;
+    };
 }
 
 /** The tasks of one type and name. */

@@ -3,8 +3,8 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { callerText } from '../../wire/messages/callers.ts';
 import { actorDefaults, messageOfCall } from '../../wire/messages/calls.ts';
 import { SendSchema, type SendMessage } from '../../wire/messages/send.ts';
-import { Label } from '../../wire/messages/workflows.ts';
-import { inTraceOf } from '../../wire/trace-context.ts';
+import { carriedFields, Label } from '../../wire/messages/workflows.ts';
+import { inTraceOf, traceContextIn } from '../../wire/trace-context.ts';
 import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { checkMessageGrant } from '../access/message-grants.ts';
 import { permittedMessage, type MessageRequest } from '../access/task-access.ts';
@@ -176,7 +176,7 @@ function addPair(app: FastifyInstance, backend: Backend, pair: RoutePair): void 
     summary,
     params: byId('task_id'),
     body: {
-      ...someOf({ ...content, min_version: SendSchema.properties.minVersion }),
+      ...someOf({ ...content, ...carriedFields, min_version: SendSchema.properties.minVersion }),
       required,
       examples: [example.content],
     },
@@ -193,7 +193,7 @@ function addPair(app: FastifyInstance, backend: Backend, pair: RoutePair): void 
   });
 }
 
-function outgoingOf({ params, body, headers }: FastifyRequest): MessageRequest {
+function outgoingOf({ params, body, headers, taskToken }: FastifyRequest): MessageRequest {
   const { task_id: id } = params as { readonly task_id?: string };
   const { method, argument, as, ...fields } = body as {
     readonly method?: string;
@@ -201,8 +201,11 @@ function outgoingOf({ params, body, headers }: FastifyRequest): MessageRequest {
     readonly as?: unknown;
   };
   const sent = shapes.namedMessage.inward(fields) as SendMessage;
+  // A page does not choose the trace in which the fleet works.
+  const trace = taskToken === null ? traceContextIn(headers) : null;
   return {
     ...sent,
+    ...(trace && { propagated: { ...trace, ...sent.propagated } }),
     ...(id !== undefined && { id }),
     ...(as !== undefined && { as: callerText(as) }),
     ...(method !== undefined && { message: messageOfCall(method, argument) }),

@@ -8,6 +8,7 @@ import type { TaskGrants, TaskTokens } from '../access/task-tokens.ts';
 import { localCaller } from '../access/tokens.ts';
 import { answers, problems, writing } from '../schemas/openapi.ts';
 import { exactly, shapes } from '../schemas/schemas.ts';
+import { carries } from '../../domain/base/carried.ts';
 
 const minted = exactly({
   token: { type: 'string', description: 'to be sent as Authorization: Bearer' },
@@ -61,6 +62,11 @@ function checked(grants: TaskGrants): TaskGrants {
     throw invalidField('start', 'needs a name and send, since a message to the name starts the task');
   if (events === true && id !== undefined)
     throw invalidField('events', 'needs a type and a name, to which events belong');
+  if (start !== undefined && carries(start))
+    throw invalidField(
+      'start',
+      'must not have carried or propagated, since a page can read its token; use as or the payload',
+    );
   if (once !== undefined && start === undefined) throw invalidField('once', 'needs start');
   return id === undefined ? grants : { ...grants, id: normalizeId(id) };
 }

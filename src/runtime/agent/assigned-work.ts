@@ -25,12 +25,14 @@ import type { AgentDependencies } from '../messaging/dependencies.ts';
 import { isOutcome } from './reports/reports.ts';
 import { AgentOutput } from '../output/agent-output.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
+import type { Surround } from './attempts/running-attempt.ts';
 
 /** What the node supplies. */
 export interface WorkOptions extends AgentDependencies {
   readonly settings: Settings;
   readonly random: Random;
   readonly handlers: Readonly<Record<string, AttemptHandler>>;
+  readonly surround?: Surround;
   readonly versions?: TypeVersions;
   readonly vote: VoteHandler | null;
   readonly standing: () => Standing;

@@ -20,6 +20,8 @@ import { UNSAVED_TRIES_MAX, type OutputChunk } from '../../domain/output/records
 interface AttemptId {
   readonly id: string;
   readonly attempt: number;
+  /** They get each log line that readers get. */
+  readonly hooks?: { logged(piece: EncodedPiece): void };
 }
 
 export interface TryToken {
@@ -86,6 +88,7 @@ export class AgentOutput {
     const buffer = this.#bufferOf(attempt);
     const token = writer === 'handler' || end === 'saved' ? null : writer;
     this.#add(buffer, piece, buffer.tries.wrote(token, buffer.count + 1));
+    if (piece.line !== undefined) attempt.hooks?.logged(piece);
   }
 
   /** Adds a log line only to the stored end of the log, and not for readers. */

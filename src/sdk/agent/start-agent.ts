@@ -13,11 +13,12 @@ import { Fleet } from '../fleet.ts';
 import { handlersOf } from '../options/handlers.ts';
 import { fleetOptionsOf, type JoinOptions } from '../options/options.ts';
 import { withSteps } from '../steps/with-steps.ts';
-import { traced, untraced } from '../tasks/tracing.ts';
+import { untraced } from '../tasks/tracing.ts';
 import { VERSION } from '../version.ts';
 import { plainAwait, type Awaiter } from '../requests/awaiter.ts';
 import { loweredLimitText } from '../../domain/capacity/ledger-size.ts';
 import { Agent } from './agent.ts';
+import { surroundOf } from '../hooks/surround.ts';
 
 export interface AgentParts {
   readonly ports: Ports;
@@ -65,7 +66,8 @@ export async function startAgent(options: JoinOptions, parts: AgentParts): Promi
     settings,
     id: options.id as AgentId,
     profile,
-    handlers: openTelemetry === undefined ? handlers : traced(handlers, openTelemetry),
+    handlers,
+    surround: surroundOf(options, plainHandlers, log),
     versions: versionsOfHandlers(plainHandlers),
     vote: vote && ((proposal) => untraced(openTelemetry, () => vote(proposal))),
     whileLeading:

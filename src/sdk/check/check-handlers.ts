@@ -59,9 +59,10 @@ export async function checkHandlers(
     : Object.entries(tasks);
   const instanceChecks = new Map<string, MachineCheck>();
   for (const [type, handler] of functions) {
-    const check = instanceCheckOf(type, handler) as MachineCheck | undefined;
+    const code = codeOf(handlers[type] ?? handler);
+    const check = (code?.check ?? instanceCheckOf(type, handler)) as MachineCheck | undefined;
     // A handler of `defineTask` is no instance, even if this process has also defined a machine or an actor of its type.
-    const isTask = codeOf(handlers[type] ?? handler)?.input !== undefined;
+    const isTask = code?.input !== undefined;
     if (check !== undefined && !isTask) instanceChecks.set(type, check);
   }
   return await new Check(session, handlers, instanceChecks, options).run();

@@ -139,7 +139,9 @@ export async function sendByName<Sent>(
   };
   if (payload === undefined) return await send(outgoing);
   const task: TaskInput = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };
-  const checked = hasSchema(task) ? await checkedStart(session, task, definition) : asSent(session, task);
+  const checked = hasSchema(task)
+    ? await checkedStart(session, task, definition)
+    : asSent(session, task, 'start');
   return await send(
     Object.assign(outgoing, { minVersion: task.minVersion, orStart: asStart(checked) }, once),
   );
@@ -150,7 +152,7 @@ async function checkedStart(
   task: TaskInput,
   definition: TaskType | null,
 ): Promise<TaskInput> {
-  const copies = checkedCopies([asSent(session, task)], [definition]).catch((error: unknown) => {
+  const copies = checkedCopies([asSent(session, task, 'start')], [definition]).catch((error: unknown) => {
     throw renamed(error, (field) => field.replace(/^tasks\.0(\.payload)?/, 'orStart'));
   });
   return (await session.wait(copies))[0] as TaskInput;

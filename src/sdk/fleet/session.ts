@@ -11,14 +11,14 @@ import { Caller, type CallerOptions } from '../requests/caller.ts';
 import { subscribeToEvents, type EventPlace, type Item } from '../requests/event-subscription.ts';
 import type { RequestDefaults } from '../requests/request-defaults.ts';
 import { Submits } from '../requests/submits.ts';
-import type { OpenTelemetryApi } from '../tasks/tracing.ts';
+import { Carrier, type CarrierOptions } from '../requests/carrier.ts';
 import { plainAwait, type Awaiter } from '../requests/awaiter.ts';
 import type { InstanceConnection } from '../requests/instances.ts';
 import { Waits } from '../requests/waits.ts';
 import { Sends } from '../requests/sends.ts';
 import { Answers } from '../requests/answers.ts';
 
-export interface FleetOptions {
+export interface FleetOptions extends CarrierOptions {
   /** How long a call keeps retrying. Default 15 s, extended by up to 45 s while an electable agent is present. */
   readonly timeoutMs?: number;
   /** Defaults for fields that a request omits. The leader fills in the rest. */
@@ -27,7 +27,6 @@ export interface FleetOptions {
   /** Returns a locally known reason why the ledger is unusable, or null. */
   readonly fault?: () => string | null;
   readonly untilOpen?: CallerOptions['untilOpen'];
-  readonly openTelemetry?: OpenTelemetryApi;
   readonly log?: Log;
   readonly onClose?: () => Promise<void>;
   /** Returns the owner's reason for closing the client, or null for an ordinary `close()`. */
@@ -44,7 +43,7 @@ export class FleetSession {
   readonly wait: Awaiter;
   readonly timeoutMs: number;
   readonly defaults: RequestDefaults;
-  readonly openTelemetry: OpenTelemetryApi | null;
+  readonly carrier: Carrier;
   readonly caller: Caller;
   readonly submits: Submits;
   readonly sends: Sends;
@@ -65,7 +64,7 @@ export class FleetSession {
     this.wait = options.wait ?? plainAwait;
     this.timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     this.defaults = options.defaults ?? {};
-    this.openTelemetry = options.openTelemetry ?? null;
+    this.carrier = new Carrier(options, this.log);
     const subjects = subjectsOf(fleet);
     const rejections = new Rejections(clock, this.log);
     this.dependencies = { clock, bus, subjects, rejections };
@@ -88,7 +87,7 @@ export class FleetSession {
     this.outcomes = new Waits('outcomeWaits', this.caller, ports);
     this.instances = { clock, caller: this.caller, waits: new Waits('instanceWaits', this.caller, ports) };
     this.answers = new Answers(new Waits('answerWaits', this.caller, ports), this.caller);
-    this.sends = new Sends({ ...this.instances, random, answers: this.answers });
+    this.sends = new Sends({ ...this.instances, random, answers: this.answers, carrier: this.carrier });
     this.awaiting = pollOutcomes({
       clock,
       wait: this.wait,

@@ -6,7 +6,6 @@ import { taskWith } from '../requests/request-defaults.ts';
 import { atCall } from '../requests/stack.ts';
 import { checkedCopies, hasSchema, isTaskType, typeOf, untyped, type TaskType } from '../tasks/task-type.ts';
 import { asOfOne, type TaskHandle, type TaskInput, type TaskOptions } from '../tasks/task.ts';
-import { activeTrace } from '../tasks/tracing.ts';
 import type { FleetSession } from './session.ts';
 import { taskHandle } from './tasks.ts';
 
@@ -75,11 +74,13 @@ async function submitList(session: FleetSession, tasks: readonly TaskInput[]): P
   return (await session.submits.many(sent)).map((id, i) => taskHandle(session, id, types[i]));
 }
 
-/** Adds the client's defaults and the active trace context. */
-export function asSent({ defaults, log, openTelemetry }: FleetSession, given: TaskInput): TaskInput {
+/** Adds the client's defaults, and what it carries. `role` is `start` for the task that a message starts. */
+export function asSent(
+  { defaults, log, carrier }: FleetSession,
+  given: TaskInput,
+  role: 'task' | 'start' = 'task',
+): TaskInput {
   const task = taskWith(defaults, untyped(given));
   warnOfApprovalVoters(log, task);
-  if (openTelemetry === null || !isRecord(task) || task.traceparent !== undefined) return task;
-  const trace = activeTrace(openTelemetry);
-  return trace === null ? task : { ...task, ...trace };
+  return isRecord(task) ? carrier[role](task) : task;
 }

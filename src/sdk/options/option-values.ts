@@ -16,6 +16,12 @@ export function callback(value: unknown): string | null {
   return typeof value === 'function' ? null : 'must be a function';
 }
 
+export function callbacks(value: unknown): string | null {
+  return Array.isArray(value) && value.every((each) => typeof each === 'function')
+    ? null
+    : 'must be a list of functions';
+}
+
 export function observer(value: unknown): string | null {
   const { next = value } = (value ?? {}) as { readonly next?: unknown };
   return typeof next === 'function' ? null : 'must be a function or an observer, such as inspector.inspect';

@@ -28,11 +28,22 @@ import { checkNames, type NamesOf } from '../../wire/validation/unknown-name.ts'
 import type { FleetOptions } from '../fleet/session.ts';
 import { handlersIn } from './handlers.ts';
 import { defaultLog } from './log.ts';
-import { addresses, duration, flag, callback, ledgerBytes, logger, observer } from './option-values.ts';
+import {
+  addresses,
+  duration,
+  flag,
+  callback,
+  callbacks,
+  ledgerBytes,
+  logger,
+  observer,
+} from './option-values.ts';
 import type { OpenTelemetryApi } from '../tasks/tracing.ts';
 import type { WhileLeading } from '../agent/while-leading.ts';
 import type { TaskHandler } from '../tasks/task-type.ts';
 import { isIdName, nameProblem } from '../../lib/parse/name.ts';
+import type { CarriedInput } from '../../domain/base/carried.ts';
+import type { AroundHook, LogHook } from '../hooks/types.ts';
 
 export interface ConnectOptions extends NatsAuth, BroughtConnections {
   /**
@@ -65,10 +76,17 @@ export interface ConnectOptions extends NatsAuth, BroughtConnections {
    */
   readonly settings?: GivenPublicSettings | undefined;
   /**
-   * The `@opentelemetry/api` module. Each task then joins the trace in which it is submitted, and its handler runs in that trace.
+   * The `@opentelemetry/api` module. Each task and call then joins the trace in which it is made, and its code runs in that trace.
    * Default: no tracing.
    */
   readonly openTelemetry?: OpenTelemetryApi | undefined;
+  /** Whether the trace's `baggage` is stored with tasks and messages too. It may hold visitors' data. Default false. */
+  readonly baggage?: boolean | undefined;
+  /**
+   * Called for each task and message that this client sends. Returns up to 2 KiB of strings, such as `{ tenant }`, which code reads as
+   * `carried`. Needs ledger format 7. Default none.
+   */
+  readonly carried?: (() => CarriedInput | undefined) | undefined;
   /** A logger like pino. Default: errors and warnings go to standard error as JSON lines. */
   readonly log?: Log | undefined;
 }
@@ -95,6 +113,13 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    * several versions of one type: a task that has begun stays on its version, and new tasks get the highest.
    */
   readonly tasks?: readonly TaskHandler[] | Readonly<Record<string, AnyHandler>> | undefined;
+  /**
+   * Hooks that surround each attempt, each run of a method and each try of a step, the first outermost. A hook lends the work its async
+   * context and learns the outcome, but cannot change, delay or prevent it. Default none.
+   */
+  readonly around?: readonly AroundHook[] | undefined;
+  /** Gets each line that this agent's handlers log, with its task. A replay repeats none. Default none. */
+  readonly onLog?: LogHook | undefined;
   /** Votes on proposals. Without this function the agent abstains. */
   readonly vote?: VoteHandler | undefined;
   /**
@@ -154,6 +179,8 @@ const address = {
   fsyncSource: true,
   settings: true,
   openTelemetry: true,
+  baggage: flag,
+  carried: callback,
   log: logger,
   user: true,
   pass: true,
@@ -179,6 +206,8 @@ export const joinNames: NamesOf<JoinOptions> = {
   retired: flag,
   labels: true,
   tasks: true,
+  around: callbacks,
+  onLog: callback,
   vote: true,
   whileLeading: callback,
   inspect: observer,
@@ -296,8 +325,14 @@ export function checkLedgerWay({ connection, connect, servers }: ConnectOptions)
 }
 
 /** Extracts the options that `Fleet` needs. */
-export function fleetOptionsOf({ timeoutMs, settings = {}, openTelemetry }: ConnectOptions): FleetOptions {
-  return { ...given({ timeoutMs, openTelemetry }), defaults: settings };
+export function fleetOptionsOf({
+  timeoutMs,
+  settings = {},
+  openTelemetry,
+  baggage,
+  carried,
+}: ConnectOptions): FleetOptions {
+  return { ...given({ timeoutMs, openTelemetry, baggage, carried }), defaults: settings };
 }
 
 function isDomain(text: string): boolean {

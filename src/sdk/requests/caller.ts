@@ -3,7 +3,7 @@
  * because every write carries a key. Two kinds of reply are treated as no reply: one from a lower term than already seen, which
  * comes from a deposed leader, and one that does not match the operation's schema, which is also counted as a rejection.
  */
-import { withoutNewerFields } from '../../compat/older-versions.ts';
+import { rejectsField, withoutFields, withoutNewerFields } from '../../compat/older-versions.ts';
 import { backoffMs } from '../../lib/backoff.ts';
 import { defaultSettings } from '../../domain/settings/settings.ts';
 import { type ConclaveError, errorOf, problem, type Problem, problemOf } from '../../domain/base/errors.ts';
@@ -143,6 +143,8 @@ export class Caller {
   readonly #tries = new Set<() => void>();
   /** The reason for closing, or null while open. */
   #end: Problem | null = null;
+  /** The term of a leader that rejects the field `propagated`, or null. Each traced request would otherwise be sent twice. */
+  #untracedTerm: number | null = null;
 
   constructor(options: CallerOptions) {
     this.#options = options;
@@ -253,7 +255,8 @@ export class Caller {
     if (this.#end !== null) throw errorOf(this.#end);
     const { ports, subjects, electionPatienceMs = 0 } = this.#options;
     const { wait = this.#options.wait ?? plainAwait } = options;
-    const { subject, body } = addressed(subjects, operation, request);
+    const known = this.#untracedTerm === this.term ? withoutFields(request, ['propagated']) : request;
+    const { subject, body } = addressed(subjects, operation, known);
     const deadline = ports.clock.now() + (options.timeoutMs ?? this.#options.timeoutMs);
     // How a request is sent depends on the broker's limit for messages, which only a connection knows.
     const opening = this.#options.untilOpen?.(deadline - ports.clock.now()) ?? null;
@@ -296,6 +299,7 @@ export class Caller {
     } catch (error) {
       if (mayUpload && problemOf(error).code === 'TOO_LARGE')
         return this.#askLarge(operation, sentIn(data), atCall(error), options);
+      if (rejectsField(error, 'propagated')) this.#untracedTerm = this.term;
       const older =
         withoutNewerFields(request, error) ??
         (operation === 'submit' ? submitForOlderLeader(request, error, ports.clock.wallNow()) : null);

@@ -15,6 +15,7 @@ import { plainAwait } from './awaiter.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import type { Answers, StoredRequest } from './answers.ts';
 import { reminderName } from '../tasks/reminders.ts';
+import type { Carrier } from './carrier.ts';
 
 export type Outbound = Sendable<Omit<SendMessage, 'key'>> & {
   readonly eventMarks?: string;
@@ -34,6 +35,7 @@ interface SendsOptions {
   readonly caller: Pick<Caller, 'ask' | 'call' | 'term' | 'seen'>;
   readonly waits: Waits<'instanceWaits'>;
   readonly answers: Answers;
+  readonly carrier: Pick<Carrier, 'message'>;
 }
 
 /** A message that is stored. */
@@ -78,10 +80,10 @@ export class Sends {
     });
   }
 
-  /** Resolves when the message is stored. */
+  /** Resolves when the message is stored. Throws if the client's option `carried` does, or returns what cannot be carried. */
   one(outbound: Outbound): Promise<Receipt> {
     if (outbound.message === undefined) return Promise.reject(invalidField('message', 'is required'));
-    return this.#queue.add(recipientOf(outbound), outbound);
+    return this.#queue.add(recipientOf(outbound), this.#options.carrier.message(outbound));
   }
 
   /** Like `one`, for a sender that passes the receipt to `untilTaken`. */

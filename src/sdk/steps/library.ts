@@ -52,3 +52,4 @@ export function journalOf(context: object, definition?: Definition): LibraryJour
   const journal = (context as { readonly [journalKey]: () => Journal })[journalKey]();
   return getOrMake(adapters, journal, () => new JournalAdapter(journal));
 }
+export { inOwnContext } from '../tasks/own-context.ts';

@@ -78,6 +78,12 @@ export function instanceCheckOf(type: string, handler: AnyHandler): InstanceChec
   return code === undefined ? checks.get(type) : code.check;
 }
 
+/** Whether it is the handler of an actor, or a plain function around one. */
+export function isOfActor(type: string, handler: AnyHandler): boolean {
+  const code = codeOf(handler);
+  return code === undefined ? actors.has(type) : code.isActor === true;
+}
+
 /** Whether it is the handler of an actor or a machine, which continues from a stored state that it can migrate. */
 export function migratesState(type: string, handler: AnyHandler): boolean {
   const code = codeOf(handler);
@@ -123,21 +129,27 @@ export function handlerTableOf(handlers: Readonly<Record<string, AnyHandler>>): 
   return { ...handlers, ...Object.fromEntries(higher) };
 }
 
-/** Keeps a type's rules on the result of `handle` too, where they survive if a program wraps the function. */
-export const inputKey: unique symbol = Symbol.for('conclave.input');
-
 interface ListItem {
   readonly handler: AnyHandler;
   readonly version?: number;
-  readonly [inputKey]?: InputRules;
+  readonly [codeKey]?: Code | undefined;
 }
 
-/** The handler of an item in a list of `tasks`, with the item's version. */
-export function listedHandler({ handler, version, [inputKey]: input }: ListItem): AnyHandler {
-  const code = codeOf(handler);
-  return version === undefined || version === code?.version
-    ? handler
-    : withCode(handler, { ...(input && { input }), ...code, version });
+/** The result of `handle`. It has the function's code too, which so survives in `{ ...item, handler: wrapper }`. */
+export function listItem<Given extends AnyHandler>(
+  type: string,
+  handler: Given,
+  version: number,
+): { readonly type: string; readonly handler: Given; readonly version: number } {
+  return Object.assign({ type, handler, version }, { [codeKey]: codeOf(handler) });
+}
+
+/** The handler of an item in a list of `tasks`, with all that the item declares. */
+export function listedHandler({ handler, version, [codeKey]: declared }: ListItem): AnyHandler {
+  const own = codeOf(handler);
+  const code = own ?? declared;
+  if (version !== undefined && version !== code?.version) return withCode(handler, { ...code, version });
+  return own === undefined ? withCode(handler, declared) : handler;
 }
 
 /** Adds the handlers that run the promises and callbacks of machines. */

@@ -12,8 +12,8 @@ import {
 import { hookCodeOf, type HandleOptions } from './on-failure.ts';
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { FIRST_VERSION, type VersionFields } from '../../domain/versions/versions.ts';
-import type { AssignedTask } from '../../runtime/agent/attempts/running-task.ts';
-import { withCode, inputKey } from './handler-version.ts';
+import type { CarryingTask } from '../../runtime/agent/attempts/running-task.ts';
+import { listItem, withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
 import { define, replayChecks, requireJournal, warningsIn, payloadFor } from '../steps/definition.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
@@ -45,6 +45,7 @@ import {
   type WithOpenValues,
 } from '../../values/codec.ts';
 import type { InputRules } from './stored-input.ts';
+import { nothingCarried } from '../../domain/base/carried.ts';
 
 /** A method, so that a function may declare the type of the payloads that it expects. */
 interface Migration {
@@ -163,7 +164,7 @@ export interface TaskType<
    */
   handle(
     run: (
-      task: AssignedTask<Payload>,
+      task: CarryingTask<Payload>,
       context: TaskContext<Message, PayloadInput, Answers>,
     ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
     options?: HandleOptions,
@@ -184,7 +185,7 @@ export interface ExactTaskType<
   /** Like that of `TaskType`, with steps whose results are exact. */
   handle(
     run: (
-      task: AssignedTask<Payload>,
+      task: CarryingTask<Payload>,
       context: ExactContext<Message, PayloadInput, Answers>,
     ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
     options?: HandleOptions,
@@ -265,10 +266,11 @@ export function defineTask<
       // Looking for what a parent does not get costs a copy, so only the first results are examined.
       let resultsToExamine = 10;
       const handler: Handler = async (task, context) => {
-        const { startVersion = version } = task;
+        const { startVersion = version, carried = nothingCarried } = task;
         const sent = exactly === null ? { json: task.payload } : packedPayloadOf(task.payload, context);
         const taken = Object.assign({}, task, {
           startVersion,
+          carried,
           payload: await payloadFor(input, sent, context),
         });
         const warnings = warningsIn(context);
@@ -292,12 +294,11 @@ export function defineTask<
             warnings?.ofChildResult(context, type, returned) === true ? 0 : resultsToExamine - 1;
         return returned;
       };
-      return {
+      return listItem(
         type,
-        handler: withCode(handler, { version, input, ...hookCodeOf(handleOptions, forSteps) }),
+        withCode(handler, { version, input, ...hookCodeOf(handleOptions, forSteps) }),
         version,
-        [inputKey]: input,
-      };
+      );
     },
   };
   return definition as never;

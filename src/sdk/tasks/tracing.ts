@@ -1,10 +1,10 @@
 /**
- * Propagates trace context from a task's submitter to its handler. The program supplies the OpenTelemetry API, so there is only
+ * Propagates trace context from a client to a handler or method. The program supplies the OpenTelemetry API, so there is only
  * one copy of it, and no dependency for programs that do not trace.
  */
-import type { AttemptHandler } from '../../runtime/agent/attempts/handler-context.ts';
 import { given } from '../../domain/base/fields.ts';
-import { traceContextIn, type TraceContext } from '../../wire/trace-context.ts';
+import { traceContextIn } from '../../wire/trace-context.ts';
+import type { Carried } from '../../domain/base/carried.ts';
 
 type Carrier = Record<string, string>;
 
@@ -18,14 +18,18 @@ export interface OpenTelemetryApi {
   readonly propagation: {
     inject(context: unknown, carrier: Carrier): void;
     extract(context: unknown, carrier: Carrier): unknown;
+    deleteBaggage?(context: unknown): unknown;
   };
 }
 
-/** The active trace context, or null if there is no trace or it is not propagated. */
-export function activeTrace({ context, propagation }: OpenTelemetryApi): TraceContext | null {
-  const carrier: Carrier = {};
-  propagation.inject(context.active(), carrier);
-  return traceContextIn(carrier);
+/** The headers that the propagator injects for the active trace. */
+export function activeHeaders({ context, propagation }: OpenTelemetryApi, hasBaggage: boolean): Carried {
+  const injected: Carrier = {};
+  const active = context.active();
+  // Some propagators write each item of the baggage under a name of its own.
+  propagation.inject(hasBaggage ? active : (propagation.deleteBaggage?.(active) ?? active), injected);
+  const { traceparent: _, tracestate: __, baggage, ...others } = injected;
+  return { ...traceContextIn(injected), ...others, ...(hasBaggage && given({ baggage })) };
 }
 
 /**
@@ -36,20 +40,9 @@ export function untraced<T>(api: OpenTelemetryApi | undefined, run: () => T): T 
   return api?.ROOT_CONTEXT === undefined ? run() : (api.context.with(api.ROOT_CONTEXT, run) as T);
 }
 
-/** Wraps each handler to run in its task's trace, or in none. */
-export function traced(
-  handlers: Readonly<Record<string, AttemptHandler>>,
-  api: OpenTelemetryApi,
-): Readonly<Record<string, AttemptHandler>> {
+/** Runs a function in the trace that these headers name, or in none. */
+export function inTrace<T>(api: OpenTelemetryApi | undefined, headers: Carried, run: () => T): T {
+  if (api === undefined || Object.keys(headers).length === 0) return untraced(api, run);
   const { context, propagation } = api;
-  const inTrace =
-    (handler: AttemptHandler): AttemptHandler =>
-    (task, handling) => {
-      const { traceparent, tracestate } = task;
-      const run = (): unknown => handler(task, handling);
-      if (traceparent === null) return untraced(api, run);
-      const carrier = { traceparent, ...given({ tracestate }) };
-      return context.with(propagation.extract(api.ROOT_CONTEXT ?? context.active(), carrier), run);
-    };
-  return Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, inTrace(handler)]));
+  return context.with(propagation.extract(api.ROOT_CONTEXT ?? context.active(), { ...headers }), run) as T;
 }

@@ -2,7 +2,15 @@
 import { NAME_LENGTH_MAX, SENDS_MAX } from '../../domain/base/workflow-bounds.ts';
 import { journalMarks } from '../../domain/workflows/workflows-model.ts';
 import { proposalStatuses, taskStatuses } from '../../domain/base/statuses.ts';
-import { Label, StartSchema, uploadFields, versionFields, WakeSchema, reminderFields } from './workflows.ts';
+import {
+  carriedFields,
+  Label,
+  StartSchema,
+  uploadFields,
+  versionFields,
+  WakeSchema,
+  reminderFields,
+} from './workflows.ts';
 import { Id, key, page, preview, TypeName, Ticket } from './fields.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import {
@@ -34,6 +42,7 @@ const messageFields = {
     ),
   ),
   ...versionFields,
+  ...carriedFields,
 };
 
 /** The sender will wait for the snapshot. The reply does not have it, since a user who may send need not be allowed to read. */

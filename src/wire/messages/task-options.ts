@@ -34,6 +34,8 @@ function schemaOf(value: ValueKind, description: string): TSchema {
         ...(value.except === undefined ? {} : { not: { type: 'string', pattern: value.except } }),
         description,
       });
+    case 'strings':
+      return Type.Record(Type.String(), Type.String(), { description });
     case 'flag':
       return Type.Boolean({ description });
     case 'name':

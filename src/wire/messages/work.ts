@@ -7,6 +7,7 @@ import {
   MessageSchema,
   BlameSchema,
   CancellationSchema,
+  carriedFields,
   ChangesSchema,
   WorkflowInputSchema,
   Label,
@@ -166,6 +167,7 @@ export const AssignmentSchema = Type.Object({
   isStarted: Type.Optional(Type.Boolean()),
   traceparent: Type.Optional(Type.String()),
   tracestate: Type.Optional(Type.String()),
+  ...carriedFields,
   /** Only for a task of a schedule. An agent that does not know the field runs the task as any other. */
   tick: Type.Optional(Type.Object(TickSchema.properties)),
   name: Type.Optional(Type.String()),

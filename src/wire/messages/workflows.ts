@@ -66,6 +66,9 @@ export const versionFields = {
   machineVersion: startFields.machineVersion,
 };
 
+/** What a message or an assignment carries: see `CarriedFields`. Format 7. */
+export const carriedFields = { carried: startFields.carried, propagated: startFields.propagated };
+
 /** They make a message a reminder. Format 5, and 6 for `everyMs`. */
 export const reminderFields = {
   delayMs: Type.Optional(
@@ -105,6 +108,8 @@ const childCancellable = Type.Optional(Type.Union([Type.Literal(false), Type.Lit
 const actor = Type.Optional(Type.Enum([...actorRoles]));
 /** Names the step that starts a task or sends a message, for the seed of its step keys: see `ChildRequest`. Only in format 7. */
 const cause = Type.Optional(Label);
+/** From a statechart: the number of the event in `read` from which a child or message inherits. Only if that event carries anything. */
+const carriedOf = Type.Optional(Count);
 /** A value's place in the history of its workflow: see `JournalEntry`. A task that has one goes only to agents with the feature `journal`. */
 const journalFields = {
   after: Count,
@@ -208,7 +213,15 @@ export const ChangesSchema = Closed({
   /** A key is unique among the task's open children and votes. */
   children: Type.Optional(
     Type.Array(
-      Closed({ key: Label, task: SubmittedTaskSchema, cancellable: childCancellable, actor, settled, cause }),
+      Closed({
+        key: Label,
+        task: SubmittedTaskSchema,
+        cancellable: childCancellable,
+        actor,
+        settled,
+        cause,
+        carriedOf,
+      }),
     ),
   ),
   /** Like `cancel`, but after `children` have started and `sends` are stored. Format 4. */
@@ -226,6 +239,7 @@ export const ChangesSchema = Closed({
         ...versionFields,
         ...reminderFields,
         cause,
+        carriedOf,
         /** With `orStart`: a name whose task has ended and is still kept gives `ALREADY_ENDED`. */
         once: Type.Optional(Type.Literal(true)),
         /** It is between a statechart and an actor, and so may have the reserved type `xstate.actor`. */
@@ -353,6 +367,7 @@ export const MessageSchema = Type.Union([
     data: Type.Unknown(),
     marks: Type.Optional(Type.String()),
     as: Type.Optional(Type.String()),
+    ...carriedFields,
     reminder: Type.Optional(Type.String()),
     isRequest: Type.Optional(Type.Boolean()),
     keySeed: Type.Optional(Type.String()),

@@ -22,6 +22,7 @@ import {
   type JournalControl,
   type Formats,
   type RunningAttempt,
+  type Surround,
   runningAttemptOf,
   keyOf,
   RESULT_DISCARDED,
@@ -52,6 +53,7 @@ const STOPPED = 'its agent has stopped';
 
 export interface AttemptsOptions extends Omit<JournalHost, 'end' | 'failure' | 'onSlotFreed'> {
   readonly handlers: Readonly<Record<string, AttemptHandler>>;
+  readonly surround?: Surround;
   readonly resultBytesMax: number;
   readonly onChanged: (running: number) => void;
   readonly onProgress: () => void;
@@ -205,6 +207,7 @@ export class Attempts {
     const running = this.#running.get(keyOf(id, attempt));
     if (running === undefined) return;
     running.isRevoked = true;
+    running.hooks?.stopped(reason);
     stop(running, reason, reason !== NOT_ASSIGNED);
     // A call is usually dropped because it hangs. The leader has freed its slot, and nothing here waits for its method either.
     if (reason === CALL_DROPPED) void this.#workflowOf(running).handBack();
@@ -255,6 +258,7 @@ export class Attempts {
     this.#leaveTimer.clear();
     for (const running of this.#running.values()) {
       const durable = this.#workflowOf(running);
+      running.hooks?.stopped(STOPPED);
       durable.close(STOPPED);
       durable.supervisor?.ended(new Error(STOPPED));
     }
@@ -348,6 +352,7 @@ export class Attempts {
   #end(report: AgentReport): void {
     const key = keyOf(report.id, report.attempt);
     const running = this.#running.get(key);
+    running?.hooks?.ended(report);
     storeOutput(this.#options, running);
     this.#running.delete(key);
     this.#ended.add(key);
@@ -359,7 +364,7 @@ export class Attempts {
 
   #handle(running: RunningAttempt): unknown {
     const { assignment } = running;
-    const { handlers, versions } = this.#options;
+    const { handlers, versions, surround } = this.#options;
     const { type, version } = assignment;
     const higher =
       version === undefined
@@ -367,7 +372,9 @@ export class Attempts {
         : handlers[higherHandlerKey(type, handlerVersionFor(versions, assignment))];
     const handler = higher ?? handlers[Object.hasOwn(handlers, type) ? type : '*'];
     if (handler === undefined) throw new DoNotRetry(`no handler for ${type}`);
-    return handler(assignedTaskOf(assignment), contextOf(running, this.#host));
+    const task = assignedTaskOf(assignment);
+    const run = (): unknown => handler(task, contextOf(running, this.#host));
+    return surround === undefined ? run() : surround(running, task, run);
   }
 
   #progressed(running: RunningAttempt, share: number, note: unknown): void {
@@ -395,6 +402,7 @@ export class Attempts {
     const { id, attempt } = running;
     const needsVersion = versionNeededBy(thrown);
     if (needsVersion !== null) return { kind: 'returned', id, attempt, needsVersion };
+    running.hooks?.failing(thrown);
     const error = taskErrorOf(thrown);
     this.#options.log.debug({ task: id, attempt, err: error }, 'the handler failed');
     const divergence = divergenceOf(thrown);

@@ -8,6 +8,8 @@ import type { Progress } from '../../heartbeats/progress.ts';
 import type { TimerHandle } from '../../../ports.ts';
 import type { WorkflowAttempt, Interruption, Listener } from '../workflows/workflow-attempt.ts';
 import type { AgentReport } from '../reports/reports.ts';
+import type { AttemptHooks } from './attempt-hooks.ts';
+import type { CarryingTask } from './running-task.ts';
 
 export interface RunningAttempt {
   listener?: Listener;
@@ -38,7 +40,12 @@ export interface RunningAttempt {
   interruption?: Interruption;
   /** Why the attempt has ended without its handler. A signal that is created later is aborted from the start. */
   leftBecause?: Error;
+  /** Set when the handler begins, if the agent has hooks or traces. */
+  hooks?: AttemptHooks;
 }
+
+/** Calls the handler of an attempt synchronously, and returns or throws what that does. It may set `hooks`. */
+export type Surround = (running: RunningAttempt, task: CarryingTask, handler: () => unknown) => unknown;
 
 export function runningAttemptOf(
   assignment: Assignment,

@@ -5,6 +5,7 @@ import type { Assignment } from '../../../wire/messages/work.ts';
 import { receivedValue } from '../../../wire/encoding/json-text.ts';
 import { marksAfter } from '../../../wire/encoding/marked-text.ts';
 import { packedPayloadKey } from '../../../values/codec.ts';
+import { carriedIn, type Carried } from '../../../domain/base/carried.ts';
 
 /**
  * The task that a handler receives. A task runs at least once, and two of its attempts can overlap. Deduplicate effects on `id`,
@@ -44,9 +45,11 @@ export interface RunningTask<Payload = unknown> {
   readonly group?: string;
   /** The version of the type that first ran this task, for guarding a new step. Only a task that is built by hand lacks it. */
   readonly startVersion?: number;
+  /** What the task carries, such as a tenant and the headers of its trace. Only a task that is built by hand lacks it. */
+  readonly carried?: Carried;
 }
 
-/** The task as an agent passes it to a handler. */
+/** A task that has its `startVersion`. */
 export interface AssignedTask<Payload = unknown> extends RunningTask<Payload> {
   /**
    * The version of the type that first ran this task. It is the same in every later attempt, so `if (startVersion >= 2)` guards a step
@@ -55,7 +58,13 @@ export interface AssignedTask<Payload = unknown> extends RunningTask<Payload> {
   readonly startVersion: number;
 }
 
-export function assignedTaskOf(assignment: Assignment): AssignedTask {
+/** The task as an agent passes it to a handler. Later releases may add members, so a test builds it with `fakeTask`. */
+export interface CarryingTask<Payload = unknown> extends AssignedTask<Payload> {
+  /** What the task carries, such as a tenant and the headers of its trace. It is the same in each attempt, and may be empty. */
+  readonly carried: Carried;
+}
+
+export function assignedTaskOf(assignment: Assignment): CarryingTask {
   const {
     id,
     attempt,
@@ -79,6 +88,7 @@ export function assignedTaskOf(assignment: Assignment): AssignedTask {
     priority,
     traceparent,
     startVersion,
+    carried: carriedIn(assignment),
   };
   const marks = marksAfter(assignment.payload);
   // Not enumerable, because a handler may store or send its task.

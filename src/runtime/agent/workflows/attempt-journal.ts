@@ -31,6 +31,7 @@ import { FailingPlace } from './failing-place.ts';
 import { finalIfLasting } from '../attempts/lasting-refusals.ts';
 import { AttemptTags } from './attempt-tags.ts';
 import { timeIn } from '../../../domain/base/ids.ts';
+import { carriedBytes } from '../../../domain/base/carried.ts';
 
 /** One object serves all attempts of an agent. */
 export interface JournalHost extends InputHost {
@@ -185,6 +186,15 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
 
   listen(listener: Listener): void {
     setListener(this.#running, listener, this.#host.drainedMs() >= 0);
+  }
+
+  get hooks(): WorkflowAttempt['hooks'] {
+    return this.#running.hooks;
+  }
+
+  get carriedBytes(): number {
+    const sent = this.messages.filter((each) => each.kind === 'sent');
+    return Math.max(carriedBytes(this.#running.assignment), ...sent.map(carriedBytes));
   }
 
   get keySeed(): string | undefined {

@@ -13,6 +13,7 @@ import {
   type Wake,
 } from '../../../wire/messages/workflows.ts';
 import type { TryEnd, TryToken } from '../../output/agent-output.ts';
+import type { AttemptHooks } from '../attempts/attempt-hooks.ts';
 
 export interface SavedValue {
   /** The attempt's own copy. */
@@ -78,6 +79,10 @@ export interface WorkflowAttempt {
   readonly generation: number;
   /** The generation that its latest retry with `fresh` began, or 0. */
   readonly freshGeneration: number;
+  /** Absent unless the agent has hooks or traces. */
+  readonly hooks?: AttemptHooks | undefined;
+  /** Upper bound of what the leader adds to each child, which inherits what the task or its current call carries. */
+  readonly carriedBytes?: number;
   /** What its step keys derive from, unless that is its id. */
   readonly keySeed?: string | undefined;
   /** Ledger time at which the task began, which is the same in every attempt. */

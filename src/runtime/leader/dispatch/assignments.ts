@@ -18,6 +18,7 @@ import type { AnnouncedVersions } from '../../../domain/versions/versions.ts';
 import { instanceInputOf } from './instance-input.ts';
 import { ownTagsOf } from '../../../domain/tags/tags.ts';
 import { lateStartOf } from '../../../domain/workflows/start-time.ts';
+import { carriedBytes } from '../../../domain/base/carried.ts';
 
 /** One work message while it is being composed. */
 export interface Draft {
@@ -70,6 +71,8 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (spec.tick !== undefined) assignment.tick = spec.tick;
   if (traceparent !== undefined)
     Object.assign(assignment, given({ traceparent, tracestate: options?.tracestate }));
+  if (options?.carried !== undefined) assignment.carried = options.carried;
+  if (options?.propagated !== undefined) assignment.propagated = options.propagated;
   if (options?.name !== undefined) assignment.name = options.name;
   if (options?.minVersion !== undefined) assignment.payloadVersion = options.minVersion;
   if (options?.group !== undefined) assignment.group = options.group;
@@ -96,7 +99,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   const instance = instanceInputOf(task, draft);
   if (instance !== undefined) Object.assign(assignment, { instance });
   if (durable === undefined) return assignment;
-  const payloadBytes = storedBytes(payload);
+  const payloadBytes = storedBytes(payload) + carriedBytes(options);
   const previous = draft.hasCache ? previousOnSameAgent(task, attempt) : undefined;
   const isResident =
     previous !== undefined && draft.mayBeResident(id) && isResidentAfter(task, previous, now);

@@ -23,6 +23,7 @@ import type { Format } from '../../../wire/encoding/codec.ts';
 import { NEWS_CURSOR, type WorkflowPage, type MailboxMessage } from '../../../wire/messages/workflows.ts';
 import { encodedFor, largeIn, typeMarksFor } from '../../../wire/encoding/json-text.ts';
 import { MARKS_IN_TEXT } from '../../../domain/base/actor-tasks.ts';
+import { carriedBytes, carriedFieldsOf } from '../../../domain/base/carried.ts';
 
 export interface PageOptions {
   readonly format: Format;
@@ -123,6 +124,7 @@ function sizeOf(item: Item): number {
       valueBytes(item.type) +
       valueBytes(item.reminder) +
       valueBytes(item.as) +
+      carriedBytes(item) +
       valueBytes(item.keySeed ?? item.keySalt) +
       storedBytes(item.data) +
       Buffer.byteLength(item.marks ?? '')
@@ -165,6 +167,7 @@ function messageFor(format: Format, message: StoredMessage): MailboxMessage {
         ...largeField(data),
         ...(marks !== undefined && marks !== MARKS_IN_TEXT && { marks }),
         ...(as !== undefined && { as }),
+        ...carriedFieldsOf(message),
         ...(reminder !== undefined && { reminder }),
         ...(isRequest && { isRequest }),
         ...(keySeed !== undefined && { keySeed }),

@@ -36,6 +36,14 @@ import { proposalRequest, readNestedTask } from './submission.ts';
 import { uploadGone } from '../../../domain/values/decide-values.ts';
 import { tagsOf, distinctTags } from '../../../domain/tags/tags.ts';
 import { requestFrom } from '../../../domain/answers/answers-model.ts';
+import {
+  carriedBytes,
+  carriedFieldsOf,
+  carries,
+  wrongCarried,
+  type CarriedFields,
+} from '../../../domain/base/carried.ts';
+import { inheritedCarriedBytes } from '../../../domain/reports/carried-changes.ts';
 
 /** The request being read. Every function here throws `INVALID` or `TOO_LARGE`, and `NOT_FOUND` for an upload. */
 interface Reading {
@@ -67,14 +75,15 @@ type Addressed = Pick<
   | 'delayMs'
   | 'reminder'
   | 'everyMs'
-> & {
-  readonly to: object;
-  readonly once?: boolean;
-  readonly request?: object;
-  readonly ticket?: string;
-  readonly as?: string;
-  readonly isFollowed?: true;
-};
+> &
+  CarriedFields & {
+    readonly to: object;
+    readonly once?: boolean;
+    readonly request?: object;
+    readonly ticket?: string;
+    readonly as?: string;
+    readonly isFollowed?: true;
+  };
 
 export function readChanges(changes: Changes, id: TaskId, source: Reading): TaskChanges {
   const {
@@ -134,6 +143,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       to: send.to as ReportedMessage['to'],
       ...readOutgoing(send, `sends.${i}.`, source),
       ...(send.cause !== undefined && { cause: send.cause }),
+      ...(send.carriedOf !== undefined && { carriedOf: send.carriedOf }),
       ...(send.request &&
         given({ request: requestFrom(id, send.request.key), cancellable: send.request.cancellable })),
     })),
@@ -228,6 +238,7 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
     reminder,
     everyMs: everyMs && Math.ceil(everyMs),
   });
+  if (carries(sent)) Object.assign(optional, readCarried(sent, at));
   const data = readValue(
     { value: message, upload: sent.messageUpload, typeMarks: sent.typeMarks },
     'the message',
@@ -251,6 +262,17 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
   // On Node 20, a spread with added fields gives each task a hidden class of its own.
   const start = readTask(Object.assign({}, orStart, to) as TaskMessage, `${at}orStart`, '', source);
   return { type, data, ...optional, start, ...(once === true && { once }) };
+}
+
+/** The task that a message starts adds its own entries to those of the message. */
+function readCarried(sent: Addressed, at: string): CarriedFields | null {
+  const own = sent.orStart?.carried;
+  const wrong = [
+    ...wrongCarried(sent, at),
+    ...wrongCarried({ carried: own && { ...sent.carried, ...own } }, `${at}orStart.`),
+  ];
+  if (wrong.length > 0) throw invalidFields(wrong);
+  return carriedFieldsOf(sent);
 }
 
 /** Upper bound of the size that the changes take in an entry. */
@@ -318,32 +340,27 @@ function bytesOfCalls({ calls, moves = [], states }: TaskChanges): number {
   );
 }
 
-/** Upper bound of what new tasks inherit of this one: each its group, trace and version, and a successor everything but the payload. */
-export function inheritedBytesOf(
-  task: Task | undefined,
-  { children, starts, sends = [], successor, tags }: Changes,
-): number {
+/** Upper bound of what new tasks inherit of this one: each its group, version and `carried`, and a successor everything but the payload. */
+export function inheritedBytesOf(task: Task | undefined, changes: Changes): number {
   if (task === undefined) return 0;
-  const { traceparent, options } = task.spec;
+  const { children, starts, sends = [], successor, tags } = changes;
   const tagsFrom = tags !== undefined || tagsOf(task).length > 0 ? task.spec.id : undefined;
-  const texts = [traceparent, options?.tracestate, options?.group, tagsFrom].filter(
-    (text) => text !== undefined,
-  );
+  const texts = [task.spec.options?.group, tagsFrom].filter((text) => text !== undefined);
   const versionBytes = task.versions === undefined ? 0 : 2 * bytesInEntry.field;
   const each = texts.reduce((sum, text) => sum + bytesInEntry.field + Buffer.byteLength(text), versionBytes);
   const started = sends.filter(({ orStart }) => orStart !== undefined).length;
-  const bytes = ((children?.length ?? 0) + (starts?.length ?? 0) + started) * each;
+  const bytes =
+    ((children?.length ?? 0) + (starts?.length ?? 0) + started) * each + inheritedCarriedBytes(task, changes);
   if (successor === undefined) return bytes;
   return (
     bytes + versionBytes + bytesInEntry.event + encode({ ...task.spec, payload: null }, 'msgpack').length
   );
 }
 
-export function bytesOfOutgoing(
-  { type, data, start, marks, as, request, delayMs, reminder }: OutgoingMessage,
-  state: FleetState,
-): number {
-  const startBytes = start === null ? 0 : bytesInEntry.event + bytesOfTasks([start], state);
+export function bytesOfOutgoing(outgoing: OutgoingMessage, state: FleetState): number {
+  const { type, data, start, marks, as, request, delayMs, reminder } = outgoing;
+  const carried = carriedBytes(outgoing);
+  const startBytes = start === null ? 0 : bytesInEntry.event + bytesOfTasks([start], state) + carried;
   const marksBytes = marks === undefined ? 0 : bytesInEntry.field + Buffer.byteLength(marks);
   const callerBytes = as === undefined ? 0 : bytesInEntry.field + Buffer.byteLength(as);
   const reminderBytes =
@@ -357,6 +374,7 @@ export function bytesOfOutgoing(
     startBytes +
     marksBytes +
     callerBytes +
+    carried +
     reminderBytes +
     requestBytes
   );

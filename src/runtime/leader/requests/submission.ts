@@ -42,6 +42,7 @@ import { bytesOfValue } from './request-bytes.ts';
 import { distinctTags } from '../../../domain/tags/tags.ts';
 import { bringsTypeMarks } from './type-marks.ts';
 import { hashForKey, uploadedTexts } from './uploaded-texts.ts';
+import { carriedFieldsOf, carries, wrongCarried } from '../../../domain/base/carried.ts';
 
 export interface Submission {
   readonly request: SubmitRequest;
@@ -187,7 +188,9 @@ function payloadOf(
 
 function taskRequest(task: TaskMessage, payload: RequestValue, proposer: () => string): TaskRequest {
   const { traceparent } = task;
-  const options = storedOptionsIn((task.tags ?? task.once) === undefined ? task : normalized(task));
+  const options = storedOptionsIn(
+    (task.tags ?? task.once) === undefined && !carries(task) ? task : normalized(task),
+  );
   const request = inFull(task, payload, proposer);
   if (traceparent !== undefined) Object.assign(request, { traceparent });
   const runAt = task.runAt === undefined ? undefined : parseTime(task.runAt);
@@ -196,9 +199,14 @@ function taskRequest(task: TaskMessage, payload: RequestValue, proposer: () => s
   return task.idempotencyKey === undefined ? request : { ...request, digest: digestOfTask(request) };
 }
 
-/** Leaves out an empty list of tags and `once: false`, which must not require a ledger format. */
-function normalized({ tags = none, once, ...task }: TaskMessage): TaskMessage {
-  return { ...task, ...(tags.length > 0 && { tags: distinctTags(tags) }), ...(once === true && { once }) };
+/** Leaves out an empty list or map and `once: false`, which must not require a ledger format. */
+function normalized({ tags = none, once, carried, propagated, ...task }: TaskMessage): TaskMessage {
+  return {
+    ...task,
+    ...(tags.length > 0 && { tags: distinctTags(tags) }),
+    ...(once === true && { once }),
+    ...carriedFieldsOf({ carried, propagated }),
+  };
 }
 
 export function digestOfTask(task: TaskRequest): string {
@@ -276,6 +284,7 @@ export function proposalRequest(body: ProposeMessage): ProposalRequest {
 function taskConflicts(task: SubmittedTask, toEach: boolean): FieldProblem[] {
   const { approval, runAt, backoff } = task;
   const found = approval === undefined ? [] : [...wrongDeciders(approval, 'approval.')];
+  if (carries(task)) found.push(...wrongCarried(task));
   if (runAt !== undefined) {
     const time = parseTime(runAt);
     if (!time.ok) found.push({ field: 'runAt', message: time.message });

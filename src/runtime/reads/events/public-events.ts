@@ -157,6 +157,8 @@ function withoutValues(event: TaskEvent): object {
       data: _,
       marks: _marks,
       as: _as,
+      carried: _carried,
+      propagated: _propagated,
       reminder: _reminder,
       start: _start,
       request: _request,

@@ -39,6 +39,7 @@ import {
   type ErrorClass,
   type ErrorClasses,
 } from '../../../values/errors/error-class.ts';
+import { carries, type CarriedParts } from '../../../domain/base/carried.ts';
 
 export class Journal implements JournalParts {
   readonly attempt: WorkflowAttempt;
@@ -196,7 +197,11 @@ export class Journal implements JournalParts {
   }
 
   /** Like `requireFormat`, before these tasks or messages go into a report. */
-  requireExactValues(items: readonly ({ readonly values?: unknown } | undefined)[]): Promise<never> | null {
+  requireFormatOf(
+    items: readonly ((CarriedParts & { readonly values?: unknown }) | undefined)[],
+  ): Promise<never> | null {
+    if (items.some((each) => each !== undefined && carries(each)))
+      return this.requireFormat(formatFor.carried, 'the task option carried');
     const isNeeded = items.some((each) => each?.values !== undefined);
     return isNeeded ? this.requireFormat(formatFor.exactValues, "a type with values: 'exact'") : null;
   }

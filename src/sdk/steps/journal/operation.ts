@@ -8,6 +8,7 @@ import type { StepScope } from './step-scope.ts';
 import { TrackedPromise, type PromiseUse } from './tracked-promise.ts';
 import type { ErrorClass } from '../steps.ts';
 import type { ValueToSave } from '../../../runtime/agent/reports/stored-changes.ts';
+import type { AsyncContext } from '../../tasks/own-context.ts';
 
 /** One call of a step's function. */
 export type StepTry = StepScope<Operation>;
@@ -127,6 +128,8 @@ export class Operation implements PromiseUse {
   readonly scope: StepTry | null;
   readonly promise: TrackedPromise;
   state: OperationState = 'held';
+  /** Only if it was held: the async context of the code that has begun it. */
+  context: AsyncContext | undefined;
   isObserved = false;
   awaits = 0;
   callbacks = 0;

@@ -26,6 +26,7 @@ import { GRACE_MS, UNPROMPTED_GRACE_MS, type ReplayMode, type ReplayRule } from 
 import { History } from './history.ts';
 import type { NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
+import { currentContext } from '../../tasks/own-context.ts';
 
 export interface JournalParts extends AttemptParts {
   readonly mode: ReplayMode;
@@ -185,13 +186,15 @@ export class ScopeSequencer {
         this.#held.length > 0 ||
         this.#isHeld(operation) ||
         this.#parts.failures.isUndecided(this.#scope));
-    if (mustWait) this.#held.push(operation);
-    else this.start(operation);
+    if (mustWait) {
+      operation.context = currentContext();
+      this.#held.push(operation);
+    } else this.start(operation);
   }
 
   start(operation: Operation): void {
     const { attempt, cancellation } = this.#parts;
-    const { behaviour, saved } = operation;
+    const { behaviour, saved, context } = operation;
     operation.state = 'running';
     this.replay?.starting(operation);
     if (operation.isAdded && cancellation.timeFor(operation) !== null && this.replay?.hasResultAhead === true)
@@ -199,7 +202,7 @@ export class ScopeSequencer {
     if (saved === undefined && cancellation.timeFor(operation) !== null) void this.park(operation, notBegun);
     else if (saved === undefined && behaviour.signal?.aborted === true) this.#withdraw(operation);
     else
-      behaviour.run(operation).then(
+      (context?.runInAsyncScope(() => behaviour.run(operation)) ?? behaviour.run(operation)).then(
         (end) => this.#finish(operation, end, attempt.now()),
         (error: unknown) => this.reject(operation, error),
       );

@@ -176,6 +176,7 @@ function submit(
   { children, due }: { readonly children: readonly Child[]; readonly due: readonly number[] },
 ): void {
   const awaited = record.awaitsChildren && ({ cancellable: 'awaited' } as const);
+  const { carriedBytes = 0 } = journal.attempt;
   let [from, bytes] = [0, 0];
   const addUpTo = (end: number): void => {
     record.submitted = Math.max(record.submitted, (due[end - 1] ?? -1) + 1);
@@ -190,6 +191,7 @@ function submit(
   for (const [i, child] of children.entries()) {
     const size =
       bytesInEntry.child +
+      carriedBytes +
       (child.settled === true ? bytesInEntry.refusedChild : 0) +
       bytesOfChild({ ...child, ...awaited });
     if (i > from && bytes + size > journal.attempt.changesBytesMax) addUpTo(i);
@@ -360,7 +362,7 @@ async function childrenOf(call: Call, places: readonly number[], submitted: numb
     task: messageOf(call.tasks[i] as TaskInput, fieldOf(i), call.journal),
   }));
   for (const { i, task } of copies) await checkPayload(call.tasks[i], task, fieldOf(i));
-  await call.journal.requireExactValues(copies.map(({ task }) => task));
+  await call.journal.requireFormatOf(copies.map(({ task }) => task));
   const exempt =
     call.cancellable === false && call.journal.isOrdered ? ({ cancellable: false } as const) : {};
   return copies.map(({ i, task }) => ({

@@ -39,7 +39,7 @@ export function start(
     if (operation.saved === undefined) {
       const task = input();
       await checkPayload(given, task, 'task');
-      await journal.requireExactValues([task]);
+      await journal.requireFormatOf([task]);
       // A retry with `from` may have left the answer to an earlier start.
       const earlier = mailbox.starts.get(name);
       mailbox.starts.delete(name);
@@ -96,7 +96,7 @@ export function send(
     };
     return effect(journal, fields, async (operation) => {
       const outgoing = await input();
-      await journal.requireExactValues([outgoing, outgoing.orStart]);
+      await journal.requireFormatOf([outgoing, outgoing.orStart]);
       const format = reminder?.everyMs === undefined ? formatFor.reminders : formatFor.repeatingReminders;
       if (reminder !== null) await journal.requireFormat(format, `reminder ${name}`);
       return { sends: [{ ...outgoing, ...reminder, ...causeField(journal.attempt, operation.name) }] };

@@ -72,7 +72,7 @@ export function request(
     validated: 'replied',
     changesOf: async (fields) => {
       const outgoing = await input();
-      await journal.requireExactValues([outgoing, outgoing.orStart]);
+      await journal.requireFormatOf([outgoing, outgoing.orStart]);
       return { sends: [{ ...outgoing, request: fields, ...causeField(journal.attempt, fields.key) }] };
     },
     resultOf: async (answer) =>

@@ -32,6 +32,7 @@ import { warningOfAbortedRepeat, warningOfEarlierTry } from '../warnings/hidden-
 import { warnOfSavedInnerSteps } from '../warnings/repeated-steps.ts';
 import { parsedResult, resultIn, storedResult } from './step-result.ts';
 import type { PackedValue } from '../../../values/codec.ts';
+import type { HookedWork } from '../../../runtime/agent/attempts/attempt-hooks.ts';
 
 interface Step extends StepOptions {
   /** The step's own classes, and then those of its type. */
@@ -134,12 +135,16 @@ async function run(own: Step, operation: Operation): Promise<End> {
     current.try = { number: tries, startedAt: attempt.now() };
     let error: unknown;
     let hasReturned = false;
+    const hooked = attempt.hooks?.step(operation.name, tries);
     try {
-      const result = await called(step, current, tries);
+      const result = await called(step, current, tries, hooked);
       hasReturned = true;
-      return await succeeded(step, current, result, tries);
+      const end = await succeeded(step, current, result, tries);
+      hooked?.completed();
+      return end;
     } catch (thrown) {
       error = errorOfTry(current, thrown);
+      hooked?.threw(error);
     }
     const { abortedSignal } = operation;
     if (isDropped(operation)) return forever();
@@ -254,7 +259,12 @@ class Info {
 }
 
 /** Calls the function once, within its time limit. */
-function called({ journal, taskId, fn, timeoutMs }: Step, current: StepTry, tries: number): Promise<unknown> {
+function called(
+  { journal, taskId, fn, timeoutMs }: Step,
+  current: StepTry,
+  tries: number,
+  hooked: HookedWork | undefined,
+): Promise<unknown> {
   const { attempt } = journal;
   const { operation } = current;
   const { name } = operation;
@@ -265,7 +275,7 @@ function called({ journal, taskId, fn, timeoutMs }: Step, current: StepTry, trie
   else if (isOuterAborted(operation)) current.abort(operation.scope?.signal.reason);
   const key = attempt.generation === 0 ? `${taskId}/${name}` : `${taskId}.${attempt.generation}/${name}`;
   const info = new Info(key, tries, current) as Info & TryInfo;
-  const result = current.run(() => fn(info));
+  const result = current.run(() => (hooked === undefined ? fn(info) : hooked.run(() => fn(info))));
   if (timeoutMs === undefined) return result;
   return new Promise((resolve, reject) => {
     const stop = attempt.setTimer(timeoutMs, 'ledger', () => {

@@ -1,0 +1,56 @@
+/** Hooks, async contexts, and what tasks and messages carry. */
+import { of, type Mutant } from './mutant.ts';
+
+export const hooks: readonly Mutant[] = [
+  {
+    rule: 'hooks',
+    breaks: 'an attempt runs in the async context of its assignment',
+    file: 'src/sdk/hooks/surround.ts',
+    find: 'joining.runInAsyncScope(inOwnContext, undefined, run)',
+    replace: 'inOwnContext(run)',
+    tests: of('hooks/around', 'what an attempt or call enters reaches no other'),
+  },
+  {
+    rule: 'hooks',
+    breaks: 'a hook that calls run twice repeats the work',
+    file: 'src/sdk/hooks/user-hooks.ts',
+    find: 'if (inner.hasBegun) return outcome;',
+    replace: '',
+    tests: of('hooks/around', 'the work runs once under a hook that %s'),
+  },
+  {
+    rule: 'hooks',
+    breaks: 'a wrapper loses what its definition declares',
+    file: 'src/sdk/tasks/handler-version.ts',
+    find: '{ [codeKey]: codeOf(handler) }',
+    replace: '{}',
+    tests: of('hooks/around', 'a wrapped machine runs its promises, each inside the hooks'),
+  },
+  {
+    rule: 'hooks',
+    breaks: "a method's child gets the tenant of the actor's creator",
+    file: 'src/domain/reports/carried-changes.ts',
+    find: 'call ?? task.durable?.call ?? last',
+    replace: 'undefined',
+    tests: of(
+      'hooks/carried',
+      "a method and its children have what the call carries, and nothing of the actor's creator",
+    ),
+  },
+  {
+    rule: 'hooks',
+    breaks: 'an older format drops the tenant of a message',
+    file: 'src/domain/tasks/decide-send.ts',
+    find: "requireFormat(context, formatFor.carried, 'a message with carried')",
+    replace: 'null',
+    tests: of('hooks/carried', 'format 6 refuses entries, and keeps of a trace what it has always stored'),
+  },
+  {
+    rule: 'hooks',
+    breaks: "a message's trace is written in a format that lacks it",
+    file: 'src/domain/tasks/inherit-carried.ts',
+    find: "'a trace') === null",
+    replace: "'a trace') !== undefined",
+    tests: of('hooks/carried', 'format 6 refuses entries, and keeps of a trace what it has always stored'),
+  },
+];
