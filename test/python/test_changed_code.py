@@ -154,7 +154,7 @@ def test_time_in_which_the_loop_is_blocked_is_no_stall(cluster, fleet):
 
     with pytest.MonkeyPatch.context() as patch:
         for limit in ("_STALL", "_UNPROMPTED_STALL", "_PLAIN_WORK_STALL"):
-            patch.setattr(conclave._journal, limit, 0.3)
+            patch.setattr(conclave._idle, limit, 0.3)
         with cluster.worker(app_with("blocked", handler)):
             run = fleet.submit("blocked")
             until_status(run, "suspended")

@@ -83,7 +83,7 @@ def test_the_thread_of_a_cancelled_step_is_awaited_and_its_result_saved(app, ser
 
 def test_a_long_timer_of_asyncio_expires_also_after_a_drain_and_in_a_replay(app, cluster, fleet, monkeypatch, caplog):
     for limit in ("_PLAIN_WORK_DELAY", "_PLAIN_WORK_STALL"):
-        monkeypatch.setattr(conclave._journal, limit, 0.1)
+        monkeypatch.setattr(conclave._idle, limit, 0.1)
     lengths = [3600]
 
     @app.workflow()

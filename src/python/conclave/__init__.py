@@ -1,11 +1,13 @@
 """Clients, tasks and durable workflows of Conclave."""
 
 from . import blocking
+from ._around import Work
+from ._failure import FailedTask
 from ._reader import Piece
 from .app import App, Handler
 from .client import Actor, Fleet, Recipient, Run, connect
 from .context import Accepted, Context, step_key
-from .errors import ChildFailed, ConclaveError, DoNotRetry, RemoteError, RetryLater, TaskFailed, Unanswered
+from .errors import ChildFailed, ConclaveError, DoNotRetry, Interrupted, RemoteError, RetryLater, TaskFailed, Unanswered
 from .schedules import Tick
 from .tasks import TaskType, named
 from .worker import Worker
@@ -18,8 +20,10 @@ __all__ = [
     "ConclaveError",
     "Context",
     "DoNotRetry",
+    "FailedTask",
     "Fleet",
     "Handler",
+    "Interrupted",
     "Piece",
     "Recipient",
     "RemoteError",
@@ -29,6 +33,7 @@ __all__ = [
     "TaskType",
     "Tick",
     "Unanswered",
+    "Work",
     "Worker",
     "blocking",
     "connect",

@@ -1,11 +1,13 @@
-"""`python -m conclave MODULE:NAME` runs a worker."""
+"""`python -m conclave MODULE:NAME` runs a worker, and `python -m conclave check MODULE:NAME` checks its code first."""
 
 import argparse
 import importlib
+import importlib.util
 import logging
 import os
 import sys
 
+from ._check.command import check
 from .app import App
 from .errors import ConclaveError
 from .worker import Worker
@@ -14,7 +16,8 @@ from .worker import Worker
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="python -m conclave",
-        description="Runs the tasks and workflows of a conclave.App, until SIGTERM or Ctrl-C.",
+        description="Runs the tasks and workflows of a conclave.App, until SIGTERM or Ctrl-C. "
+        "To try changed code on the open tasks first, see python -m conclave check --help.",
         epilog="Credentials and TLS come from the variables that the conclave command reads, such as NATS_CREDS.",
     )
     add, variable = parser.add_argument, os.environ.get
@@ -29,10 +32,8 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def main() -> None:
-    parser = _parser()
-    arguments = parser.parse_args()
-    module, _, name = arguments.app.partition(":")
+def _load_app(parser: argparse.ArgumentParser, path: str) -> App:
+    module, _, name = path.partition(":")
     try:
         app = getattr(importlib.import_module(module), name or "app", None)
     except ModuleNotFoundError as error:
@@ -41,6 +42,22 @@ def main() -> None:
         parser.error(f"there is no module {module}; for app in orders.py, write orders:app")
     if not isinstance(app, App):
         parser.error(f"{module} has no conclave.App named {name or 'app'}")
+    return app
+
+
+def _is_check(words: list[str]) -> bool:
+    """Without a further argument, `check` is the module of a worker, if there is such a module."""
+    if words[:1] != ["check"]:
+        return False
+    return importlib.util.find_spec("check") is None or bool(_parser().parse_known_args(words)[1])
+
+
+def main() -> None:
+    if _is_check(sys.argv[1:]):
+        sys.exit(check(sys.argv[2:], _load_app))
+    parser = _parser()
+    arguments = parser.parse_args()
+    app = _load_app(parser, arguments.app)
     # This does nothing if the application has set up its own logging.
     logging.basicConfig(format="%(asctime)s %(levelname)s %(name)s: %(message)s")
     logging.getLogger("conclave").setLevel(arguments.log_level.upper())

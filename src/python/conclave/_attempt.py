@@ -4,16 +4,31 @@ import asyncio
 import math
 import time
 from collections.abc import Awaitable, Callable
-from typing import Any, Protocol
+from typing import Any, Protocol, cast
 
-from ._connection import INLINE_BYTES_MAX, download, is_upload_gone, with_message_uploads, with_upload
+from ._around import AttemptHooks
+from ._connection import INLINE_BYTES_MAX, download, is_upload_gone, log, with_message_uploads, with_upload
 from ._keys import CROCKFORD, key_id
 from ._mark_record import MarkRecord
 from ._marked import FIELD, MARKS_FORMAT, are_marks_stored, on_wire, value_in
 from ._output import Output, Try
 from ._reports import Reports
-from ._stored_errors import reported_error, stored_error
+from ._stored_errors import cut, reported_error, stored_error
 from ._values import Json, encode
+from ._wire import (
+    Assignment,
+    Blame,
+    Changes,
+    CleanupNotice,
+    Diverged,
+    Durable,
+    Failed,
+    Fetched,
+    NamedOperation,
+    Outcome,
+    Page,
+    Saved,
+)
 from .errors import ConclaveError, DoNotRetry, RetryLater, field_of
 
 _THROWN_BYTES_MAX = 65_536
@@ -35,14 +50,21 @@ class Link(Protocol):
 
 
 class Attempt:
-    def __init__(self, link: Link, incarnation: str, work: Json, assignment: Json, is_workflow: bool) -> None:
+    def __init__(self, link: Link, incarnation: str, work: Json, assignment: Assignment, is_workflow: bool) -> None:
         self.link = link
         self.assignment = assignment
         self.id: str = assignment["id"]
         self.key_id = key_id(assignment)
         self.number: int = assignment["attempt"]
         self.name = {"id": self.id, "attempt": self.number}
-        self.durable: Json = assignment.get("durable", {"saved": [], "messages": [], "open": []})
+        self.durable = assignment.get("durable") or Durable(saved=[], messages=[], open=[])
+        #: How often the task was retried with `from` or `fresh`.
+        self.generation = self.durable.get("generation", 0)
+        #: Set once a task with `cleanup` is cancelled or has expired.
+        self.cancellation = self.durable.get("cancellation")
+        self.hooks: AttemptHooks | None = None
+        #: The error of its latest `failed` report.
+        self.error: Exception | None = None
         self.ledger_format: int = work.get("format", 0)
         self.format: int = work.get("reachableFormat") or self.ledger_format
         #: Ledger time up to which the assignment has every message.
@@ -53,10 +75,11 @@ class Attempt:
         self.running_steps: dict[str, Try] = {}
         self.is_aborted = False
         #: The changes of the commits that a full fleet has refused, if they have a step's result.
-        self.unstored: list[Json] = []
-        #: The runner replaces these. Its agent calls them when the attempt is aborted, or may have new messages.
+        self.unstored: list[Changes] = []
+        #: The runner replaces these. Its agent calls them when the attempt is aborted, has news, or must clean up.
         self.on_abort: Callable[[], object] = lambda: None
         self.on_news: Callable[[], object] = lambda: None
+        self.on_cancellation: Callable[[], object] = lambda: None
         self._incarnation = incarnation
         self._clock_offset: float = self.durable.get("now", work.get("at", 0)) - time.monotonic() * 1000
         self._commits = 0
@@ -83,6 +106,17 @@ class Attempt:
             self.output.close()
             self.on_abort()
 
+    def begin_cleanup(self, notice: CleanupNotice) -> None:
+        """The leader may repeat its notice."""
+        if self.cancellation is None:
+            self.cancellation = notice
+            self.heard_time(notice["at"])
+            self.on_cancellation()
+
+    def lacking_format(self, what: str, format: int) -> ConclaveError:
+        advice = "upgrade every electable agent, and raise any formatMax"
+        return ConclaveError("CONFLICT", f"{what} needs ledger format {format}, not {self.format}: {advice}")
+
     async def load(self) -> None:
         """Completes the assignment with its large payload, and the pages of saved values and messages."""
         # The handler and its steps inherit the context of this call.
@@ -95,30 +129,31 @@ class Attempt:
             self._mark_record = MarkRecord(self.durable["saved"], self.assignment["payload"])
             self.assignment["payload"] = self._mark_record.payload
 
-    async def fetch_messages(self, after: int) -> Json:
+    async def fetch_messages(self, after: int) -> Fetched:
         """The leader's reply, whose `page` has all later messages."""
         reply = await self._fetch(f"after-{after}")
         await self._complete(reply["page"])
         return reply
 
-    async def _fetch(self, cursor: str) -> Json:
+    async def _fetch(self, cursor: str) -> Fetched:
         reply = await self.link.ask_leader({"incarnation": self._incarnation, "fetch": self.name | {"cursor": cursor}})
         if reply["page"] is None:
             raise Stale
-        return reply
+        return cast(Fetched, reply)
 
-    async def _complete(self, first: Json) -> None:
+    async def _complete(self, first: Page) -> None:
         page = first
         while "next" in page:
             page = (await self._fetch(page["next"]))["page"]
-            for field in ("saved", "messages", "open"):
-                first[field] += page[field]
+            first["saved"] += page["saved"]
+            first["messages"] += page["messages"]
+            first["open"] += page["open"]
         for each in first["saved"]:
             if "large" in each or FIELD in each:
                 await self._complete_value(each, "value")
-        for each in first["messages"]:
-            if "large" in each or FIELD in each:
-                await self._complete_value(each, _VALUE_FIELDS[each["kind"]])
+        for message in first["messages"]:
+            if "large" in message or FIELD in message:
+                await self._complete_value(message, _VALUE_FIELDS[message["kind"]])
 
     async def _complete_value(self, holder: Any, field: str) -> None:
         holder[field] = await self._read("workflow", holder["large"]) if "large" in holder else value_in(holder, field)
@@ -138,9 +173,9 @@ class Attempt:
                 raise Stale from error
             raise
 
-    async def report(self, report: Json, *, may_be_large: bool = True) -> None:
+    async def report(self, content: Saved | Outcome, *, may_be_large: bool = True) -> None:
         """Returns when the report is in the ledger. Raises `Stale`, or the refusal."""
-        report = self.name | report
+        report: Json = {**self.name, **content}
         if self._mark_record is not None:
             report = self._mark_record.added_to(report)
         if self.output.count > 0:
@@ -177,9 +212,9 @@ class Attempt:
         for field, bytes_max in (("values", value_bytes_max), ("answers", INLINE_BYTES_MAX)):
             if field in changes:
                 changes[field] = [await with_upload(upload, each, "value", bytes_max) for each in changes[field]]
-        if "children" in changes:
-            changes["children"] = [
-                each | {"task": await with_upload(upload, each["task"], "payload")} for each in changes["children"]
+        for field in changes.keys() & {"children", "starts"}:
+            changes[field] = [
+                each | {"task": await with_upload(upload, each["task"], "payload")} for each in changes[field]
             ]
         if "sends" in changes:
             changes["sends"] = [await with_message_uploads(upload, each) for each in changes["sends"]]
@@ -187,10 +222,11 @@ class Attempt:
             changes["successor"] = {"payload": None} | await with_upload(upload, changes["successor"], "payload")
         return report | {"changes": changes}
 
-    def failure(self, error: Exception, blame: Json | None = None) -> Json:
+    def failure(self, error: Exception, blame: Blame | None = None) -> Failed:
         """The report of an error that has left the handler."""
         is_final = any(isinstance(each, DoNotRetry) for each in leaves_of(error)) or "isStored" in (blame or {})
-        report = {"kind": "failed", "error": reported_error(error), "isFinal": is_final}
+        self.error = error
+        report: Failed = {"kind": "failed", "error": reported_error(error), "isFinal": is_final}
         if isinstance(error, RetryLater):
             return report | {"isFinal": False, "retryLater": {"afterMs": error.after_ms}}
         if blame:
@@ -201,7 +237,21 @@ class Attempt:
                 report["thrown"] = thrown.decode()
         return report
 
-    async def end(self, report: Json) -> None:
+    def divergence(
+        self, message: str, expected: NamedOperation | None = None, instead: NamedOperation | None = None
+    ) -> Diverged | Failed:
+        log.warning("task %s has diverged: %s", self.id, message)
+        error = {"name": "ConclaveError", "code": "CONFLICT", "message": cut(message, 8192)}
+        if self.format < 6:
+            return {"kind": "failed", "error": error, "isFinal": False}
+        report: Diverged = {"kind": "diverged", "error": error}
+        if expected is not None:
+            report["expected"] = expected
+        if instead is not None:
+            report["instead"] = instead
+        return report
+
+    async def end(self, report: Outcome) -> None:
         """Sends the last report. If the leader refuses it, the attempt fails instead."""
         self.output.close()
         while True:

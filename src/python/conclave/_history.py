@@ -11,16 +11,20 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from ._values import Json
+from ._wire import Record
 
 if TYPE_CHECKING:
     from ._operations import Operation
 
 #: The part that says which language has written a task's records. Those of TypeScript have none.
-LANGUAGE = {"name": "(language)", "kind": "part", "value": "python"}
+_LANGUAGE: Record = {"name": "(language)", "kind": "part", "value": "python"}
+#: The part that says that `_ordering.py` applies. A task that release 0.6.0 began lacks it: its records have an
+#: arbitrary order, which a fixed one might never follow.
+_ORDERING: Record = {"name": "(asyncio)", "kind": "part", "value": "ordered"}
+#: These are stored with a task's first record.
+FIRST_PARTS = (_LANGUAGE, _ORDERING)
 #: The part with the order of the last end after which the handler's own output is kept.
 OUTPUT_POSITION = "(output)"
-#: The part with the values of the payload's defaults that would differ in a replay.
-PAYLOAD_DEFAULTS = "(defaults)"
 #: Begins the name of the part that outlasts a stored failure, and so shows that `retry --only` has forgotten it.
 FAILURE_NOTE = "(failure at "
 
@@ -30,7 +34,7 @@ class Recorded:
     """The latest record of one operation."""
 
     name: str
-    record: Json
+    record: Record
     after: int
     #: Infinite while the operation is open.
     order: float
@@ -41,12 +45,16 @@ class Recorded:
 
     @property
     def kind(self) -> str:
-        return "step" if self.record["kind"] in ("try", "failure") else str(self.record["kind"])
+        return "step" if self.record["kind"] in ("try", "failure") else self.record["kind"]
 
     @property
     def is_given_up(self) -> bool:
         """The handler had cancelled it. A replay is expected to do so again."""
         return self.record["journal"].get("mark") in ("withdrawn", "dropped")
+
+
+def is_from_python(saved: list[Record]) -> bool:
+    return any(each["name"] == _LANGUAGE["name"] and each["value"] == _LANGUAGE["value"] for each in saved)
 
 
 def patterns_of(changed: tuple[str, ...]) -> Callable[[str], bool]:
@@ -55,15 +63,16 @@ def patterns_of(changed: tuple[str, ...]) -> Callable[[str], bool]:
 
 
 class History:
-    def __init__(self, saved: list[Json], is_changed: Callable[[str], bool]) -> None:
-        self.is_changed = is_changed
+    def __init__(self, saved: list[Record], is_changed: Callable[[str], bool]) -> None:
+        self._is_changed = is_changed
         parts = {each["name"]: each["value"] for each in saved if each.get("kind") == "part"}
-        self.has_language = parts.get(LANGUAGE["name"]) == LANGUAGE["value"]
-        self.output_position: int = parts.get(OUTPUT_POSITION, -1) if self.has_language else -1
-        self.payload_defaults: list[object] = parts.get(PAYLOAD_DEFAULTS, []) if self.has_language else []
+        self.has_language = is_from_python(saved)
+        self.is_asyncio_ordered = _ORDERING["name"] in parts or not self.has_language
+        self.parts = parts if self.has_language else {}
+        self.output_position: int = self.parts.get(OUTPUT_POSITION, -1)
         self.recorded: dict[str, Recorded] = {}
         for record in saved if self.has_language else ():
-            if record["kind"] == "part":
+            if record.get("kind") in ("part", None):
                 continue
             journal = record["journal"]
             name = journal["of"] if record["kind"] == "failure" else record["name"]
@@ -71,14 +80,14 @@ class History:
             if record["kind"] == "failure" or name not in self.recorded:
                 order = journal.get("order", math.inf)
                 self.recorded[name] = Recorded(name, record, journal["after"], order, "isUnprompted" in journal)
-        notes = [value for name, value in parts.items() if name.startswith(FAILURE_NOTE) and self.has_language]
+        notes = [value for name, value in self.parts.items() if name.startswith(FAILURE_NOTE)]
         orders = [each.order for each in self.recorded.values() if each.order < math.inf]
         self.last_order = int(max([0, *orders, *(note["order"] for note in notes)]))
         self._required = self._required_among(notes)
         self._claims: list[tuple[float, Recorded, Operation]] = []
         self._has_unordered = any(each.is_unordered for each in self.recorded.values())
         #: A branch has work that the recorded run did not have at this place.
-        self.has_new_work = False
+        self._has_new_work = False
 
     def _required_among(self, notes: list[Json]) -> list[Recorded]:
         """What the handler must begin, the earliest last."""
@@ -90,10 +99,10 @@ class History:
         repairs = [(start, end) for start, end in repairs if start != end]
         required = []
         for each in self.recorded.values():
-            is_exempt = self.is_changed(each.name) or any(start <= each.after < end for start, end in repairs)
+            is_exempt = self._is_changed(each.name) or any(start <= each.after < end for start, end in repairs)
             each.is_unordered = is_exempt or "isAdded" in each.record["journal"]
             # A try that has thrown does not count, so that a fix can lead around a failing step.
-            if not is_exempt and each.record["kind"] != "try":
+            if not is_exempt and (each.record["kind"] != "try" or "isRunning" in each.record["value"]):
                 required.append(each)
         return sorted(required, key=lambda each: (each.after, each.order), reverse=True)
 
@@ -104,8 +113,41 @@ class History:
             self._required.pop()
         return self._required[-1] if self._required else None
 
-    def claim(self, recorded: Recorded, operation: "Operation") -> None:
-        heapq.heappush(self._claims, (recorded.order, recorded, operation))
+    def require_nothing(self) -> None:
+        self._required.clear()
+
+    def begin(self, operation: "Operation") -> str | None:
+        """Gives the operation what its record says. Returns how it contradicts that record, if it does."""
+        recorded = self.recorded.get(operation.name)
+        if recorded is None:
+            if self.missing is not None:
+                self._has_new_work = True
+                operation.is_added = self._is_changed(operation.name)
+            return None
+        record, what = recorded.record, f"{operation.kind} {operation.name}"
+        if recorded.kind != operation.kind and not (record["kind"] == "failure" and operation.may_be_refused):
+            return f"{what} is recorded as a {recorded.kind}"
+        recorded.is_begun = True
+        operation.recall(record)
+        if recorded.is_given_up:
+            return None
+        former = None if operation.recipient is None else (record["value"] or {}).get("to")
+        if former not in (None, operation.recipient):
+            return f"{what} went to {former}, and now goes to {operation.recipient}"
+        operation.after, operation.started_at = recorded.after, record["journal"]["startedAt"]
+        operation.is_unprompted = recorded.is_unprompted
+        operation.is_added = "isAdded" in record["journal"]
+        self._has_new_work |= operation.is_added
+        operation.has_end = recorded.order < math.inf
+        if operation.has_end:
+            heapq.heappush(self._claims, (recorded.order, recorded, operation))
+        else:
+            operation.record = record
+        return None
+
+    def may_start_early(self, operation: "Operation") -> bool:
+        """Whether it may start although a record is missing."""
+        return (operation.is_added or self._is_changed(operation.name)) and self._may_go_early(operation)
 
     def take_claim(self) -> "tuple[Recorded, Operation] | None":
         """The next recorded end that may be delivered."""
@@ -118,7 +160,7 @@ class History:
             heapq.heappop(self._claims)
             return recorded, operation
         early = (each for each in self._claims if each[1].is_unordered and not each[2].is_closed)
-        claims = [each for each in early if self.may_go_early(each[2], each[0])] if self._has_unordered else []
+        claims = [each for each in early if self._may_go_early(each[2], each[0])] if self._has_unordered else []
         if not claims:
             return None
         claim = min(claims, key=lambda each: each[0])
@@ -126,7 +168,7 @@ class History:
         heapq.heapify(self._claims)
         return claim[1], claim[2]
 
-    def may_go_early(self, operation: "Operation", order: float = math.inf) -> bool:
+    def _may_go_early(self, operation: "Operation", order: float = math.inf) -> bool:
         """Exempt work may end before its turn, since it may lead to what is missing. It must not beat plain I/O."""
         blocker = self._blocker_of(operation, order)
         return operation.is_added or blocker is None or not blocker.is_unprompted
@@ -149,7 +191,7 @@ class History:
                 each.order < order
                 or each.is_unprompted
                 or operation.is_unprompted
-                or (self.has_new_work and each.after > operation.after)
+                or (self._has_new_work and each.after > operation.after)
             ):
                 return each
         return None

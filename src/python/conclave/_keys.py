@@ -3,6 +3,7 @@
 import hashlib
 
 from ._values import Json
+from ._wire import Assignment
 
 #: The alphabet of task ids.
 CROCKFORD = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
@@ -10,10 +11,10 @@ CROCKFORD = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 _CAUSES_FORMAT = 7
 
 
-def key_id(assignment: Json) -> str:
+def key_id(assignment: Assignment) -> str:
     """The task's id or, if the leader has given it a seed, a text of the same length and alphabet."""
     if "keySeed" not in assignment:
-        return str(assignment["id"])
+        return assignment["id"]
     digest = hashlib.sha256(assignment["keySeed"].encode()).digest()
     return "0" + "".join(CROCKFORD[byte % 32] for byte in digest[:25])
 

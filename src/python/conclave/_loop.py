@@ -10,13 +10,20 @@ import math
 from collections.abc import Callable
 from typing import Any
 
+from . import _ordering
+from ._branches import Branches
 from ._threads import in_thread
 
 
 class Activity:
     """What the code of one handler has scheduled, outside its steps."""
 
-    def __init__(self) -> None:
+    def __init__(self, is_ordered: bool) -> None:
+        self.branches = Branches()
+        #: Whether `_ordering.py` applies.
+        self.is_ordered = is_ordered
+        #: The log has said that its timers or threads keep the task from suspending.
+        self.has_warned = False
         #: It has scheduled a callback since this was last cleared.
         self.is_stirred = False
         #: The timers that have not fired, with their lengths. Handles compare by time, so the key is another object.
@@ -54,7 +61,22 @@ class Activity:
 activity: contextvars.ContextVar[Activity | None] = contextvars.ContextVar("conclave.activity", default=None)
 
 
+def _ordered_branches() -> Branches | None:
+    owner = activity.get()
+    return owner.branches if owner is not None and owner.is_ordered else None
+
+
 class HandlerLoop(asyncio.SelectorEventLoop):
+    def __init__(self) -> None:
+        super().__init__()
+        _ordering.install(_ordered_branches)
+
+    def create_task(self, coro: Any, **options: Any) -> asyncio.Task[Any]:
+        task: asyncio.Task[Any] = super().create_task(coro, **options)
+        if (owner := activity.get()) is not None:
+            owner.branches.of(task)
+        return task
+
     def call_soon(self, callback: Any, *args: Any, context: contextvars.Context | None = None) -> asyncio.Handle:  # type: ignore[override]
         if (owner := activity.get() if context is None else context.get(activity)) is not None:
             owner.is_stirred = True

@@ -5,7 +5,7 @@ import contextvars
 from collections.abc import Callable
 
 from ._attempt import Attempt, Stale
-from ._values import Json
+from ._wire import ChildEnd, Message, Sent, Started
 from .errors import ConclaveError
 
 
@@ -22,23 +22,26 @@ class Mailbox:
         self.is_current = False
         #: The keys of the open children and requests, and the unread ends of the others.
         self.open: set[str] = set(attempt.durable["open"])
-        self.ends: dict[str, Json] = {}
-        self._sent: dict[int, Json] = {}
+        self.ends: dict[str, ChildEnd] = {}
+        self.starts: dict[str, Started] = {}
+        self._sent: dict[int, Sent] = {}
         self._fetching: asyncio.Task[None] | None = None
         self._add(attempt.durable["messages"])
 
-    def _add(self, messages: list[Json]) -> None:
+    def _add(self, messages: list[Message]) -> None:
         for each in messages:
             if each["kind"] == "sent":
                 self._sent[each["number"]] = each
             elif each["kind"] == "child":
                 self.open.discard(each["key"])
                 self.ends[each["key"]] = each
+            elif each["kind"] == "started":
+                self.starts[each["key"]] = each
 
-    def oldest(self, types: list[str] | None) -> Json | None:
+    def oldest(self, types: list[str] | None) -> Sent | None:
         return next((each for each in self._sent.values() if types is None or each["type"] in types), None)
 
-    def take(self, message: Json) -> None:
+    def take(self, message: Sent) -> None:
         del self._sent[message["number"]]
 
     def forget(self, key: str) -> None:

@@ -8,10 +8,13 @@ import collections
 import contextvars
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from typing import cast
 
 from ._attempt import Attempt, Stale, is_passing
+from ._carried import carried_in
 from ._output import Try
 from ._values import Json, size_of
+from ._wire import Changes, Record
 from .errors import ConclaveError
 
 #: Leaves room for one value of the largest inline size in the same entry of the ledger.
@@ -23,21 +26,23 @@ _CHILD_BYTES = 350
 class Change:
     """Lists for the fields of `changes`, which are stored together."""
 
-    fields: dict[str, list[object]]
+    fields: Changes
     on_stored: Callable[[], object] | None = None
     #: With this, the change gets its own commit, and a refusal concerns only its operation.
     on_refused: Callable[[ConclaveError], object] | None = None
     #: The try whose end this is.
     writer: Try | None = None
+    #: The end of an operation that has raised. It is stored only if the handler goes on from it.
+    is_failure: bool = False
     size: int = field(init=False)
 
     def __post_init__(self) -> None:
-        self.size = size_of(self.fields) + _CHILD_BYTES * len(self.fields.get("children", ())) if self.fields else 0
+        self.size = size_of(self.fields) if self.fields else 0
 
 
 class Outbox:
     def __init__(
-        self, attempt: Attempt, completed: Callable[[Json], Json], on_error: Callable[[Exception], object]
+        self, attempt: Attempt, completed: Callable[[Changes, bool], Changes], on_error: Callable[[Exception], object]
     ) -> None:
         """`completed` adds what every commit carries. After `on_error`, nothing more is committed."""
         self._attempt = attempt
@@ -46,20 +51,44 @@ class Outbox:
         self._changes: collections.deque[Change] = collections.deque()
         #: How many of the first changes are to be committed now. The others wait for a reason.
         self._due = 0
+        self._has_soon = False
         self._sender: asyncio.Task[None] | None = None
         self.error: Exception | None = None
         #: The commit that was refused with `error`, and whether it has the end of a step.
-        self._refused: tuple[Json, bool] | None = None
+        self._refused: tuple[Changes, bool] | None = None
 
     @property
     def is_stored(self) -> bool:
         return not self._changes and self._sender is None
 
     def add(self, change: Change) -> None:
+        if children := change.fields.get("children"):
+            # The leader adds these to each child.
+            change.size += len(children) * (_CHILD_BYTES + size_of(dict(carried_in(self._attempt.assignment))))
         self._changes.append(change)
 
+    def add_soon(self, change: Change) -> None:
+        """For a change that may wait for a suspension, but not while the attempt waits in its slot."""
+        self.add(change)
+        self._has_soon = True
+
+    def flush_soon(self) -> None:
+        if self._has_soon:
+            self.flush()
+
+    def commit_before_failures(self, change: Change) -> None:
+        """For a change that does not count as going on from a failure, so that a retry can still repeat the work."""
+        while self._due < len(self._changes) and not self._changes[self._due].is_failure:
+            self._due += 1
+        self._changes.insert(self._due, change)
+        self._send_up_to(self._due + 1)
+
     def flush(self) -> None:
-        self._due = len(self._changes)
+        self._has_soon = False
+        self._send_up_to(len(self._changes))
+
+    def _send_up_to(self, count: int) -> None:
+        self._due = count
         if self._sender is None and self._due > 0 and self.error is None:
             self._sender = asyncio.create_task(self._send(), context=contextvars.Context())
 
@@ -79,7 +108,7 @@ class Outbox:
         while self._sender is not None:
             await asyncio.wait([self._sender])
 
-    async def take_last(self) -> Json:
+    async def take_last(self) -> Changes:
         """The changes for the last report. What would not fit into it is committed first."""
         await self.settled()
         if self._first_commit_length(len(self._changes)) < len(self._changes) or self._is_large(self._changes):
@@ -87,9 +116,9 @@ class Outbox:
             await self.settled()
         if self.error is not None:
             return {}
-        return self._merged(list(self._changes)) if self._changes else self._completed({})
+        return self._merged(list(self._changes)) if self._changes else self._completed({}, False)
 
-    def take_unstored(self) -> list[Json]:
+    def take_unstored(self) -> list[Changes]:
         """The commits that were due when the fleet had no room. Without a step's end, a replay makes them again."""
         if self._refused is None:
             return []
@@ -100,6 +129,8 @@ class Outbox:
             has_result |= _has_result(batch)
             if any(each.fields for each in batch):
                 commits.append(self._merged(batch))
+        for each in commits:
+            each["values"] = [record for record in each.get("values", ()) if not _announces_try(record)]
         return commits if has_result else []
 
     @staticmethod
@@ -116,10 +147,10 @@ class Outbox:
                 return index
             if change.on_refused is not None:
                 return 1
-            keys.update(each["key"] for each in change.fields.get("children", ()))  # type: ignore[index]
+            keys.update(each["key"] for each in change.fields.get("children", ()))
         return count
 
-    def _merged(self, changes: list[Change]) -> Json:
+    def _merged(self, changes: list[Change]) -> Changes:
         merged: Json = {}
         for change in changes:
             for name, items in change.fields.items():
@@ -128,7 +159,7 @@ class Outbox:
                 self._attempt.output.save(change.writer)
         if len(merged.get("values", ())) > 1:
             merged["values"] = list({each["name"]: each for each in merged["values"]}.values())
-        return self._completed(merged)
+        return self._completed(cast(Changes, merged), changes[0].on_refused is not None)
 
     def _take_batch(self) -> list[Change]:
         batch = [self._changes.popleft() for _ in range(self._first_commit_length(self._due))]
@@ -169,3 +200,8 @@ class Outbox:
 
 def _has_result(changes: list[Change]) -> bool:
     return any(each.writer is not None for each in changes)
+
+
+def _announces_try(record: Record) -> bool:
+    """Once the attempt has ended, such a record would make a step look cut off that has never begun."""
+    return record.get("kind") == "try" and "isRunning" in record["value"]

@@ -38,6 +38,8 @@ class Try:
     has_noticed: bool = False
     #: Its thread has run to the end without noticing, so the outcome counts although it was stopped.
     has_run_on: bool = False
+    #: Its error, once its time is up.
+    timeout: TimeoutError | None = None
 
 
 current_try: contextvars.ContextVar[Try | None] = contextvars.ContextVar("conclave.try", default=None)

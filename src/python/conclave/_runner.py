@@ -1,18 +1,26 @@
 """Takes one attempt from its assignment to its last report, on the loop of the handlers."""
 
 import asyncio
+import inspect
 import time
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 
 from . import _loop
+from ._around import AttemptHooks, Status, Surrounded, judged
 from ._attempt import Attempt, Stale, final, refusal_as_failure
+from ._cancellation import Cancelled
 from ._connection import log
 from ._held import Held
-from ._journal import Journal, divergence
+from ._history import is_from_python
+from ._journal import Journal
 from ._operations import Operation
 from ._output import current_try
-from ._values import Json, Mismatch
+from ._payload import Refused, arguments_for, warn_of_older_payload
+from ._saves import TaskSaves
+from ._values import Json
+from ._wire import Assignment, Completed, Outcome
+from ._workflow import run_workflow
 from .app import Handler
 from .context import Context, completion
 from .errors import ConclaveError, RetryLater
@@ -22,6 +30,9 @@ class _Host:
     def __init__(self, attempt: Attempt, journal: Journal | None) -> None:
         self._attempt = attempt
         self._journal = journal
+        self.loop = asyncio.get_running_loop()
+        self._saves = TaskSaves(attempt) if journal is None else journal.saves
+        self.saved: Mapping[str, Any] = self._saves.values
 
     @property
     def time(self) -> float:
@@ -32,7 +43,15 @@ class _Host:
         if (current := current_try.get()) is not None and current.is_stopped:
             current.has_noticed = True
             return True
-        return self._attempt.is_aborted
+        is_cleaning_up = current is None and self._journal is not None and self._journal.cancellation.is_delivered
+        return is_cleaning_up or self._attempt.is_aborted
+
+    async def save(self, name: str, value: Any) -> None:
+        await self._saves.save(name, value)
+
+    def before_successor(self) -> None:
+        assert self._journal is not None
+        self._journal.cancellation.before_successor()
 
     def refuse(self, mistake: str) -> None:
         assert self._journal is not None
@@ -51,7 +70,7 @@ class _Host:
         self._attempt.progress = (progress, time.monotonic())
 
 
-def handler_for(versions: dict[int, Handler[Any, Any]], assignment: Json) -> Handler[Any, Any]:
+def handler_for(versions: dict[int, Handler[Any, Any]], assignment: Assignment) -> Handler[Any, Any]:
     """The lowest version that is not below the one which the leader has recorded."""
     return versions[min((each for each in versions if each >= assignment.get("version", 1)), default=max(versions))]
 
@@ -65,12 +84,12 @@ async def run_attempt(attempt: Attempt, versions: dict[int, Handler[Any, Any]], 
         if not isinstance(error, RetryLater):
             log.warning("task %s has failed in attempt %d", attempt.id, attempt.number, exc_info=error)
         report = attempt.failure(error)
-    if attempt.unstored and held.keep(attempt):
+    if report["kind"] == "failed" and attempt.unstored and held.keep(attempt):
         report["retryLater"]["isHeld"] = True
     await attempt.end(report)
 
 
-async def _outcome(attempt: Attempt, versions: dict[int, Handler[Any, Any]]) -> Json:
+async def _outcome(attempt: Attempt, versions: dict[int, Handler[Any, Any]]) -> Outcome:
     assignment = attempt.assignment
     handler = handler_for(versions, assignment)
     if "version" not in assignment and attempt.format >= 4:
@@ -87,38 +106,96 @@ async def _outcome(attempt: Attempt, versions: dict[int, Handler[Any, Any]]) -> 
     if attempt.is_aborted:
         return {"kind": "returned"}
     if handler.is_workflow and attempt.format < 6:
-        raise ConclaveError("CONFLICT", "a workflow in Python needs ledger format 6: upgrade every electable agent")
-    journal = Journal(attempt, handler.is_changed) if handler.is_workflow else None
-    saved = [each for each in attempt.durable["saved"] if each.get("kind") != "part"]
-    if saved and (journal is None or not journal.history.has_language):
-        cause = "its handler is not a workflow" if journal is None else "another language has written them"
-        remedy = "keep the earlier handler until the task has ended, or retry the task with fresh"
-        expected = {"expected": {"name": saved[0]["name"]}}
-        return divergence(attempt, f"the task has records, and {cause}; {remedy}", expected)
-    payload = assignment.get("payload") if journal is None else journal.pinned_payload(handler.payload)
+        raise attempt.lacking_format("a workflow in Python", 6)
+    if len(versions) > 1 and "failure" not in assignment:
+        warn_of_older_payload(handler, versions, attempt)
+    journal = Journal(attempt, handler.is_changed, handler.cleanup_ms) if handler.is_workflow else None
+    if not handler.around:
+        return await run_handler(attempt, handler, journal)
+    attempt.hooks = AttemptHooks(handler.around, assignment)
+    return await _run_in_hooks(attempt, handler, journal, attempt.hooks.for_attempt(lambda: attempt.is_aborted))
+
+
+async def _run_in_hooks(
+    attempt: Attempt, handler: Handler[Any, Any], journal: Journal | None, hooks: Surrounded
+) -> Outcome:
+    """The hooks of a plain `def` run in its thread. If the attempt ends without one, they still learn the outcome."""
+    is_on_loop = inspect.iscoroutinefunction(handler.function)
+    if is_on_loop:
+        hooks.enter()
+    ending: tuple[Status, BaseException | None] = ("stopped", None)
     try:
-        arguments = (handler.payload.load(payload, "payload"),) if handler.takes_payload else ()
-    except Mismatch as error:
-        if not saved:
-            raise final(error) from None
-        return divergence(attempt, f"the payload of an open task is refused ({error}); accept it again", {})
-    context = Context(handler, _Host(attempt, journal), assignment)
+        report = await run_handler(attempt, handler, journal, None if is_on_loop else hooks)
+        if report["kind"] == "completed" or report["kind"] == "suspended":
+            ending = (report["kind"], None)
+        elif report["kind"] == "failed" and attempt.error is not None and not isinstance(attempt.error, Cancelled):
+            ending = judged(attempt.error)
+        return report
+    except Exception as error:
+        ending = judged(error)
+        raise
+    finally:
+        if not is_on_loop and hooks.work.status is None:
+            hooks.enter()
+        hooks.leave(*ending)
 
-    async def call() -> Json:
-        return completion(context, await _loop.call(handler.function, context, *arguments))
 
-    return await (_run_plain(attempt, call()) if journal is None else journal.run_handler(call))
+async def run_handler(
+    attempt: Attempt, handler: Handler[Any, Any], journal: Journal | None, thread_hooks: Surrounded | None = None
+) -> Outcome:
+    """Raises the error of a task that is no workflow, and the refusal of a payload before the first record."""
+    if (foreign := divergence_from_records(attempt, handler)) is not None:
+        return foreign
+    try:
+        arguments = await arguments_for(handler, attempt, journal)
+    except Refused as error:
+        # A task that has begun may have had effects, which its parent would take for undone if it failed.
+        if journal is None or not journal.history.recorded:
+            raise final(error) from error.__cause__
+        advice = "accept it again, or convert it with migrate; if the code is unchanged, a validator may read the clock"
+        return attempt.divergence(f"the payload of an open task is refused ({error}); {advice}")
+    if attempt.is_aborted:
+        return {"kind": "returned"}
+    context = Context(handler, _Host(attempt, journal), attempt.assignment)
+
+    async def completing(result: Awaitable[object]) -> Completed:
+        return completion(context, await result)
+
+    def in_thread() -> Completed | Awaitable[Completed]:
+        # The hooks must learn that a result is refused.
+        result = handler.function(context, *arguments)
+        return completing(result) if inspect.isawaitable(result) else completion(context, result)
+
+    def call() -> Awaitable[Completed]:
+        if thread_hooks is not None:
+            return thread_hooks.call(in_thread, ())
+        return completing(_loop.call(handler.function, context, *arguments))
+
+    return await (_run_plain(attempt, call) if journal is None else run_workflow(journal, call))
 
 
-async def _run_plain(attempt: Attempt, call: Awaitable[Json]) -> Json:
-    async def outcome() -> Json | Exception:
+def divergence_from_records(attempt: Attempt, handler: Handler[Any, Any]) -> Outcome | None:
+    """The report for records that this handler cannot read at all."""
+    records = [each for each in attempt.durable["saved"] if each.get("kind") != "part"]
+    if not handler.is_workflow and any("kind" in each for each in records):
+        cause = "its handler is not a workflow"
+    elif records and not is_from_python(attempt.durable["saved"]):
+        cause = "another language has written them"
+    else:
+        return None
+    remedy = "keep the earlier handler until the task has ended, or retry the task with fresh"
+    return attempt.divergence(f"the task has records, and {cause}; {remedy}", {"name": records[0]["name"]})
+
+
+async def _run_plain(attempt: Attempt, call: Callable[[], Awaitable[Completed]]) -> Outcome:
+    async def outcome() -> Completed | Exception:
         try:
-            return await call
+            return await call()
         except BaseException as error:
             return _loop.as_failure(error)
 
     task = asyncio.create_task(outcome())
-    # The handler begins before a cancellation can reach it, so that its coroutine is never left unawaited.
+    # The handler begins before a cancellation can reach it, so that the task always has an outcome.
     attempt.on_abort = lambda: asyncio.get_running_loop().call_soon(task.cancel)
     ended = await task
     if not isinstance(ended, Exception):

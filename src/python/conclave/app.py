@@ -7,10 +7,12 @@ from dataclasses import replace
 from typing import Any, Protocol, TypeVar, overload
 
 from ._annotations import annotation_of, signature_of
+from ._around import Around, Hook
+from ._failure import OnFailure, as_workflow, hook_type_of
 from ._history import patterns_of
-from ._operations import Tries
+from ._step import Tries
 from .context import Context, StepOptions, tries_with
-from .errors import invalid
+from .errors import invalid, milliseconds
 from .tasks import Duration, TaskType
 
 P = TypeVar("P")
@@ -19,6 +21,10 @@ R = TypeVar("R")
 #: The five pauses last between one and two minutes in all, which outlasts the restart of a database.
 _DEFAULT_TRIES = Tries(retries=5, backoff_ms=4000, timeout_ms=None, expected_retries=0)
 _VERSIONS_MAX = 16
+_CLEANUP_MS_MAX = 365 * 86_400_000
+
+#: Gets a payload as plain JSON, and the version that wrote it, if that is known. It may be an `async def`.
+Migrate = Callable[[Any, int | None], object]
 
 
 class Handler(TaskType[P, R]):
@@ -34,7 +40,11 @@ class Handler(TaskType[P, R]):
         tries: Tries = _DEFAULT_TRIES,
         errors: Sequence[type[Exception]] = (),
         changed: Sequence[str] = (),
+        cleanup_ms: int | None = None,
+        migrate: Migrate | None = None,
     ) -> None:
+        if migrate is not None and not callable(migrate):
+            raise invalid("migrate", "must be a function, as in (payload, from_version)")
         name = name or function.__name__
         parameters = list(signature_of(function).parameters.values())
         if not parameters or any(each.default is each.empty for each in parameters[2:]):
@@ -49,6 +59,11 @@ class Handler(TaskType[P, R]):
         self.tries = tries
         self.errors = tuple(errors)
         self.is_changed = patterns_of(tuple(changed))
+        self.cleanup_ms = cleanup_ms
+        self.migrate = migrate
+        self.has_warned_of_payload = False
+        #: Those of its app.
+        self.around: Sequence[Hook] = ()
         self.__doc__ = function.__doc__
 
 
@@ -66,18 +81,38 @@ class _Decorator(Protocol):
 class App:
     """Run it with `python -m conclave MODULE:NAME`."""
 
-    def __init__(self, *, lifespan: Callable[[], AbstractAsyncContextManager[object]] | None = None) -> None:
-        """`lifespan` is entered on the loop of the handlers before the worker joins, and left after it has left."""
+    def __init__(
+        self,
+        *,
+        lifespan: Callable[[], AbstractAsyncContextManager[object]] | None = None,
+        around: Sequence[Around] = (),
+    ) -> None:
+        """
+        `lifespan` is entered on the loop of the handlers before the worker joins, and left after it has left.
+        The hooks in `around` surround each attempt and each try of a step.
+        """
+        if not isinstance(around, list | tuple):
+            raise invalid("around", "must be a list of hooks")
+        self._around = [Hook(each) for each in around]
+        #: The types that have `on_failure`, by the type of its workflow.
+        self.failure_hooks: dict[str, str] = {}
         self.lifespan = lifespan
         #: By type and version.
         self.handlers: dict[str, dict[int, Handler[Any, Any]]] = {}
 
-    def task(self, name: str | None = None, *, version: int = 1) -> _Decorator:
+    def task(
+        self,
+        name: str | None = None,
+        *,
+        version: int = 1,
+        migrate: Migrate | None = None,
+        on_failure: OnFailure | None = None,
+    ) -> _Decorator:
         """A handler that runs from start to end in each attempt. A plain `def` runs in a thread."""
         _check_name(name, "task")
 
         def decorate(function: Callable[..., Any]) -> Handler[Any, Any]:
-            return self._add(Handler(function, name, version, is_workflow=False))
+            return self._add(Handler(function, name, version, is_workflow=False, migrate=migrate), on_failure)
 
         return decorate
 
@@ -91,10 +126,14 @@ class App:
         step_retries: float = 5,
         step_backoff: Duration = 4,
         step_timeout: Duration | None = None,
+        cleanup: Duration | None = None,
+        migrate: Migrate | None = None,
+        on_failure: OnFailure | None = None,
     ) -> _Decorator:
         """
         A handler whose steps and waits are recorded. A step that raises one of `errors` gets no default retries.
         `changed` lists the names that this code has added or removed, in which `*` stands for any text.
+        `cleanup` is how long the handler may go on with steps after its task is cancelled or has expired.
         """
         _check_name(name, "workflow")
         if not isinstance(errors, list | tuple) or not all(_is_error_class(each) for each in errors):
@@ -103,15 +142,41 @@ class App:
             raise invalid("changed", "must be a list of names")
         options = StepOptions(retries=step_retries, backoff=step_backoff, timeout=step_timeout)
         tries = replace(tries_with(_DEFAULT_TRIES, options, "step_"), expected_retries=0)
+        cleanup_ms = None if cleanup is None else milliseconds(cleanup, "cleanup")
+        if cleanup_ms is not None and not 1 <= cleanup_ms <= _CLEANUP_MS_MAX:
+            raise invalid("cleanup", "must be from a millisecond to a year")
 
         def decorate(function: Callable[..., Any]) -> Handler[Any, Any]:
-            return self._add(
-                Handler(function, name, version, is_workflow=True, tries=tries, errors=errors, changed=changed)
+            handler: Handler[Any, Any] = Handler(
+                function,
+                name,
+                version,
+                is_workflow=True,
+                tries=tries,
+                errors=errors,
+                changed=changed,
+                cleanup_ms=cleanup_ms,
+                migrate=migrate,
             )
+            return self._add(handler, on_failure)
 
         return decorate
 
-    def _add(self, handler: Handler[Any, Any]) -> Handler[Any, Any]:
+    def _add(self, handler: Handler[Any, Any], on_failure: OnFailure | None) -> Handler[Any, Any]:
+        if handler.name in self.failure_hooks:
+            raise invalid(handler.name, f"is the type of the on_failure of {self.failure_hooks[handler.name]}")
+        if on_failure is None:
+            return self._add_version(handler)
+        type, workflow = hook_type_of(handler.name), as_workflow(on_failure, handler.errors)
+        if type in self.handlers and type not in self.failure_hooks:
+            raise invalid("on_failure", f"needs the type {type}, which has a handler of its own")
+        self._add_version(handler)
+        self._add_version(Handler(workflow, type, handler.version, is_workflow=True))
+        self.failure_hooks[type] = handler.name
+        return handler
+
+    def _add_version(self, handler: Handler[Any, Any]) -> Handler[Any, Any]:
+        handler.around = self._around
         versions = self.handlers.setdefault(handler.name, {})
         if handler.version in versions:
             raise invalid(handler.name, f"already has a handler of version {handler.version}")

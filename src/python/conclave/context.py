@@ -1,21 +1,27 @@
 """What a handler gets as its first argument."""
 
+import asyncio
+import concurrent.futures
 import hashlib
 import inspect
 import math
 import uuid
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypedDict, TypeVar, TypeVarTuple, Unpack, overload
 
 from ._annotations import annotation_of
 from ._awaits import Awaits, must_be_awaited
+from ._carried import carried_in
+from ._effects import Send, Start
 from ._keys import key_id
-from ._operations import Call, Operation, Receive, Reply, Request, Sleep, Step, Tries, rejection
+from ._operations import Call, Operation, Receive, Reply, Request, Sleep, rejection
 from ._output import current_try
+from ._step import Step, Tries
 from ._stored_errors import cut
 from ._values import Json, codec_for, encode, plain
+from ._wire import Assignment, Completed
 from .errors import ConclaveError, DoNotRetry, invalid, milliseconds
 from .schedules import Tick, tick_in
 from .tasks import Address, Duration, TaskOptions, TaskType, actor_address, call_message, task_fields, type_of
@@ -40,6 +46,15 @@ class StepOptions(TypedDict, total=False):
     timeout: Duration | None
     #: The type of the result. Default: the function's annotation, or else plain JSON.
     returns: Any
+    #: The function is never called a second time. If it was cut off, the step raises `Interrupted`.
+    at_most_once: bool
+    #: False lets the step begin and finish although its task, which has `cleanup`, is cancelled.
+    cancellable: bool
+
+
+class ChildOptions(TaskOptions, total=False):
+    #: As for a step.
+    cancellable: bool
 
 
 def tries_with(defaults: Tries, options: StepOptions, prefix: str = "") -> Tries:
@@ -57,7 +72,17 @@ def tries_with(defaults: Tries, options: StepOptions, prefix: str = "") -> Tries
         tries = replace(tries, backoff_ms=milliseconds(options["backoff"], f"{prefix}backoff"))
     if "timeout" in options:
         tries = replace(tries, timeout_ms=_optional_ms(options["timeout"], f"{prefix}timeout"))
+    if _flag(options.get("at_most_once", False), "at_most_once"):
+        if "retries" in options:
+            raise invalid("retries", "cannot be combined with at_most_once")
+        tries = replace(tries, is_once=True)
     return tries
+
+
+def _flag(value: object, field: str) -> bool:
+    if not isinstance(value, bool):
+        raise invalid(field, "must be True or False")
+    return value
 
 
 def _optional_ms(duration: Duration | None, field: str = "timeout") -> int | None:
@@ -84,9 +109,15 @@ class Host(Protocol):
     """What runs a handler: a worker, or a test."""
 
     @property
+    def loop(self) -> asyncio.AbstractEventLoop: ...
+    @property
     def time(self) -> float: ...
     @property
     def is_cancelled(self) -> bool: ...
+    @property
+    def saved(self) -> Mapping[str, Any]: ...
+    async def save(self, name: str, value: Any) -> None: ...
+    def before_successor(self) -> None: ...
     async def perform(self, operation: Operation) -> Any: ...
     def refuse(self, mistake: str) -> None: ...
     def write(self, piece: Json) -> None: ...
@@ -126,17 +157,20 @@ class Accepted(Generic[T]):
 class Context:
     """The methods that take a `name` are for workflows. Each name may be used once in a task."""
 
-    def __init__(self, handler: "Handler[Any, Any]", host: Host, assignment: Json) -> None:
+    def __init__(self, handler: "Handler[Any, Any]", host: Host, assignment: Assignment) -> None:
         self._handler = handler
         self._host = host
         self._awaits = Awaits()
         self._key_id = key_id(assignment)
         self._fresh_generation = assignment.get("freshGeneration", 0)
         self._successor: Successor | None = None
+        self._failure = assignment.get("failure")
         self.id: str = assignment["id"]
         self.name: str | None = assignment.get("name")
         #: Counts from 1. A workflow gets a new attempt after each suspension, so do not decide by it.
         self.attempt: int = assignment["attempt"]
+        #: What the task's submitter has sent along, such as a tenant or a trace.
+        self.carried = carried_in(assignment)
         #: The version that first ran the task.
         self.start_version: int = assignment.get("startVersion", 1)
         #: None unless a schedule has submitted the task.
@@ -147,6 +181,7 @@ class Context:
         """
         For a plain `def`, which cannot be interrupted. An `async def` gets `CancelledError`. Inside a step, it is also
         true after the step's own timeout or cancellation, and what the function returns after seeing that is ignored.
+        With `cleanup`, it is true in the handler once that has got the cancellation, and false in its later steps.
         """
         return self._host.is_cancelled
 
@@ -181,7 +216,28 @@ class Context:
         digest = hashlib.sha256(encode([self._key_id, self._fresh_generation, 0, name])).digest()
         return uuid.UUID(bytes=digest[:16], version=4)
 
-    async def _perform(self, operation: Operation) -> Any:
+    @property
+    def saved(self) -> Mapping[str, Any]:
+        """What earlier attempts have given to `save`, as plain JSON."""
+        return self._host.saved
+
+    @must_be_awaited
+    async def save(self, name: str, value: object) -> None:
+        """Returns when the ledger has the value, which replaces any of the same name. Also for tasks, and in steps."""
+        await self._host.save(_checked_name(name), plain.dump(value, "value"))
+
+    def save_blocking(self, name: str, value: object) -> None:
+        """`save` for a plain `def`."""
+        if _is_running_here(self._host.loop):
+            raise invalid("save_blocking", "is for a plain def; in an async def, write await ctx.save(name, value)")
+        saving = self._host.save(_checked_name(name), plain.dump(value, "value"))
+        try:
+            asyncio.run_coroutine_threadsafe(saving, self._host.loop).result()
+        except concurrent.futures.CancelledError:
+            raise asyncio.CancelledError from None
+
+    async def _perform(self, operation: Operation, cancellable: bool = True) -> Any:
+        operation.is_cancellable = _flag(cancellable, "cancellable")
         if not self._handler.is_workflow:
             raise DoNotRetry(f"{operation.kind} is for workflows: define {self._handler.name} with @app.workflow()")
         if self._awaits.mistake is not None:
@@ -217,7 +273,8 @@ class Context:
         tries = tries_with(self._handler.tries, options)
         returns = options["returns"] if "returns" in options else annotation_of(function, "return")
         codec = codec_for(returns, f"the result of step {name}")
-        return await self._perform(Step(_checked_name(name), self._handler.errors, function, arguments, codec, tries))
+        step = Step(_checked_name(name), self._handler.errors, function, arguments, codec, tries)
+        return await self._perform(step, options.get("cancellable", True))
 
     @must_be_awaited
     async def sleep(self, name: str, time: Duration | datetime) -> None:
@@ -295,37 +352,67 @@ class Context:
         return None if taken is None else Accepted(self, name, *taken)
 
     @overload
-    async def call(self, name: str, type: TaskType[P, T], payload: P, /, **options: Unpack[TaskOptions]) -> T: ...
+    async def call(self, name: str, type: TaskType[P, T], payload: P, /, **options: Unpack[ChildOptions]) -> T: ...
     @overload
-    async def call(self, name: str, type: TaskType[None, T], /, **options: Unpack[TaskOptions]) -> T: ...
+    async def call(self, name: str, type: TaskType[None, T], /, **options: Unpack[ChildOptions]) -> T: ...
     @overload
-    async def call(self, name: str, type: str, payload: object = None, /, **options: Unpack[TaskOptions]) -> Any: ...
+    async def call(self, name: str, type: str, payload: object = None, /, **options: Unpack[ChildOptions]) -> Any: ...
     @must_be_awaited
     async def call(
-        self, name: str, type: TaskType[Any, Any] | str, payload: object = None, /, **options: Unpack[TaskOptions]
+        self, name: str, type: TaskType[Any, Any] | str, payload: object = None, /, **options: Unpack[ChildOptions]
     ) -> Any:
         """Runs a child task on any agent, and returns its result. Raises `ChildFailed`."""
-        type = type_of(type)
+        type, cancellable = type_of(type), options.pop("cancellable", True)
+        call = Call(_checked_name(name), self._handler.errors, self._task_of(type, payload, options), type.result)
+        return await self._perform(call, cancellable)
+
+    @overload
+    async def start(self, name: str, type: TaskType[P, Any], payload: P, /, **options: Unpack[ChildOptions]) -> str: ...
+    @overload
+    async def start(self, name: str, type: TaskType[None, Any], /, **options: Unpack[ChildOptions]) -> str: ...
+    @overload
+    async def start(self, name: str, type: str, payload: object = None, /, **options: Unpack[ChildOptions]) -> str: ...
+    @must_be_awaited
+    async def start(
+        self, name: str, type: TaskType[Any, Any] | str, payload: object = None, /, **options: Unpack[ChildOptions]
+    ) -> Any:
+        """Submits a task once, and returns its id. It is no child, so it outlives this one."""
+        cancellable = options.pop("cancellable", True)
+        task = self._task_of(type_of(type), payload, options)
+        return await self._perform(Start(_checked_name(name), task), cancellable)
+
+    def _task_of(self, type: TaskType[Any, Any], payload: object, options: Mapping[str, object]) -> Json:
         task = {"type": type.name} | task_fields(type, payload, options)
         if type.name == self._handler.name and self._handler.version > 1:
             task["minVersion"] = max(type.version, self._handler.version)
-        return await self._perform(Call(_checked_name(name), self._handler.errors, task, type.result))
+        return task
+
+    @must_be_awaited
+    async def send(self, name: str, to: Address | str, message: object, /, *, cancellable: bool = True) -> None:
+        """Sends a message once, to a task's id or to `conclave.named(...)`. Raises `NOT_FOUND` or `ALREADY_ENDED`."""
+        await self._perform(Send(_checked_name(name), _outgoing(to, message)), cancellable)
 
     @must_be_awaited
     async def request(
-        self, name: str, to: Address | str, message: object, /, *, returns: Any = Any, timeout: Duration | None = None
+        self,
+        name: str,
+        to: Address | str,
+        message: object,
+        /,
+        *,
+        returns: Any = Any,
+        timeout: Duration | None = None,
+        cancellable: bool = True,
     ) -> Any:
         """
         Sends a message once, to a task's id or to `conclave.named(...)`, and returns the reply. Raises the rejection,
         `Unanswered`, or `TimeoutError`, which does not withdraw the message.
         """
-        if isinstance(to, str):
-            to = Address({"id": to}, {})
-        elif not isinstance(to, Address):
-            raise invalid("to", "must be the id of a task, or conclave.named(type, name)")
-        send = {"to": to.to, "message": plain.dump_checked(message, "message")} | to.fields
+        send = _outgoing(to, message)
         codec, errors = codec_for(returns, "returns"), self._handler.errors
-        return await self._perform(Request(_checked_name(name), errors, send, codec, _optional_ms(timeout)))
+        return await self._perform(
+            Request(_checked_name(name), errors, send, codec, _optional_ms(timeout)), cancellable
+        )
 
     def actor(self, type: str, name: str) -> "ActorCalls":
         return ActorCalls(self, actor_address(type, name))
@@ -334,6 +421,7 @@ class Context:
         """Return this from the handler. The task then ends, and a successor begins with `payload` and no records."""
         if not self._handler.is_workflow:
             raise DoNotRetry(f"continue_as_new is for workflows: define {self._handler.name} with @app.workflow()")
+        self._host.before_successor()
         self._successor = Successor(self._handler.payload.dump_checked(payload, "payload", self._handler.name))
         return self._successor
 
@@ -348,11 +436,41 @@ class ActorCalls:
 
     @must_be_awaited
     async def call(
-        self, name: str, method: str, argument: object = None, /, *, returns: Any = Any, timeout: Duration | None = None
+        self,
+        name: str,
+        method: str,
+        argument: object = None,
+        /,
+        *,
+        returns: Any = Any,
+        timeout: Duration | None = None,
+        cancellable: bool = True,
     ) -> Any:
         """A `request` with this `name` that calls the method."""
         message = call_message(method, argument)
-        return await self._context.request(name, self._address, message, returns=returns, timeout=timeout)
+        return await self._context.request(
+            name, self._address, message, returns=returns, timeout=timeout, cancellable=cancellable
+        )
+
+    @must_be_awaited
+    async def send(self, name: str, method: str, argument: object = None, /, *, cancellable: bool = True) -> None:
+        """Stores the call, and does not wait for its end."""
+        await self._context.send(name, self._address, call_message(method, argument), cancellable=cancellable)
+
+
+def _outgoing(to: object, message: object) -> Json:
+    if isinstance(to, str):
+        to = Address({"id": to}, {})
+    if not isinstance(to, Address):
+        raise invalid("to", "must be the id of a task, or conclave.named(type, name)")
+    return {"to": to.to, "message": plain.dump_checked(message, "message")} | to.fields
+
+
+def _is_running_here(loop: asyncio.AbstractEventLoop) -> bool:
+    try:
+        return asyncio.get_running_loop() is loop
+    except RuntimeError:
+        return False
 
 
 def _receive(name: str, schema: Any, type: object, timeout: Duration | None, accepts: bool) -> Receive:
@@ -364,7 +482,7 @@ def _receive(name: str, schema: Any, type: object, timeout: Duration | None, acc
     return Receive(name, codec, types and list(types), _optional_ms(timeout), accepts)
 
 
-def completion(context: Context, result: object) -> Json:
+def completion(context: Context, result: object) -> Completed:
     """The report of what a handler has returned. Raises `DoNotRetry`, since another attempt would return the same."""
     if context._awaits.mistake is not None:
         raise DoNotRetry(context._awaits.mistake)

@@ -26,6 +26,14 @@ class RetryLater(Exception):
         self.after_ms = milliseconds(after, "after")
 
 
+class Interrupted(Exception):
+    """A step with `at_most_once` was cut off, so its effect is unknown. `step` is its name."""
+
+    def __init__(self, step: str) -> None:
+        super().__init__(f"step {step} was cut off, so its effect is unknown; at_most_once keeps it from running again")
+        self.step = step
+
+
 class RemoteError(Exception):
     """An error whose class this process does not have, such as one from TypeScript. It keeps its fields."""
 

@@ -10,12 +10,15 @@ from datetime import UTC, datetime
 from typing import Any, Generic, TypeVar
 
 from . import _loop
+from ._effects import Start
 from ._fake_order import TIMED_OUT, Order
 from ._marked import json_of
-from ._operations import Call, Operation, Receive, Reply, Request, Sleep, Step
+from ._operations import Call, Operation, Receive, Reply, Request, Sleep
 from ._output import Try, current_try
+from ._step import Step
 from ._stored_errors import restored_error, stored_error
 from ._values import Json, Mismatch, plain
+from ._wire import Assignment
 from .app import Handler
 from .context import Context, completion
 from .errors import RetryLater
@@ -55,9 +58,15 @@ class FakeContext(Generic[P, R]):
         self._order = Order(now.timestamp() * 1000, [plain.dump_checked(each, "message") for each in messages])
         self._tick = tick
         self._mistake: str | None = None
-        self._assignment = {"id": "TEST", "attempt": 1, "name": name, "startVersion": start_version or handler.version}
+        self._assignment: Assignment = {
+            "id": "TEST",
+            "attempt": 1,
+            "name": name,
+            "startVersion": start_version or handler.version,
+        }
         self._pieces: list[tuple[Json, Try | None]] = []
         self.is_cancelled = False
+        self.saved: dict[str, Any] = {}
         #: The names of the operations, in the order in which they have begun.
         self.names: list[str] = []
         #: By the name of its `accept`, each reply as JSON, or the rejection.
@@ -87,6 +96,7 @@ class FakeContext(Generic[P, R]):
     async def run(self, payload: P | None = None) -> R:
         """Returns the handler's result, or None if it continues as new. Raises what it raises."""
         handler = self._handler
+        self.loop = asyncio.get_running_loop()
         context = Context(handler, self, self._assignment)
         context.tick = self._tick
         given = handler.payload.load(handler.payload.dump_checked(payload, "payload", handler.name), "payload")
@@ -118,6 +128,12 @@ class FakeContext(Generic[P, R]):
     def set_progress(self, progress: Json) -> None:
         self.progress = progress
 
+    async def save(self, name: str, value: Any) -> None:
+        self.saved[name] = value
+
+    def before_successor(self) -> None:
+        """Nothing cancels a test."""
+
     def refuse(self, mistake: str) -> None:
         self._mistake = self._mistake or mistake
         raise _Mistake(mistake)
@@ -138,6 +154,8 @@ class FakeContext(Generic[P, R]):
                 return operation.codec.load(operation.stored(await self._order.work(self._step(operation))), "result")
             case Call() | Request():
                 return await self._other_task(operation)
+            case Start():
+                return "STARTED"
             case Receive():
                 return await self._receive(operation)
             case Sleep():
@@ -196,7 +214,7 @@ class FakeContext(Generic[P, R]):
         until, advice = self._deadline(receive.timeout_ms), f"{receive.note}; give one in messages"
         while (message := await self._order.wait(until, advice, takes)) is not TIMED_OUT:
             try:
-                return receive.result(message, {"message": {"number": 0}})
+                return receive.result(message, {"message": {"number": 0, "at": self.time, "type": None}})
             except Mismatch:
                 if not receive.accepts:
                     raise

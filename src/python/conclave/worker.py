@@ -43,6 +43,7 @@ _FEATURES = [
     "anyKeys",
     "causalKeys",
     "typeMarks",
+    "atMostOnce",
 ]
 #: In seconds: how long an attempt runs before its start is reported, and how long its output outlasts it.
 _STARTED_AFTER = 0.25
@@ -450,6 +451,9 @@ class _Agent:
             self._tell_handlers(self._held.forget, each["id"], each["attempt"])
             if attempt := self._running.get((each["id"], each["attempt"])):
                 self._tell_handlers(attempt.abort)
+        for notice in work.get("cleanup", ()):
+            if attempt := self._running.get((notice["id"], notice["attempt"])):
+                self._tell_handlers(attempt.begin_cleanup, notice)
         for each in work.get("mail", ()):
             if attempt := self._running.get((each["id"], each["attempt"])):
                 self._tell_handlers(lambda attempt: attempt.on_news(), attempt)

@@ -1,0 +1,47 @@
+"""Traces an error that has left a handler to the operation or message that caused it, which a repair needs."""
+
+from ._attempt import final, leaves_of
+from ._open_work import Ordered
+from ._wire import Blame
+from .errors import RetryLater
+
+
+class Causes:
+    def __init__(self) -> None:
+        #: The ends whose errors the handler has got, by the id of the error.
+        self._errors: dict[int, Ordered] = {}
+        #: The number of the latest message, while nothing has come of it.
+        self._last_message: int | None = None
+
+    def delivered(self, ordered: Ordered) -> None:
+        if ordered.error is None or ordered.operation.kind != "step":
+            message = ordered.record["journal"].get("message")
+            self._last_message = message["number"] if message else None
+        if ordered.error is not None:
+            self._errors[id(ordered.error)] = ordered
+
+    def blame_for(self, error: Exception) -> Blame:
+        blame: Blame = {} if self._last_message is None else {"message": self._last_message}
+        given = [self._errors[id(each)] for each in _chain_of(error) if id(each) in self._errors]
+        # An error that is not stored may not come again, so it decides.
+        if culprit := next((each for each in given if not each.is_stored), given[0] if given else None):
+            blame["step"] = culprit.operation.name
+            if culprit.is_stored:
+                blame["isStored"] = True
+        return blame
+
+    def to_report(self, error: Exception) -> Exception:
+        """A deferral in a group defers the task. One that is stored as a failure would do so in every replay."""
+        for each in leaves_of(error):
+            if isinstance(each, RetryLater) and not (id(each) in self._errors and self._errors[id(each)].is_stored):
+                return each
+        return final(error) if isinstance(error, RetryLater) else error
+
+
+def _chain_of(error: BaseException) -> list[BaseException]:
+    """The error, the members of its groups, and their causes."""
+    chain = [error]
+    for each in chain:
+        members = each.exceptions if isinstance(each, BaseExceptionGroup) else ()
+        chain += [more for more in (*members, each.__cause__) if more is not None and more not in chain]
+    return chain

@@ -1,0 +1,52 @@
+"""`carried`: a few strings that travel with tasks and messages. The leader passes them on to whatever a task causes."""
+
+from collections.abc import Callable, Mapping
+from types import MappingProxyType
+
+from ._values import Json, encode
+from ._wire import Assignment
+from .errors import ConclaveError, field_of, invalid
+
+#: Entries whose value is None are omitted.
+Carried = Mapping[str, str | None]
+
+_BYTES_MAX = 2048
+
+
+def carried_in(assignment: Assignment) -> Mapping[str, str]:
+    """The user's own entries, and those of a trace."""
+    carried = assignment.get("carried", {}) | assignment.get("propagated", {})
+    if "traceparent" in assignment:
+        carried["traceparent"] = assignment["traceparent"]
+    if "tracestate" in assignment:
+        carried["tracestate"] = assignment["tracestate"]
+    return MappingProxyType(carried)
+
+
+def carried_field(*maps: object) -> Json:
+    """The field of a task or message with the entries of these maps, of which a later one wins. Raises `INVALID`."""
+    entries: dict[str, str] = {}
+    for each in maps:
+        if each is not None and not isinstance(each, Mapping):
+            raise invalid("carried", "must be a mapping of strings")
+        for key, value in (each or {}).items():
+            if not isinstance(key, str) or not isinstance(value, str | None):
+                raise invalid(f"carried.{key}", "must be a string or None, and have a string as its key")
+            if value is not None:
+                entries[key] = value
+    if (size := len(encode(entries))) > _BYTES_MAX:
+        raise invalid("carried", f"has {size} bytes as JSON, and may have {_BYTES_MAX}")
+    return {"carried": entries} if entries else {}
+
+
+def checked_source(source: Callable[[], Carried | None] | None) -> Callable[[], Carried | None] | None:
+    if source is not None and not callable(source):
+        raise invalid("carried", 'must be a function, as in lambda: {"tenant": tenant.get()}')
+    return source
+
+
+def explained(refusal: ConclaveError) -> ConclaveError:
+    """A leader before 0.7.0 says only that it does not know the field."""
+    if refusal.code == "INVALID" and (field_of(refusal) or "").endswith("carried") and "is unknown" in str(refusal):
+        return ConclaveError("CONFLICT", "carried needs ledger format 7: upgrade every electable agent")
+    return refusal

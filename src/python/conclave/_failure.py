@@ -1,0 +1,54 @@
+"""`on_failure`: the workflow that the leader submits each time a task has failed for good."""
+
+import hashlib
+import inspect
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from ._stored_errors import ErrorClasses, restored_error
+from .context import Context
+from .errors import DoNotRetry, invalid
+
+_TYPE_LENGTH_MAX = 63
+_SUFFIX = ":failed"
+
+
+@dataclass(frozen=True)
+class FailedTask:
+    id: str
+    type: str
+    name: str | None
+    #: Plain JSON, as it was submitted. The task may have failed because its handler refused this.
+    payload: Any
+    #: Like the `__cause__` of a client's `TaskFailed`.
+    error: Exception
+    #: The id of its parent.
+    parent: str | None
+    carried: Mapping[str, str]
+
+
+OnFailure = Callable[[Context, FailedTask], Awaitable[object]]
+
+
+def hook_type_of(type: str) -> str:
+    """The leader derives the same name."""
+    if len(type + _SUFFIX) <= _TYPE_LENGTH_MAX:
+        return type + _SUFFIX
+    return type[:48] + hashlib.sha256(type.encode()).hexdigest()[:8] + _SUFFIX
+
+
+def as_workflow(hook: OnFailure, errors: ErrorClasses) -> Callable[[Context, Any], Awaitable[None]]:
+    if not inspect.iscoroutinefunction(hook):
+        raise invalid("on_failure", "must be an async def, as in (ctx, failed), because it is a workflow")
+
+    async def workflow(context: Context, payload: Any) -> None:
+        if (failure := context._failure) is None:
+            raise DoNotRetry("only the leader submits the task of on_failure, when another task has failed")
+        id, type, error = failure["id"], failure["type"], restored_error(failure["error"], errors)
+        failed = FailedTask(id, type, failure.get("name"), payload, error, failure.get("parent"), context.carried)
+        await hook(context, failed)
+        if context._successor is not None:
+            raise DoNotRetry("on_failure cannot use continue_as_new")
+
+    return workflow

@@ -1,0 +1,100 @@
+"""Decides what an attempt does when it can deliver no end: it waits in its slot, suspends, or diverges."""
+
+import itertools
+import math
+from typing import TYPE_CHECKING
+
+from ._connection import log
+from ._history import Recorded
+from ._operations import Keyed, Receive
+from ._stored_errors import cut
+from ._wire import Changes, Suspended, Wake
+
+if TYPE_CHECKING:
+    from ._journal import Journal
+
+_WAKE_TYPES_MAX = 64
+#: A shorter wait keeps its slot, in milliseconds. The other times are in seconds.
+_SHORT_WAIT_MS = 250
+#: The clock of a stall advances by one tick at a time, so time in which the loop is blocked does not count.
+_TICK = 0.1
+_STALL = 3
+_UNPROMPTED_STALL = 30
+_PLAIN_WORK_STALL = 600
+#: How long asyncio's own timers delay a suspension before the log warns of that.
+_PLAIN_WORK_DELAY = 10
+#: A waiting attempt asks for messages at least this often, since the leader's notice may be lost.
+_MAIL_POLL = 5
+
+
+def rest(journal: "Journal", missing: Recorded | None) -> None:
+    """`missing` is the first record that the handler has yet to begin."""
+    work, turns = journal.work, journal.turns
+    until = min((journal.cancellation.end_time(each, each.until) for each in work.waiting), default=math.inf)
+    wait_ms = until - journal.attempt.now()
+    is_draining = journal.attempt.link.is_draining
+    is_idle = work.is_idle and not journal.cancellation.needs_mail
+    # Nothing would wake a suspended task for one of asyncio's timers, so the task keeps a slot, here or elsewhere.
+    is_delayed = is_idle and bool(work.waiting) and journal.activity.has_plain_work
+    if is_idle and is_draining and (is_delayed or any(each.kind == "step" for each in work.postponed)):
+        journal.outbox.flush()
+        return journal.end({"kind": "returned"})
+    if is_idle and missing is not None and not work.waiting:
+        return stall(journal, missing)
+    if is_idle and work.waiting and wait_ms > (0 if is_draining else _SHORT_WAIT_MS) and not is_delayed:
+        return journal.end(_suspension(journal, until))
+    is_brief = turns.idle_time < _PLAIN_WORK_DELAY
+    if is_delayed and not is_brief and not journal.activity.has_warned:
+        journal.activity.has_warned = True
+        advice = "use ctx.sleep, or the option timeout"
+        log.warning("task %s keeps its slot for an asyncio timer or a thread; %s", journal.attempt.id, advice)
+    journal.outbox.flush_soon()
+    needs_mail = any(each.needs_mail for each in work.waiting)
+    if needs_mail and not journal.mailbox.is_current:
+        journal.mailbox.fetch()
+    # A wait that is due already is held up by a commit or a fetch, whose end schedules the next look.
+    delay = min(wait_ms / 1000 if wait_ms > 0 else _TICK, _TICK if is_delayed and is_brief else math.inf)
+    if (needs_mail or is_delayed) and delay > _MAIL_POLL:
+        turns.call_later(_MAIL_POLL, journal.on_news)
+    elif delay < math.inf:
+        turns.call_later(min(delay, 86_400), turns.tick, min(delay, _TICK) if is_idle else 0)
+    return None
+
+
+def stall(journal: "Journal", missing: Recorded) -> None:
+    """Gives the handler time to reach the missing record, and then diverges."""
+    work, activity, end = journal.work, journal.activity, journal.handler_end
+    # A handler that waits for nothing of the journal's is busy with I/O outside steps, however long that takes.
+    if end is None and not work.open:
+        return
+    if missing.is_unprompted:
+        limit = _PLAIN_WORK_STALL + activity.longest_timer if activity.has_plain_work else _UNPROMPTED_STALL
+    else:
+        limit = _STALL if end is None or work.open else 0
+    if journal.turns.idle_time < limit:
+        journal.turns.call_later(_TICK, journal.turns.tick, _TICK)
+        return
+    instead = None if end is not None else next(iter(work.held or work.open))
+    if instead is not None:
+        conduct = f"begins {instead.kind} {instead.name}"
+    else:
+        conduct = f"raises {end!r}" if isinstance(end, Exception) else "returns"
+    journal.diverge(f"the handler {conduct} without reaching {missing.kind} {missing.name}", missing, instead)
+
+
+def _suspension(journal: "Journal", until: float) -> Suspended:
+    waiting = journal.work.waiting
+    receives = [each.types for each in waiting if isinstance(each, Receive)]
+    types = list(dict.fromkeys(name for each in receives for name in each or ()))
+    wake: Wake = {
+        "messages": "any" if None in receives or len(types) > _WAKE_TYPES_MAX else types,
+        "children": "any" if any(isinstance(each, Keyed) for each in waiting) else "none",
+    }
+    if until < math.inf:
+        wake["at"] = until
+    notes = [each.note for each in itertools.islice(waiting, 5)]
+    more = [f"and {len(waiting) - 5} more"] if len(waiting) > 5 else []
+    changes: Changes = {"note": cut("; ".join(notes + more), 255)}
+    if journal.attempt.cancellation is not None:
+        changes["isCancelSeen"] = True
+    return {"kind": "suspended", "wake": wake, "changes": changes}

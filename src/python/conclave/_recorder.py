@@ -1,0 +1,101 @@
+"""Makes the records of one attempt, gives each end its order, and puts both into the outbox."""
+
+from collections.abc import Callable
+
+from ._attempt import Attempt
+from ._history import FAILURE_NOTE, FIRST_PARTS, OUTPUT_POSITION, History
+from ._mailbox import Mailbox
+from ._open_work import Ordered
+from ._operations import End, Operation
+from ._outbox import Change, Outbox
+from ._values import Json, Mismatch
+from ._wire import Changes, Entry, Mark, Record
+
+
+class Recorder:
+    def __init__(
+        self,
+        attempt: Attempt,
+        history: History,
+        mailbox: Mailbox,
+        cleanup_ms: int | None,
+        on_error: Callable[[Exception], object],
+    ) -> None:
+        self.outbox = Outbox(attempt, self._completed, on_error)
+        #: The order after which the handler has last written output outside steps, until that is committed.
+        self.output_position: int | None = None
+        self._attempt = attempt
+        self._mailbox = mailbox
+        self._cleanup_ms = cleanup_ms
+        self._last_order = history.last_order
+        self._has_first_parts = history.has_language
+
+    def open(self, operation: Operation, value: Json | None, kind: str = "", entry: Entry | None = None) -> Record:
+        """The record of an operation that has not ended. The caller adds it to the outbox."""
+        journal = _entry_of(operation) | (entry or Entry())
+        operation.record = {"name": operation.name, "kind": kind or operation.kind, "value": value, "journal": journal}
+        return operation.record
+
+    def add_given_up(self, operation: Operation, mark: Mark, changes: Changes) -> None:
+        record = self._record_of(operation, End(operation.given_up_value, self._attempt.now(), {"mark": mark}))
+        add = self.outbox.add_soon if changes else self.outbox.add
+        add(Change(changes | {"values": [record]}))
+
+    def add_end(self, operation: Operation, end: End, on_stored: Callable[[], object] | None) -> Ordered:
+        record = self._record_of(operation, end)
+        ordered = Ordered.of(operation, record)
+        if isinstance(ordered.error, Mismatch) and not end.is_failure and operation.kind != "step":
+            record["journal"]["mark"] = "refused"
+        values = [record]
+        if end.is_failure and ordered.error is not None:
+            ordered.error.with_traceback(end.traceback)
+            order = record["journal"]["order"]
+            note = {"name": operation.name, "order": order}
+            values.append(
+                {"name": f"{FAILURE_NOTE}{order})", "kind": "part", "value": note, "journal": {"after": order}}
+            )
+
+        def stored() -> None:
+            ordered.is_stored = True
+            if on_stored is not None:
+                on_stored()
+
+        operation.has_end = True
+        changes = end.changes | {"values": values}
+        self.outbox.add(Change(changes, stored, writer=end.writer, is_failure=ordered.error is not None))
+        return ordered
+
+    def _record_of(self, operation: Operation, end: End) -> Record:
+        self._last_order += 1
+        entry = _entry_of(operation) | {"order": self._last_order} | end.journal
+        name, kind = operation.name, operation.kind
+        if end.is_failure:
+            name, kind, entry["of"] = f"{name} (failure 1)", "failure", name
+        took_ms = max(0, end.at - operation.started_at)
+        return {"name": name, "kind": kind, "value": end.value, "tookMs": took_ms, "journal": entry}
+
+    def _completed(self, changes: Changes, may_be_refused: bool) -> Changes:
+        """Adds what every commit carries. The parts in a commit that may be refused are sent again with the next."""
+        parts: list[Record] = []
+        if not self._has_first_parts and (changes.get("values") or self.output_position is not None):
+            parts += FIRST_PARTS
+            self._has_first_parts = not may_be_refused
+        if self.output_position is not None:
+            parts.append({"name": OUTPUT_POSITION, "kind": "part", "value": self.output_position})
+            self.output_position = self.output_position if may_be_refused else None
+        if parts:
+            changes["values"] = [*changes.get("values", ()), *parts]
+        if self._cleanup_ms is not None:
+            changes["cleanupMs"] = self._cleanup_ms
+        if self._mailbox.shown is not None:
+            changes["shown"] = self._mailbox.shown
+        return changes
+
+
+def _entry_of(operation: Operation) -> Entry:
+    entry: Entry = {"after": operation.after, "startedAt": operation.started_at}
+    if operation.is_unprompted:
+        entry["isUnprompted"] = True
+    if operation.is_added:
+        entry["isAdded"] = True
+    return entry

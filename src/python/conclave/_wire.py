@@ -1,0 +1,225 @@
+"""
+The assignments, records and reports of the wire protocol, as far as this package uses them. Their schemas are in
+`src/wire/messages/work.ts` and `workflows.ts`. Times are ledger time, in milliseconds.
+"""
+
+from typing import Any, Literal, NotRequired, Required, TypedDict
+
+from ._values import Json
+
+#: Why an operation has no result.
+Mark = Literal["timedOut", "cancelled", "withdrawn", "refused", "dropped"]
+
+
+class TakenMessage(TypedDict):
+    number: int
+    at: float
+    type: str | None
+
+
+class Entry(TypedDict, total=False):
+    """The place of a record in its task's history."""
+
+    #: The highest order that the handler had got when the operation began.
+    after: int
+    #: The position of its end among the task's ends. An open operation has none.
+    order: int
+    startedAt: float
+    #: The operation whose failure this is.
+    of: str
+    message: TakenMessage
+    tries: int
+    errors: list[Json]
+    mark: Mark
+    #: I/O outside steps, or one of asyncio's timers, has led to the operation.
+    isUnprompted: Literal[True]
+    #: A deployment has added the operation before others that were already recorded.
+    isAdded: Literal[True]
+    #: The value was saved inside a step.
+    isInner: Literal[True]
+
+
+class Record(TypedDict, total=False):
+    """A saved value. One from `save` has no `kind`."""
+
+    name: Required[str]
+    value: Required[Any]
+    kind: str
+    journal: Entry
+    tookMs: float
+    large: Json
+
+
+class _Stored(TypedDict):
+    number: int
+    at: float
+    large: NotRequired[Json]
+
+
+class Sent(_Stored):
+    kind: Literal["sent"]
+    type: str | None
+    data: NotRequired[Any]
+    isRequest: NotRequired[bool]
+
+
+class ChildEnd(_Stored):
+    """Also the answer to a request."""
+
+    kind: Literal["child"]
+    key: str
+    id: str
+    status: str
+    result: NotRequired[Any]
+    answer: NotRequired[str]
+    error: NotRequired[Json]
+
+
+class Started(_Stored):
+    kind: Literal["started"]
+    key: str
+    id: str
+
+
+Message = Sent | ChildEnd | Started
+
+
+class Page(TypedDict):
+    saved: list[Record]
+    messages: list[Message]
+    #: The keys of the open children and requests.
+    open: list[str]
+    next: NotRequired[str]
+
+
+class Fetched(TypedDict):
+    page: Page
+    now: NotRequired[float]
+    isWatched: NotRequired[bool]
+
+
+class CleanupNotice(TypedDict):
+    at: float
+    isExpiry: bool
+
+
+class Durable(Page, total=False):
+    at: float
+    now: float
+    shown: int
+    generation: int
+    cancellation: CleanupNotice
+    isDiverged: bool
+
+
+class Failure(TypedDict):
+    """The failed task that an `on_failure` follows."""
+
+    id: str
+    type: str
+    error: Json
+    name: NotRequired[str]
+    parent: NotRequired[str]
+
+
+class Assignment(TypedDict, total=False):
+    id: Required[str]
+    attempt: Required[int]
+    attemptToken: int
+    type: str
+    name: str | None
+    parent: str
+    payload: Any
+    largePayload: Json
+    payloadVersion: int
+    version: int
+    startVersion: int
+    startAt: float
+    freshGeneration: int
+    keySeed: str
+    keepOutput: bool
+    isTimed: bool
+    tick: Json
+    carried: dict[str, str]
+    propagated: dict[str, str]
+    traceparent: str
+    tracestate: str
+    failure: Failure
+    durable: Durable
+
+
+class Changes(TypedDict, total=False):
+    """What one entry of the ledger stores, all or nothing."""
+
+    values: list[Record]
+    read: list[int]
+    accepted: list[int]
+    answers: list[Json]
+    children: list[Json]
+    starts: list[Json]
+    sends: list[Json]
+    cancel: list[str]
+    successor: Json
+    shown: int
+    note: str
+    cleanupMs: int
+    isCancelSeen: Literal[True]
+
+
+class Blame(TypedDict, total=False):
+    step: str
+    message: int
+    isStored: Literal[True]
+
+
+class Wake(TypedDict):
+    messages: Literal["any"] | list[str]
+    children: Literal["any", "none"]
+    at: NotRequired[float]
+
+
+class NamedOperation(TypedDict):
+    name: str
+    kind: NotRequired[str]
+
+
+class Saved(TypedDict):
+    kind: Literal["saved"]
+    changes: Changes
+
+
+class Completed(TypedDict):
+    kind: Literal["completed"]
+    result: Any
+    changes: NotRequired[Changes]
+
+
+class Suspended(TypedDict):
+    kind: Literal["suspended"]
+    wake: Wake
+    changes: NotRequired[Changes]
+
+
+class Failed(TypedDict):
+    kind: Literal["failed"]
+    error: Json
+    isFinal: bool
+    retryLater: NotRequired[Json]
+    blame: NotRequired[Blame]
+    thrown: NotRequired[str]
+
+
+class Diverged(TypedDict):
+    kind: Literal["diverged"]
+    error: Json
+    expected: NotRequired[NamedOperation]
+    instead: NotRequired[NamedOperation]
+
+
+class Returned(TypedDict):
+    kind: Literal["returned"]
+    needsVersion: NotRequired[int]
+
+
+#: The last report of an attempt. `Attempt.report` adds the fields that all reports have.
+Outcome = Completed | Suspended | Failed | Diverged | Returned
