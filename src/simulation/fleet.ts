@@ -22,6 +22,7 @@ export interface SimulatedAgentOptions {
   readonly priority?: number;
   readonly slots?: number;
   readonly electable?: boolean;
+  readonly maxSilenceMs?: number | undefined;
   readonly handlers?: Readonly<Record<string, AnyHandler>>;
   readonly vote?: VoteHandler;
   /** Default: a host named after the agent. Two processes with the same id need two hosts. */
@@ -71,6 +72,7 @@ export class SimulatedFleet implements Victims {
       labels: {},
       handles: Object.keys(options.handlers ?? {}).sort(),
       ...announcedHooksOf(options.handlers ?? {}),
+      ...given({ maxSilenceMs: options.maxSilenceMs }),
     };
     const { charts, rank } = this.#options;
     const subjects = subjectsOf(this.name);

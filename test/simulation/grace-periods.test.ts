@@ -51,6 +51,7 @@ function stage(left = 0) {
     settings: fleet.settings,
     intervalMs: () => fleet.settings.heartbeatIntervalMs,
     announced: () => null,
+    maxSilenceMs: () => 0,
     self: agent('leader'),
     reconnectedMs: Infinity,
     machine: memberMachine,

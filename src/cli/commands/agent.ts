@@ -64,6 +64,11 @@ export function addAgent(program: Command): void {
     ['agent.slots', '--slots <n>', 'maximum concurrent tasks (default: 1)'],
     ['agent.labels', '--label <key=value>', 'free-form label; may be repeated'],
     ['agent.electable', '--no-electable', 'never become the leader'],
+    [
+      'agent.maxSilenceMs',
+      '--max-silence <duration>',
+      'how long a handler may block the process before the agent is declared dead',
+    ],
     ['agent.retired', '--retired', 'take only the tasks that need this build; see `conclave retire`'],
     [
       'agent.createLedger',
@@ -127,6 +132,7 @@ async function agent(options: Options, command: Command): Promise<void> {
     priority: configuration.value('agent.priority'),
     slots: configuration.value('agent.slots'),
     electable: configuration.value('agent.electable'),
+    maxSilenceMs: configuration.value('agent.maxSilenceMs'),
     retired: configuration.value('agent.retired'),
     labels: {
       ...configuration.value('agent.labels'),

@@ -2,6 +2,7 @@
  * Defines every configuration key: its type, default, unit, description and alternative variables. The file's schema, the
  * variables, `conclave config` and docs/reference/configuration.md all derive from this table.
  */
+import { ALLOWED_SILENCE_MS_MAX } from '../../domain/members/failure-detector.ts';
 import { ignoredSettings } from '../../compat/settings.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../../sdk/options/defaults.ts';
@@ -177,6 +178,11 @@ const agent = {
   }),
   'agent.electable': set(flag, true, 'Whether the agent may lead.'),
   'agent.retired': set(flag, false, 'Whether the agent takes only the tasks that need its build.'),
+  'agent.maxSilenceMs': optional(
+    duration({ min: 0, max: ALLOWED_SILENCE_MS_MAX }),
+    'How long the agent may be silent before it is declared dead. Default: `deadAfterIntervals` heartbeats.',
+    { unit: 'ms' },
+  ),
   'agent.labels': set(labels, {}, 'Free-form labels, shown with the agent.'),
   'agent.module': optional(path, 'JavaScript module that exports the handlers.'),
   'agent.run': optional(programs, 'Programs that handle tasks, by task type (`*`: any).'),

@@ -47,6 +47,8 @@ export interface Profile {
   readonly encoding?: Encoding;
   /** Its handlers with `onFailure`. Both types of each are in `handles`. Never empty. Format 7. */
   readonly failureHooks?: readonly FailureHook[];
+  /** How long it may be silent before it is declared dead. It is stored, because a silent agent cannot tell a new leader. Format 7. */
+  readonly maxSilenceMs?: number;
   /** It gets only the tasks that need its code: see `placement/retirement.ts`. Format 7. */
   readonly retired?: true;
 }

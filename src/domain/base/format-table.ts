@@ -155,6 +155,7 @@ export const formatTable = [
       unfinishedCalls: 'the report of a call that has ended without reaching its recorded effects',
       retiredAgents: 'agents that get only the tasks which need their code',
       failureHooks: 'the workflows that follow final failures, and the types that have them',
+      allowedSilence: 'how long an agent may be silent before it is declared dead',
       passedRuns: 'schedules that pass over a diverged run of a lenient type',
       cleanupWaits: 'the types of messages that a cleanup waits for',
       payloadVersions: 'payloads that a handler converts with `migrate`',

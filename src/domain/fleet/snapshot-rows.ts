@@ -249,7 +249,7 @@ export function memberIn(row: unknown): Member {
 
 function profileIn(value: unknown): Profile {
   const field = Fields.named(value, 'a profile');
-  const { encoding, failureHooks, retired } = value as Profile;
+  const { encoding, failureHooks, maxSilenceMs, retired } = value as Profile;
   return {
     capabilities: field('capabilities').texts(),
     priority: field('priority').number(),
@@ -262,6 +262,7 @@ function profileIn(value: unknown): Profile {
     handles: field('handles').texts(),
     ...(encoding === undefined ? {} : { encoding: field('encoding').oneOf(encodings) }),
     ...(failureHooks !== undefined && { failureHooks: field('failureHooks').list(failureHookIn) }),
+    ...(maxSilenceMs !== undefined && { maxSilenceMs: field('maxSilenceMs').count() }),
     ...(retired === true && { retired }),
   };
 }

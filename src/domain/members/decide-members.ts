@@ -15,6 +15,7 @@ export interface JoinRequest {
   readonly id: AgentId;
   readonly incarnation: Incarnation;
   readonly profile: Profile;
+  readonly maxSilenceMs?: number | undefined;
 }
 
 export type HolderVerdict = 'alive' | 'silent' | 'gone';
@@ -42,11 +43,10 @@ export function decideJoin(
   const { id, incarnation } = request;
   if (state.removed.has(incarnation)) return refused('REMOVED', removalOf(id));
   const member = state.members.get(id);
+  const known = member?.incarnation === incarnation ? member.profile : undefined;
+  const announced = withSilence(context, request.profile, request.maxSilenceMs ?? known?.maxSilenceMs);
   // A process does not know that an operator has retired or resumed it, so its later joins must not undo that.
-  const profile =
-    member?.incarnation === incarnation
-      ? withRetired(request.profile, member.profile.retired === true)
-      : request.profile;
+  const profile = known === undefined ? announced : withRetired(announced, known.retired === true);
   if (member !== undefined && isPresent(member)) {
     if (member.incarnation === incarnation) {
       if (sameProfile(member.profile, profile)) return accepted(null);
@@ -89,6 +89,22 @@ export function decideJoin(
     context.emit({ type: 'task.attemptResumed', ...attempt });
   }
   return accepted(null);
+}
+
+/** Records the silence that a heartbeat announces, if the join did not: it went to an earlier release, or the format was lower. */
+export function decideSilence(context: DecisionContext, member: Member, maxSilenceMs: number): void {
+  const profile = withSilence(context, member.profile, maxSilenceMs);
+  if (!sameProfile(member.profile, profile)) context.emit({ type: 'member.updated', id: member.id, profile });
+}
+
+function withSilence(
+  { state }: DecisionContext,
+  profile: Profile,
+  maxSilenceMs: number | undefined,
+): Profile {
+  if (maxSilenceMs === undefined || state.format < formatFor.allowedSilence) return profile;
+  // `sameProfile` depends on the order of the fields, in which `retired` is the last.
+  return withRetired({ ...profile, maxSilenceMs }, profile.retired === true);
 }
 
 export function sameProfile(a: Profile, b: Profile): boolean {

@@ -7,6 +7,13 @@ import type { Settings } from '../settings/settings.ts';
 /** An agent that sends heartbeats becomes suspect if its inbox is unresponsive for this long, which spans several messages. */
 export const INBOX_SILENCE_MS = 3_000;
 
+/** The longest silence that an agent can announce. */
+export const ALLOWED_SILENCE_MS_MAX = 3_600_000;
+
+export function isAllowedSilence(ms: unknown): ms is number {
+  return typeof ms === 'number' && Number.isInteger(ms) && ms >= 0 && ms <= ALLOWED_SILENCE_MS_MAX;
+}
+
 export interface Hearing {
   /** When the member was last heard from, or its timeout was last reset. */
   readonly lastHeardAt: number;

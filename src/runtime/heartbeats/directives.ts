@@ -21,7 +21,7 @@ import { startsOf } from '../../lib/term-starts.ts';
 export interface DirectivesOptions extends Dependencies {
   readonly settings: Settings;
   readonly state: FleetState;
-  readonly roster: Pick<Roster, 'get'>;
+  readonly roster: Pick<Roster, 'get' | 'silenceMs'>;
   readonly author: { readonly term: number; readonly id: AgentId; readonly incarnation: Incarnation };
   /** The interval prescribed before this term. */
   readonly presentMs: number;
@@ -128,13 +128,19 @@ export class Directives {
 
   /** `present` holds the current standbys. If it is null, heartbeats show whom the previous leader named. */
   #eligible(member: Member, present: ReadonlySet<AgentId> | null): Eligible | null {
-    const { author, memberState, state } = this.#options;
+    const { author, memberState, state, roster, settings } = this.#options;
     const { id, profile } = member;
     if (!profile.electable || !isPresent(member) || id === author.id) return null;
     const seen = memberState(id);
     // Keep a suspect standby: busy processes are often briefly suspect, and replacing them each time would add load.
     if (seen === 'suspect' && present?.has(id) !== true) return null;
     const heartbeat = this.#heartbeatOf(member);
+    // The silence that an agent has announced keeps its tasks, and not its place.
+    if (
+      heartbeat?.maxSilenceMs !== undefined &&
+      roster.silenceMs(heartbeat) >= settings.deadAfterIntervals * heartbeat.intervalMs
+    )
+      return null;
     // An agent that cannot read the ledger would exit as soon as it followed it.
     if ((heartbeat?.format ?? FORMAT_BASE) < state.format) return null;
     return {

@@ -1,4 +1,5 @@
 /** Runtime validators for option values, for callers without types. Each returns an error message, or null if the value is valid. */
+import { ALLOWED_SILENCE_MS_MAX, isAllowedSilence } from '../../domain/members/failure-detector.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
 
@@ -6,6 +7,12 @@ const logMethods = ['debug', 'info', 'warn', 'error'];
 
 export function duration(ms: unknown): string | null {
   return typeof ms === 'number' && ms > 0 ? null : 'must be a number of milliseconds above 0';
+}
+
+export function silence(ms: unknown): string | null {
+  return isAllowedSilence(ms)
+    ? null
+    : `must be a whole number of milliseconds from 0 to ${ALLOWED_SILENCE_MS_MAX}`;
 }
 
 export function flag(value: unknown): string | null {

@@ -37,6 +37,7 @@ import {
   ledgerBytes,
   logger,
   observer,
+  silence,
 } from './option-values.ts';
 import type { OpenTelemetryApi } from '../tasks/tracing.ts';
 import type { WhileLeading } from '../agent/while-leading.ts';
@@ -105,6 +106,11 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   readonly electable?: boolean | undefined;
   /** Joins as if `fleet.retire` had been called for it, so that a restart gives it no new tasks. Needs ledger format 7. Default false. */
   readonly retired?: boolean | undefined;
+  /**
+   * How long the agent may be silent, as with a blocked event loop, before it is declared dead. Its tasks wait as long if its host
+   * freezes. At most an hour. Default: `deadAfterIntervals` heartbeats, which is also the minimum.
+   */
+  readonly maxSilenceMs?: number | undefined;
   /** Labels shown with the agent. Keys follow the rules for ids; values have up to 255 characters. Default none. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
   /**
@@ -204,6 +210,7 @@ export const joinNames: NamesOf<JoinOptions> = {
   slots: true,
   electable: true,
   retired: flag,
+  maxSilenceMs: silence,
   labels: true,
   tasks: true,
   around: callbacks,
@@ -259,6 +266,7 @@ export function profileFrom(options: JoinOptions): Profile {
     capabilities: sorted(profile.capabilities),
     handles: sorted(profile.handles),
     ...announcedHooksOf(handlers),
+    ...given({ maxSilenceMs: options.maxSilenceMs }),
   };
 }
 

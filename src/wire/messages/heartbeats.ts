@@ -5,6 +5,7 @@ import { Type, type Static } from '../validation/schema.ts';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { HELD_TYPES_MAX } from '../../domain/capacity/holding.ts';
 import { FORMAT_BASE } from '../../domain/base/format-table.ts';
+import { ALLOWED_SILENCE_MS_MAX } from '../../domain/members/failure-detector.ts';
 import { HEARTBEAT_MS_MAX } from '../../domain/settings/pace.ts';
 import { PROBLEM_TEXT_MAX, PROBLEMS_MAX } from '../../domain/base/work-problems.ts';
 import { Closed } from '../views/views.ts';
@@ -125,6 +126,8 @@ export const HeartbeatSchema = Type.Object({
   ),
   /** `max_payload` of its NATS server: nothing larger is sent to it. Default: no lower than the leader's. */
   maxPayload: Type.Optional(Count),
+  /** It is not declared dead for a shorter silence, unless NATS reports that it is gone. Default: only the fleet's settings apply. */
+  maxSilenceMs: Type.Optional(Type.Integer({ minimum: 0, maximum: ALLOWED_SILENCE_MS_MAX })),
   /** Id of the NATS server that it is connected to, which can be asked whether the agent is still there. */
   server: Type.Optional(Text(64)),
   /** Why the ledger accepts no entries. Sent by the leader, or by the standbys while there is none. */

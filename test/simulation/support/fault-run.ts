@@ -104,6 +104,7 @@ async function run(options: RunOptions): Promise<Verdict> {
       priority: random.below(3),
       slots: 1 + random.below(4),
       electable: i < 3 || random.next() < 0.6,
+      maxSilenceMs: seed % 11 >= 8 && i % 2 === 1 ? 20_000 : undefined,
       handlers: {
         work: handlerOn(id, id, work),
         flow: workflows.handlerOn(id),

@@ -70,7 +70,7 @@ const FAULT_CHARS_MAX = 512;
 export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const { incarnation, profile, condition, standing, term } = source;
   const { serverId } = source.bus;
-  const { electable, priority } = profile();
+  const { electable, priority, maxSilenceMs } = profile();
   const { isStandby, ledgerAt, fault } = standing();
   const appends = source.appends();
   const deaf = source.deaf(UNRESPONSIVE_REPORTED_MAX);
@@ -100,6 +100,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     running: now.running,
     reportsPending: now.reportsPending,
     maxPayload: source.bus.payloadBytesMax,
+    ...(maxSilenceMs === undefined ? {} : { maxSilenceMs }),
     ...(now.steps.length === 0 ? {} : { steps: now.steps }),
     ...(now.holding && { holding: { ...now.holding, types: [...now.holding.types] } }),
     ...(serverId === null ? {} : { server: serverId }),

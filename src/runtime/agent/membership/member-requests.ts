@@ -8,6 +8,7 @@ import { JoinReplySchema, type JoinReply } from '../../../wire/messages/answers.
 import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
 import { validatorFor } from '../../../wire/validation/validator.ts';
 import type { JoinMessage } from '../../../wire/messages/members.ts';
+import { MAX_SILENCE_HEADER } from '../../../wire/messages/headers.ts';
 import type { Inbox } from '../inbox.ts';
 import type { Silence } from './join-wait.ts';
 import { answered, type Answered } from '../../messaging/answered.ts';
@@ -55,7 +56,7 @@ export class MemberRequests {
     const { incarnation, profile, inbox } = this.#options;
     this.#isUpdateDue = false;
     if (!this.#isHeld) inbox.listen();
-    const { failureHooks: _, ...sent } = profile();
+    const { failureHooks: _, maxSilenceMs: __, ...sent } = profile();
     this.#request({ kind: 'join', incarnation, profile: { ...sent, encoding: 'columns' } }, (answer) => {
       if (answer.kind === 'answer') this.#hooks.answered(answer.value, () => this.update());
       done(verdictOf(answer));
@@ -102,7 +103,12 @@ export class MemberRequests {
     const { clock, bus, subjects, id, inbox, rejections, onWelcome, onNobody } = this.#options;
     const subject = subjects.agent('join', id);
     const askedAt = clock.now();
-    const headers = { 'Content-Type': contentTypes.json, ...this.#hooks.headers };
+    const { maxSilenceMs } = this.#options.profile();
+    const headers = {
+      'Content-Type': contentTypes.json,
+      ...this.#hooks.headers,
+      ...(maxSilenceMs !== undefined && { [MAX_SILENCE_HEADER]: String(maxSilenceMs) }),
+    };
     bus.request({ subject, data: encode(message, 'json'), headers, timeoutMs: 2 * RESEND_MS }, (outcome) => {
       if (this.#isClosed) return;
       const answer: Answer = answered(outcome, { validator, subject, rejections });

@@ -4,7 +4,7 @@
  */
 import { accepted, refused } from '../../../domain/base/decision.ts';
 import type { FailureHook } from '../../../domain/base/failure-hook.ts';
-import { FAILURE_HOOKS_HEADER } from '../../../wire/messages/headers.ts';
+import { FAILURE_HOOKS_HEADER, MAX_SILENCE_HEADER } from '../../../wire/messages/headers.ts';
 import { failureHookOf } from '../../../wire/companion-types.ts';
 import { decideBallot } from '../../../domain/votes/decide-proposals.ts';
 import {
@@ -16,6 +16,7 @@ import {
   type JoinRequest,
   type ProbedHolder,
 } from '../../../domain/members/decide-members.ts';
+import { isAllowedSilence } from '../../../domain/members/failure-detector.ts';
 import { invalid, problem } from '../../../domain/base/errors.ts';
 import type { Profile } from '../../../domain/base/events.ts';
 import type { AgentId, Incarnation, ProposalId } from '../../../domain/base/ids.ts';
@@ -123,10 +124,12 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
         leader.requestQueue.reject(message, unhandledHook);
         break;
       }
+      const silenceMs = Number(message.headers?.[MAX_SILENCE_HEADER]);
       const request: JoinRequest = {
         id,
         incarnation,
         profile: normal({ ...body.profile, ...given({ failureHooks }) }),
+        maxSilenceMs: isAllowedSilence(silenceMs) ? silenceMs : undefined,
       };
       if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);
       probeHolder(leader, request, (holder) => answer((context) => decideJoin(context, request, holder)));

@@ -4,7 +4,7 @@
  */
 import type { MemberEvent } from '../../../domain/members/apply-member.ts';
 import { duration } from '../../../lib/duration.ts';
-import { isUnresponsive, judge } from '../../../domain/members/failure-detector.ts';
+import { isUnresponsive, judge, type Freshness } from '../../../domain/members/failure-detector.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import { isPresent, type Member } from '../../../domain/base/state.ts';
@@ -20,6 +20,8 @@ export interface LivenessOptions extends PresenceOptions {
   readonly intervalMs: () => number;
   /** The interval announced in the member's last heartbeat, or null if this incarnation has sent none. */
   readonly announced: (member: Member) => number | null;
+  /** The silence that the member has announced, or 0. */
+  readonly maxSilenceMs: (member: Member) => number;
   readonly self: AgentId;
   /** Time from this process's last reconnect to the start of the term. Infinity if it never disconnected. */
   readonly reconnectedMs: number;
@@ -100,6 +102,10 @@ export class Liveness {
     const watched = this.#watched.get(heartbeat.id);
     const member = this.#options.state.members.get(heartbeat.id);
     if (watched === undefined || member?.incarnation !== heartbeat.incarnation) return;
+    const { clock, settings } = this.#options;
+    // A process that was busy could not answer either. Its inbox gets a new chance, or it would lose a task that it has begun.
+    if (this.#isExcused(member, watched) && judge(watched, clock.now(), settings) !== 'fresh')
+      watched.grace(clock.now());
     watched.intervalMs = heartbeat.intervalMs;
     this.#hear(watched);
     // A heartbeat does not clear an unresponsive inbox: it does not show that work can reach the agent.
@@ -149,6 +155,7 @@ export class Liveness {
   /** The broker reported no responders for the member's inbox. */
   unreachable(id: AgentId): void {
     const watched = this.#watched.get(id);
+    if (watched !== undefined) watched.isAbsent = true;
     if (watched === undefined || watched.isArriving) return;
     this.unanswered(id, this.#options.clock.now());
     if (watched.beatsOn) {
@@ -241,13 +248,24 @@ export class Liveness {
       const member = state.members.get(id);
       if (member === undefined || !isPresent(member)) continue;
       if (this.#isUnresponsive(watched) && this.stateOf(id) !== 'alive') this.#options.onUnresponsive(member);
-      const verdict = judge(watched, now, settings);
+      const verdict = this.#judge(member, watched, now);
       if (verdict === 'late' || this.#isToBeAsked(id, watched)) this.#send(id, watched, 'missed');
       if (verdict === 'silent') {
         this.#send(id, watched, 'missed');
         this.#send(id, watched, 'silent');
       }
     }
+  }
+
+  #judge(member: Member, watched: Presence, now: number): Freshness {
+    const verdict = judge(watched, now, this.#options.settings);
+    return verdict === 'silent' && this.#isExcused(member, watched) ? 'late' : verdict;
+  }
+
+  /** Whether the member may be busy: it is still connected, and has been silent for less time than it has announced. */
+  #isExcused(member: Member, watched: Presence): boolean {
+    const { clock, maxSilenceMs } = this.#options;
+    return !watched.isAbsent && clock.now() - watched.lastHeardAt < maxSilenceMs(member);
   }
 
   /** A suspect with an unresponsive inbox is probed until it answers; heartbeats do not clear it. */

@@ -34,6 +34,8 @@ export class Presence implements Hearing, Reach {
   isAway: boolean;
   /** Joined but not heard since. It opens its inbox on reading the join reply, which can take a busy process seconds. */
   isArriving = false;
+  /** The broker has reported no responders since it was last heard, so it is not merely busy. */
+  isAbsent = false;
   readonly #id: AgentId;
   readonly #options: PresenceOptions;
   #actor: ActorRefFrom<typeof memberMachine> | null = null;
@@ -86,6 +88,7 @@ export class Presence implements Hearing, Reach {
 
   heard(now: number): void {
     this.isAway = false;
+    this.isAbsent = false;
     this.lastHeardAt = now;
     this.unreachableSince = null;
     this.isHeard = true;
@@ -94,6 +97,7 @@ export class Presence implements Hearing, Reach {
 
   /** Restarts its timeout, as if it had just been heard. */
   grace(now: number): void {
+    this.isAbsent = false;
     this.lastHeardAt = now;
     this.unreachableSince = null;
     if (this.unansweredSince !== null) this.unansweredSince = now;
