@@ -73,7 +73,7 @@ const agent = await joinFleet({
   // A busy machine must not make an agent look dead. A killed one is found by the leader's probe.
   settings: {
     heartbeatIntervalMs: 250,
-    deadAfterIntervals: 100,
+    deadAfterIntervals: mode === 'impatient' ? 4 : 100,
     leaderSilenceMs: 60_000,
     appendTimeoutMs: 20_000,
     appendResignReplicatedMs: 60_000,

@@ -42,6 +42,11 @@ def result(run):
         raise AssertionError(f"the task has not ended: {json.dumps(run.info())}") from None
 
 
+def ask_leader(fleet, operation, **request):
+    """An operation for which the package has no method."""
+    return fleet._thread.wait(fleet._twin._api.call(operation, request))
+
+
 def guide_samples():
     return re.findall(r"```python\n(.*?)```", (ROOT / "docs/guides/python.md").read_text(), re.S)
 

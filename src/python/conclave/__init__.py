@@ -10,7 +10,8 @@ from .context import Accepted, Context, step_key
 from .errors import ChildFailed, ConclaveError, DoNotRetry, Interrupted, RemoteError, RetryLater, TaskFailed, Unanswered
 from .schedules import Tick
 from .tasks import TaskType, named
-from .worker import Worker
+from .votes import Proposal, Vote
+from .worker import Worker, new_event_loop
 
 __all__ = [
     "Accepted",
@@ -25,6 +26,7 @@ __all__ = [
     "Handler",
     "Interrupted",
     "Piece",
+    "Proposal",
     "Recipient",
     "RemoteError",
     "RetryLater",
@@ -33,10 +35,12 @@ __all__ = [
     "TaskType",
     "Tick",
     "Unanswered",
+    "Vote",
     "Work",
     "Worker",
     "blocking",
     "connect",
     "named",
+    "new_event_loop",
     "step_key",
 ]

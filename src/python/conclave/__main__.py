@@ -28,6 +28,10 @@ def _parser() -> argparse.ArgumentParser:
     add("--slots", type=int, default=variable("CONCLAVE_AGENT_SLOTS", "10"), help="handlers at once (default: 10)")
     add("--capability", action="append", default=[], help="a capability that tasks can require; may be repeated")
     add("--drain", type=float, default=30, metavar="SECONDS", help="time for running tasks at the end (default: 30)")
+    add("--threads", type=int, help="threads that all plain functions share (default: up to 32 for each attempt)")
+    add("--max-silence", type=float, default=60, metavar="SECONDS", help="time until it counts as dead (default: 60)")
+    is_retired = variable("CONCLAVE_AGENT_RETIRED") == "true"
+    add("--retired", action="store_true", default=is_retired, help="take only the tasks that need this build")
     add("--log-level", choices=["debug", "info", "warning", "error"], default="info", help="default: info")
     return parser
 
@@ -70,6 +74,9 @@ def main() -> None:
             slots=arguments.slots,
             capabilities=arguments.capability,
             drain=arguments.drain,
+            threads=arguments.threads,
+            max_silence=arguments.max_silence,
+            retired=arguments.retired,
         ).run()
     except ConclaveError as error:
         sys.exit(f"{error.code}: {error}")

@@ -14,9 +14,11 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any, TypedDict
 
 import nats.errors
-from nats.aio.client import Client
 
+from ._addresses import addresses_in
+from ._forks import renew_after_fork
 from ._marked import FIELD, Marked, from_text, json_of
+from ._nats_client import NatsClient
 from ._seen import SeenLedger
 from ._values import Json, text_of
 from .errors import ConclaveError, field_of, invalid, refusal_in
@@ -49,7 +51,7 @@ class ConnectOptions(TypedDict, total=False):
     inbox_prefix: str
 
 
-_VARIABLES = {
+VARIABLES = {
     "servers": ("CONCLAVE_SERVERS", "NATS_URL"),
     "fleet": ("CONCLAVE_FLEET",),
     "user": ("CONCLAVE_NATS_USER", "NATS_USER"),
@@ -78,15 +80,14 @@ def random_id() -> str:
 
 def settings_of(servers: str | Sequence[str] | None, options: Mapping[str, object]) -> Json:
     """Merges the options over the environment and the defaults. Raises `INVALID`."""
-    for key in options.keys() - _VARIABLES.keys():
-        raise invalid(key, f"is not an option; the options are {', '.join(_VARIABLES)}")
+    for key in options.keys() - VARIABLES.keys():
+        raise invalid(key, f"is not an option; the options are {', '.join(VARIABLES)}")
     settings: Json = {"servers": "nats://127.0.0.1:4222", "fleet": "default"}
-    for key, names in _VARIABLES.items():
+    for key, names in VARIABLES.items():
         if value := next(filter(None, map(os.environ.get, names)), None):
             settings[key] = value
     settings |= {key: value for key, value in {**options, "servers": servers}.items() if value is not None}
-    if isinstance(settings["servers"], str):
-        settings["servers"] = [each.strip() for each in settings["servers"].split(",")]
+    settings["servers"] = addresses_in(settings["servers"])
     checked_id(settings["fleet"], "fleet")
     return settings
 
@@ -114,21 +115,44 @@ class Connection:
 
     def __init__(self, settings: Json) -> None:
         self.fleet: str = settings["fleet"]
-        self.nats = Client()
+        self.nats = NatsClient(settings["servers"])
         self._settings = settings
         self._trouble: Exception | None = None
         self._first_trouble: asyncio.Future[None] | None = None
         self.seen = SeenLedger()
+        self._is_inherited = False
+        self._reopening: asyncio.Task[None] | None = None
+        renew_after_fork(self, Connection._start_afresh)
+
+    def _start_afresh(self) -> None:
+        if self._is_inherited or not self.nats.is_closed:
+            self.nats.disown()
+            self.nats = NatsClient(self._settings["servers"])
+            self._is_inherited, self._reopening = True, None
+
+    async def reopen_if_inherited(self, timeout: float | None = None) -> None:
+        """Connects at the first use after a fork. Raises `NO_NATS` after `timeout`, and goes on trying."""
+        if not self._is_inherited:
+            return
+        if self._reopening is None:
+            self.nats = NatsClient(self._settings["servers"])
+            self._reopening = asyncio.create_task(self.open(None))
+        await asyncio.wait([reopening := self._reopening], timeout=timeout)
+        if not reopening.done():
+            raise ConclaveError("NO_NATS", f"cannot connect to NATS: {self._trouble!r}")
+        self._reopening = None
+        if not reopening.cancelled():
+            reopening.result()
 
     async def open(self, timeout: float | None) -> None:
         """Raises `FORBIDDEN` for refused credentials, and `NO_NATS` if no server answers within `timeout`."""
         refused = self._first_trouble = asyncio.get_running_loop().create_future()
+        urls = [each.url for each in self._settings["servers"]]
         connecting = asyncio.ensure_future(
             self.nats.connect(
-                list(self._settings["servers"]),
+                urls,
                 max_reconnect_attempts=-1,
                 reconnect_time_wait=0.5,  # type: ignore[arg-type]
-                ping_interval=5,
                 error_cb=self._on_error,
                 **_nats_options(self._settings),
             )
@@ -137,27 +161,33 @@ class Connection:
             await asyncio.wait([connecting, refused], timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
         finally:
             is_done = connecting.done()
-            connecting.cancel()
+            if connecting.cancel():
+                self.nats.abort()
             self._first_trouble = None
         if not is_done:
-            servers = re.sub(r"[^/,\s]*@", "", ", ".join(self._settings["servers"]))
             code = "FORBIDDEN" if refused.done() else "NO_NATS"
-            raise ConclaveError(code, f"cannot connect to NATS at {servers}: {self._trouble!r}")
+            raise ConclaveError(code, f"cannot connect to NATS at {', '.join(urls)}: {self._trouble!r}")
         try:
             connecting.result()
         except ImportError as error:
             raise invalid("creds", "and nkey need the package nkeys: install it beside this one") from error
-        self._trouble = None
+        self._trouble, self._is_inherited = None, False
 
     async def _on_error(self, error: Exception) -> None:
         if repr(error) != repr(self._trouble):
             log.warning("NATS: %r", error)
         self._trouble = error
-        is_refusal = isinstance(error, ssl.SSLError) or "authorization violation" in str(error).lower()
+        # Of several servers, another may offer TLS.
+        lacks_tls = isinstance(error, nats.errors.SecureConnWantedError) and len(self._settings["servers"]) == 1
+        is_tls = lacks_tls or isinstance(error, ssl.SSLError)
+        is_refusal = is_tls or "authorization violation" in str(error).lower()
         if is_refusal and self._first_trouble is not None and not self._first_trouble.done():
             self._first_trouble.set_result(None)
 
     async def close(self) -> None:
+        self._is_inherited = False
+        if self._reopening is not None:
+            self._reopening.cancel()
         await self.nats.close()
 
     async def publish(self, subject: str, data: bytes) -> None:
@@ -170,6 +200,7 @@ class Connection:
         self, subject: str, data: bytes, headers: dict[str, str] | None = None, timeout: float = _REPLY_TIMEOUT
     ) -> Json:
         """One try. Raises the refusal, or a retryable error if there is no answer."""
+        await self.reopen_if_inherited(timeout)
         if self.nats.is_closed:
             raise ConclaveError("CLOSED", "the connection to the fleet is closed")
         if not self.nats.is_connected:

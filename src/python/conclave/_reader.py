@@ -75,6 +75,7 @@ class OutputReader:
 
     async def pieces(self) -> AsyncGenerator[Piece, None]:
         subject = f"conclave.{self._connection.fleet}.output.{self._id}.*"
+        await self._connection.reopen_if_inherited()
         subscription = await self._connection.nats.subscribe(subject, cb=self._on_published)
         try:
             await self._look()

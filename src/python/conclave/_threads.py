@@ -7,9 +7,10 @@ import asyncio
 import contextlib
 import contextvars
 import inspect
+import os
 import queue
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from ._output import current_try
@@ -72,10 +73,11 @@ class Threads:
 
 
 def _start_thread() -> _Jobs:
-    jobs = _Jobs()
+    jobs, process = _Jobs(), os.getpid()
 
     def work() -> None:
-        while (job := jobs.get()) is not None:
+        # If a function forks and returns in the child too, no more work will come there.
+        while os.getpid() == process and (job := jobs.get()) is not None:
             job()
             # An idle thread must not keep the arguments and the result alive.
             del job
@@ -84,8 +86,15 @@ def _start_thread() -> _Jobs:
     return jobs
 
 
-#: The worker sets this for each attempt.
-current_threads: contextvars.ContextVar[Threads | None] = contextvars.ContextVar("conclave.threads", default=None)
+_current: contextvars.ContextVar[Threads | None] = contextvars.ContextVar("conclave.threads", default=None)
+
+
+@contextlib.contextmanager
+def using_threads(shared: Threads | None) -> Iterator[None]:
+    """Gives the rest of the current asyncio task, and the tasks that it starts, the shared threads or their own."""
+    with contextlib.nullcontext(shared) if shared else contextlib.closing(Threads()) as threads:
+        _current.set(threads)
+        yield
 
 
 async def in_thread(function: Callable[[], Any], on_begin: Callable[[], object] = lambda: None) -> Any:
@@ -94,7 +103,7 @@ async def in_thread(function: Callable[[], Any], on_begin: Callable[[], object] 
     A thread cannot be interrupted, so from then on a cancellation takes effect when the function has returned.
     The function of a step that has not noticed the cancellation has had its whole effect, so its outcome is kept.
     """
-    threads = current_threads.get()
+    threads = _current.get()
     with contextlib.nullcontext(threads) if threads else contextlib.closing(Threads(1)) as chosen:
         ended = await chosen.begin(function)
     on_begin()

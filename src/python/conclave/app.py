@@ -14,9 +14,11 @@ from ._step import Tries
 from .context import Context, StepOptions, tries_with
 from .errors import invalid, milliseconds
 from .tasks import Duration, TaskType
+from .votes import Voter
 
 P = TypeVar("P")
 R = TypeVar("R")
+V = TypeVar("V", bound=Voter)
 
 #: The five pauses last between one and two minutes in all, which outlasts the restart of a database.
 _DEFAULT_TRIES = Tries(retries=5, backoff_ms=4000, timeout_ms=None, expected_retries=0)
@@ -99,6 +101,7 @@ class App:
         self.lifespan = lifespan
         #: By type and version.
         self.handlers: dict[str, dict[int, Handler[Any, Any]]] = {}
+        self.voter: Voter | None = None
 
     def task(
         self,
@@ -159,6 +162,17 @@ class App:
                 migrate=migrate,
             )
             return self._add(handler, on_failure)
+
+        return decorate
+
+    def vote(self) -> Callable[[V], V]:
+        """The function that decides each worker's vote on a proposal. Without one, or if it raises, they abstain."""
+
+        def decorate(function: V) -> V:
+            if self.voter is not None:
+                raise invalid("vote", "already has a function; let one function decide by the proposal's type")
+            self.voter = function
+            return function
 
         return decorate
 

@@ -7,6 +7,7 @@ from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, Unpack, 
 
 from . import client
 from ._connection import ConnectOptions
+from ._forks import renew_after_fork
 from ._reader import Piece
 from .errors import ConclaveError
 from .tasks import _NO_START, Duration, TaskOptions, TaskType
@@ -19,7 +20,7 @@ Arguments = ParamSpec("Arguments")
 def connect(
     servers: str | Sequence[str] | None = None, *, timeout: Duration = 30, **options: Unpack[ConnectOptions]
 ) -> "Fleet":
-    """Starts a thread for the connection. After a `fork`, connect again."""
+    """Starts a thread for the connection. After a `fork`, the child connects by itself at its first call."""
     thread = _LoopThread()
     try:
         return Fleet(thread, thread.wait(client.connect(servers, timeout=timeout, **options)))
@@ -29,33 +30,47 @@ def connect(
 
 
 class _LoopThread:
+    """Each process starts its thread at its first call."""
+
     def __init__(self) -> None:
+        self.is_running = True
+        self._lock = threading.RLock()
+        self._thread: threading.Thread | None = None
+        renew_after_fork(self, _LoopThread._start_afresh)
+
+    def _start_afresh(self) -> None:
+        self._lock, self._thread = threading.RLock(), None
+
+    def _start(self) -> None:
         self._loop = asyncio.new_event_loop()
         self._stopped: asyncio.Future[None] = self._loop.create_future()
-        self._thread = threading.Thread(target=self._run, name="conclave client", daemon=True)
-        self._thread.start()
+        thread = threading.Thread(target=self._run, name="conclave client", daemon=True)
+        thread.start()
+        self._thread = thread
 
     def _run(self) -> None:
         with asyncio.Runner(loop_factory=lambda: self._loop) as runner:
             runner.run(asyncio.wait([self._stopped]))
 
-    @property
-    def is_running(self) -> bool:
-        return self._thread.is_alive()
-
     def wait(self, work: Coroutine[Any, Any, R]) -> R:
-        if not self.is_running:
-            work.close()
-            raise ConclaveError("CLOSED", "the connection to the fleet is closed, or belongs to the parent process")
-        future = asyncio.run_coroutine_threadsafe(work, self._loop)
+        with self._lock:
+            if not self.is_running:
+                work.close()
+                raise ConclaveError("CLOSED", "the connection to the fleet is closed")
+            if self._thread is None:
+                self._start()
+            future = asyncio.run_coroutine_threadsafe(work, self._loop)
         try:
             return future.result()
         finally:
             future.cancel()
 
     def stop(self) -> None:
-        self._loop.call_soon_threadsafe(self._stopped.set_result, None)
-        self._thread.join()
+        with self._lock:
+            thread, self._thread, self.is_running = self._thread, None, False
+        if thread is not None:
+            self._loop.call_soon_threadsafe(self._stopped.set_result, None)
+            thread.join()
 
 
 class _Twin:

@@ -17,6 +17,7 @@ from ._connection import (
     with_message_uploads,
     with_upload,
 )
+from ._forks import renew_after_fork
 from ._losses import warn_once
 from ._marked import MARKS_FORMAT, on_wire, refuses_marks, value_in
 from ._reader import OutputReader, Piece
@@ -70,6 +71,11 @@ class _Api:
         self.answers = self._session("send")
         #: The tickets of answers that have arrived. The next message confirms them, which frees them.
         self.delivered: list[str] = []
+        renew_after_fork(self, _Api._start_afresh)
+
+    def _start_afresh(self) -> None:
+        """Two processes in one session would get each other's results."""
+        self.outcomes, self.answers, self.delivered = self._session("outcomes"), self._session("send"), []
 
     def _subject(self, operation: str) -> str:
         return f"conclave.{self.connection.fleet}.api.{operation}"

@@ -1,36 +1,51 @@
 """
 An agent that runs the handlers of an `App`. Its connection has a thread of its own, so a handler that blocks delays
-other handlers, and never a heartbeat. The methods of `_Agent` run in that thread unless they say otherwise.
+no heartbeat, unless it keeps the interpreter's lock. The methods of `_Agent` run in that thread unless they say
+otherwise.
 """
 
 import asyncio
 import contextlib
 import contextvars
-import functools
 import itertools
 import json
 import os
 import re
-import signal
 import socket
 import threading
 import time
-from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
-from typing import Any, Unpack
+from collections.abc import Callable, Coroutine, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Unpack, cast
 
 from nats.aio.msg import Msg
+from nats.aio.subscription import Subscription
 
-from ._attempt import Attempt
+from ._agent_messages import (
+    BacklogRequest,
+    Ballot,
+    Directives,
+    Heartbeat,
+    Profile,
+    RunningAttempt,
+    RunningSteps,
+    TypeVersions,
+    VoteRequest,
+)
+from ._attempt import Attempt, Stale
 from ._connection import Connection, ConnectOptions, checked_id, log, random_id, retried, settings_of
+from ._forks import handling_signals, renew_after_fork
 from ._held import Held
 from ._loop import HandlerLoop
 from ._output import Output
 from ._reports import Reports
 from ._runner import handler_for, run_attempt
+from ._threads import Threads, using_threads
 from ._values import Json, encode
 from .app import App
 from .errors import ConclaveError, invalid, milliseconds
 from .tasks import Duration
+from .votes import Voter, ballot_of
 
 _FEATURES = [
     "durable",
@@ -50,9 +65,25 @@ _STARTED_AFTER = 0.25
 _OUTPUT_KEPT = 60
 #: After the time for draining, cancelled handlers and the last request each get this long.
 _LAST_CHANCE = 2
+_SILENCE_MS_MAX = 3_600_000
+_BALLOTS_MAX = 10_000
 _SEEN_MAX = 20_000
 _ENDED_OUTPUTS_MAX = 10_000
 _ENDED_OUTPUT_BYTES_MAX = 32 * 1_048_576
+
+
+def new_event_loop() -> asyncio.AbstractEventLoop:
+    """A loop on which `Worker.serve` can run, as with `uvicorn --loop conclave:new_event_loop`."""
+    return HandlerLoop()
+
+
+@dataclass(frozen=True)
+class _Options:
+    settings: Json
+    profile: Profile
+    #: In seconds.
+    drain: float
+    max_silence_ms: int
 
 
 class Worker:
@@ -66,25 +97,52 @@ class Worker:
         capabilities: Sequence[str] = (),
         labels: Mapping[str, str] | None = None,
         drain: Duration = 30,
+        threads: int | None = None,
+        max_silence: Duration = 60,
+        retired: bool = False,
         **options: Unpack[ConnectOptions],
     ) -> None:
-        """`slots` is how many handlers run at once. `drain` is how long they may go on after `stop`."""
-        if not app.handlers:
+        """
+        `slots` is how many handlers run at once. `drain` is how long they may go on after `stop`.
+        `threads` is how many threads all plain functions share; by default, each attempt has up to 32 of its own.
+        `max_silence` is how long a call may keep the interpreter's lock before the worker is declared dead.
+        A `retired` worker gets only the tasks that need its code.
+        """
+        if not app.handlers and app.voter is None:
             raise invalid("app", "has no handlers; add one with @app.task() or @app.workflow()")
         if type(slots) is not int or not 1 <= slots <= 10_000:
             raise invalid("slots", "must be a whole number from 1 to 10000")
-        host = re.sub(r"[^A-Za-z0-9_-]", "-", socket.gethostname())[:40]
-        self.id = checked_id(id or os.environ.get("CONCLAVE_AGENT_ID") or f"python-{host}-{random_id()[:6]}", "id")
-        settings = settings_of(servers, options)
-        settings["inbox_prefix"] = f"_INBOX_agent.{settings['fleet']}.{self.id}"
-        profile = {"handles": list(app.handlers), "slots": slots, "capabilities": list(capabilities)}
-        profile |= {"labels": dict(labels or {}), "priority": 0, "electable": False}
-        self._app = app
-        self._new_agent = functools.partial(
-            _Agent, app, self.id, settings, profile, milliseconds(drain, "drain") / 1000
+        if threads is not None and (type(threads) is not int or not 1 <= threads <= 10_000):
+            raise invalid("threads", "must be a whole number from 1 to 10000")
+        if (max_silence_ms := milliseconds(max_silence, "max_silence")) > _SILENCE_MS_MAX:
+            raise invalid("max_silence", "must be at most an hour")
+        if not isinstance(retired, bool):
+            raise invalid("retired", "must be True or False")
+        self._given_id = id or os.environ.get("CONCLAVE_AGENT_ID")
+        self.id = checked_id(self._given_id or _new_id(), "id")
+        profile = Profile(
+            handles=list(app.handlers),
+            slots=slots,
+            capabilities=list(capabilities),
+            labels=dict(labels or {}),
+            priority=0,
+            electable=False,
         )
-        self._agent = self._new_agent()
+        if retired:
+            profile["retired"] = True
+        drain_seconds = milliseconds(drain, "drain") / 1000
+        self._options = _Options(settings_of(servers, options), profile, drain_seconds, max_silence_ms)
+        self._app = app
+        self._thread_count = threads
+        self._agent: _Agent | None = None
         self._is_stopped = False
+        renew_after_fork(self, Worker._start_afresh)
+
+    def _start_afresh(self) -> None:
+        """A server that imports the application and then forks runs this worker in each of its processes."""
+        if self._agent is None:
+            self.id = self._given_id or _new_id()
+        self._agent = None
 
     def run(self) -> None:
         """
@@ -92,35 +150,51 @@ class Worker:
         and SIGINT call `stop`. Raises `ConclaveError` if the fleet refuses or removes the agent.
         """
         is_main = threading.current_thread() is threading.main_thread()
-        with self._stopping_at_signals(is_main), asyncio.Runner(loop_factory=HandlerLoop) as runner:
+        signals = handling_signals(self.stop) if is_main else contextlib.nullcontext()
+        with signals, asyncio.Runner(loop_factory=new_event_loop) as runner:
             runner.run(self._serve(is_main))
+
+    async def serve(self) -> None:
+        """
+        Like `run`, on the current event loop, which must come from `conclave.new_event_loop`. It takes no signals, and
+        never exits the process. Cancelling it calls `stop`, and takes effect when the worker has left.
+        """
+        try:
+            if not isinstance(asyncio.get_running_loop(), HandlerLoop):
+                ways = "uvicorn --loop conclave:new_event_loop, or asyncio.Runner(loop_factory=conclave.new_event_loop)"
+                raise invalid("loop", f"must come from conclave.new_event_loop; use {ways}")
+            await self._serve(owns_process=False)
+        except Exception as error:
+            # This usually runs in a task that nobody awaits until the application ends.
+            log.error("the worker %s has ended: %r", self.id, error)
+            raise
 
     def stop(self) -> None:
         """Takes no more tasks, lets the running ones end, and leaves. Any thread may call it; twice, it hurries."""
         self._is_stopped = True
-        self._agent.stop()
-
-    @contextlib.contextmanager
-    def _stopping_at_signals(self, is_main: bool) -> Iterator[None]:
-        signals = (signal.SIGTERM, signal.SIGINT) if is_main else ()
-        former = [signal.signal(each, lambda *_: self.stop()) for each in signals]
-        try:
-            yield
-        finally:
-            for each, handler in zip(signals, former, strict=True):
-                signal.signal(each, handler)
+        if (agent := self._agent) is not None:
+            agent.stop()
 
     async def _serve(self, owns_process: bool) -> None:
         async with self._app.lifespan() if self._app.lifespan else contextlib.nullcontext():
-            while True:
-                try:
-                    return await self._agent.serve(owns_process)
-                except _Restored as restored:
-                    log.warning("%s; the worker drops its work, and joins again", restored)
-                # Its attempts, reports and terms belong to a history that the ledger does not have.
-                self._agent = self._new_agent()
-                if self._is_stopped:
-                    self._agent.stop()
+            if self._agent is not None:
+                raise ConclaveError("CONFLICT", "a Worker runs only once; make a new one")
+            count = self._thread_count
+            with contextlib.closing(Threads(count)) if count else contextlib.nullcontext() as threads:
+                while True:
+                    self._agent = _Agent(self._app, self.id, self._options, threads)
+                    if self._is_stopped:
+                        self._agent.stop()
+                    try:
+                        return await self._agent.serve(owns_process)
+                    except _Restored as restored:
+                        # Its attempts, reports and terms belong to a history that the ledger does not have.
+                        log.warning("%s; the worker drops its work, and joins again", restored)
+
+
+def _new_id() -> str:
+    host = re.sub(r"[^A-Za-z0-9_-]", "-", socket.gethostname())[:40]
+    return f"python-{host}-{random_id()[:6]}"
 
 
 class _Restored(ConclaveError):
@@ -130,14 +204,15 @@ class _Restored(ConclaveError):
 
 
 class _Agent:
-    def __init__(self, app: App, id: str, settings: Json, profile: Json, drain: float) -> None:
+    def __init__(self, app: App, id: str, options: _Options, threads: Threads | None) -> None:
+        fleet = options.settings["fleet"]
         self._app = app
         self._id = id
-        self._profile = profile
-        self._drain = drain
-        self._connection = Connection(settings)
+        self._options = options
+        self._threads = threads
+        self._connection = Connection(options.settings | {"inbox_prefix": f"_INBOX_agent.{fleet}.{id}"})
         self._connection.seen.on_restored = lambda: self._end(_Restored())
-        self._prefix = f"conclave.{settings['fleet']}"
+        self._prefix = f"conclave.{fleet}"
         self._incarnation = random_id()
         self._network = asyncio.new_event_loop()
         self._handlers: asyncio.AbstractEventLoop
@@ -149,6 +224,9 @@ class _Agent:
         self.is_draining = False
         self._is_member = False
         self._joining: asyncio.Task[None] | None = None
+        self._inbox: Subscription | None = None
+        #: By proposal. None while the voter decides.
+        self._ballots: dict[str, Ballot | None] = {}
         self._term = 0
         self._interval = 1.0
         self._beats = itertools.count(1)
@@ -177,13 +255,20 @@ class _Agent:
                     runner.run(self._live())
             except BaseException as error:
                 failure = error
-            self._handlers.call_soon_threadsafe(ended.set_result, failure)
+            self._tell_handlers(ended.set_result, failure)
             if owns_process and not has_noticed.wait(_LAST_CHANCE):
                 log.error("a handler blocks the event loop, so the process ends without waiting for it")
                 os._exit(1)
 
         threading.Thread(target=run, name="conclave connection", daemon=True).start()
-        failure = await ended
+        cancellation = None
+        while not ended.done():
+            try:
+                await asyncio.shield(ended)
+            except asyncio.CancelledError as error:
+                cancellation = error
+                self.stop()
+        failure = cancellation or ended.result()
         has_noticed.set()
         for each in list(self._running.values()):
             each.abort()
@@ -200,16 +285,29 @@ class _Agent:
         return await self._on_network(self._ask("report", encode(request), headers))
 
     async def _report(self, reports: bytes) -> Json:
-        return await self._on_network(self._ask("report", self._reports_message(reports)))
+        try:
+            return await self._on_network(self._ask("report", self._reports_message(reports)))
+        except Stale:
+            return {"answers": ["stale"] * len(json.loads(reports))}
 
     def _reports_message(self, reports: bytes) -> bytes:
         return b'{"incarnation":"%s","reports":%s}' % (self._incarnation.encode(), reports)
 
     async def _on_network(self, work: Coroutine[Any, Any, Json]) -> Json:
+        """Raises `Stale` if the agent has ended, so that its attempts do not stay on a loop that outlives it."""
         if self._network.is_closed():
             work.close()
-            raise asyncio.CancelledError
-        return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(work, self._network))
+            raise Stale
+        try:
+            return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(work, self._network))
+        except asyncio.CancelledError:
+            if (task := asyncio.current_task()) is not None and task.cancelling():
+                raise
+            raise Stale from None
+
+    async def _decide(self, voter: Voter, request: VoteRequest) -> Ballot:
+        with using_threads(self._threads):
+            return await ballot_of(voter, request, lambda part: self.ask_leader(part, {"Conclave-Value": "read"}))
 
     def has_output(self, attempt: Attempt) -> None:
         with contextlib.suppress(RuntimeError):  # It has left already.
@@ -224,7 +322,8 @@ class _Agent:
 
     async def _run(self, attempt: Attempt) -> None:
         try:
-            await run_attempt(attempt, self._app.handlers[attempt.assignment["type"]], self._held)
+            with using_threads(self._threads):
+                await run_attempt(attempt, self._app.handlers[attempt.assignment["type"]], self._held)
         except Exception:
             log.exception("the outcome of task %s could not be reported", attempt.id)
         finally:
@@ -243,7 +342,8 @@ class _Agent:
         return task
 
     def _tell_handlers(self, action: Callable[..., object], *arguments: object) -> None:
-        self._handlers.call_soon_threadsafe(action, *arguments)
+        with contextlib.suppress(RuntimeError):  # The application has closed its loop.
+            self._handlers.call_soon_threadsafe(action, *arguments)
 
     async def _live(self) -> None:
         stopping = self._spawn(self._stopping.wait())
@@ -260,8 +360,7 @@ class _Agent:
             if self._refused.done():
                 raise self._refused.result()
         finally:
-            if self._connection.nats.is_connected or self._connection.nats.is_reconnecting:
-                await self._connection.close()
+            await self._connection.close()
 
     async def _first_of(self, *works: asyncio.Future[Any], timeout: float | None = None) -> None:
         await asyncio.wait([*works, self._refused], timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
@@ -269,7 +368,7 @@ class _Agent:
     async def _connect(self) -> None:
         nats, fleet = self._connection.nats, self._connection.fleet
         await self._connection.open(None)
-        await nats.subscribe(f"_conclave.{fleet}.inbox.{self._id}", cb=self._on_inbox)
+        await self._open_inbox()
         await nats.subscribe(f"{self._prefix}.agent.orders.*", cb=self._on_orders)
         await nats.subscribe(f"{self._prefix}.backlog.{self._id}", cb=self._on_backlog)
         # The leader assigns tasks as soon as the agent has joined, and must know its versions and features by then.
@@ -281,6 +380,11 @@ class _Agent:
         if self._is_member:
             log.info("%s has joined the fleet %s as process %d", self._id, fleet, os.getpid())
 
+    async def _open_inbox(self) -> None:
+        if self._inbox is None:
+            subject = f"_conclave.{self._connection.fleet}.inbox.{self._id}"
+            self._inbox = await self._connection.nats.subscribe(subject, cb=self._on_inbox)
+
     def _rejoin(self) -> asyncio.Future[None]:
         if self._joining is None or self._joining.done():
             self._joining = self._spawn(self._join())
@@ -288,12 +392,25 @@ class _Agent:
 
     async def _join(self) -> None:
         try:
-            self._heed(await self._ask("join", self._membership("join", profile=self._profile)))
+            self._heed(cast(Directives, await retried(self._ask_to_join, None)))
             self._is_member = True
+            await self._open_inbox()
             if self.is_draining:
                 await self._ask("join", self._membership("drain"))
         except ConclaveError as error:
             self._end(error)
+
+    async def _ask_to_join(self) -> Json:
+        data = self._membership("join", profile=self._options.profile)
+        headers = {"Conclave-Max-Silence": str(self._options.max_silence_ms)}
+        try:
+            return await self._connection.request(f"{self._prefix}.agent.join.{self._id}", data, headers)
+        except ConclaveError as error:
+            # While this process listens on the inbox, NATS cannot report that the former holder of the id is gone.
+            if error.code == "HOLDER_SILENT" and self._inbox is not None:
+                inbox, self._inbox = self._inbox, None
+                await inbox.unsubscribe()
+            raise
 
     def _end(self, error: ConclaveError) -> None:
         if not self._refused.done():
@@ -322,7 +439,9 @@ class _Agent:
         log.info("%s drains: %d tasks are running", self._id, len(self._running))
         self.is_draining = True
         self._poke_all()
-        await self._first_of(self._spawn(self._drained()), self._spawn(self._hurrying.wait()), timeout=self._drain)
+        await self._first_of(
+            self._spawn(self._drained()), self._spawn(self._hurrying.wait()), timeout=self._options.drain
+        )
         if self._running:
             log.warning("%s cancels %d tasks, which other agents will run", self._id, len(self._running))
             for each in list(self._running.values()):
@@ -350,7 +469,7 @@ class _Agent:
         for each in list(self._running.values()):
             self._tell_handlers(lambda attempt: attempt.on_news(), each)
 
-    def _heed(self, directives: Json) -> None:
+    def _heed(self, directives: Directives) -> None:
         self._learn_term(directives["term"])
         interval = directives["heartbeatIntervalMs"] / 1000
         if interval != self._interval:
@@ -364,7 +483,8 @@ class _Agent:
             self._poke_all()
 
     async def _keep_beating(self) -> None:
-        while not self._connection.nats.is_closed:
+        # If the application closes its loop without stopping the worker, heartbeats would keep its tasks for ever.
+        while not self._connection.nats.is_closed and not self._handlers.is_closed():
             self._interval_changed.clear()
             await self._beat()
             self._forget_outputs()
@@ -374,35 +494,42 @@ class _Agent:
         self._end(ConclaveError("CLOSED", f"NATS has closed the connection: {self._connection.nats.last_error}"))
 
     async def _beat(self) -> None:
-        running, steps = [], []
-        for attempt in list(self._running.values()):
+        beat = Heartbeat(
+            incarnation=self._incarnation,
+            number=next(self._beats),
+            intervalMs=round(self._interval * 1000),
+            maxSilenceMs=self._options.max_silence_ms,
+            running=[],
+            reportsPending=0,
+            features=_FEATURES,
+            maxPayload=self._connection.nats.max_payload,
+            versions=[],
+        )
+        for name, versions in self._app.handlers.items():
+            lowest, *higher = sorted(versions)
+            beat["versions"].append(TypeVersions(type=name, version=lowest))
+            if higher:
+                beat["versions"][-1]["higher"] = higher
+        for (id, number), attempt in list(self._running.items()):
+            beat["running"].append(RunningAttempt(id=id, attempt=number))
             progress, at = attempt.progress or (None, 0)
-            ago = {"agoMs": round((time.monotonic() - at) * 1000)}
-            running.append(attempt.name | {"progress": progress | ago} if progress else attempt.name)
+            if progress:
+                beat["running"][-1]["progress"] = progress | {"agoMs": round((time.monotonic() - at) * 1000)}
             if tries := list(attempt.running_steps.values()):
                 names, since = [each.step for each in tries[:10]], [each.started_at for each in tries[:10]]
-                steps.append(attempt.name | {"names": names, "since": since, "total": len(tries)})
-        versions = [(name, sorted(each)) for name, each in self._app.handlers.items()]
-        beat = {
-            "incarnation": self._incarnation,
-            "number": next(self._beats),
-            "intervalMs": round(self._interval * 1000),
-            "running": running,
-            "reportsPending": 0,
-            "features": _FEATURES,
-            "maxPayload": self._connection.nats.max_payload,
-            "versions": [
-                {"type": name, "version": lowest} | ({"higher": higher} if higher else {})
-                for name, (lowest, *higher) in versions
-            ],
-        }
-        data = encode(beat | {"steps": steps} if steps else beat)
+                steps = RunningSteps(id=id, attempt=number, names=names, since=since, total=len(tries))
+                beat.setdefault("steps", []).append(steps)
+        data = encode(beat)
         if len(data) > self._connection.nats.max_payload:
-            data = encode(beat | {"running": [{"id": each["id"], "attempt": each["attempt"]} for each in running]})
+            beat.pop("steps", None)
+            for each in beat["running"]:
+                each.pop("progress", None)
+            data = encode(beat)
         await self._connection.publish(f"{self._prefix}.agent.heartbeat.{self._id}", data)
 
     async def _on_orders(self, message: Msg) -> None:
-        if (directives := json.loads(message.data))["term"] >= self._term:
+        directives: Directives = json.loads(message.data)
+        if directives["term"] >= self._term:
             self._heed(directives)
         # The reply to a join tells whether the ledger of a new leader has everything that this agent has seen.
         if "terms" in directives and self._is_member and not (self.is_draining or self._refused.done()):
@@ -458,12 +585,21 @@ class _Agent:
             if attempt := self._running.get((each["id"], each["attempt"])):
                 self._tell_handlers(lambda attempt: attempt.on_news(), attempt)
         for proposal in work["vote"]:
-            self._spawn(self._abstain(proposal["id"]))
+            self._spawn(self._vote(proposal))
 
-    async def _abstain(self, proposal: str) -> None:
-        """Every agent is in the electorate, and a vote would wait for this one until its deadline."""
-        with contextlib.suppress(ConclaveError):  # The proposal has been decided.
-            await self._ask("ballot", encode({"proposal": proposal, "decision": "abstain"}))
+    async def _vote(self, request: VoteRequest) -> None:
+        """The voter decides once, although a new leader asks again. Without a ballot, the vote would have to wait."""
+        id = request["id"]
+        if self._app.voter is not None and id not in self._ballots:
+            self._ballots[id] = None
+            deciding = self._decide(self._app.voter, request)
+            decided = self._handler_context.copy().run(asyncio.run_coroutine_threadsafe, deciding, self._handlers)
+            self._ballots[id] = await asyncio.wrap_future(decided)
+            if len(self._ballots) > _BALLOTS_MAX:
+                del self._ballots[next(iter(self._ballots))]
+        if ballot := self._ballots.get(id, Ballot(proposal=id, decision="abstain")):
+            with contextlib.suppress(ConclaveError):  # The proposal has been decided.
+                await self._ask("ballot", encode(ballot))
 
     def _report_starts(self, attempts: list[Attempt], ago: float) -> None:
         async def report(started: list[Attempt]) -> None:
@@ -503,7 +639,7 @@ class _Agent:
     async def _on_backlog(self, message: Msg) -> None:
         if not message.reply.startswith("_INBOX"):
             return
-        asked = json.loads(message.data)
+        asked: BacklogRequest = json.loads(message.data)
         key = (asked["id"], asked["attempt"])
         attempt = self._running.get(key)
         output = attempt.output if attempt else self._ended_outputs.get(key, (None,))[0]

@@ -1,0 +1,83 @@
+"""The messages of an agent's membership, with the fields that this package uses. `src/wire/messages` defines them."""
+
+from typing import Any, Literal, NotRequired, TypedDict
+
+from ._values import Json
+
+
+class Profile(TypedDict):
+    handles: list[str]
+    slots: int
+    capabilities: list[str]
+    labels: dict[str, str]
+    priority: int
+    electable: bool
+    retired: NotRequired[Literal[True]]
+
+
+class AttemptName(TypedDict):
+    id: str
+    attempt: int
+
+
+class RunningAttempt(AttemptName):
+    progress: NotRequired[Json]
+
+
+class RunningSteps(AttemptName):
+    names: list[str]
+    since: list[int]
+    total: int
+
+
+class TypeVersions(TypedDict):
+    type: str
+    #: The lowest.
+    version: int
+    higher: NotRequired[list[int]]
+
+
+class Heartbeat(TypedDict):
+    incarnation: str
+    number: int
+    intervalMs: int
+    maxSilenceMs: int
+    running: list[RunningAttempt]
+    steps: NotRequired[list[RunningSteps]]
+    reportsPending: int
+    features: list[str]
+    maxPayload: int
+    versions: list[TypeVersions]
+
+
+class TermStart(TypedDict):
+    term: int
+    startedAt: int
+
+
+class Directives(TypedDict):
+    """The leader's broadcast. The reply to a join has these fields too."""
+
+    term: int
+    heartbeatIntervalMs: int
+    terms: NotRequired[list[TermStart]]
+
+
+class VoteRequest(TypedDict):
+    id: str
+    type: str
+    description: str
+    data: Any
+    proposer: str
+    deadlineMs: int
+    largePayload: NotRequired[Json]
+
+
+class Ballot(TypedDict):
+    proposal: str
+    decision: str
+    reason: NotRequired[str]
+
+
+class BacklogRequest(AttemptName):
+    after: int
