@@ -62,6 +62,7 @@ export function entriesOf(file: LintedFile): ContextEntry[] {
   const importsConclave = importOfConclave.test(file.textOf());
   const functions = file.nodes.filter(isFunction);
   return [
+    ...file.calls.flatMap((call) => failureHooksIn(call, file)),
     ...file.calls.flatMap((call) => definedBy(call, file)),
     ...file.nodes.flatMap((node) => likelyEntriesAt(node, file)),
     ...(importsConclave ? functions : []).flatMap((fn) => typedEntry(fn, file) ?? []),
@@ -79,23 +80,40 @@ function definedBy(definition: CallExpression, file: LintedFile): ContextEntry[]
 }
 
 function handlersGivenTo(definition: CallExpression, file: LintedFile): Node[] {
-  return file.placesOf(definition).flatMap((type) => handlerGivenTo(type) ?? []);
+  return file.placesOf(definition).flatMap((type) => handlerGivenTo(type, file) ?? []);
 }
 
-/** The argument of `type.handle(…)`. */
-function handlerGivenTo(type: Node): Node | undefined {
+/** The argument of `type.handle(…)` other than its options. */
+function handlerGivenTo(type: Node, file: LintedFile): Node | undefined {
   const method = memberOn(type);
   const call = method && parentOf(method);
   const isHandle =
     call?.type === 'CallExpression' && nameOf(method) === 'handle' && is(receiverOf(call), type);
-  return isHandle && call.arguments.length === 1 ? call.arguments[0] : undefined;
+  if (!isHandle) return undefined;
+  const handlers = onFailureOf(call, file) === undefined ? call.arguments : call.arguments.slice(0, -1);
+  return handlers.length === 1 ? handlers[0] : undefined;
+}
+
+function onFailureOf(call: CallExpression, file: LintedFile): Node | undefined {
+  const options = call.arguments.at(-1);
+  return options && nameOf(call.callee) === 'handle'
+    ? propertyOf(file.valueOf(options), 'onFailure')
+    : undefined;
+}
+
+/** A hook is a workflow whatever its type is, so it has no `definition`. */
+function failureHooksIn(call: CallExpression, file: LintedFile): ContextEntry[] {
+  const hook = onFailureOf(call, file);
+  if (hook === undefined) return [];
+  return functionsIn(hook, file).map((fn) => ({ fn, parameters: [undefined, 'context'], needs: 'step' }));
 }
 
 function likelyEntriesAt(node: Node, file: LintedFile): ContextEntry[] {
   const handlers = likelyHandlersAt(node, file);
   if (handlers === undefined) return [];
   // Only the `handle` of a declared actor takes an object, which has its methods.
-  const areMethods = handlerGivenTo(node) !== undefined && file.valueOf(handlers).type === 'ObjectExpression';
+  const areMethods =
+    handlerGivenTo(node, file) !== undefined && file.valueOf(handlers).type === 'ObjectExpression';
   const parameters = areMethods ? METHOD : HANDLER;
   return functionsIn(handlers, file).map((fn) => ({ fn, parameters, needs: 'step' }));
 }
@@ -104,7 +122,7 @@ function likelyEntriesAt(node: Node, file: LintedFile): ContextEntry[] {
 function likelyHandlersAt(node: Node, file: LintedFile): Node | undefined {
   if (node.type === 'Property' && nameOf(node) === 'tasks') return node.value;
   if (node.type === 'VariableDeclarator' && nameOf(node.id) === 'tasks') return node.init ?? undefined;
-  const handler = handlerGivenTo(node);
+  const handler = handlerGivenTo(node, file);
   return handler && file.variableOf(rootOf(node))?.defs[0]?.type === 'ImportBinding' ? handler : undefined;
 }
 

@@ -35,6 +35,9 @@ const lose = (step = 'step') => `let x; await ${step}('a', () => { x = 1 }); ret
 const handler = `async (_, { step }) => { ${lose()} }`;
 
 const seen = [
+  `defineTask('order').handle(${handler}, { onFailure })`,
+  `defineTask('order').handle(run, { onFailure: ${handler} })`,
+  `import { cart } from './cart.js'; cart.handle({ onFailure: ${handler} })`,
   `const order = defineTask('order'); order.handle(${handler})`,
   `const order = defineWorkflow('order'); order.handle(${handler})`,
   `import { defineTask as define } from 'conclave'; define('order').handle(${handler})`,

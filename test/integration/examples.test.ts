@@ -16,7 +16,10 @@ const server = withServer();
 /** For the one that uses the default fleet and counts what is in it. */
 const fresh = withServer();
 
-/** What it prints. Standard error has only the warning that a new fleet gets. */
+/** How many tasks an example fails on purpose. */
+const failuresOf = { 'approval-gated': 2, webhooks: 1 };
+
+/** What it prints. Standard error has only the warning that a new fleet gets, and one for each failed task. */
 async function outputOf(name: string, on = server, more: NodeJS.ProcessEnv = {}): Promise<string> {
   const program = join(root, 'dist', 'examples', `${name}.js`);
   expect(existsSync(program), 'examples are compiled by `make build`').toBe(true);
@@ -25,7 +28,10 @@ async function outputOf(name: string, on = server, more: NodeJS.ProcessEnv = {})
     env,
     timeout: PATIENCE_MS,
   });
-  expect(stderr.replaceAll(/^.*created an empty ledger.*\n/gm, '')).toBe('');
+  const warnings = stderr
+    .split('\n')
+    .filter((line) => line !== '' && !line.includes('created an empty ledger'));
+  expect(warnings).toEqual(Array(failuresOf[name] ?? 0).fill(expect.stringContaining('a task has failed')));
   return stdout;
 }
 

@@ -70,8 +70,8 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'a hook outlives the code that had it',
     file: 'src/domain/failure-hooks/announced-hooks.ts',
-    find: 'state.failureHooks.delete(type)',
-    replace: 'void type',
+    find: 'failureHooks.has(type) &&',
+    replace: 'false &&',
     tests: named('none is submitted once the last agent with the hook %s'),
   },
   {

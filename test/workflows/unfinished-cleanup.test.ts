@@ -40,7 +40,7 @@ async function ended(how: string, cause: string): Promise<{ warnings: string[]; 
   if (cause === 'cancellation') await task.cancel();
   await pass(DAY);
   return {
-    warnings: warnings.filter((each) => each.includes('cleanup')),
+    warnings: warnings.filter((each) => each.includes('cleanup') && !each.startsWith('a task has failed')),
     text: (await fleet.explain(task.id)).text,
   };
 }

@@ -1,6 +1,10 @@
 /** Which failure hooks the agents have, and what follows from that for the fleet and for a retried task. */
 import type { AgentId, TaskId } from '../base/ids.ts';
+import type { Profile } from '../base/events.ts';
 import { isPresent, type FleetState, type Member } from '../base/state.ts';
+
+/** Beyond this many, the oldest types that have neither tasks nor agents are forgotten. Changing it needs a new ledger format. */
+const HOOKED_TYPES_KEPT = 1_000;
 
 /** A retired agent gets no new task, so neither its hooks nor their absence count. */
 function isInService(member: Member): boolean {
@@ -22,13 +26,24 @@ export function hookAmongAgents({ members }: FleetState, type: string): 'announc
   return isNamed ? 'lacking' : 'absent';
 }
 
-/** Call after any event of this member. */
-export function reviewFailureHooks(state: FleetState, id: AgentId): void {
-  const member = state.members.get(id);
+/** Call after any event of this member. `before` is the profile that it had, if any. */
+export function reviewFailureHooks(state: FleetState, id: AgentId, before: Profile | undefined): void {
+  const { failureHooks, members } = state;
+  const member = members.get(id);
   if (member !== undefined && isInService(member))
-    for (const hook of member.profile.failureHooks ?? []) state.failureHooks.set(hook.type, hook);
-  for (const type of state.failureHooks.keys())
-    if (hookAmongAgents(state, type) === 'lacking') state.failureHooks.delete(type);
+    for (const hook of member.profile.failureHooks ?? []) failureHooks.set(hook.type, hook);
+  if (failureHooks.size === 0) return;
+  for (const type of new Set([...(before?.handles ?? []), ...(member?.profile.handles ?? [])]))
+    if (failureHooks.has(type) && hookAmongAgents(state, type) === 'lacking') failureHooks.delete(type);
+  forgetUnusedTypes(state);
+}
+
+function forgetUnusedTypes(state: FleetState): void {
+  const { failureHooks, counts } = state;
+  for (const type of failureHooks.keys()) {
+    if (failureHooks.size <= HOOKED_TYPES_KEPT) return;
+    if (!counts.tasksByType.has(type) && hookAmongAgents(state, type) === 'absent') failureHooks.delete(type);
+  }
 }
 
 /**

@@ -16,6 +16,7 @@ export function applyMember(state: FleetState, event: MemberEvent, chart: Chart)
   const what = `member ${event.id}`;
   const status = follow(chart, {}, { what, status: known?.status ?? chart.initial }, event) as MemberStatus;
   const dropped = droppedHandlersOf(state, known);
+  const profileBefore = known?.profile;
   switch (event.type) {
     case 'member.joined': {
       const { survived = [] } = event;
@@ -62,7 +63,7 @@ export function applyMember(state: FleetState, event: MemberEvent, chart: Chart)
       assertNever(event);
   }
   forgetScopes(state, event.id, dropped);
-  reviewFailureHooks(state, event.id);
+  reviewFailureHooks(state, event.id, profileBefore);
 }
 
 /** Excuses an attempt whose agent was wrongly declared dead. An open task gets its retry back, up to `REFUNDS_MAX` times. */
