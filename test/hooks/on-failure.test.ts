@@ -59,6 +59,23 @@ describe('what a hook gets', () => {
     expect(site.runs).toMatchObject([{ id, payload: { at: new Date(5) } }]);
   });
 
+  test('the tags and what is carried, and neither the expiry nor the placement', async () => {
+    const { failed, fleet, hooks, runs } = await shop();
+    const carried = { tenant: 'acme' };
+    await failed(null, {
+      ...unplaced,
+      agent: 'away',
+      group: 'tenant:a',
+      tags: ['customer:1'],
+      maxRetries: 0,
+      carried,
+    });
+    expect(runs).toMatchObject([{ carried }]);
+    expect(hooks()).toMatchObject([{ type: 'order:failed', maxRetries: 3, requiredCapabilities: [] }]);
+    expect(hooks()[0].options).toEqual({ carried });
+    expect((await fleet.tasks({ tag: 'customer:1', type: 'order:failed' })).tasks).toHaveLength(1);
+  });
+
   test('the payload of a cold task once the stream can be read, also from a new leader', async () => {
     const site = await shop({ run: waitForEver, ids: ['ada', 'bob'], settings: cold });
     const read = site.shelf.read.bind(site.shelf);
@@ -184,6 +201,23 @@ describe('the agents of a hook', () => {
       expect(site.hooks()).toHaveLength(1);
     },
   );
+
+  test('beyond 1,000 types, those without tasks and agents are forgotten', async () => {
+    const site = await shop();
+    await site.fleet.submit({ type: 'a0', delayMs: 1_000 * SECOND });
+    for (const id of 'abcdefgh') {
+      const types = Array.from({ length: 128 }, (_, i) => defineTask(id + i));
+      await (
+        await site.worker(
+          types.map((type) => type.handle(fail, { onFailure: fail })),
+          { id },
+        )
+      ).leave();
+    }
+    const { failureHooks } = site.state;
+    expect(failureHooks.size).toBe(1_000);
+    expect(['order', 'a0', 'a1'].filter((type) => failureHooks.has(type))).toEqual(['order', 'a0']);
+  });
 
   test('a changed profile keeps the hook', async () => {
     const site = await shop();

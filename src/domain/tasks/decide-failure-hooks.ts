@@ -1,5 +1,6 @@
 /** Submits the hooks of the failures that `apply` has listed. The submission takes a failure off that list, so each gets one hook. */
 import { present } from '../../lib/assert.ts';
+import { carriedByTask, inheriting } from './inherit-carried.ts';
 import { truncated } from '../../lib/cut-text.ts';
 import { sumOf } from '../../lib/sum.ts';
 import type { DecisionContext } from '../base/decision.ts';
@@ -36,7 +37,7 @@ export function decideFailureHooks(context: DecisionContext, room: () => number)
       unread += 1;
       continue;
     }
-    const request = hookOf(context, task, due, payload);
+    const request = inheriting(carriedByTask(task.spec), hookOf(context, task, due, payload));
     const bytes = bytesInEntry.task + valueBytes(request);
     bytesLeft -= bytes;
     context.mayBreak?.(bytes);
@@ -65,7 +66,7 @@ function hookOf(
   due: DueHooks,
   payload: LedgerValue | null,
 ): TaskRequest<LedgerValue> {
-  const { id, priority, traceparent, options } = task.spec;
+  const { id, priority, options } = task.spec;
   // Which of the task's failures this is. Its error and attempt may differ when it is repeated after a restore.
   const number = (task.hookedFailures ?? 0) - due.errors.length + 1;
   const cause = ['failure', context.state.genesis, task.keySeed ?? id, number];
@@ -76,8 +77,7 @@ function hookOf(
     target: id,
     priority,
     tagsFrom: id,
-    options: given({ keepMs: options?.keepMs, tracestate: options?.tracestate }),
-    ...given({ traceparent }),
+    options: given({ keepMs: options?.keepMs }),
     ...(canSeed(context) && { keySeed: seedOf(context, cause) }),
     requiredCapabilities: [],
     maxRetries: null,

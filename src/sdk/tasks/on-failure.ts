@@ -1,5 +1,6 @@
 /** The option `onFailure` of `handle`, and the handler of the workflow `TYPE:failed` that runs it. */
 import type { Failure } from '../../domain/base/failure-hook.ts';
+import type { Carried } from '../../domain/base/carried.ts';
 import type { ErrorClass } from '../steps/steps.ts';
 import type { TaskError } from '../../domain/base/task-error.ts';
 import { codecFor, packedPayloadOf, type PackedValue } from '../../values/codec.ts';
@@ -27,6 +28,8 @@ export interface FailedTask {
   readonly error: TaskError;
   /** Id of the task that submitted this one as its child, if any. */
   readonly parent?: string;
+  /** What the task carried, which the hook inherits. */
+  readonly carried: Carried;
 }
 
 /** A workflow with the defaults of `defineWorkflow`. Its result is discarded. */
@@ -71,7 +74,7 @@ function handlerOf(run: FailureHandler, { errors = [], changed = [] }: Shared): 
     const payload = payloadOf(packedPayloadOf(task.payload, context), inputMarks, errors);
     define(context, definition);
     try {
-      const returned = await run({ ...failed, payload }, context as ExactContext);
+      const returned = await run({ ...failed, payload, carried: task.carried }, context as ExactContext);
       if (returned instanceof Continuation) throw new DoNotRetry('onFailure cannot use continueAsNew');
       return null;
     } finally {
