@@ -51,6 +51,15 @@ test('JSON values arrive as documented, or are refused naming the field', async 
   }
 });
 
+test('HTTP cannot send the marks of Python', async () => {
+  const { call } = await common();
+  const raw = JSON.stringify({ task_type: 'echo', payload: 1, typeMarks: '{}' });
+  expect(await call(tasks, { raw, headers: json })).toMatchObject({
+    status: 400,
+    body: { errors: [{ field: 'typeMarks' }] },
+  });
+});
+
 test('MessagePack values arrive as documented, or are refused naming the field', async () => {
   const ask = await asker(await common());
   for (const [what, arrives, hex] of valueRows('As MessagePack')) {

@@ -86,4 +86,12 @@ export const exactValues: readonly Mutant[] = [
       'a workflow can pass such an array on, and fails before any catch if it reads what is missing',
     ),
   },
+  {
+    rule: 'type marks',
+    breaks: 'an agent that ignores them replays a workflow that has acted on them',
+    file: 'src/domain/placement/pending-task.ts',
+    find: "features.push('typeMarks')",
+    replace: 'void 0',
+    tests: of('values/type-marks', 'only a workflow that has acted on marks needs an agent that reads them'),
+  },
 ];

@@ -77,7 +77,23 @@ def name_in(path: str) -> str:
 def json_key(key: Any) -> str:
     if type(key) is str:
         return key
-    return str(next(iter(to_jsonable_python({key.item() if is_numpy_scalar(type(key)) else key: None}))))
+    # A key that only its own serializer can write gets a text that the JSON may not have, and then has no marks.
+    entry = {key.item() if is_numpy_scalar(type(key)) else key: None}
+    try:
+        return str(next(iter(to_jsonable_python(entry))))
+    except (TypeError, ValueError):
+        return str(key)
+
+
+def is_json_only(annotation: Any) -> bool:
+    """Whether it is made of JSON's own types and `Any`, without validators."""
+    origin, arguments = typing.get_origin(annotation), typing.get_args(annotation)
+    if origin is None:
+        return annotation in (Any, None, *JSON_TYPES)
+    # JSON does not tell a whole float from an integer.
+    is_ambiguous = float in arguments and int in arguments
+    is_composed = origin in (list, dict, typing.Union, types.UnionType)
+    return is_composed and not is_ambiguous and all(map(is_json_only, arguments))
 
 
 class Shape:

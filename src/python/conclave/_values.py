@@ -14,8 +14,8 @@ from ._annotations import adapter_for
 from ._losses import Place, ValidatedField, losses_of, warn_once
 from ._mark_reader import read
 from ._marked import Marked, are_marks_stored, json_of, packed, text_suffix, unpacked
-from ._marks import Marks, marks_after_change, marks_at, marks_of
-from ._shapes import Shape
+from ._marks import Marks, OwnMarks, marks_after_change, marks_at, marks_of
+from ._shapes import Shape, is_json_only
 from ._special_values import writable
 from .errors import ConclaveError, invalid
 
@@ -90,9 +90,10 @@ class Codec:
     """
 
     def __init__(self, annotation: Any) -> None:
-        self._annotation = annotation
         self._is_plain = annotation is Any
         self._adapter = adapter_for(annotation)
+        #: With such an annotation, a value that is JSON already has nothing to mark or to lose.
+        self._is_json_only = is_json_only(annotation)
         self._shape = Shape(annotation)
 
     def dump(self, value: object, field: str, *, allows_binary: bool = False) -> Any:
@@ -125,29 +126,29 @@ class Codec:
     def dump_checked(self, value: object, field: str, owner: str = "") -> Any:
         """The stored form of what another process reads. Refuses what that would refuse. Warnings name `owner`."""
         data = self.dump(value, field, allows_binary=are_marks_stored.get())
-        if self._is_own_json(value, data):
+        if self._is_json_only and is_same_json(value, data):
+            if not self._is_plain:
+                self.load(data, field)
             return data
-        if self._is_plain:
-            marks = marks_of(value, data, self._shape, field, _own_marks)
-            return packed(data, marks) if are_marks_stored.get() else data
-        marks = self._marks_of(value, data, field)
-        self._verify(value, data, marks, field, owner)
+        marks: Marks = {}
+        try:
+            marks = self._marks_of(value, data, field, _own_marks if self._is_plain else None)
+            if not self._is_plain:
+                self._verify(value, data, marks, field, owner)
+        except Exception:
+            # Only the reader's refusal counts. A class that cannot be compared must not keep its JSON from being sent.
+            self.load(packed(data, marks), field)
         return packed(data, marks)
 
     def recorded(self, value: object, field: str, owner: str = "") -> Any:
         """The stored form of what this codec reads in each replay. A value that it would refuse is stored too."""
         data = self.dump(value, field, allows_binary=are_marks_stored.get())
-        if self._is_own_json(value, data):
+        if self._is_json_only and is_same_json(value, data):
             return data
         return self.pinned(packed(data, self._lenient_marks(value, data, field, owner)))
 
-    def _is_own_json(self, value: object, data: Any) -> bool:
-        """The common case, in which there is nothing to mark or to verify."""
-        annotation = self._annotation
-        return (self._is_plain or annotation is type(value) or annotation is value) and is_same_json(value, data)
-
-    def _marks_of(self, value: object, data: Any, field: str) -> Marks:
-        return marks_of(value, data, self._shape, field) if are_marks_stored.get() else {}
+    def _marks_of(self, value: object, data: Any, field: str, own_marks: OwnMarks | None = None) -> Marks:
+        return marks_of(value, data, self._shape, field, own_marks) if are_marks_stored.get() else {}
 
     def _lenient_marks(self, value: object, data: Any, field: str, owner: str) -> Marks:
         marks: Marks = {}
