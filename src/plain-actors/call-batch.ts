@@ -24,6 +24,8 @@ export interface TakenCall {
   readonly events?: Pick<CallEvents, 'texts' | 'bytes'> | undefined;
   /** For the fleet's counts. It has an error if the call was rejected. */
   readonly ended: ReportedCall;
+  /** What the history needs besides. */
+  readonly trace?: Pick<InstanceMove, 'lastSteps' | 'keepsCaller'> | undefined;
   /** The sizes of the state and of the answer as JSON. */
   readonly stateBytes: number;
   readonly answerBytes: number;
@@ -94,18 +96,19 @@ export class CallBatch {
     );
   }
 
-  add({ ended, state, answer, reminders, events, stateBytes, answerBytes }: TakenCall): void {
+  add({ ended, trace, state, answer, reminders, events, stateBytes, answerBytes }: TakenCall): void {
     const { number, error } = ended;
     this.#reminders ??= reminders;
     this.state = state;
     this.#read.push(number);
-    this.#moves.push(error === undefined ? { message: number } : { message: number, error: REJECTED });
+    this.#moves.push({ message: number, ...(error !== undefined && { error: REJECTED }), ...trace });
     this.#calls?.push(ended);
     if (answer !== undefined) this.#answers.push(answer);
     if (events !== undefined) this.#emitted.push({ number, events: events.texts });
     this.#eventCount += events?.texts.length ?? 0;
     this.#bytes +=
       CALL_BYTES +
+      valueBytes(trace) +
       answerBytes +
       bytesOfEvents(events) +
       (error === undefined ? 0 : bytesInEntry.event + valueBytes(error));

@@ -25,6 +25,7 @@ export interface ActorCode extends ChangedCodeOptions {
   readonly methods: ReadonlyMap<string, (context: MethodContext, argument: unknown) => unknown>;
   readonly schemas: ReadonlyMap<string, StandardSchema>;
   readonly caller: StandardSchema | undefined;
+  readonly keepCaller: boolean;
   readonly events: StandardSchema | undefined;
   readonly migrate: ((old: unknown, fromVersion: number) => unknown) | undefined;
   readonly values: 'exact' | undefined;

@@ -8,7 +8,7 @@ import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import { checkInstances } from '../sdk/fleet/check-instances.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
-import { callback, positiveNumber } from '../sdk/options/option-values.ts';
+import { callback, flag, positiveNumber } from '../sdk/options/option-values.ts';
 import { checkStepDefaults, replayChecks, schemaCheck } from '../sdk/steps/library.ts';
 import { listItem, withActorCode } from '../sdk/tasks/handler-version.ts';
 import type { Handler, TaskContext } from '../sdk/tasks/handler.ts';
@@ -88,6 +88,7 @@ function codeOf(definition: ActorDefinition<unknown, unknown, ValuesOption, unkn
     methods: true,
     schemas: true,
     caller: schemaCheck,
+    keepCaller: flag,
     events: schemaCheck,
     version: positiveNumber,
     migrate: callback,
@@ -123,6 +124,7 @@ function codeOf(definition: ActorDefinition<unknown, unknown, ValuesOption, unkn
     methods: new Map(bound),
     schemas: new Map(Object.entries(schemas)),
     caller: definition.caller,
+    keepCaller: definition.keepCaller === true,
     events: definition.events,
     migrate,
     idleMs: definition.idleMs,

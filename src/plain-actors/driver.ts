@@ -199,7 +199,14 @@ class ActorAttempt {
       checkNewFields(code, task.name ?? task.id, before, after);
       const reminders = this.#hasEnded ? undefined : reportedReminders(task.id, this.#reminders);
       const events = this.#emitted();
-      await this.#add({ reminders, events, ended: this.#endOf(call), ...takenCall(call, after, answer) });
+      const trace = this.#traceOf(call);
+      await this.#add({
+        reminders,
+        events,
+        trace,
+        ended: this.#endOf(call),
+        ...takenCall(call, after, answer),
+      });
       for (const name of this.#reminders.keys()) (this.#staleReminders ??= new Set()).add(name);
       this.#hooked?.completed();
     } catch (error) {
@@ -276,12 +283,24 @@ class ActorAttempt {
         ...this.#endOf(call),
         ...(!code.methods.has(call.type as string) && { isUnknown: true }),
       },
+      trace: this.#traceOf(call),
       ...takenCall(call, state, rejection(call.number, error, isPublic)),
     });
   }
 
   #emitted(): CallEvents | undefined {
     return this.#events?.texts.length === 0 ? undefined : this.#events;
+  }
+
+  #traceOf({ as }: Call): TakenCall['trace'] {
+    const { code, attempt } = this.#parts;
+    const keepsCaller = code.keepCaller && as !== undefined;
+    if (attempt.reachableFormat < formatFor.callTraces || (this.#journal === null && !keepsCaller))
+      return undefined;
+    return {
+      ...(this.#journal && { lastSteps: this.#journal.lastSteps() }),
+      ...(keepsCaller && { keepsCaller }),
+    };
   }
 
   #endOf({ number }: Call): TakenCall['ended'] {

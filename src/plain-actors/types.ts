@@ -149,6 +149,8 @@ export interface ActorDefinition<
     | undefined;
   /** A Standard Schema that types `caller`. An `as` that does not match rejects its call. Default none. */
   readonly caller?: StandardSchema<unknown, Caller> | undefined;
+  /** Whether the history keeps the `as` of each call, where whoever may read the fleet sees it. Default false. */
+  readonly keepCaller?: boolean | undefined;
   /** A synchronous Standard Schema that types the events. Listeners get its output, and `emit` throws for a mismatch. Default none. */
   readonly events?: StandardSchema<unknown, Event> | undefined;
   /** Raise it when stored states need `migrate`, or the actor has new methods. It steers placement as in `defineTask`. Default 1. */

@@ -150,6 +150,7 @@ export const formatTable = [
     adds: {
       causalKeys: 'step keys that derive from the cause and the input of a task or call',
       carried: 'strings that travel with tasks and messages, such as a tenant or a trace',
+      callTraces: "the sender, the steps and the caller of an actor's ended call",
       atMostOnce: 'steps that begin at most once',
       failingSteps: 'the step of a cold task that keeps failing',
       unfinishedCalls: 'the report of a call that has ended without reaching its recorded effects',

@@ -200,7 +200,7 @@ function store(context: DecisionContext, { recipient, message }: Delivery, keySe
     context,
     recipient,
     { keySeed },
-    { messageType, data, ...optional, ...carriedFieldsOf(message), from },
+    { messageType, data, ...optional, ...carriedFieldsOf(message), from, ...given({ setBy: message.setBy }) },
   );
 }
 

@@ -16,6 +16,7 @@ import { holdValue, releaseValue } from '../values/apply-values.ts';
 import { valuesOfMessage } from '../values/decide-values.ts';
 import { backlogHolder } from '../values/holders.ts';
 import { given } from '../base/fields.ts';
+import { formatFor } from '../base/format-table.ts';
 import { restartIdleTime } from '../tasks/idle-actors.ts';
 import { remindersKeyOf } from '../tasks/reminders.ts';
 
@@ -69,11 +70,12 @@ export const messagesFeature: Feature<'messages'> = {
       if (unread !== undefined) add(state, key, { ...message, dueAt: nextTimeOf(message, state.at), unread });
       remove(state, key, message, recipient);
     },
-    'reminder.set': (state, { type: _, backlog: key, from: _from, by: _by, ...content }) => {
+    'reminder.set': (state, { type: _, backlog: key, from, by: _by, ...content }) => {
+      const setBy = from !== content.id && state.format >= formatFor.callTraces ? from : undefined;
       const replaced = reminderIn(state, key, content.reminder);
       const unread = content.everyMs === undefined ? undefined : replaced?.unread;
       // The new one comes first, since both may have the same large value.
-      add(state, key, { ...content, to: { id: content.id }, at: state.at, ...given({ unread }) });
+      add(state, key, { ...content, to: { id: content.id }, at: state.at, ...given({ unread, setBy }) });
       if (replaced !== undefined) remove(state, key, replaced);
       restartIdleTime(state, content.id);
     },

@@ -49,6 +49,8 @@ export interface DelayedMessage<Value = LedgerValue> extends Content<Value> {
   readonly at: number;
   /** Only of a reminder that repeats: the number of its message, while that is unread. Format 6. */
   readonly unread?: number;
+  /** Only of a reminder: the other task that has set it. Format 7. */
+  readonly setBy?: TaskId;
 }
 
 export interface DroppedMessage extends Envelope {

@@ -115,7 +115,7 @@ export function applyCallDropped(state: FleetState, { id, call: number }: EventO
   // The next call must not inherit the crashes of this one. Without interruptions, a lost attempt can no longer be resumed either.
   if (call === firstCallOf(task) || mayBeTaken(task, call)) forgiveFailures(task);
   if (task.spec.options?.keepHistory !== false)
-    appendMoves(state, task, [{ message: number, error: CALL_DROPPED }], true);
+    appendMoves(state, task, [{ message: number, error: CALL_DROPPED, lastSteps: [] }], true);
   changeWorkflow(state, task, (durable) => {
     removeMessage(durable, call);
     if (durable.call === number) endCall(state, durable);

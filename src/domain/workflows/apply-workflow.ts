@@ -214,6 +214,7 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     ...(start !== undefined && { start }),
     ...(event.keySeed !== undefined && { keySeed: event.keySeed }),
     ...(event.keySalt !== undefined && { keySalt: event.keySalt }),
+    ...senderOf(state, task, event),
   } as const;
   if (request !== undefined) addRequest(state, { id, number, ...request });
   changeWorkflow(state, task, (durable) => {
@@ -221,6 +222,16 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     deliver(state, id, durable, message);
   });
   if (request !== undefined) listRequest(state, request, task, event.cancellable);
+}
+
+/** A new actor looks like a workflow, so only a machine is known not to need this. */
+function senderOf(
+  { format }: FleetState,
+  task: Task,
+  event: EventOf<'task.messaged'>,
+): { readonly from: TaskId } | null {
+  const from = event.setBy ?? event.from ?? event.id;
+  return from === event.id || format < formatFor.callTraces || kindOf(task) === 'machine' ? null : { from };
 }
 
 /** A task lists its open requests among its children. Does nothing for the request of a client. */

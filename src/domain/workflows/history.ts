@@ -11,16 +11,19 @@ import {
   type Stub,
 } from '../base/stored-value.ts';
 import { appendToLog } from '../values/logs.ts';
+import { traceOf, type CallTrace } from './call-traces.ts';
 import type { StoredMessage, WorkflowState } from './workflow-state.ts';
 import type { InstanceMove, MoveKind } from './workflows-model.ts';
 
 /** States that an instance lists as visited. */
 const VISITED_MAX = 1_000;
 
-interface Details extends Pick<InstanceMove, 'isIgnored' | 'bytes' | 'isWrapped'> {
+interface Details extends Pick<InstanceMove, 'isIgnored' | 'bytes' | 'isWrapped'>, CallTrace {
   readonly error?: ErrorCause;
   /** Only of an actor: the number of the call. Format 6. */
   readonly call?: number;
+  /** The JSON text of the call's `as`, if its actor keeps that. Format 7. */
+  readonly as?: string;
 }
 
 /** `to` is null if it equals `from`. */
@@ -47,6 +50,7 @@ export function appendMoves(
   isActor: boolean,
 ): void {
   const hasCalls = isActor && state.format >= formatFor.callCounts;
+  const traced = isActor && state.format >= formatFor.callTraces ? task.durable : undefined;
   let states = task.durable?.states ?? [];
   for (const move of moves) {
     const message = task.durable?.mailbox.get(move.message ?? 0);
@@ -55,6 +59,12 @@ export function appendMoves(
     const stored = message === undefined ? move.data : dataOf(message);
     const call = hasCalls && message?.kind === 'sent' ? message.number : undefined;
     const details = detailsOf(move, message, fullSizeOf(stored) ?? move.bytes, call);
+    if (details !== null && traced !== undefined && message?.kind === 'sent')
+      Object.assign(
+        details,
+        traceOf(traced, message, move.lastSteps),
+        move.keepsCaller && { as: message.as },
+      );
     const head: Head = details === null ? [at, kind, type, from, to] : [at, kind, type, from, to, details];
     appendToLog(state, task, 'history', `${JSON.stringify(head)}\n${keptTextOf(stored)}`);
     states = to ?? from;

@@ -47,6 +47,8 @@ export interface SentMessage extends Stored, CallSeed, CarriedFields {
   readonly reminder?: string;
   /** Its sender has asked for an answer. A message that a retry makes unread again lacks this. Format 5. */
   readonly isRequest?: true;
+  /** The other task that has sent it, for the history of an actor. Format 7. */
+  readonly from?: TaskId;
 }
 
 export interface ChildMessage extends Stored {
@@ -467,6 +469,7 @@ function countMessage(totals: Totals, message: StoredMessage, sign: Sign): void 
   if (!isSent) return;
   // It takes memory, but no room in the mailbox, so that tracing a program does not change what it can send.
   totals.otherBytes += sign * carriedBytes(message);
+  if (message.from !== undefined) totals.otherBytes += sign * valueBytes({ from: message.from });
   if (hasSeed(message)) {
     totals.seeded += sign;
     totals.otherBytes += sign * bytesInSnapshot.keySeed;

@@ -123,6 +123,20 @@ export interface InstanceMove {
   readonly bytes?: number;
   /** The message is from an actor of the SDK, which wraps its values. */
   readonly isWrapped?: true;
+  /** Only of an actor's call that has begun a step: see `call-traces.ts`. Format 7, like the next field. */
+  readonly lastSteps?: readonly CallStep[];
+  /** The history keeps the `as` of the call. */
+  readonly keepsCaller?: true;
+}
+
+/** `unfinished`: it was withdrawn, or still open when its call ended. */
+export const callStepStatuses = ['done', 'failed', 'timedOut', 'unfinished'] as const;
+
+/** A step or wait of a call that has ended. */
+export interface CallStep {
+  readonly name: string;
+  readonly status: (typeof callStepStatuses)[number];
+  readonly tookMs?: number;
 }
 
 /** A `TaskRequest`, from which a message starts a task. Only its payload is read when events are applied. */
@@ -254,6 +268,8 @@ export interface WorkflowEvents {
       /** The task that sent it, or the client's name if that is known. */
       readonly from?: TaskId;
       readonly by?: string;
+      /** A due reminder is `from` its recipient. This is the other task that has set it. Format 7. */
+      readonly setBy?: TaskId;
     };
 }
 

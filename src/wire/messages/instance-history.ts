@@ -1,5 +1,5 @@
 /** Schemas of a request for the history of a statechart's instance. It goes to `api.workflow`. */
-import { moveKinds } from '../../domain/workflows/workflows-model.ts';
+import { callStepStatuses, moveKinds } from '../../domain/workflows/workflows-model.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import {
   Closed,
@@ -34,6 +34,12 @@ export const InstanceHistoryQuerySchema = Closed({
 });
 export type InstanceHistoryQuery = Omit<Static<typeof InstanceHistoryQuerySchema>, 'history'>;
 
+const CallStepSchema = Closed({
+  name: Text('name of the step or wait, cut to 60 characters'),
+  status: words(callStepStatuses, '`unfinished`: it was withdrawn, or still open when the call ended'),
+  tookMs: Nullable(Type.Number(), 'how long it took; null if unknown'),
+});
+
 export const HistoryEntrySchema = Closed({
   number: Count('counts from 1 within the instance'),
   call: Type.Optional(
@@ -50,6 +56,12 @@ export const HistoryEntrySchema = Closed({
   from: Texts('leaf states before it, as dotted paths'),
   to: Texts('leaf states after it'),
   isIgnored: Flag('no transition took it'),
+  sender: Type.Optional(
+    Text("only of an actor's call, from ledger format 7: id of the other task that sent it"),
+  ),
+  caller: Type.Optional(Type.Unknown(described("the call's `as`, if its actor has `keepCaller`"))),
+  steps: Type.Optional(Type.Array(CallStepSchema, described("the call's steps, without their results"))),
+  hasMoreSteps: Type.Optional(Flag('present if some of its steps were not kept')),
 });
 /** One event that an instance has taken. */
 export type HistoryEntry = Shown<typeof HistoryEntrySchema>;

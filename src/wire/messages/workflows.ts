@@ -2,6 +2,7 @@
  * Schemas of tasks that wait: what an attempt changes, when a suspended task wakes, and what its next attempt is given. Every
  * `value`, `message`, `data`, `payload` and `result` here is encoded like a payload (`src/wire/encoding/json-text.ts`), except a vote's `data`.
  */
+import { LAST_STEPS_MAX } from '../../domain/workflows/call-traces.ts';
 import { actorRoles } from '../../domain/base/actor-tasks.ts';
 import {
   FAILED_TRIES_KEPT,
@@ -18,7 +19,7 @@ import { decisions, endStatuses, proposalOutcomes } from '../../domain/base/stat
 import { rejectionBounds } from '../../domain/base/ended-calls.ts';
 import { COPIES_MAX } from '../../lib/text-edit.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
-import { journalMarks, moveKinds } from '../../domain/workflows/workflows-model.ts';
+import { journalMarks, callStepStatuses, moveKinds } from '../../domain/workflows/workflows-model.ts';
 import { Type } from '../validation/schema.ts';
 import { Closed, type Shown } from '../views/views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
@@ -155,6 +156,13 @@ const MoveSchema = Closed({
   data: Type.Optional(Text(MOVE_DATA_LENGTH_MAX)),
   bytes: Type.Optional(Count),
   isWrapped: Type.Optional(Type.Literal(true)),
+  lastSteps: Type.Optional(
+    Type.Array(
+      Closed({ name: Label, status: Type.Enum([...callStepStatuses]), tookMs: Type.Optional(Elapsed) }),
+      { maxItems: LAST_STEPS_MAX },
+    ),
+  ),
+  keepsCaller: Type.Optional(Type.Literal(true)),
 });
 
 const rejectionFields = {

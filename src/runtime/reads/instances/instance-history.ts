@@ -69,8 +69,12 @@ function entryOf(
   length = Infinity,
 ): HistoryEntry {
   const { head, data } = partsOfItem(item);
-  const [at, kind, type, from, to, { isIgnored = false, isWrapped, bytes, error, call } = {}] = head;
-  const entry = { number, at, kind, type, from, to: to ?? from, isIgnored, ...given({ error, call }) };
+  const [at, kind, type, from, to, details = {}] = head;
+  const { isIgnored = false, isWrapped, bytes, error, call, sender, as, hasMoreSteps } = details;
+  const caller = as === undefined ? undefined : (JSON.parse(as) as unknown);
+  const steps = details.steps?.map(([name, status, tookMs = null]) => ({ name, status, tookMs }));
+  const optional = given({ error, call, sender, caller, steps, hasMoreSteps });
+  const entry = { number, at, kind, type, from, to: to ?? from, isIgnored, ...optional };
   if (bytes !== undefined)
     return { ...entry, data: null, preview: { text: firstCharacters(data, length), bytes } };
   const stored =

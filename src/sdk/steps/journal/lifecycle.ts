@@ -1,4 +1,5 @@
 /** The handler's side of an attempt with steps, and how that ends: it suspends, returns or throws, or one of Conclave's own conditions stops it. */
+import type { Changes } from '../../../wire/messages/workflows.ts';
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { given } from '../../../domain/base/fields.ts';
 import { hasEffect, recordKinds, stepKinds } from '../../../domain/workflows/step-kinds.ts';
@@ -38,6 +39,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
   /** Set for a method of an actor, whose mistakes reject its call instead of failing the attempt. The listener must see to a call of `returned`. */
   onMistake: ((error: unknown) => void) | null = null;
   #isAbandoned = false;
+  /** The records that were not stored yet when the handler's return was complete. */
+  lastRecords: Changes['values'];
   readonly #parts: JournalParts;
   readonly #handler: ScopeSequencer;
   /** Messages whose content did not fit among the saved values. They stay unread until the task completes. */
@@ -450,6 +453,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
     if (this.#readLast.length > 0) outbox.add({ read: this.#readLast.splice(0) }, 'lazily');
     // The leader gives up the children of a task that completes, and a task that has completed needs no cleanup.
     const { children: _, votes: _votes, cancel: _cancel, cleanupMs: _ms, ...changes } = outbox.take();
+    this.lastRecords = changes.values;
     const isContinued = result instanceof Continuation;
     attempt.completeWith(isContinued ? { ...changes, successor: { payload: result.payload } } : changes);
     this.ended(lost);

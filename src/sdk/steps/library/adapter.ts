@@ -1,5 +1,6 @@
 /** Gives a library its view of a `Journal`. `contract.ts` says what each method does. */
 import type { NamedFormat } from '../../../domain/base/format-table.ts';
+import { lastStepsOf } from '../../../domain/workflows/call-traces.ts';
 import { recordKinds, type StepKind } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
@@ -124,6 +125,7 @@ export class JournalAdapter implements LibraryJournal {
     }
     return {
       hasFetched: () => scopes.handler.waits?.mailbox.shown !== undefined,
+      lastSteps: () => lastStepsOf(lifecycle.lastRecords ?? []),
       now: (start) => this.#journal.now(start),
       abandon: (error) => void lifecycle.abandonFor(error),
       end: async () => {

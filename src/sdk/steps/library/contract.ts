@@ -1,4 +1,5 @@
 /** The journal as a library sees it. docs/internals/design.md#the-journal defines the terms. */
+import type { CallStep } from '../../../domain/workflows/workflows-model.ts';
 import type { NamedFormat } from '../../../domain/base/format-table.ts';
 import type { ConclaveError } from '../../../domain/base/errors.ts';
 import type { StepKind } from '../../../domain/workflows/step-kinds.ts';
@@ -148,6 +149,8 @@ export interface SuspensionHold {
 }
 
 export interface ActorCall {
+  /** After `end`: the steps whose ends no stored record shows. */
+  lastSteps(): CallStep[];
   /** Whether a wait has fetched messages that came after the assignment. Those do not wake the task once it has suspended. */
   hasFetched(): boolean;
   /** The method's `now()`, for a call that was stored at `start`. Throws `INVALID` inside a step. */
