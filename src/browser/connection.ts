@@ -8,7 +8,10 @@ export interface RemoteOptions {
   readonly token: () => string | PromiseLike<string>;
 }
 
-/** `code` is the server's, or `UNREACHABLE` if there was no answer from it, or no token. */
+/**
+ * `code` is the server's, or `UNREACHABLE` if there was no answer from it, or no token. `OUTCOME_UNKNOWN`: a message may have been stored,
+ * and the token now has another `as`.
+ */
 export class RemoteError extends Error {
   override readonly name = 'RemoteError';
   readonly code: string;
@@ -34,7 +37,14 @@ export class RemoteRejection extends RemoteError {
 
 interface Token {
   readonly text: string;
-  readonly claims: { readonly id?: string; readonly type?: string; readonly name?: string };
+  readonly claims: {
+    readonly id?: string;
+    readonly type?: string;
+    readonly name?: string;
+    readonly as?: object;
+  };
+  /** Equal for tokens that share their idempotency keys: those with the same address and `as`. */
+  readonly owner: string;
   /** By this page's clock, which may differ from the server's. */
   readonly renewAt: number;
 }
@@ -43,6 +53,10 @@ export interface Call {
   /** The last segment of the route. */
   readonly route: 'messages' | 'requests' | 'calls' | 'state' | 'snapshots' | 'output' | 'turns';
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
+  /** Parameters that a server before 0.7.0 refuses. It is then asked without them. */
+  readonly newerQuery?: Call['query'];
+  /** It is refused with a token for an id. */
+  readonly followsName?: boolean;
   readonly headers?: Readonly<Record<string, string>>;
   /** Of a stream: the ledger sequence that the page has seen by the time of each connection, if any. */
   readonly seen?: () => number | undefined;
@@ -50,6 +64,22 @@ export interface Call {
   readonly signal: AbortSignal;
   /** Gets each error after which `request` tries again. */
   readonly onRetry?: (error: RemoteError) => void;
+  /** Gets the owner of the token just before each try. It may abort the signal to prevent that try. */
+  readonly onToken?: (owner: string) => void;
+  /** The latest try has certainly stored nothing. */
+  readonly onRefused?: () => void;
+}
+
+export interface Reply {
+  readonly status: number;
+  readonly body: unknown;
+}
+
+/** The body of an error. A proxy's answer may be anything. */
+interface Problem {
+  readonly code?: string;
+  readonly detail?: string;
+  readonly error: RemoteRejection['cause'];
 }
 
 export interface ServerEvent {
@@ -82,7 +112,7 @@ export class Connection {
   }
 
   /** Repeats the call until the server accepts it or refuses it for good. Throws `RemoteError`, or the signal's reason. */
-  async request(call: Call, tries = Infinity): Promise<{ readonly status: number; readonly body: unknown }> {
+  async request(call: Call, tries = Infinity): Promise<Reply> {
     for (let failures = 0; ; failures += 1) {
       try {
         const response = await this.#fetch(call);
@@ -156,9 +186,14 @@ export class Connection {
   }
 
   async #fetch(call: Call, isRepeat = false): Promise<Response> {
-    const { route, query = {}, headers, body, signal } = call;
+    const { route, newerQuery, headers, body, signal } = call;
+    const query = { ...call.query, ...newerQuery };
     const token = await abortable(this.#currentToken(), signal);
     const { id, type, name } = token.claims;
+    if (call.followsName === true && id !== undefined)
+      throw new RemoteError('INVALID', "follow: 'name' needs a token for a type and a name, not for an id");
+    call.onToken?.(token.owner);
+    signal.throwIfAborted();
     const address = id === undefined ? { task_type: type, name } : {};
     const parameters = Object.entries(body === undefined ? { ...query, ...address } : query).flatMap(
       ([key, value]) => (value === undefined ? [] : `${key}=${encodeURIComponent(value)}`),
@@ -174,17 +209,13 @@ export class Connection {
     );
     const { ok, status } = response;
     if (ok) return response;
-    // A proxy's answer may be anything.
-    const problem = (await response.json().catch(() => ({}))) as {
-      code?: string;
-      detail?: string;
-      error: RemoteRejection['cause'];
-    };
+    const reply: Reply = { status, body: await response.json().catch(() => ({})) };
+    if (isRefusal(reply)) call.onRefused?.();
     if (status === 401 && this.#token === token) this.#token = null;
     if (status === 401 && !isRepeat) return this.#fetch(call, true);
-    const { code = 'UNREACHABLE', detail = `the server answered with status ${status}` } = problem;
-    if (code === 'REJECTED') throw new RemoteRejection(detail, problem.error);
-    throw new RemoteError(code, detail, status >= 500 || [401, 408, 429].includes(status));
+    if (status === 403 && newerQuery !== undefined)
+      return this.#fetch({ ...call, newerQuery: undefined }, isRepeat);
+    throw errorIn(reply);
   }
 
   /** Concurrent requests share one renewal. If it fails, the old token serves until the server refuses it. */
@@ -218,7 +249,29 @@ function parseToken(given: unknown): Token {
   const binary = atob((text.split('.')[2] ?? '').replaceAll('-', '+').replaceAll('_', '/'));
   const json = new TextDecoder().decode(Uint8Array.from(binary, (each) => each.charCodeAt(0)));
   const claims = JSON.parse(json) as Token['claims'] & { readonly iat: number; readonly exp: number };
-  return { text, claims, renewAt: Date.now() + ((claims.exp - claims.iat) * 1_000) / 2 };
+  const owner = JSON.stringify([claims.id, claims.type, claims.name, claims.as], withSortedFields);
+  return { text, claims, owner, renewAt: Date.now() + ((claims.exp - claims.iat) * 1_000) / 2 };
+}
+
+function withSortedFields(_field: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+export function errorIn({ status, body }: Reply): RemoteError {
+  const {
+    code = 'UNREACHABLE',
+    detail = `the server answered with status ${status}`,
+    error,
+  } = body as Problem;
+  if (code === 'REJECTED') return new RemoteRejection(detail, error);
+  return new RemoteError(code, detail, status >= 500 || [401, 408, 429].includes(status));
+}
+
+/** Whether the server has turned the request away. Limits other than the rate may also be met in the wait for a stored call's answer. */
+export function isRefusal({ status, body }: Reply): boolean {
+  if (status === 429) return String((body as Problem).detail).startsWith('rate limit');
+  return [400, 401, 403, 413].includes(status);
 }
 
 /** Parses an event as Conclave's server writes it, with one line for each field. Throws for a `problem`. */
@@ -246,7 +299,7 @@ function retryable(cause: unknown, signal: AbortSignal): RemoteError {
 }
 
 /** With jitter, so that the pages of a restarted server do not all return at once. */
-async function backOff(failures: number, signal: AbortSignal): Promise<void> {
+export async function backOff(failures: number, signal: AbortSignal): Promise<void> {
   const delayMs = Math.min(DELAY_MS_MAX, FIRST_DELAY_MS * 2 ** failures) * (0.5 + Math.random() / 2);
   let timer: ReturnType<typeof setTimeout> | undefined;
   const delay = new Promise((resolve) => {

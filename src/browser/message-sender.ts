@@ -1,6 +1,7 @@
 /** Sends a page's messages in order. Each has an idempotency key, so that repeating it stores it once. */
 import { GENERATED_KEY_PREFIX } from '../lib/generated-key-prefix.ts';
-import { abortable, RemoteError, type Call, type Connection } from './connection.ts';
+import { abortable, RemoteError, type Connection } from './connection.ts';
+import { PageOutbox, type PageMessage } from './outbox.ts';
 
 export interface RemoteSendOptions {
   /** A message with the same key is stored once, also after a reload. Default: a random key for this call. */
@@ -12,8 +13,6 @@ export interface RemoteSendOptions {
 }
 
 const TIMEOUT_MS = 60_000;
-/** How long a request that waits for its answer holds up later messages. */
-const FIRST_WAIT_MS = 1_000;
 
 export function randomKey(): string {
   return crypto.getRandomValues(new Uint32Array(4)).join('-');
@@ -35,22 +34,20 @@ function refuseLoss(field: string, value: unknown): unknown {
 }
 
 export class MessageSender {
-  readonly #connection: Connection;
-  /** Settles when every message so far is stored or given up. */
-  #tail: Promise<unknown> = Promise.resolve();
+  readonly #outbox: PageOutbox;
 
   constructor(connection: Connection) {
-    this.#connection = connection;
+    this.#outbox = new PageOutbox(connection);
   }
 
   /** Later messages leave when this has resolved. */
   holdUntil(ready: Promise<void>): void {
-    this.#tail = this.#tail.then(() => ready);
+    this.#outbox.holdUntil(ready);
   }
 
   /** Resolves with the receipt, or the response that has the answer. For `calls`, `message` has `method` and `argument`. */
   async send(
-    route: 'messages' | 'requests' | 'calls',
+    route: PageMessage['route'],
     message: unknown,
     options: RemoteSendOptions = {},
   ): Promise<unknown> {
@@ -60,14 +57,15 @@ export class MessageSender {
     options.signal?.throwIfAborted();
     const stop = new AbortController();
     let lastFailure = '';
-    const call: Call = {
+    const outgoing: PageMessage = {
       route,
       // A copy, because the caller may change the message while it waits.
       body: JSON.parse(
         route === 'calls' ? JSON.stringify(message, refuseLoss) : JSON.stringify({ message }),
       ) as object,
-      headers: { 'Content-Type': 'application/json', 'Idempotency-Key': idempotencyKey },
-      signal: stop.signal,
+      // A header loses these spaces, and the key must be the same in a batch.
+      key: idempotencyKey.trim(),
+      stop,
       onRetry: (error) => (lastFailure = `; the last error was: ${error.message}`),
     };
     const abort = (): void => stop.abort(options.signal?.reason);
@@ -81,14 +79,8 @@ export class MessageSender {
         ),
       );
     }, timeoutMs);
-    const query = route === 'messages' ? {} : { timeout_ms: FIRST_WAIT_MS };
-    const stored = this.#tail.then(() => this.#connection.request({ ...call, query }));
-    // The caller gets the error.
-    this.#tail = stored.catch(() => undefined);
     try {
-      let answer = await abortable(stored, stop.signal);
-      while (answer.status === 202) answer = await this.#connection.request(call);
-      return answer.body;
+      return (await abortable(this.#outbox.add(outgoing), stop.signal)).body;
     } finally {
       clearTimeout(timer);
       options.signal?.removeEventListener('abort', abort);

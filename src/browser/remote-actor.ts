@@ -10,6 +10,7 @@ import type {
 } from 'xstate';
 import type { StateOf, StateValueOf } from '../lib/state-paths.ts';
 import { Connection, RemoteError, type RemoteOptions } from './connection.ts';
+import { StreamContexts } from './contexts.ts';
 import type { ActorListener, ListenOptions, StopListening } from '../lib/listening.ts';
 import { Listeners, tellEach, type StreamItem } from './listeners.ts';
 import { MessageSender, type RemoteSendOptions } from './message-sender.ts';
@@ -25,6 +26,11 @@ import type {
 export interface RemoteActorOptions extends RemoteOptions {
   /** Gets the error of a `send` that was refused or has timed out, and what a listener has no callback for. Default: `console.error`. */
   readonly onError?: ((error: RemoteError) => void) | undefined;
+  /**
+   * `name`: when the actor ends, its context becomes empty, and subscribers go on with the next actor of the name. It needs a token for
+   * the name. Default `task`: they keep the last context, and complete.
+   */
+  readonly follow?: 'task' | 'name' | undefined;
 }
 
 export interface RemoteSnapshot<Machine extends AnyStateMachine = AnyStateMachine> {
@@ -99,7 +105,7 @@ export interface RemoteActorHandle<Actor> {
     listener: ActorListener<EventOfActor<Actor>>,
     options?: ListenOptions<RemoteError>,
   ) => StopListening;
-  /** Reports each change, until the actor ends. This page's next call continues with the new actor of the name. */
+  /** Reports each change. Without `follow: 'name'`, it completes when the actor ends, and goes on only after this page's next call. */
   readonly subscribe: (
     observer: Observer<ActorSnapshot<Actor>> | ((snapshot: ActorSnapshot<Actor>) => void) | undefined,
     error?: (error: unknown) => void,
@@ -110,6 +116,8 @@ export interface RemoteActorHandle<Actor> {
 /** Reading the state is tried this often, and for this long. */
 const STATE_TRIES = 5;
 const STATE_TIMEOUT_MS = 60_000;
+/** A server before 0.7.0 ends the stream with the actor, so it is asked for the next actor of the name at this interval. */
+const NEXT_ACTOR_POLL_MS = 3_000;
 
 /** What the server has told of the instance. */
 interface Stored {
@@ -147,9 +155,10 @@ export function remoteActor(options: RemoteActorOptions): object {
   const connection = new Connection(options);
   const sender = new MessageSender(connection);
   // oxlint-disable-next-line no-console -- a page has no other log
-  const { onError = console.error } = options;
+  const { onError = console.error, follow = 'task' } = options;
+  if (!['task', 'name'].includes(follow)) throw new RemoteError('INVALID', "follow must be 'task' or 'name'");
   const listeners = new Listeners(onError);
-  const instance = new Instance(connection, listeners);
+  const instance = new Instance(connection, listeners, follow === 'name');
   const actor: RemoteActor = {
     send: (event) =>
       void sender.send('messages', event).then((receipt) => instance.expect(receipt as Stored), onError),
@@ -212,6 +221,8 @@ class Instance {
   readonly #connection: Connection;
   readonly #observers = new Set<Observer<RemoteSnapshot>>();
   readonly #listeners: Listeners;
+  readonly #followsName: boolean;
+  #poll: ReturnType<typeof setTimeout> | undefined;
   #stored: Stored = {};
   #link: Link = { connection: 'connecting', error: undefined };
   /** Stops the stream, if there is one. */
@@ -221,7 +232,8 @@ class Instance {
   snapshot = snapshotOf(this.#stored, this.#link);
   #text = textOf(this.snapshot);
 
-  constructor(connection: Connection, listeners: Listeners) {
+  constructor(connection: Connection, listeners: Listeners, followsName: boolean) {
+    this.#followsName = followsName;
     this.#connection = connection;
     this.#listeners = listeners;
   }
@@ -241,8 +253,9 @@ class Instance {
   }
 
   closeIfUnused(): void {
-    if (!this.#isUnused || this.#following === null) return;
-    this.#following.abort();
+    if (!this.#isUnused || (this.#following ?? this.#poll) === undefined) return;
+    this.#stopPolling();
+    this.#following?.abort();
     this.#following = null;
     this.update({}, { connection: 'connecting', error: undefined });
   }
@@ -269,8 +282,14 @@ class Instance {
   /** Opens the stream if it is wanted, and not open. */
   resume(): void {
     if (this.#following !== null || this.#isUnused) return;
+    this.#stopPolling();
     this.#following = new AbortController();
     void this.#follow(this.#following.signal);
+  }
+
+  #stopPolling(): void {
+    clearTimeout(this.#poll);
+    this.#poll = undefined;
   }
 
   /** The ledger sequence of the known snapshot. */
@@ -288,6 +307,7 @@ class Instance {
   update(stored: Stored, link = this.#link): void {
     const { sequence } = this;
     if ((stored.sequence ?? sequence) >= sequence) this.#stored = { ...this.#stored, ...stored };
+    if (this.#followsName && hasEnded(this.#stored)) this.#stored = { ...this.#stored, context: null };
     this.#link = link;
     const [last, next] = [this.snapshot, snapshotOf(this.#stored, link)];
     const text = textOf(next);
@@ -295,7 +315,7 @@ class Instance {
     this.#text = text;
     // An unchanged part keeps its identity, so that its selector renders nothing.
     for (const part of ['value', 'context', 'output'] as const)
-      if (JSON.stringify(next[part]) === JSON.stringify(last[part]))
+      if (next[part] !== last[part] && JSON.stringify(next[part]) === JSON.stringify(last[part]))
         Object.assign(next, { [part]: last[part] as unknown });
     this.snapshot = next;
     this.#tell((observer) => observer.next?.(next));
@@ -310,16 +330,23 @@ class Instance {
     const headers = after === undefined ? {} : { 'Last-Event-ID': after };
     const query = hasEvents ? { events: true } : {};
     const seen = (): number | undefined => this.#stored.sequence;
-    const events = this.#connection.events({ route: 'snapshots', query, headers, seen, signal }, (error) => {
+    const followsName = this.#followsName;
+    const newerQuery = { changes: true, follow: followsName ? 'name' : undefined };
+    const call = { route: 'snapshots', query, newerQuery, followsName, headers, seen, signal } as const;
+    const contexts = new StreamContexts();
+    const events = this.#connection.events(call, (error) => {
       this.update({}, { connection: error === null ? 'open' : 'connecting', error: error ?? undefined });
       if (error !== null) listeners.fail(error);
     });
     let error: RemoteError | undefined;
     try {
-      for await (const { event, data } of events) {
+      for await (const item of events) {
         if (signal.aborted) continue;
+        const { event, data } = item;
+        if (event === 'snapshot' || event === 'change') this.#take(contexts.snapshotOf(item), hasEvents);
         // The event `end` has only a status.
-        if (event === 'snapshot' || event === 'end') this.#take(data as Stored, hasEvents);
+        else if (event === 'end') this.#take(data as Stored, hasEvents);
+        else if (event === 'vacant') this.#vacate(data as Stored);
         else if (event === 'restored') this.forget();
         else if (['start', 'emitted', 'missed'].includes(event)) listeners.take(data as StreamItem);
       }
@@ -328,8 +355,27 @@ class Instance {
     }
     if (signal.aborted) return;
     this.#following = null;
+    if (followsName && !hasEvents && (error === undefined || error.code === 'NOT_FOUND'))
+      this.#awaitNextActor();
+    else this.#close(error, hasEvents);
+  }
+
+  #awaitNextActor(): void {
+    const isExpected = this.#expected !== null && this.isNew(this.#expected);
+    this.#expected = null;
+    this.#poll = setTimeout(() => this.resume(), isExpected ? 0 : NEXT_ACTOR_POLL_MS);
+    this.#vacate({});
+  }
+
+  /** The name has no actor with a state. So the known one has ended or was deleted, even if this page was not told. */
+  #vacate({ sequence = this.sequence }: Stored): void {
+    if (this.#stored.task_id !== undefined && !hasEnded(this.#stored))
+      this.update({ status: 'cancelled', sequence });
+  }
+
+  #close(error: RemoteError | undefined, hasEvents: boolean): void {
     if (hasEvents && error !== undefined) {
-      listeners.fail(error);
+      this.#listeners.fail(error);
       // The refusal may concern only the events.
       this.resume();
       if (!this.#isUnused) return;
@@ -345,13 +391,17 @@ class Instance {
     const before = this.snapshot;
     this.update(stored);
     const { status } = this.snapshot;
-    if (hasEvents && status !== before.status && (status === 'done' || status === 'stopped'))
+    if (hasEvents && !this.#followsName && status !== before.status && hasEnded(this.#stored))
       this.#tell((observer) => observer.complete?.());
   }
 
   #tell(call: (observer: Observer<RemoteSnapshot>) => void): void {
     tellEach(this.#observers, call);
   }
+}
+
+function hasEnded({ status }: Stored): boolean {
+  return status === 'completed' || status === 'cancelled';
 }
 
 function snapshotOf(

@@ -3,7 +3,7 @@
  * CORS, token, shutdown, rate limit, scope, body, schema, route.
  */
 import helmet from '@fastify/helmet';
-import Fastify, { type FastifyError, type FastifyInstance } from 'fastify';
+import Fastify, { type FastifyError, type FastifyInstance, type FastifyRequest } from 'fastify';
 import type { Socket } from 'node:net';
 import { guardOrigin, guardScopes, type Access } from './access/auth.ts';
 import { guardTaskTokens } from './access/task-access.ts';
@@ -228,11 +228,19 @@ async function limitRate(app: FastifyInstance, options: AppOptions): Promise<voi
       if (taskToken !== null) return `${kindOfRequest(request)} by ${taskToken.visitor}`;
       return identity === null ? `at ${ip}` : `of ${identity.name}`;
     },
-    errorResponseBuilder: ({ taskToken }, { max }) =>
-      new PageLimit(
-        `rate limit exceeded: at most ${max} requests per second per ${taskToken === null ? 'client' : 'visitor'}`,
-      ),
+    errorResponseBuilder: (request, { max }) => rateExceeded(request, max),
   });
+  const count = app.createRateLimit();
+  app.decorate('limitClient', async (request: FastifyRequest) => {
+    const rate = await count(request);
+    if (!rate.isAllowed && rate.isExceeded) throw rateExceeded(request, rate.max);
+  });
+}
+
+function rateExceeded({ taskToken }: FastifyRequest, max: number): PageLimit {
+  return new PageLimit(
+    `rate limit exceeded: at most ${max} requests per second per ${taskToken === null ? 'client' : 'visitor'}`,
+  );
 }
 
 /** Assembles the server's WebSocket routes: the overview, recent activity, and events. */

@@ -1,21 +1,25 @@
 /** A backend's call for a task token. It needs no connection to NATS. */
 import { ConclaveError, errorKinds, errorOf, invalidField, type ErrorCode } from '../domain/base/errors.ts';
+import { given, isRecord } from '../domain/base/fields.ts';
+import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import { checkNames, type NamesOf } from '../wire/validation/unknown-name.ts';
 import { callerText } from '../wire/messages/callers.ts';
 import { TaskTokenSchema } from '../wire/messages/task-tokens.ts';
 import { validatorFor } from '../wire/validation/validator.ts';
-import type { TaskInput } from '../sdk/client.ts';
+import type { TaskInput, TaskType } from '../sdk/client.ts';
 import type { ProblemDocument } from './requests/problem.ts';
 
-export interface TaskTokenOptions {
+export interface TaskTokenOptions<Type = string> {
   /** The address of an HTTP server of the fleet, such as `http://localhost:8200`. */
   readonly url: string;
   /** The backend's own token, with the scope `read`, and `operate` to grant `send`. A server without tokens needs none. */
   readonly token?: string | undefined;
   /** The task, with those that continue it. Give either this, or `type` and `name`. */
   readonly id?: string | undefined;
-  /** The task type. */
-  readonly type?: string | undefined;
+  /** The task type, by its name or its definition. A definition also gives `minVersion` and the defaults of `start`, and may accompany `id`. */
+  readonly type?: Type | undefined;
+  /** Its messages need an agent with at least this version of the type. Default: the version of the definition, or 1. */
+  readonly minVersion?: number | undefined;
   /** The token is for every task of that type that has this name, now or later. */
   readonly name?: string | undefined;
   /** Its lifetime, from 1 s to 24 h. Default 15 min. */
@@ -48,6 +52,10 @@ export interface MintedToken {
   readonly expiresAt: number;
 }
 
+/** What `defineActor`, `defineMachine`, `defineWorkflow` or `defineTask` returns. */
+type Definition = Pick<TaskType, 'type' | 'version'>;
+type Grants<Type = string> = Omit<TaskTokenOptions<Type>, 'url' | 'token'>;
+
 const MINT_TIMEOUT_MS = 10_000;
 
 const names: NamesOf<TaskTokenOptions> = {
@@ -55,6 +63,7 @@ const names: NamesOf<TaskTokenOptions> = {
   token: true,
   id: true,
   type: true,
+  minVersion: true,
   name: true,
   ttlMs: true,
   send: true,
@@ -72,13 +81,51 @@ const names: NamesOf<TaskTokenOptions> = {
  * Asks an HTTP server for a short-lived token with which [a page](../guides/browser.md) can follow one task. Throws `INVALID` naming the
  * bad option, `FORBIDDEN`, `CONFLICT` if the server has no signing key, or `TIMEOUT` if it cannot be reached.
  */
-export async function mintTaskToken(options: TaskTokenOptions): Promise<MintedToken> {
-  checkNames<TaskTokenOptions>(options, names);
-  const { url, token, ...request } = options;
+export async function mintTaskToken(
+  options: TaskTokenOptions<string | Pick<TaskType, 'type' | 'version'>>,
+): Promise<MintedToken> {
+  checkNames<typeof options>(options, names);
+  const { url, token: _, ...request } = options;
   if (!/^https?:\/\//.test(url) || !URL.canParse(url))
     throw invalidField('url', 'must be like http://localhost:8200');
   const as = request.as === undefined ? undefined : (JSON.parse(callerText(request.as)) as unknown);
-  const body = JSON.stringify(await bodyOf({ ...request, as }));
+  const grants = { ...(await withDefinition(request)), as };
+  try {
+    return await askForToken(options, grants);
+  } catch (error) {
+    // A server before 0.7.0 cannot put a version into a token, and its pages must still get one.
+    const isOlder =
+      error instanceof ConclaveError && error.fields.some(({ field }) => field === 'min_version');
+    if (!isOlder || request.minVersion !== undefined) throw error;
+    return askForToken(options, { ...grants, minVersion: undefined });
+  }
+}
+
+/** Replaces a definition by its name, version and defaults. Throws `INVALID`. */
+async function withDefinition({ type, ...grants }: Grants<string | Definition>): Promise<Grants> {
+  if (type === undefined || typeof type === 'string') return { ...grants, type };
+  // Loaded lazily, like the server.
+  const { asStart, isTaskType } = await import('../sdk/client.ts');
+  if (!isTaskType(type)) throw invalidField('type', 'must be the name or the definition of a task type');
+  const { version = FIRST_VERSION } = type;
+  const { id, start, minVersion = version > FIRST_VERSION ? version : undefined } = grants;
+  const named = { ...grants, minVersion, type: id === undefined ? type.type : undefined };
+  if (!isRecord(start)) return named;
+  // A token has its payload as plain JSON, so it takes none of the fields that describe other values.
+  const plain = { payload: undefined, values: undefined, inputMarks: undefined };
+  // A page can read its token.
+  const hidden = { carried: undefined, propagated: undefined };
+  return {
+    ...named,
+    start: given({ ...asStart(type.task(start.payload ?? null)), ...plain, ...hidden, ...given(start) }),
+  };
+}
+
+async function askForToken(
+  { url, token }: Pick<TaskTokenOptions, 'url' | 'token'>,
+  grants: object,
+): Promise<MintedToken> {
+  const body = JSON.stringify(await bodyOf(grants));
   const response = await fetch(`${url.replace(/\/$/, '')}/coordination/task-tokens`, {
     method: 'POST',
     headers: {

@@ -18,19 +18,16 @@ const PROBE_LENGTH = 32;
 const LONG_PROBE_LENGTH = 248;
 /** A common end cannot be chance, and need only be longer than its triple. */
 const SUFFIX_LENGTH_MIN = 12;
-/** Each miss scans the earlier text. */
-const MISSES_MAX = 64;
 
-/** Null unless the edit saves at least half. No stretch splits a surrogate pair. */
-export function editOf(before: string, after: string): TextEdit | null {
+/**
+ * Null unless the edit saves at least half. No stretch splits a surrogate pair. `placesMax` bounds the copies, and the searches that miss,
+ * each of which scans the earlier text.
+ */
+export function editOf(before: string, after: string, placesMax = COPIES_MAX): TextEdit | null {
   const copies: number[] = [];
   let text = '';
   let [from, done, skip, misses] = [0, 0, 0, 0];
-  while (
-    done + skip + PROBE_LENGTH <= after.length &&
-    copies.length < 3 * COPIES_MAX &&
-    misses < MISSES_MAX
-  ) {
+  while (done + skip + PROBE_LENGTH <= after.length && copies.length < 3 * placesMax && misses < placesMax) {
     const probed = done + skip;
     const found = placeOf(before, after.slice(probed, probed + LONG_PROBE_LENGTH), from, skip);
     if (found === -1) {
@@ -55,7 +52,7 @@ export function editOf(before: string, after: string): TextEdit | null {
     [from, done, skip] = [source + end - start, end, 0];
   }
   // A change near the end leaves too little after it for a probe.
-  const suffix = copies.length < 3 * COPIES_MAX ? commonSuffixLength(before, after.slice(done)) : 0;
+  const suffix = copies.length < 3 * placesMax ? commonSuffixLength(before, after.slice(done)) : 0;
   const end = suffix < SUFFIX_LENGTH_MIN ? after.length : after.length - suffix;
   if (end < after.length) copies.push(end - done, before.length - suffix, suffix);
   text += after.slice(done, end);

@@ -47,6 +47,7 @@ export {
   settingsOf,
   type ConnectOptions,
 } from './options/options.ts';
+export { asStart, isTaskType, type TaskType } from './tasks/task-type.ts';
 export type { TaskInput } from './tasks/task.ts';
 
 type ClientOptions = ConnectOptions & { readonly log: Log };

@@ -97,6 +97,7 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'GET /coordination/tasks/state',
     'GET /coordination/tasks/turns',
     'GET /coordination/tasks/{task_id}',
+    'GET /coordination/tasks/{task_id}/events',
     'GET /coordination/tasks/{task_id}/explanation',
     'GET /coordination/tasks/{task_id}/history',
     'GET /coordination/tasks/{task_id}/output',

@@ -53,6 +53,7 @@ import { streams } from './streams.ts';
 import { requests } from './requests.ts';
 import { requestsInFlight } from './requests-in-flight.ts';
 import { stepKeys } from './step-keys.ts';
+import { pages } from './pages.ts';
 import { rooms } from './rooms.ts';
 import { actorLifetimes } from './actor-lifetimes.ts';
 import { plainActors } from './plain-actors.ts';
@@ -105,6 +106,7 @@ export const mutants: readonly Mutant[] = [
   ...hold,
   ...hooks,
   ...rooms,
+  ...pages,
   ...stepKeys,
   ...plainActors,
   ...actorLifetimes,

@@ -1,6 +1,4 @@
 /** The tables of docs/internals/costs.md match what the operations cost in the simulation. `make docs` rewrites them. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { noCounts } from '../simulation/support/cost-meter.ts';
 import {
@@ -15,9 +13,7 @@ import {
   type FleetKind,
   type Operation,
 } from '../simulation/support/costs.ts';
-import { blocksByHeading, root, textOf } from '../support/docs.ts';
-
-const path = 'docs/internals/costs.md';
+import { expectTable, tableUnder } from '../support/cost-tables.ts';
 
 interface Row {
   readonly name: string;
@@ -106,20 +102,6 @@ test.each(tables[0].kinds)(
 test.each(tables[0].kinds)('a %s fleet that is given nothing to do costs nothing', async (kind) => {
   expect(await costOf(() => Promise.resolve(), { kind, atOnce: 1 })).toEqual({ ...noCounts, crossings: 0 });
 });
-
-function expectTable(heading: string, table: string): void {
-  if (process.env['UPDATE_DOCS'] !== undefined) {
-    const block = new RegExp('(^## ' + heading + '\\n[\\s\\S]*?^```text\\n)[\\s\\S]*?(^```$)', 'm');
-    writeFileSync(join(root, path), textOf(path).replace(block, `$1${table}$2`));
-  }
-  expect(table, `a cost has changed: if that is intended, \`make docs\` updates ${path}`).toBe(
-    tableUnder(heading),
-  );
-}
-
-function tableUnder(heading: string): string | undefined {
-  return blocksByHeading(textOf(path), 'text').get(heading)?.[0];
-}
 
 /** Columns have fixed widths, so that a change of one cost changes one line. */
 async function tableOf(kinds: readonly FleetKind[], conditions: Omit<Conditions, 'kind'>): Promise<string> {

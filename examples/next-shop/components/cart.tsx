@@ -8,10 +8,11 @@ import { tokenFor } from './token.ts';
 
 /** Follows the cart's state, so every tab of the visitor shows the same. */
 export function Cart({ url, firstItems }: { url: string; firstItems: Product[] }) {
-  const [actor] = useState(() => remoteActor<typeof cart>({ url, token: tokenFor('cart') }));
+  const [actor] = useState(() => remoteActor<typeof cart>({ url, token: tokenFor('cart'), follow: 'name' }));
   const [subscribe] = useState(() => (changed: () => void) => actor.subscribe(changed).unsubscribe);
   const snapshot = useSyncExternalStore(subscribe, actor.getSnapshot, actor.getSnapshot);
-  const items = snapshot.context.items ?? firstItems;
+  // A cart that has ended is empty, whatever it held when the server rendered the page.
+  const items = snapshot.context.items ?? (snapshot.status === 'active' ? firstItems : []);
   const [isOrdering, transition] = useTransition();
   const countOf = (product: Product): number => items.filter((item) => item === product).length;
   return (

@@ -6,6 +6,7 @@ import { Transform, type Readable } from 'node:stream';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { given, isRecord } from '../../domain/base/fields.ts';
+import { BATCH_BYTES_MAX } from '../../lib/batch-limits.ts';
 import { TASK_TOKEN_PREFIX } from '../../lib/task-token-prefix.ts';
 import type { SendMessage } from '../../wire/messages/send.ts';
 import { TASK_MESSAGE_BYTES } from '../../wire/messages/task-tokens.ts';
@@ -27,7 +28,14 @@ declare module 'fastify' {
       readonly query?: readonly string[];
       /** The fields of the response that it sees. */
       readonly shows?: readonly string[];
+      /** Its body may be a batch, and so be larger than one message. */
+      readonly takesBatches?: boolean;
     };
+  }
+  interface FastifyInstance {
+    /** Each counts a further call of a batch as a request, and throws `LIMIT_REACHED`. */
+    limitClient: (request: FastifyRequest) => Promise<void>;
+    limitTask: (token: TaskToken, reply: FastifyReply) => void;
   }
   interface FastifyRequest {
     /** Null for every other kind of caller. */
@@ -50,6 +58,7 @@ export function guardTaskTokens(
   const limit = taskLimiter(taskRequestsPerSecond);
   /** Why a request's token was not accepted. It is reported after the rate limit, which thus applies to guessing too. */
   const failures = new WeakMap<FastifyRequest, Error>();
+  app.decorate('limitTask', limit);
   app.decorateRequest('taskToken', null);
   const identify = async (request: FastifyRequest, reply: FastifyReply, text: string): Promise<void> => {
     const token = await tokens.verify(text);
@@ -93,8 +102,9 @@ function checkRoute({ routeOptions, query }: FastifyRequest): void {
 }
 
 /** Refuses a body that is too large for the token's messages, before it is held in memory. */
-function bounded({ headers }: FastifyRequest, body: Readable, grants: TaskGrants): Readable {
-  const bytesMax = messageBytesOf(grants) + ENVELOPE_BYTES_MAX;
+function bounded({ headers, routeOptions }: FastifyRequest, body: Readable, grants: TaskGrants): Readable {
+  const batchBytes = routeOptions.config.taskToken?.takesBatches === true ? BATCH_BYTES_MAX : 0;
+  const bytesMax = Math.max(messageBytesOf(grants), batchBytes) + ENVELOPE_BYTES_MAX;
   if (Number(headers['content-length']) > bytesMax) throw tooLarge(grants);
   if (headers['transfer-encoding'] === undefined) return body;
   let received = 0;
@@ -160,7 +170,7 @@ export function checkContextGrant({ taskToken }: FastifyRequest): void {
     throw forbidden('read the state without the grant context');
 }
 
-/** The message as it may be sent: with a task token, checked against its grants and with its `as` and `start`. Throws `FORBIDDEN` or `TOO_LARGE`. */
+/** The message as it may be sent: with a task token, checked against its grants and with its `as`, version and `start`. Throws `FORBIDDEN` or `TOO_LARGE`. */
 export function permittedMessage({ taskToken }: FastifyRequest, outgoing: MessageRequest): MessageRequest {
   if (taskToken === null) return outgoing;
   const { grants } = taskToken;
@@ -176,7 +186,8 @@ export function permittedMessage({ taskToken }: FastifyRequest, outgoing: Messag
   if (Buffer.byteLength(text) > messageBytesOf(grants)) throw tooLarge(grants);
   // A machine would send its reply to whatever the reference names.
   if (hasReference(message)) throw forbidden('send a reference to a task or actor');
-  const identified = grants.as === undefined ? outgoing : { ...outgoing, as: JSON.stringify(grants.as) };
+  const as = grants.as === undefined ? undefined : JSON.stringify(grants.as);
+  const identified = { ...outgoing, ...given({ as, minVersion: grants.minVersion }) };
   if (start === undefined || id !== undefined) return identified;
   return { ...identified, orStart: start, ...(once && { once }) };
 }

@@ -26,6 +26,8 @@ import { visibleTo } from '../access/write-only.ts';
 import type { Backend } from '../backend.ts';
 import { eventOf } from '../requests/server-sent-events.ts';
 import { shapes } from '../schemas/schemas.ts';
+import { SENT_CONTEXTS_LENGTH_MAX } from '../requests/limits.ts';
+import { SentContexts, ShownSnapshot, type ChangeWriter } from './snapshot-changes.ts';
 import { snapshotsOf, snapshotsOfName, type ActorName, type UnseenSnapshot } from './snapshot-readers.ts';
 
 export interface Reader {
@@ -33,6 +35,15 @@ export interface Reader {
   readonly signal: AbortSignal;
   /** The client has come with a snapshot that a restore has discarded. */
   readonly isOutdated: boolean;
+  readonly wantsChanges: boolean;
+}
+
+/** What a stream that follows a name has besides snapshots. */
+interface NameOptions {
+  readonly hasEvents: boolean;
+  /** The id of the event after which those begin. Default: now. */
+  readonly after: string | undefined;
+  readonly hasVacancies: boolean;
 }
 
 /** About as much of an actor's events is written to a client at a time. */
@@ -43,6 +54,7 @@ export class InstanceStreams {
   readonly #backend: Backend;
   /** The reads of this turn of the event loop, in which one ledger entry has woken all streams of an instance. */
   readonly #reads = new Map<string, Promise<unknown>>();
+  readonly #contexts = new SentContexts(SENT_CONTEXTS_LENGTH_MAX);
 
   constructor(backend: Backend) {
     this.#backend = backend;
@@ -54,6 +66,7 @@ export class InstanceStreams {
     const { replica } = this.#backend;
     let { restores } = replica;
     let snapshots = snapshotsOf(this.#backend, address, changes.note);
+    const writer = this.#contexts.writer();
     try {
       if (reader.isOutdated) yield eventOf('restored', restored, 0);
       for (;;) {
@@ -66,60 +79,72 @@ export class InstanceStreams {
         }
         const unseen = snapshots.next();
         if (unseen === null) await changes.next();
-        else yield* this.#snapshotTexts(reader, unseen, true);
+        else yield* this.#snapshotTexts(reader, writer, unseen, true);
         if (unseen === null || !isLast(unseen.snapshot)) continue;
         yield eventOf('end', { kind: 'end', status: unseen.snapshot.status });
         return;
       }
     } finally {
+      writer.close();
       snapshots.close();
     }
   }
 
-  /** The snapshots and events of each actor of the name in turn. Only events have ids, so a client resumes after the last of those. */
-  async *withEvents(
+  /** The snapshots of each actor of the name in turn. In a stream with events only those have ids, and a client resumes after the last. */
+  async *ofName(
     reader: Reader,
     actor: ActorName,
-    after: string | undefined,
+    { hasEvents, after, hasVacancies }: NameOptions,
   ): AsyncGenerator<string | Buffer> {
     const { eventWatches, replica } = this.#backend;
     const key = nameKeyOf(actor.type, actor.name);
     const changes = changesUntil(reader.signal);
     const latest = eventIdOf(latestPosition(replica.state, key));
     const id = after ?? latest;
+    // This also tells of the next task of the name.
     const events = eventWatches.watch(key, positionOf(id), changes.note);
     let { restores } = replica;
     let snapshots = snapshotsOfName(this.#backend, actor, changes.note);
+    const writer = this.#contexts.writer();
+    const restoredText = eventOf('restored', restored, hasEvents ? undefined : 0);
     try {
-      yield eventOf('start', { kind: 'start', id, latest }, id);
-      if (reader.isOutdated) yield eventOf('restored', restored);
+      if (hasEvents) yield eventOf('start', { kind: 'start', id, latest }, id);
+      if (reader.isOutdated) yield restoredText;
       // After a restore, other events may have the ids of those that the client has read.
-      for (let isMissed = reader.isOutdated && after !== undefined; ; isMissed = false) {
+      for (let isMissed = reader.isOutdated && after !== undefined; ;) {
         reader.signal.throwIfAborted();
         if (restores !== replica.restores) {
           restores = replica.restores;
           isMissed = true;
           snapshots.close();
-          yield eventOf('restored', restored);
+          yield restoredText;
           snapshots = snapshotsOfName(this.#backend, actor, changes.note);
         }
         const unseen = snapshots.next();
-        if (unseen !== null) yield* this.#snapshotTexts(reader, unseen, false);
+        if (unseen !== null) yield* this.#snapshotTexts(reader, writer, unseen, !hasEvents);
+        else if (hasVacancies && snapshots.takeVacancy()) {
+          yield eventOf('vacant', { kind: 'vacant', sequence: replica.state.sequence });
+          // The name may have changed meanwhile, and nothing would wake this stream for that.
+          continue;
+        }
         const unread = isMissed ? events.position() : events.unread();
-        if (unread !== null) {
+        if (hasEvents && unread !== null) {
           const { text, next } = await this.#eventTexts(reader.request, key, unread, isMissed);
+          isMissed = false;
           events.advance(next);
           yield text;
         } else if (unseen === null) await changes.next();
       }
     } finally {
+      writer.close();
       events.close();
       snapshots.close();
     }
   }
 
   async *#snapshotTexts(
-    { request, signal }: Reader,
+    { request, signal, wantsChanges }: Reader,
+    writer: ChangeWriter,
     { snapshot, position }: UnseenSnapshot,
     hasId: boolean,
   ): AsyncGenerator<string | Buffer> {
@@ -129,19 +154,21 @@ export class InstanceStreams {
     const { id, sequence, status } = snapshot;
     const shown = await this.#shared(JSON.stringify([id, sequence, status, position, view]), async () => {
       const read = encodedSnapshot('columns', await queries.cold.completed(() => queries.instance(snapshot)));
-      return largeBytesOf(read) === 0 ? Buffer.from(textOf(request, read, hasId)) : read;
+      return largeBytesOf(read) === 0 ? shownTo(request, read, hasId) : read;
     });
-    if (Buffer.isBuffer(shown)) {
-      if (shown.length > 0) yield shown;
+    if (shown === null) return;
+    if (shown instanceof ShownSnapshot) {
+      yield wantsChanges ? writer.eventFor(shown) : shown.whole;
       return;
     }
-    yield* largeBodies.share(
+    const large = largeBodies.share(
       { key: JSON.stringify([shown, view]), bytes: largeBytesOf(shown), signal },
       async () => {
         const whole = await withLargeState(values, shown).catch(unlessReplaced);
-        return whole === null ? null : Buffer.from(textOf(request, whole, hasId));
+        return whole === null ? null : shownTo(request, whole, hasId);
       },
     );
+    for await (const each of large) yield wantsChanges ? writer.eventFor(each) : each.whole;
   }
 
   #eventTexts(
@@ -181,12 +208,11 @@ function largeBytesOf({ largeState, largeResult }: InstanceRecord): number {
   return (largeState?.bytes ?? 0) + (largeResult?.bytes ?? 0);
 }
 
-/** Empty if the instance has no state yet. */
-function textOf(request: FastifyRequest, snapshot: InstanceRecord, hasId: boolean): string {
+/** Null if the instance has no state yet. */
+function shownTo(request: FastifyRequest, snapshot: InstanceRecord, hasId: boolean): ShownSnapshot | null {
   const view = instanceView(decoded(snapshot));
-  if (view === null) return '';
-  return eventOf(
-    'snapshot',
+  if (view === null) return null;
+  return new ShownSnapshot(
     visibleTo(request, shapes.instance.outward(view)),
     hasId ? view.sequence : undefined,
   );

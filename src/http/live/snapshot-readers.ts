@@ -21,6 +21,11 @@ interface Snapshots {
   close(): void;
 }
 
+interface SnapshotsOfName extends Snapshots {
+  /** Call when there is no next snapshot. True once each time that the name is found to have no task with a state. */
+  takeVacancy(): boolean;
+}
+
 /** `next` throws `NOT_FOUND` once the task is no longer kept. */
 export function snapshotsOf(
   { instances }: Backend,
@@ -40,7 +45,8 @@ export function snapshotsOf(
 }
 
 /** When a task has ended, it goes on with the next one of the name. The caller must learn by itself that there is one. */
-export function snapshotsOfName(backend: Backend, actor: ActorName, onChange: () => void): Snapshots {
+export function snapshotsOfName(backend: Backend, actor: ActorName, onChange: () => void): SnapshotsOfName {
+  let isVacant = true;
   let current = snapshotsOf(backend, actor, onChange);
   /** The id of the task that has ended, or '' if it is no longer kept. */
   let ended: string | null = null;
@@ -53,12 +59,19 @@ export function snapshotsOfName(backend: Backend, actor: ActorName, onChange: ()
     try {
       const unseen = current.next();
       if (unseen !== null && isLast(unseen.snapshot)) ended = unseen.snapshot.id;
+      if (unseen !== null) isVacant = unseen.snapshot.state === undefined;
       return unseen;
     } catch (error) {
       if (problemOf(error).code !== 'NOT_FOUND') throw error;
       ended = '';
+      isVacant = true;
       return next();
     }
   };
-  return { next, close: () => current.close() };
+  const takeVacancy = (): boolean => {
+    const wasVacant = isVacant;
+    isVacant = false;
+    return wasVacant;
+  };
+  return { next, takeVacancy, close: () => current.close() };
 }

@@ -8,7 +8,7 @@ import { getOrMake } from '../../lib/get-or-make.ts';
 
 /** Bytes that several streams send. */
 interface Shared {
-  readonly data: Promise<Buffer | null>;
+  readonly data: Promise<unknown>;
   readonly release: () => void;
   users: number;
 }
@@ -41,13 +41,13 @@ export class LargeBodies {
   }
 
   /**
-   * Yields what `make` gives, unless that is null. Streams that want the same `key` at the same time get one buffer, which is made once and
+   * Yields what `make` gives, unless that is null. Streams that want the same `key` at the same time get one value, which is made once and
    * counts once, until the last of them asks for its next item. Waits while there is no room.
    */
-  async *share(
+  async *share<T>(
     { key, bytes, signal }: { readonly key: string; readonly bytes: number; readonly signal: AbortSignal },
-    make: () => Promise<Buffer | null>,
-  ): AsyncGenerator<Buffer> {
+    make: () => Promise<T | null>,
+  ): AsyncGenerator<T> {
     while (!this.#shared.has(key) && this.#bytes > 0 && this.#bytes + bytes > LARGE_BYTES_MAX)
       await once(this.#releases, 'release', { signal });
     const shared = getOrMake(this.#shared, key, () => ({
@@ -58,7 +58,7 @@ export class LargeBodies {
     shared.users += 1;
     try {
       const data = await shared.data;
-      if (data !== null) yield data;
+      if (data !== null) yield data as T;
     } finally {
       shared.users -= 1;
       if (shared.users === 0) {

@@ -40,6 +40,8 @@ export const SHUTDOWN_FLUSH_MS = 2_000;
 export const OUTPUT_STREAMS_MAX = 1_000;
 /** Concurrent streams of instances' snapshots. */
 export const SNAPSHOT_STREAMS_MAX = 5_000;
+/** Characters of the contexts that one server keeps in order to send changes of them. */
+export const SENT_CONTEXTS_LENGTH_MAX = 2 * VALUE_BYTES_MAX;
 /** How long a request to a task waits for its answer: by default, and at most. */
 export const ANSWER_WAIT_MS = 30_000;
 export const ANSWER_WAIT_MS_MAX = 60_000;

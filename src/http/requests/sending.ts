@@ -32,44 +32,73 @@ type Receipt = ReceiptView & { readonly ticket?: string };
 /** An exchange that waits for a task. The signal ends its waits. */
 type Waiting = Exchange & { readonly signal: AbortSignal };
 
+/** What the sender of one message is told. */
+export interface SendOutcome {
+  readonly status: number;
+  readonly body: object;
+}
+
+export interface StoredSend {
+  /** The signal ends the wait for an answer. */
+  outcome(signal: AbortSignal): Promise<SendOutcome>;
+}
+
+interface AnswerWait {
+  /** Aborted when the time runs out, the response closes or the server shuts down. */
+  readonly signal: AbortSignal;
+  readonly startTimer: () => void;
+}
+
 export async function sendMessage(
   backend: Backend,
   exchange: Exchange,
   outgoing: MessageRequest,
-): Promise<object> {
-  return receiptBody(backend, exchange.reply.code(201), await store(backend, exchange, outgoing));
+): Promise<StoredSend> {
+  const body = receiptBody(backend, exchange.reply, await store(backend, exchange, outgoing));
+  return { outcome: () => Promise.resolve({ status: 201, body }) };
 }
 
-/** Responds with 202 if the time runs out or the server shuts down first, or if a workflow has taken the request as a plain message. */
+/** The outcome has the status 202 if the wait ends first, or if a workflow has taken the request as a plain message. */
 export async function sendRequest(
   backend: Backend,
   exchange: Exchange,
   outgoing: MessageRequest,
-): Promise<object> {
-  const { instanceConnection, shutdown, reads } = backend;
-  const { request, reply } = exchange;
+): Promise<StoredSend> {
+  const { reply } = exchange;
+  const receipt = await storeRequest(backend, exchange, outgoing);
+  return {
+    outcome: (signal) =>
+      outcomeOf(backend, { ...exchange, signal }, receipt, outgoing.isFollowed === true).then(
+        (body) => ({ status: 200, body: backend.reads.answer(reply, body) }),
+        (error: unknown) => {
+          const isGivenUp = signal.aborted && !(error instanceof Rejected || error instanceof ConclaveError);
+          if (!isGivenUp && !(error instanceof NoInstance)) throw error;
+          return { status: 202, body: receiptBody(backend, reply, receipt) };
+        },
+      ),
+  };
+}
+
+export async function withAnswerWait<T>(
+  { instanceConnection: { clock }, shutdown }: Backend,
+  { request, reply }: Exchange,
+  run: (wait: AnswerWait) => Promise<T>,
+): Promise<T> {
   const { timeout_ms: timeoutMs = ANSWER_WAIT_MS } = request.query as { readonly timeout_ms?: number };
   const stop = new AbortController();
   const giveUp = (): void => stop.abort();
-  const timer = instanceConnection.clock.setTimeout(giveUp, timeoutMs);
+  let timer: ReturnType<typeof clock.setTimeout> | undefined;
   const closing = shutdown.onBegin(giveUp);
   // This also ends the wait for a snapshot that the response did not need.
   reply.raw.once('close', giveUp);
   if (shutdown.hasBegun) giveUp();
   try {
-    const receipt = await storeRequest(backend, exchange, outgoing);
-    const waiting = { ...exchange, signal: stop.signal };
-    return await outcomeOf(backend, waiting, receipt, outgoing.isFollowed === true).then(
-      (body) => reads.answer(reply, body),
-      (error: unknown) => {
-        const isGivenUp =
-          stop.signal.aborted && !(error instanceof Rejected || error instanceof ConclaveError);
-        if (!isGivenUp && !(error instanceof NoInstance)) throw error;
-        return receiptBody(backend, reply.code(202), receipt);
-      },
-    );
+    return await run({
+      signal: stop.signal,
+      startTimer: () => void (timer = clock.setTimeout(giveUp, timeoutMs)),
+    });
   } finally {
-    instanceConnection.clock.clearTimeout(timer);
+    if (timer !== undefined) clock.clearTimeout(timer);
     closing.close();
   }
 }
@@ -81,7 +110,7 @@ async function store(
 ): Promise<Receipt> {
   if (outgoing.reminder !== undefined && (outgoing.delayMs ?? outgoing.everyMs) === undefined)
     throw invalidField('reminder', 'requires delay_ms');
-  const body = { ...outgoing, ...keysOf(exchange.request, freshKey, writes) };
+  const body = { ...outgoing, ...keysOf(exchange.request, freshKey, writes, exchange.key) };
   try {
     return (await writes.write(exchange, 'send', body, (field) =>
       fieldPath(shapes.namedMessage, field),

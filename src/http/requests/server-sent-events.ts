@@ -86,5 +86,9 @@ async function send(
 
 /** JSON has no raw line ends, so the data is one line. */
 export function eventOf(name: string, data: object, id?: string | number): string {
-  return `${id === undefined ? '' : `id: ${id}\n`}event: ${name}\ndata: ${JSON.stringify(data)}\n\n`;
+  return eventOfJson(name, JSON.stringify(data), id);
+}
+
+export function eventOfJson(name: string, json: string, id?: string | number): string {
+  return `${id === undefined ? '' : `id: ${id}\n`}event: ${name}\ndata: ${json}\n\n`;
 }

@@ -23,6 +23,8 @@ const KEY_LENGTH_MAX = 255;
 export interface Exchange {
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
+  /** The idempotency key of one item of a batch, in place of the request's header. */
+  readonly key?: string;
 }
 
 /** Maps a wire field name to the name that the HTTP caller used. */
@@ -53,15 +55,20 @@ export interface Writes {
 
 export function writesOf(parts: { readonly caller: Caller; readonly readReplica: ReadReplica }): Writes {
   const { caller, readReplica } = parts;
-  const ask: Writes['ask'] = async (request, operation, body) => {
-    const answer = await caller.ask(operation, body, { headers: headersOf(request) });
+  const ask = async <V extends OperationName>(
+    request: FastifyRequest,
+    operation: V,
+    body: RequestBody<V>,
+    key?: string,
+  ): Promise<Answer<AnswerTo<V>>> => {
+    const answer = await caller.ask(operation, body, { headers: headersOf(request, key) });
     readReplica.compareWith(caller.seen.latestEntry);
     return answer;
   };
   return {
     ask,
-    async write({ request, reply }, operation, body, fieldOf = (field) => field) {
-      const { value, sequence } = await ask(request, operation, body).catch((error: unknown) => {
+    async write({ request, reply, key }, operation, body, fieldOf = (field) => field) {
+      const { value, sequence } = await ask(request, operation, body, key).catch((error: unknown) => {
         throw renamed(error, fieldOf);
       });
       void reply.header(SEQUENCE_HEADER, String(sequence));
@@ -76,8 +83,7 @@ export function writesOf(parts: { readonly caller: Caller; readonly readReplica:
 }
 
 /** Forwards the request id, the caller's name, and whether a page has generated the idempotency key. */
-function headersOf({ id, identity, headers }: FastifyRequest): Headers {
-  const key = headers['idempotency-key'];
+function headersOf({ id, identity, headers }: FastifyRequest, key = headers['idempotency-key']): Headers {
   return {
     ...(typeof key === 'string' &&
       key.startsWith(GENERATED_KEY_PREFIX) && { [GENERATED_KEY_HEADER]: 'true' }),
@@ -91,8 +97,8 @@ export function keysOf(
   request: FastifyRequest,
   freshKey: () => string,
   { isKnownKey }: Pick<Writes, 'isKnownKey'>,
+  given = request.headers['idempotency-key'],
 ): { readonly idempotencyKey: string } | { readonly key: string } {
-  const given = request.headers['idempotency-key'];
   if (given === undefined) return { key: freshKey() };
   if (typeof given !== 'string' || !/^[\x21-\x7e]([\x20-\x7e]{0,253}[\x21-\x7e])?$/.test(given)) {
     throw invalidField(IDEMPOTENCY_HEADER, 'must be 1–255 printable ASCII characters');

@@ -1,5 +1,5 @@
 /** Routes that send something to a task: a message, a request that has an answer, or a call to an actor. Each takes an id or a name. */
-import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyInstance, FastifyRequest, FastifySchema } from 'fastify';
 import { callerText } from '../../wire/messages/callers.ts';
 import { actorDefaults, messageOfCall } from '../../wire/messages/calls.ts';
 import { SendSchema, type SendMessage } from '../../wire/messages/send.ts';
@@ -13,7 +13,10 @@ import { mayRead } from '../access/write-only.ts';
 import type { Backend } from '../backend.ts';
 import { IDEMPOTENCY_HEADER } from '../requests/headers.ts';
 import { ANSWER_WAIT_MS, ANSWER_WAIT_MS_MAX } from '../requests/limits.ts';
-import { sendMessage, sendRequest } from '../requests/sending.ts';
+import { sendBatch } from '../requests/batches.ts';
+import { batchItems, batchResults } from '../schemas/batch-schemas.ts';
+import { compileEither } from '../schemas/validation.ts';
+import { sendMessage, sendRequest, withAnswerWait, type StoredSend } from '../requests/sending.ts';
 import type { Exchange } from '../requests/writes.ts';
 import { inputHeaders } from '../schemas/header-schemas.ts';
 import { answers, problems, ref, writing } from '../schemas/openapi.ts';
@@ -24,16 +27,39 @@ type Fields = Readonly<Record<string, JsonSchema>>;
 
 /** A route by id and one by name, which share the last segment of their paths. */
 interface RoutePair {
-  readonly segment: string;
+  readonly segment: Segment;
   readonly operationId: string;
   readonly summary: string;
   readonly schema: Parameters<typeof writing>[1];
   /** The fields of the body that say what is sent. The first is required. */
   readonly content: Fields;
   readonly example: { readonly address: object; readonly content: object };
-  /** Gets the message after the caller's rights were checked. */
-  readonly respond: (exchange: Exchange, outgoing: MessageRequest) => Promise<object>;
 }
+
+interface RouteSchema extends Omit<FastifySchema, 'response'> {
+  readonly body: JsonSchema & { readonly examples: readonly object[] };
+}
+
+type Segment = keyof typeof senders;
+
+/** Each gets the message after the caller's rights were checked. */
+const senders = {
+  messages: sendMessage,
+  requests: (backend, exchange, outgoing) => {
+    const seesSnapshots = exchange.request.taskToken !== null || mayRead(exchange.request);
+    return sendRequest(backend, exchange, { ...outgoing, ...(seesSnapshots && { isFollowed: true }) });
+  },
+  calls: (backend, exchange, outgoing) => {
+    const { taskToken, headers } = exchange.request;
+    // The server cannot tell an actor's type from another, so a task token creates a task only by its grant `start`.
+    const start =
+      outgoing.orStart ?? (taskToken === null && outgoing.id === undefined ? inTraceOf(headers, {}) : null);
+    return sendRequest(backend, exchange, {
+      ...outgoing,
+      ...(start && { orStart: { ...actorDefaults, ...start } }),
+    });
+  },
+} satisfies Record<string, typeof sendMessage>;
 
 const {
   message: _message,
@@ -63,9 +89,10 @@ const answered = exactly({
 const repeats = `With \`${IDEMPOTENCY_HEADER}\`, a retry stores nothing`;
 
 /** The schema of a route that waits for an answer. */
-function awaiting(description: string, gives: JsonSchema): RoutePair['schema'] {
+function awaiting(description: string, gives: JsonSchema, takesBatches = false): RoutePair['schema'] {
   return {
     taskToken: {
+      takesBatches,
       query: ['timeout_ms'],
       shows: [...receiptFields, ...snapshotFields, 'answer', 'is_ignored'],
     },
@@ -98,7 +125,6 @@ export function addSend(app: FastifyInstance, backend: Backend): void {
       description: `Responds once the message is stored. ${repeats}.`,
       response: { 201: answers('stored', receipt), ...problems(404, 409) },
     },
-    respond: (exchange, outgoing) => sendMessage(backend, exchange, outgoing),
   });
 }
 
@@ -112,10 +138,6 @@ export function addRequests(app: FastifyInstance, backend: Backend): void {
       'Responds with the answer. For a machine, a token with the scope `read` also gets the first stored snapshot that includes the event.',
       ref('RequestAnswer'),
     ),
-    respond: (exchange, outgoing) => {
-      const seesSnapshots = exchange.request.taskToken !== null || mayRead(exchange.request);
-      return sendRequest(backend, exchange, { ...outgoing, ...(seesSnapshots && { isFollowed: true }) });
-    },
   });
 }
 
@@ -125,7 +147,11 @@ export function addCalls(app: FastifyInstance, backend: Backend): void {
     operationId: 'callActor',
     summary: 'Call a method of an actor',
     schema: {
-      ...awaiting("Responds with the method's result. The first call to a name creates the actor.", answered),
+      ...awaiting(
+        "Responds with the method's result. The first call to a name creates the actor.",
+        { anyOf: [answered, batchResults] },
+        true,
+      ),
       grant: 'call',
     },
     content: {
@@ -137,52 +163,49 @@ export function addCalls(app: FastifyInstance, backend: Backend): void {
       address: { task_type: 'account', name: 'alice' },
       content: { method: 'deposit', argument: 50 },
     },
-    respond: (exchange, outgoing) => {
-      const { taskToken, headers } = exchange.request;
-      // The server cannot tell an actor's type from another, so a task token creates a task only by its grant `start`.
-      const start =
-        outgoing.orStart ?? (taskToken === null && outgoing.id === undefined ? inTraceOf(headers, {}) : null);
-      return sendRequest(backend, exchange, {
-        ...outgoing,
-        ...(start && { orStart: { ...actorDefaults, ...start } }),
-      });
-    },
   });
 }
 
 function addPair(app: FastifyInstance, backend: Backend, pair: RoutePair): void {
-  const { segment, operationId, summary, schema, content, example, respond } = pair;
+  const { segment, operationId, summary, schema, content, example } = pair;
   const required = Object.keys(content).slice(0, 1);
-  const add = (path: string, own: object): void => {
+  const takesBatches = schema.taskToken?.takesBatches === true;
+  const add = (path: string, address: Fields, own: RouteSchema): void => {
+    const { examples, ...one } = own.body;
+    const batch = { ...exactly({ ...address, batch: batchItems }), title: 'a batch' };
     const options = writing('operate', {
       tags: ['tasks'],
       headers: inputHeaders,
       grant: 'send',
       ...schema,
       ...own,
+      ...(takesBatches && { body: { anyOf: [{ ...one, title: 'one call' }, batch], examples } }),
     });
+    const either = takesBatches && {
+      validatorCompiler: compileEither({ field: 'batch', without: one, with: batch }),
+    };
     app.post(
       `/coordination/${path}/${segment}`,
-      { ...options, ...backend.largeBodies.route },
-      async (request, reply) => {
-        const outgoing = outgoingOf(request);
-        await checkMessageGrant(request, backend.writes, outgoing);
-        return respond({ request, reply }, permittedMessage(request, outgoing));
-      },
+      { ...options, ...either, ...backend.largeBodies.route },
+      (request, reply) => respond(backend, { request, reply }, segment),
     );
   };
-  add('tasks/:task_id', {
-    operationId,
-    summary,
-    params: byId('task_id'),
-    body: {
-      ...someOf({ ...content, ...carriedFields, min_version: SendSchema.properties.minVersion }),
-      required,
-      examples: [example.content],
+  add(
+    'tasks/:task_id',
+    {},
+    {
+      operationId,
+      summary,
+      params: byId('task_id'),
+      body: {
+        ...someOf({ ...content, ...carriedFields, min_version: SendSchema.properties.minVersion }),
+        required,
+        examples: [example.content],
+      },
     },
-  });
+  );
   // The name is in the body, since it may be any text.
-  add('tasks', {
+  add('tasks', { task_type: namedFields['task_type'], name: namedFields['name'] } as Fields, {
     operationId: `${operationId}ByName`,
     summary: `${summary} by its name, which can start it`,
     body: {
@@ -193,7 +216,39 @@ function addPair(app: FastifyInstance, backend: Backend, pair: RoutePair): void 
   });
 }
 
-function outgoingOf({ params, body, headers, taskToken }: FastifyRequest): MessageRequest {
+async function respond(backend: Backend, exchange: Exchange, segment: Segment): Promise<object> {
+  const { batch, ...fields } = exchange.request.body as {
+    readonly batch?: readonly { readonly route: Segment; readonly key: string }[];
+  };
+  if (batch !== undefined) {
+    const stores = batch.map(
+      ({ route, key, ...content }) =>
+        () =>
+          checkAndStore(backend, { ...exchange, key }, route, { ...content, ...fields }),
+    );
+    return { results: await sendBatch(backend, exchange, stores) };
+  }
+  const { status, body } = await withAnswerWait(backend, exchange, async ({ signal, startTimer }) => {
+    startTimer();
+    return (await checkAndStore(backend, exchange, segment, fields)).outcome(signal);
+  });
+  void exchange.reply.code(status);
+  return body;
+}
+
+async function checkAndStore(
+  backend: Backend,
+  exchange: Exchange,
+  segment: Segment,
+  body: object,
+): Promise<StoredSend> {
+  const { request } = exchange;
+  const outgoing = outgoingOf(request, body);
+  await checkMessageGrant(request, backend.writes, outgoing);
+  return senders[segment](backend, exchange, permittedMessage(request, outgoing));
+}
+
+function outgoingOf({ params, headers, taskToken }: FastifyRequest, body: object): MessageRequest {
   const { task_id: id } = params as { readonly task_id?: string };
   const { method, argument, as, ...fields } = body as {
     readonly method?: string;

@@ -7,6 +7,7 @@ import { isKnownPosition } from '../../runtime/reads/index.ts';
 import { InstancePollSchema } from '../../wire/messages/instances.ts';
 import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { checkGrant } from '../access/task-access.ts';
+import { OpenCounts } from '../access/task-limits.ts';
 import { snapshotFields } from '../access/task-views.ts';
 import type { Backend } from '../backend.ts';
 import { InstanceStreams, type Reader } from '../live/instance-streams.ts';
@@ -16,10 +17,17 @@ import { readHeaders } from '../schemas/header-schemas.ts';
 import { problems, ref } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
 import { someOf } from '../schemas/schemas.ts';
+import { addActorEvents } from './actor-events.ts';
 
 interface SnapshotsRequest {
   readonly Params: { readonly task_id: string };
-  readonly Querystring: { readonly task_type: string; readonly name: string; readonly events?: boolean };
+  readonly Querystring: {
+    readonly task_type: string;
+    readonly name: string;
+    readonly events?: boolean;
+    readonly changes?: boolean;
+    readonly follow?: 'name';
+  };
   readonly Headers: { readonly 'last-event-id'?: string };
 }
 
@@ -30,6 +38,11 @@ export const nameParameters = {
   name: { ...name, description: 'name of the task', examples: ['order-17'] },
 };
 export const consistent = querySchemas.one.properties?.['consistent'] as JsonSchema;
+const changes: JsonSchema = {
+  type: 'boolean',
+  description:
+    'after the first snapshot, an event `change` may stand for one; in place of `context`, it has an `edit` of the JSON text of the previous context, or nothing if that is unchanged',
+};
 const common = {
   tags: ['tasks'],
   description:
@@ -53,13 +66,20 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
   const { reads, queries } = backend;
   const stream = streamerOf(options, SNAPSHOT_STREAMS_MAX, 'streams of snapshots');
   const streams = new InstanceStreams(backend);
+  const listeners = new OpenCounts();
+  addActorEvents(app, backend, listeners);
   const follow = (
-    request: FastifyRequest,
+    request: FastifyRequest<SnapshotsRequest>,
     reply: FastifyReply,
     textsFor: (reader: Reader) => AsyncIterable<string | Buffer>,
   ): FastifyReply => {
     const stop = new AbortController();
-    const reader = { request, signal: stop.signal, isOutdated: outdated.has(request) };
+    const reader = {
+      request,
+      signal: stop.signal,
+      isOutdated: outdated.has(request),
+      wantsChanges: request.query.changes === true,
+    };
     return stream({ request, reply }, textsFor(reader), stop);
   };
   /** The requests whose clients have a snapshot that a restore has discarded. */
@@ -69,13 +89,13 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
       request.query.events === true ? await sequenceForEvents(backend, request) : sequenceOfSnapshot(request);
     if (await reads.resume(request, least)) outdated.add(request);
   };
-  const config = { isStream: true, taskToken: { shows: snapshotFields } } as const;
+  const config = { isStream: true, taskToken: { shows: snapshotFields, query: ['changes'] } } as const;
   const ofId = {
     ...common,
     operationId: 'getSnapshots',
     summary: 'Stream the snapshots of an instance of a statechart',
     params: byId('task_id'),
-    querystring: someOf({ consistent }),
+    querystring: someOf({ consistent, changes }),
   };
   const preHandler = async (request: FastifyRequest<SnapshotsRequest>): Promise<void> => {
     await prepare(request);
@@ -92,6 +112,7 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
     (request, reply) => {
       const { task_id: id } = request.params;
       if (queries.task(id, 0)?.id !== id) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
+      listeners.add(id, reply);
       return follow(request, reply, (reader) => streams.snapshots(reader, { id }));
     },
   );
@@ -103,6 +124,13 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
       ...someOf({
         ...nameParameters,
         consistent,
+        changes,
+        follow: {
+          type: 'string',
+          enum: ['name'],
+          description:
+            'goes on with the next task of the name, and has no `end`; `vacant` says that the name has no task with a state',
+        },
         events: {
           type: 'boolean',
           description:
@@ -115,15 +143,19 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
   app.get<SnapshotsRequest>(
     '/coordination/tasks/snapshots',
     {
-      config: { ...config, taskToken: { ...config.taskToken, query: ['events'] } },
+      config: { ...config, taskToken: { ...config.taskToken, query: ['changes', 'follow', 'events'] } },
       schema: ofName,
       preHandler: prepare,
     },
     (request, reply) => {
       const address = { type: request.query.task_type, name: request.query.name };
+      listeners.add(nameKeyOf(address.type, address.name), reply);
+      const hasEvents = request.query.events === true;
+      const hasVacancies = request.query.follow === 'name';
+      const after = hasEvents ? request.headers['last-event-id'] : undefined;
       return follow(request, reply, (reader) =>
-        request.query.events === true
-          ? streams.withEvents(reader, address, request.headers['last-event-id'])
+        hasEvents || hasVacancies
+          ? streams.ofName(reader, address, { hasEvents, after, hasVacancies })
           : streams.snapshots(reader, address),
       );
     },

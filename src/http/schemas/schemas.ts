@@ -193,6 +193,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
       name: says('the token is for every task of that type that has this name, now or later'),
       ttlMs: says('lifetime of the token; default 15 minutes'),
       send: says('types of messages that it may send; `approval:*` matches by prefix; default none'),
+      minVersion: says('its messages need an agent with at least this version of the type; default 1'),
       as: says('an object that identifies the visitor, of at most 1 KiB; methods get it as `caller`'),
       events: says('whether it may listen to the events of the actor; needs a name; default false'),
       messageBytes: says('largest message as JSON; default 16 KiB'),

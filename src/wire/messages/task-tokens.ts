@@ -3,7 +3,7 @@ import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
 import { Id, TypeName } from './fields.ts';
-import { Label, StartSchema } from './workflows.ts';
+import { Label, StartSchema, versionFields } from './workflows.ts';
 
 /** Lifetime of a token: by default, and at most. */
 export const TASK_TOKEN_MS = 900_000;
@@ -19,6 +19,7 @@ export const TaskTokenSchema = Closed({
   name: Type.Optional(Label),
   ttlMs: Type.Optional(Type.Integer({ minimum: 1_000, maximum: TASK_TOKEN_MS_MAX })),
   send: Type.Optional(Labels),
+  minVersion: versionFields.minVersion,
   as: Type.Optional(Type.Unknown()),
   events: Type.Optional(Type.Boolean()),
   messageBytes: Type.Optional(Type.Integer({ minimum: 1, maximum: VALUE_BYTES_MAX })),

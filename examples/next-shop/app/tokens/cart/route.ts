@@ -6,6 +6,6 @@ import { requireVisitor } from '../../../shop/visitor.ts';
 export async function POST(): Promise<Response> {
   const { id } = await requireVisitor();
   const grants = { send: ['remove'], context: ['items'] };
-  const { token } = await mintTaskToken({ ...http, type: cart.type, name: id, ...grants });
+  const { token } = await mintTaskToken({ ...http, type: cart, name: id, ...grants });
   return new Response(token);
 }

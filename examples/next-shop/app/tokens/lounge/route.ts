@@ -7,6 +7,6 @@ import { requireVisitor } from '../../../shop/visitor.ts';
 export async function POST(): Promise<Response> {
   const as = await requireVisitor();
   const grants = { send: ['say'], events: true, start: {}, once: false };
-  const { token } = await mintTaskToken({ ...http, type: lounge.type, name: 'main', as, ...grants });
+  const { token } = await mintTaskToken({ ...http, type: lounge, name: 'main', as, ...grants });
   return new Response(token);
 }

@@ -10,6 +10,6 @@ export async function POST(
 ): Promise<Response> {
   const { id } = await requireVisitor();
   const name = `${id}.${(await params).order}`;
-  const { token } = await mintTaskToken({ ...http, type: checkout.type, name, send: ['pay'] });
+  const { token } = await mintTaskToken({ ...http, type: checkout, name, send: ['pay'] });
   return new Response(token);
 }
