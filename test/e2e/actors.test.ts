@@ -1,7 +1,7 @@
 /** An operator finds an actor, reads its state and calls, calls it, and repairs it. */
 import type { Page } from 'playwright-core';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { connectFleet, defineActor } from '../../src/index.ts';
+import { connectFleet, defineActor, defineWorkflow } from '../../src/index.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, withVisitor } from './console-session.ts';
@@ -11,8 +11,10 @@ let isMended = false;
 
 const account = defineActor('account', {
   state: () => ({ balance: 0, owner: { name: 'Alice', country: 'NZ' } }),
+  keepCaller: true,
   defaults: { requiredCapabilities: ['bank'] },
   methods: {
+    note: ({ emit }, text: string) => emit({ text }),
     deposit: ({ state }, amount: number) => (state.balance += amount),
     async withdraw(
       { state, step, call, sleep },
@@ -32,6 +34,14 @@ const account = defineActor('account', {
   },
 });
 
+const order = defineWorkflow('order', { defaults: { maxRetries: 0, requiredCapabilities: ['bank'] } });
+const ordering = order.handle(async (_, { request, step }) => {
+  const erin = { type: account, name: 'erin' };
+  await request('pay', erin, { type: 'withdraw', argument: { amount: 30 } });
+  await request('tip', erin, { type: 'withdraw', argument: { amount: 30 } }).catch(() => null);
+  await step('ship', () => Promise.reject(new Error('no carrier')), { retries: 0 });
+});
+
 const regionOf = (page: Page, name: string) => page.getByRole('region', { name, exact: true });
 const callsIn = (page: Page, name: string) =>
   expect.poll(async () =>
@@ -49,13 +59,13 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
     await join({
       id: `bank-of-${name}`,
       capabilities: ['bank'],
-      tasks: [account.handle(), { type: 'screening', handler: () => 'clear' }],
+      tasks: [account.handle(), ordering, { type: 'screening', handler: () => 'clear' }],
     });
     const client = await connectFleet({ servers: fleet().servers, timeoutMs: PATIENCE_MS });
     onTestFinished(() => client.close());
     const actor = client.actor(account, name);
     await actor.call('deposit', 50);
-    return { actor, address: `#/tasks/${(await actor.current()).id}` };
+    return { client, actor, address: `#/tasks/${(await actor.current()).id}` };
   }
 
   test('is reached from the overview, and shows the state, the calls and the reminders', async () => {
@@ -102,6 +112,30 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
     expect(await faultsOn(page)).toEqual([]);
   });
 
+  test('traces a call back to its caller or its run, which shows the recipient and the answer', async () => {
+    const { client, actor, address } = await accountWith50('erin');
+    await actor.call('note', 'hello', { as: { user: 'ada' } });
+    await (await client.submit(order, null, { name: 'order-17' })).outcome();
+    const stream = await fetch(`${fleet().http}/coordination/tasks/snapshots?task_type=account&name=erin`);
+    onTestFinished(() => stream.body.cancel());
+    const page = await open(address);
+    await callsIn(page, 'Latest events').toEqual(['{"text":"hello"}']);
+    await page.getByText('1 listener on this server').waitFor();
+    const history = regionOf(page, 'History');
+    await history.getByText('{"user":"ada"}').waitFor();
+    await history.getByText(/screen .*reserve .*hold/).waitFor();
+    expect(await faultsOn(page)).toEqual([]);
+    await history.getByRole('link', { name: 'order order-17' }).first().click();
+    const timeline = page.getByRole('group', { name: 'Timeline' });
+    await timeline.getByText('rejected: insufficient funds').waitFor();
+    expect(await page.locator('main .button.main').allInnerTexts()).toEqual(['Retry']);
+    await timeline.getByText('request to account erin').first().click();
+    const panel = page.getByRole('complementary');
+    await panel.getByRole('link', { name: 'account erin' }).waitFor();
+    await panel.getByText('20', { exact: true }).waitFor();
+    expect(await page.locator('body').innerText()).not.toContain('replied');
+  });
+
   test('calls a method, and shows its result or its error', async () => {
     const { actor, address } = await accountWith50('bob');
     excuse(/\/calls\?/);
@@ -142,7 +176,7 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
     await dialog.getByRole('button', { name: 'Drop it' }).click();
     await showsBalance(page, 57);
     await callsIn(page, 'History').toContain(`withdraw {"amount":20,"holdMs":${DAY_MS}} dropped`);
-    await page.getByRole('button', { name: 'Cancel', exact: true }).click();
+    await page.getByRole('button', { name: 'End and discard the state' }).click();
     await dialog.getByText('The state of 1 actor will be discarded').waitFor();
   });
 
@@ -153,7 +187,7 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
     await callsIn(page, 'Current call').toEqual(['charge 3']);
     expect(await page.getByRole('button', { name: 'Retry from the start' }).count()).toBe(0);
     expect(await faultsOn(page)).toEqual([]);
-    await page.getByRole('button', { name: 'Cancel', exact: true }).click();
+    await page.getByRole('button', { name: 'End and discard the state' }).click();
     await page.locator('dialog.ask').getByRole('button', { name: 'Keep the actor' }).click();
     await page.getByRole('button', { name: 'Skip the call of charge' }).click();
     await page.locator('dialog.ask').getByRole('button', { name: 'Skip it' }).click();

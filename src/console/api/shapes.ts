@@ -135,3 +135,8 @@ export interface Session {
 
 /** Form errors, keyed by the server's field names. */
 export type Problems = Readonly<Record<string, string>>;
+
+export interface ActorEvents {
+  readonly events: readonly { readonly number: number; readonly text: string }[];
+  readonly listeners: number;
+}

@@ -142,6 +142,13 @@ const SavedViewSchema = Closed({
   ),
   at: Time('when it was saved'),
   tookMs: Nullable(Type.Number(), 'how long it took to compute; null if unknown'),
+  recipient: Type.Optional(
+    Described('only of a request, with `details`: the task that it went to, if that is still known', {
+      id: Text('its id'),
+      type: Nullable(Type.String(), 'its type; null if it is no longer kept'),
+      name: Nullable(Type.String(), 'its name; null if it has none, or is no longer kept'),
+    }),
+  ),
   startedAt: Type.Optional(
     Time('when the step or wait began; absent, like the next fields, for a wait before ledger format 4'),
   ),

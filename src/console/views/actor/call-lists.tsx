@@ -1,13 +1,15 @@
-/** The calls that an actor is in, has yet to take, and has taken; and its reminders. */
+/** The calls that an actor is in, has yet to take, and has taken; its reminders, and its events. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { addressOf } from '../../api/request.ts';
-import type { InstanceEvent } from '../../api/shapes.ts';
+import type { ActorEvents, InstanceEvent } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
-import { clock, count, duration } from '../../parts/wording.ts';
+import { clock, count, duration, plural } from '../../parts/wording.ts';
+import { useFetched } from '../../state/fetched.ts';
 import { shownAt, time } from '../../state/shown.ts';
 import { useHistory } from '../machines/history-pages.ts';
 import type { RunTree } from '../run/run.ts';
+import { CallTrace } from './call-trace.tsx';
 import { waitingCallsOf, type Call } from './calls.ts';
 import { DropCall } from '../run/repairs.tsx';
 import { argumentText } from '../../../domain/workflows/workflow-outline.ts';
@@ -26,6 +28,7 @@ interface Line {
   readonly whole?: string | undefined;
   readonly remark?: ComponentChildren;
   readonly when: string;
+  readonly below?: ComponentChildren;
 }
 
 function CallList(props: {
@@ -43,7 +46,7 @@ function CallList(props: {
         <span>{note}</span>
       </header>
       <ol class="calls">
-        {lines.map(({ key, icon, method, argument, whole, remark, when }) => (
+        {lines.map(({ key, icon, method, argument, whole, remark, when, below }) => (
           <li key={key}>
             {icon}
             <span>
@@ -56,6 +59,7 @@ function CallList(props: {
               {remark}
             </span>
             <span class="dim">{when}</span>
+            {below}
           </li>
         ))}
       </ol>
@@ -149,6 +153,26 @@ function reminderRemark({
   return parts.length > 0 && <span class="dim">{parts.join(', ')}</span>;
 }
 
+/** Only the present has listeners. */
+export function LatestEvents({ id }: { readonly id: string }) {
+  const { data } = useFetched<ActorEvents>(time.value === 'past' ? null : `tasks/${id}/events`);
+  if (data === null || data.events.length + data.listeners === 0) return null;
+  const { events, listeners } = data;
+  return (
+    <CallList
+      title="Latest events"
+      note={`${events.length === 0 ? 'none' : 'newest first'}; ${plural(listeners, 'listener')} on this server`}
+      lines={events.map(({ number, text }) => ({
+        key: number,
+        icon: <Icon of="message" tone="dim" />,
+        method: '',
+        argument: text,
+        when: `event ${number}`,
+      }))}
+    />
+  );
+}
+
 export function CallHistory({ id }: { readonly id: string }) {
   const [length, setLength] = useState(SHOWN);
   const until = time.value === 'past' ? shownAt.value : null;
@@ -159,7 +183,9 @@ export function CallHistory({ id }: { readonly id: string }) {
     <CallList
       title="History"
       note={problem ?? `newest first${dropped > 0 ? `; the first ${count(dropped)} are no longer kept` : ''}`}
-      lines={entries.slice(0, length).map((entry) => lineOfEntry(id, entry))}
+      lines={entries
+        .slice(0, length)
+        .map((entry) => ({ ...lineOfEntry(id, entry), below: <CallTrace of={entry} /> }))}
       onMore={length < entries.length && (() => setLength(length + MORE))}
     />
   );

@@ -13,6 +13,7 @@ import { Failure } from '../tasks/failure.tsx';
 import { sentenceOf } from '../tasks/standing.ts';
 import { taskHref, titleOf, shortTitleOf } from '../tasks/task-link.ts';
 import { Repairs } from './repairs.tsx';
+import { isPlainRetryLeading } from './retrying.tsx';
 import { RowActions } from './row-actions.tsx';
 import type { RunRow } from './rows.ts';
 import { originOf, type RunTree, repairableOf } from './run.ts';
@@ -29,6 +30,7 @@ export function Failed({ run, rows }: { readonly run: RunTree; readonly rows: re
     (each) =>
       each.run.task.task_id === repaired.task.task_id && each.label === step && each.state === 'failed',
   );
+  const isLeading = !isPlainRetryLeading(run.task);
   return (
     <Failure error={task.error} task={task} hasAdvice={repaired === origin}>
       {origin !== run && (
@@ -42,8 +44,10 @@ export function Failed({ run, rows }: { readonly run: RunTree; readonly rows: re
         </p>
       )}
       <div class="restarts">
-        {(row ?? rows[0]) !== undefined && <RowActions row={row ?? (rows[0] as RunRow)} {...named} />}
-        <Repairs task={run.task} workflow={run.workflow} />
+        {(row ?? rows[0]) !== undefined && (
+          <RowActions row={row ?? (rows[0] as RunRow)} isLeading={isLeading} {...named} />
+        )}
+        <Repairs task={run.task} workflow={run.workflow} isLeading={isLeading && row === undefined} />
       </div>
     </Failure>
   );

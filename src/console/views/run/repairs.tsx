@@ -9,10 +9,19 @@ import { currentCallOf, isActor, type Call } from '../actor/calls.ts';
 import { retryTask, type Retry } from './retrying.tsx';
 import { callLabel } from '../../../domain/workflows/current-call.ts';
 
-function Repair({ task, ...retry }: Retry & { readonly task: Task }) {
+function Repair({
+  task,
+  isLeading = false,
+  ...retry
+}: Retry & { readonly task: Task; readonly isLeading?: boolean }) {
   const { isBusy, act } = useActing();
   return (
-    <ActButton why={whyNot.value} isBusy={isBusy} onPress={() => act(() => retryTask(task, retry))}>
+    <ActButton
+      why={whyNot.value}
+      isBusy={isBusy}
+      tone={isLeading ? 'main' : ''}
+      onPress={() => act(() => retryTask(task, retry))}
+    >
       {retry.name}
     </ActButton>
   );
@@ -45,8 +54,13 @@ export function DropCall({ task, call: { number, type } }: { readonly task: Task
   );
 }
 
-/** The alternatives to a plain Retry. */
-export function Repairs({ task, workflow }: { readonly task: Task; readonly workflow: Workflow }) {
+/** The alternatives to a plain Retry. `isLeading`: the page recommends a retry from the start. */
+export function Repairs(props: {
+  readonly task: Task;
+  readonly workflow: Workflow;
+  readonly isLeading?: boolean;
+}) {
+  const { task, workflow, isLeading = false } = props;
   if ((task.status !== 'failed' && task.diverged === undefined) || !isRepairable(task)) return null;
   // A retry from the start would discard an actor's state.
   if (isActor(task)) {
@@ -68,6 +82,7 @@ export function Repairs({ task, workflow }: { readonly task: Task; readonly work
     <>
       <Repair
         task={task}
+        isLeading={isLeading}
         request={{ fresh: true }}
         name="Retry from the start"
         detail={`This discards ${plural(workflow.totals.saved, 'saved value')} and cancels its open children. Every step runs again.`}

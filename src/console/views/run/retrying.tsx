@@ -33,6 +33,13 @@ export interface Retry {
 
 type Point = NonNullable<Question['points']>[number];
 
+/** The plain retry of a failed task repeats the least, so its button leads unless it is refused or would meet the same stored failure. */
+export function isPlainRetryLeading({ status, retry_advice: advice, attempts }: Task): boolean {
+  return (
+    status === 'failed' && (advice?.allows ?? 'any') === 'any' && attempts.at(-1)?.blame?.is_stored !== true
+  );
+}
+
 export async function retryTask(task: Task, { request, name, detail, yes = 'Retry' }: Retry): Promise<void> {
   const id = task.task_id;
   const act = () => change('POST', `tasks/${id}/retry`, request);

@@ -17,14 +17,21 @@ interface Props {
   /** Icons only, for the row itself. */
   readonly isBrief?: boolean;
   readonly retryText?: string;
+  /** Its retry is the one that the page recommends. */
+  readonly isLeading?: boolean;
 }
 
-export function RowActions({ row, isBrief = false, retryText = 'Retry from this step' }: Props) {
+export function RowActions({
+  row,
+  isBrief = false,
+  isLeading = false,
+  retryText = 'Retry from this step',
+}: Props) {
   const [problem, setProblem] = useState<string | null>(null);
   const button = (glyph: Glyph, text: string, act: () => Promise<unknown>, why: string | null = null) => (
     <button
       type="button"
-      class={isBrief ? 'button plain' : 'button'}
+      class={isBrief ? 'button plain' : isLeading && glyph === 'again' ? 'button main' : 'button'}
       // The panel has the same buttons for the keyboard.
       tabIndex={isBrief ? -1 : 0}
       aria-label={isBrief ? `${text}: ${row.label}` : undefined}

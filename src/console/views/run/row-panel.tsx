@@ -14,6 +14,7 @@ import { Failure } from '../tasks/failure.tsx';
 import { Output, StepTries, StoredLogs } from '../tasks/output.tsx';
 import { taskHref, titleOf } from '../tasks/task-link.ts';
 import { Values } from '../tasks/task-panel.tsx';
+import { ANSWER_ENVELOPE, answerIn, recipientTitle } from './answers.ts';
 import { RowActions } from './row-actions.tsx';
 import type { RunRow, Subject } from './rows.ts';
 import { type Child, startedBy } from './run.ts';
@@ -121,6 +122,7 @@ function Step(props: {
   if (started !== null) return <OtherTask id={started} />;
   if (props.of.attempt !== undefined) return <FailedAttempt task={task} number={props.of.attempt} />;
   const record = workflow.saved.find(({ name }) => name === step.name);
+  if (record?.kind === 'request') return <Request task={task} record={record} />;
   const isFailure = record?.kind === 'failure';
   // The record of an open step or wait holds only bookkeeping.
   const hasValue = record !== undefined && record.kind !== 'sleep' && (step.state === 'done' || isFailure);
@@ -146,6 +148,44 @@ function Step(props: {
         />
       )}
     </>
+  );
+}
+
+function Request({ task, record }: { readonly task: Task; readonly record: Workflow['saved'][number] }) {
+  const { name, recipient, mark } = record;
+  const answer = answerIn(record);
+  return (
+    <>
+      {recipient !== undefined && (
+        <Part title="Recipient">
+          <Link href={taskHref(recipient.id)}>{recipientTitle(recipient)}</Link>
+        </Part>
+      )}
+      {failedStep(task) === name && <Failure error={task.error} />}
+      {(answer !== null || mark === 'refused') && <Answer task={task} name={name} />}
+    </>
+  );
+}
+
+function Answer({ task, name }: { readonly task: Task; readonly name: string }) {
+  const path = `tasks/${task.task_id}/workflow`;
+  const { data, problem } = useFetched<Workflow>(path, { value: name, preview: VALUE_LENGTH });
+  const record = data?.saved[0];
+  if (record === undefined) return <p class="region dim">{problem ?? '…'}</p>;
+  const { value, preview } = record;
+  const answer = answerIn(record);
+  return (
+    <Part title="Answer">
+      {answer?.isReply === false ? (
+        <p class="bad message">{answer.line}</p>
+      ) : (
+        <Json
+          value={(value as { readonly value?: unknown } | null)?.value ?? null}
+          preview={preview && { ...preview, text: preview.text.replace(ANSWER_ENVELOPE, '') }}
+          from={`${path}?value=${encodeURIComponent(name)}`}
+        />
+      )}
+    </Part>
   );
 }
 

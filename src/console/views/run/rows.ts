@@ -15,6 +15,7 @@ import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { InstanceEvent, Task, Workflow } from '../../api/shapes.ts';
 import { clock, count } from '../../parts/wording.ts';
 import { eventName } from '../machines/event-names.ts';
+import { answerIn, recipientTitle } from './answers.ts';
 import { attemptsOf, stepsIn, type Child, type RunTree, sourcesOf } from './run.ts';
 import { listTries, type TaskTry } from '../../../domain/workflows/tries.ts';
 
@@ -127,7 +128,7 @@ function branchesOf(run: RunTree, view: View): Branch[] {
   const branchOf = (step: WorkflowStep): Branch => {
     const record = records.get(step.name);
     const label = labelOf(step);
-    const own = { ...stepBranch(run, step), label };
+    const own = { ...stepBranch(run, step), label, ...requestParts(record) };
     // The pauses between tries are waits, but when they were is not stored.
     const branch = (record?.tries ?? 1) > 1 && step.state === 'waiting' ? { ...own, workFrom: null } : own;
     const group = groups.get(step.name);
@@ -166,6 +167,18 @@ function stepBranch(run: RunTree, step: WorkflowStep): Branch {
     workFrom: isWait ? null : from,
     run,
     subject: { kind: 'step', step },
+  };
+}
+
+/** A request shows its recipient and its answer. */
+function requestParts(
+  record: Workflow['saved'][number] | undefined,
+): Partial<Pick<Branch, 'kind' | 'note' | 'state'>> {
+  const answer = answerIn(record);
+  return {
+    ...(record?.recipient && { kind: `request to ${recipientTitle(record.recipient)}` }),
+    ...(answer && { note: answer.line }),
+    ...(answer?.isReply === false && { state: 'failed' }),
   };
 }
 

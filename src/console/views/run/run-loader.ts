@@ -66,7 +66,7 @@ export class RunLoader {
 }
 
 /** A task of the past may have been dropped with its history. */
-function unlessRefused(error: unknown): null {
+export function unlessRefused(error: unknown): null {
   if (error instanceof Refusal && error.status === 404) return null;
   throw error;
 }

@@ -10,7 +10,7 @@ import { useKeys } from '../../state/keys.ts';
 import { go, hrefOf, route } from '../../state/route.ts';
 import { shownAt } from '../../state/shown.ts';
 import { CallForm } from '../actor/call-form.tsx';
-import { CallHistory, CurrentCall, Reminders, WaitingCalls } from '../actor/call-lists.tsx';
+import { CallHistory, CurrentCall, LatestEvents, Reminders, WaitingCalls } from '../actor/call-lists.tsx';
 import { currentCallOf, isActor, runOfCall } from '../actor/calls.ts';
 import { RejectedCalls } from '../actor/rejections.tsx';
 import { useLast } from '../machines/last.ts';
@@ -105,6 +105,7 @@ export function RunPage({ id }: { readonly id: string }) {
             <div>
               <Context id={task.task_id} title="State" />
               <CallForm task={task} />
+              <LatestEvents id={task.task_id} />
               {loud !== task && <Output task={task} />}
             </div>
             <div>

@@ -32,7 +32,7 @@ import { isActor } from '../actor/calls.ts';
 import { instanceHref } from '../machines/route-id.ts';
 import { scopeText } from '../../parts/pausing.tsx';
 import { Tags, tagsIn } from './tags.tsx';
-import { retryTask } from '../run/retrying.tsx';
+import { isPlainRetryLeading, retryTask } from '../run/retrying.tsx';
 
 /** `onRun` is called if the task turns out to need a page. */
 export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: () => void }) {
@@ -183,6 +183,8 @@ export function factsOf(task: Task): readonly Fact[] {
   return facts;
 }
 
+const END_ACTOR = 'End and discard the state';
+
 export function Actions({ task }: { readonly task: Task }) {
   const { isBusy, problem, act } = useActing();
   const path = `tasks/${task.task_id}`;
@@ -194,9 +196,10 @@ export function Actions({ task }: { readonly task: Task }) {
       title: `Cancel ${titleOf(task)}?`,
       yes: 'Cancel the task',
       ...(isActor(task) && {
-        yes: 'Cancel the actor',
+        title: `End ${titleOf(task)}?`,
+        yes: END_ACTOR,
         no: 'Keep the actor',
-        detail: 'This ends the actor. Calls that have not begun a step go to a new actor of its name.',
+        detail: 'Calls that have not begun a step go to a new actor of its name.',
       }),
       act: () => change('DELETE', path),
     });
@@ -242,9 +245,9 @@ export function Actions({ task }: { readonly task: Task }) {
   const retry = (): void => act(() => retryTask(task, { request: {}, name: `Retry ${titleOf(task)}` }));
   // Cancelling a failed task stops only its children, but it ends a failed actor.
   const isFailedActor = task.status === 'failed' && isActor(task);
-  const button = (how: Change, name: string, press: () => void) =>
+  const button = (how: Change, name: string, press: () => void, isLeading = false) =>
     (canChange(how, task.status) || (how === 'retry' ? task.diverged !== undefined : isFailedActor)) && (
-      <ActButton why={whyNot.value} isBusy={isBusy} onPress={press}>
+      <ActButton why={whyNot.value} isBusy={isBusy} tone={isLeading ? 'main' : ''} onPress={press}>
         {name}
       </ActButton>
     );
@@ -265,14 +268,14 @@ export function Actions({ task }: { readonly task: Task }) {
           Force cancel
         </ActButton>
       ) : (
-        button('cancel', 'Cancel', cancel)
+        button('cancel', isActor(task) ? END_ACTOR : 'Cancel', cancel)
       )}
       {task.status === 'failed' && !isFailedActor && (task.waiting?.open_children ?? 0) > 0 && (
         <ActButton why={whyNot.value} isBusy={isBusy} onPress={cancelChildren}>
           Cancel its children
         </ActButton>
       )}
-      {(advice?.allows ?? 'any') === 'any' && button('retry', 'Retry', retry)}
+      {(advice?.allows ?? 'any') === 'any' && button('retry', 'Retry', retry, isPlainRetryLeading(task))}
       {task.ended_at !== null && task.successor === undefined && (
         <ActButton why={whyNot.value} isBusy={isBusy} onPress={remove}>
           Delete

@@ -92,7 +92,11 @@ export function workflowView(
   if (!/^\d{1,9}$/.test(cursor)) throw invalidField('cursor', 'is not a cursor of this list');
   const { saved, messages, children } = listsOf(durable, query);
   const items = [
-    ...saved.map((each) => () => ({ saved: savedView({ ...each, value: cold.saved(task, each) }, preview) })),
+    ...saved.map((each) => () => {
+      const record = { ...each, value: cold.saved(task, each) };
+      const recipient = query.details === true && recipientOf(state, task, record);
+      return { saved: { ...savedView(record, preview), ...recipient } };
+    }),
     ...messages.map((each) => () => ({ message: messageView(each, preview) })),
     ...children.map((each) => () => ({ child: childView(state, each, query.details === true) })),
   ];
@@ -202,6 +206,20 @@ function savedView(
   const tries = journal.tries ?? (kind === 'step' || kind === recordKinds.failure ? 1 : undefined);
   const endedAt = order === undefined ? null : startedAt + (tookMs ?? 0);
   return { ...view, startedAt, endedAt, ...given({ tries, step, mark, errors }) };
+}
+
+/** An open request is among the children. The record of an answer has the id behind its value, where no preview reaches. */
+function recipientOf(
+  { tasks }: FleetState,
+  { durable }: Task,
+  { name, kind, value }: DurableValue,
+): Pick<SavedView, 'recipient'> {
+  if (kind !== 'request') return {};
+  const end = typeof value === 'string' ? value.slice(value.lastIndexOf('"id":"')) : '';
+  const id = durable?.children.get(name)?.id ?? /^"id":"(\w+)"/.exec(end)?.[1];
+  if (id === undefined) return {};
+  const spec = tasks.get(id as TaskId)?.spec;
+  return { recipient: { id, type: spec?.type ?? null, name: spec?.options?.name ?? null } };
 }
 
 function messageView(message: ShownMessage, preview: number | undefined): MessageView {
