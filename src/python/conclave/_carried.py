@@ -9,6 +9,8 @@ from .errors import ConclaveError, field_of, invalid
 
 #: Entries whose value is None are omitted.
 Carried = Mapping[str, str | None]
+#: Called for each task and message that a client sends.
+CarriedSource = Callable[[], Carried | None]
 
 _BYTES_MAX = 2048
 
@@ -39,14 +41,13 @@ def carried_field(*maps: object) -> Json:
     return {"carried": entries} if entries else {}
 
 
-def checked_source(source: Callable[[], Carried | None] | None) -> Callable[[], Carried | None] | None:
+def checked_source(source: CarriedSource | None) -> CarriedSource:
     if source is not None and not callable(source):
         raise invalid("carried", 'must be a function, as in lambda: {"tenant": tenant.get()}')
-    return source
+    return source or (lambda: None)
 
 
-def explained(refusal: ConclaveError) -> ConclaveError:
-    """A leader before 0.7.0 says only that it does not know the field."""
+def explain_old_leader(refusal: ConclaveError) -> None:
+    """Raises `CONFLICT` if a leader before 0.7.0 has said only that it does not know the field."""
     if refusal.code == "INVALID" and (field_of(refusal) or "").endswith("carried") and "is unknown" in str(refusal):
-        return ConclaveError("CONFLICT", "carried needs ledger format 7: upgrade every electable agent")
-    return refusal
+        raise ConclaveError("CONFLICT", "carried needs ledger format 7: upgrade every electable agent") from refusal

@@ -1,11 +1,13 @@
 """The client for code without an event loop. It has the methods of `conclave.Fleet`, and any thread may use it."""
 
 import asyncio
+import contextvars
 import threading
 from collections.abc import Callable, Coroutine, Iterator, Sequence
 from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, Unpack, overload
 
 from . import client
+from ._carried import Carried, CarriedSource, checked_source
 from ._connection import ConnectOptions
 from ._forks import renew_after_fork
 from ._reader import Piece
@@ -16,14 +18,21 @@ P = TypeVar("P")
 R = TypeVar("R")
 Arguments = ParamSpec("Arguments")
 
+#: Takes what `carried` has returned in the caller's thread, whose thread-local data it may read, to the client's.
+_carried: contextvars.ContextVar[Carried | None] = contextvars.ContextVar("conclave.carried", default=None)
+
 
 def connect(
-    servers: str | Sequence[str] | None = None, *, timeout: Duration = 30, **options: Unpack[ConnectOptions]
+    servers: str | Sequence[str] | None = None,
+    *,
+    timeout: Duration = 30,
+    carried: CarriedSource | None = None,
+    **options: Unpack[ConnectOptions],
 ) -> "Fleet":
     """Starts a thread for the connection. After a `fork`, the child connects by itself at its first call."""
-    thread = _LoopThread()
+    thread = _LoopThread(checked_source(carried))
     try:
-        return Fleet(thread, thread.wait(client.connect(servers, timeout=timeout, **options)))
+        return Fleet(thread, thread.wait(client.connect(servers, timeout=timeout, carried=_carried.get, **options)))
     except BaseException:
         thread.stop()
         raise
@@ -32,7 +41,8 @@ def connect(
 class _LoopThread:
     """Each process starts its thread at its first call."""
 
-    def __init__(self) -> None:
+    def __init__(self, carried: CarriedSource) -> None:
+        self._carried = carried
         self.is_running = True
         self._lock = threading.RLock()
         self._thread: threading.Thread | None = None
@@ -65,6 +75,12 @@ class _LoopThread:
         finally:
             future.cancel()
 
+    def carrying(self) -> contextvars.Context:
+        """The context in which to wait for a call that sends a task or a message."""
+        context = contextvars.copy_context()
+        context.run(_carried.set, self._carried())
+        return context
+
     def stop(self) -> None:
         with self._lock:
             thread, self._thread, self.is_running = self._thread, None, False
@@ -80,9 +96,11 @@ class _Twin:
 
 
 def _blocking(
-    method: Callable[Concatenate[Any, Arguments], Coroutine[Any, Any, R]],
+    method: Callable[Concatenate[Any, Arguments], Coroutine[Any, Any, R]], *, carries: bool = False
 ) -> Callable[Concatenate[_Twin, Arguments], R]:
     def call(self: _Twin, /, *arguments: Arguments.args, **options: Arguments.kwargs) -> R:
+        if carries:
+            return self._thread.carrying().run(self._thread.wait, method(self._twin, *arguments, **options))
         return self._thread.wait(method(self._twin, *arguments, **options))
 
     call.__doc__ = method.__doc__
@@ -90,13 +108,14 @@ def _blocking(
 
 
 class Recipient(_Twin):
-    send = _blocking(client.Recipient.send)
-    request = _blocking(client.Recipient.request)
+    send = _blocking(client.Recipient.send, carries=True)
+    request = _blocking(client.Recipient.request, carries=True)
+    saved = _blocking(client.Recipient.saved)
 
 
 class Actor(_Twin):
-    call = _blocking(client.Actor.call)
-    send = _blocking(client.Actor.send)
+    call = _blocking(client.Actor.call, carries=True)
+    send = _blocking(client.Actor.send, carries=True)
     state = _blocking(client.Actor.state)
 
 
@@ -136,7 +155,8 @@ class Fleet(_Twin):
     @overload
     def submit(self, type: str, payload: object = None, /, **options: Unpack[TaskOptions]) -> Run[Any]: ...
     def submit(self, type: Any, payload: object = None, /, **options: Unpack[TaskOptions]) -> Run[Any]:
-        return Run(self._thread, self._thread.wait(self._twin.submit(type, payload, **options)))
+        run = self._thread.carrying().run(self._thread.wait, self._twin.submit(type, payload, **options))
+        return Run(self._thread, run)
 
     def run(self, id: str, type: TaskType[Any, R] | None = None) -> Run[R]:
         return Run(self._thread, self._twin.run(id, type))

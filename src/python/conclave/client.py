@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
 from typing import Any, Generic, Self, TypeVar, Unpack, cast, overload
 
+from ._carried import CarriedSource, carried_field, checked_source, explain_old_leader
 from ._connection import (
     Connection,
     ConnectOptions,
@@ -52,19 +53,28 @@ _WithUploads = Callable[[Transfer, Json], Awaitable[Json]]
 
 
 async def connect(
-    servers: str | Sequence[str] | None = None, *, timeout: Duration = 30, **options: Unpack[ConnectOptions]
+    servers: str | Sequence[str] | None = None,
+    *,
+    timeout: Duration = 30,
+    carried: CarriedSource | None = None,
+    **options: Unpack[ConnectOptions],
 ) -> "Fleet":
-    """`timeout` limits the wait for NATS, and how long each call retries while the fleet has no leader."""
+    """
+    `timeout` limits the wait for NATS, and how long each call retries while the fleet has no leader.
+    What `carried` returns at a call travels with its task or message, and becomes `ctx.carried`.
+    """
+    carried = checked_source(carried)
     seconds = milliseconds(timeout, "timeout") / 1000
     connection = Connection(settings_of(servers, options))
     await connection.open(seconds)
-    return Fleet(_Api(connection, seconds))
+    return Fleet(_Api(connection, seconds, carried))
 
 
 class _Api:
     """Requests to the leader. Each has a key or changes nothing, so it can be repeated through an election."""
 
-    def __init__(self, connection: Connection, timeout: float) -> None:
+    def __init__(self, connection: Connection, timeout: float, carried: CarriedSource) -> None:
+        self._carried = carried
         self.connection = connection
         self._timeout = timeout
         self.outcomes = self._session("outcomes")
@@ -110,13 +120,16 @@ class _Api:
                     _note_dropped_marks(operation, bare, error)
                     request = bare
                 elif not is_upload_gone(error):
+                    explain_old_leader(error)
                     raise
 
     async def submit(self, task: Json) -> str:
+        task = task | carried_field(self._carried(), task.get("carried"))
         return str((await self.store("submit", {"key": random_id(), "tasks": [task]}, _with_payload_upload))["ids"][0])
 
     async def send(self, address: Address, message: object, key: str | None, ticket: str | None = None) -> Json:
         request = address.to | address.fields | {"message": plain.dump_checked(message, "message"), "key": random_id()}
+        request |= carried_field(self._carried())
         optional = {"idempotencyKey": key, "ticket": ticket, "delivered": self.delivered[:_CONFIRMED_MAX] or None}
         del self.delivered[:_CONFIRMED_MAX]
         request |= {name: value for name, value in optional.items() if value is not None}
@@ -132,6 +145,20 @@ class _Api:
         if answer["status"] != "failed":
             self.delivered.append(ticket)
         return answer
+
+    async def saved(self, address: Address, name: str) -> tuple[str, Any]:
+        """The task's status, and its saved value of this name, or None."""
+        while True:
+            view = await self.call("workflow", address.to | {"value": name}, _ACCEPT)
+            saved = view["saved"][0] if view["saved"] else {}
+            if "preview" not in saved:
+                return view["status"], saved.get("value")
+            try:
+                return view["status"], await download(self.reads("workflow"), view["id"], "workflow", saved["preview"])
+            except ConclaveError as error:
+                # The task has replaced the value meanwhile.
+                if error.code != "CONFLICT":
+                    raise
 
 
 async def _with_payload_upload(transfer: Transfer, request: Json) -> Json:
@@ -179,6 +206,12 @@ class Recipient:
         async with _limit(timeout):
             answer = await self._api.request(self._address, message, idempotency_key)
         return codec.load(reply_in(answer, errors), "answer")
+
+    async def saved(self, name: str, *, returns: Any = Any) -> Any:
+        """What the handler has last given to `save` under this name, or None. It does not wake the task."""
+        codec = codec_for(returns, "returns")
+        _, value = await self._api.saved(self._address, name)
+        return None if value is None else codec.load(value, name)
 
 
 class Run(Recipient, Generic[R]):
@@ -251,26 +284,15 @@ class Actor:
     async def state(self, *, returns: Any = Any) -> Any:
         """The stored state, or None if nobody has called the actor, or it has ended."""
         codec = codec_for(returns, "returns")
-        while True:
-            try:
-                view = await self._api.call("workflow", self._address.to | {"value": "machine"}, _ACCEPT)
-            except ConclaveError as error:
-                if error.code == "NOT_FOUND":
-                    return None
-                raise
-            if view["status"] in ("completed", "cancelled") or not view["saved"]:
+        try:
+            status, machine = await self._api.saved(self._address, "machine")
+        except ConclaveError as error:
+            if error.code == "NOT_FOUND":
                 return None
-            [saved] = view["saved"]
-            try:
-                if "preview" in saved:
-                    reads = self._api.reads("workflow")
-                    saved["value"] = await download(reads, view["id"], "workflow", saved["preview"])
-            except ConclaveError as error:
-                # A call has replaced the state meanwhile.
-                if error.code == "CONFLICT":
-                    continue
-                raise
-            return codec.load(saved["value"]["snapshot"]["context"], "state")
+            raise
+        if status in ("completed", "cancelled") or machine is None:
+            return None
+        return codec.load(machine["snapshot"]["context"], "state")
 
 
 class Fleet:

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any, Generic, TypedDict, TypeVar
 
+from ._carried import Carried, carried_field
 from ._values import Json, codec_for, plain
 from .errors import invalid, milliseconds
 
@@ -51,6 +52,7 @@ class TaskOptions(TypedDict, total=False):
     capabilities: Sequence[str]
     agent: str
     keep_output: bool
+    carried: Carried
 
 
 _WIRE_NAMES = {
@@ -75,7 +77,9 @@ def task_fields(type: TaskType[Any, Any], payload: object, options: Mapping[str,
         if key not in TaskOptions.__annotations__:
             raise invalid(key, f"is not an option of a task; those are {', '.join(TaskOptions.__annotations__)}")
         name = _WIRE_NAMES.get(key, key)
-        if value is not None:
+        if key == "carried":
+            fields |= carried_field(value)
+        elif value is not None:
             fields[name] = milliseconds(value, key) if name.endswith("Ms") else plain.dump(value, key)
     return fields | {"minVersion": type.version} if type.version > 1 else fields
 

@@ -63,6 +63,8 @@ _FEATURES = [
 #: In seconds: how long an attempt runs before its start is reported, and how long its output outlasts it.
 _STARTED_AFTER = 0.25
 _OUTPUT_KEPT = 60
+#: In seconds: how often a join is repeated while the fleet cannot store `on_failure`.
+_ANNOUNCE_EVERY = 5
 #: After the time for draining, cancelled handlers and the last request each get this long.
 _LAST_CHANCE = 2
 _SILENCE_MS_MAX = 3_600_000
@@ -223,6 +225,8 @@ class _Agent:
         self._held = Held(self.reports)
         self.is_draining = False
         self._is_member = False
+        #: The ledger has the types for which this agent has announced `on_failure`.
+        self._has_failure_hooks = False
         self._joining: asyncio.Task[None] | None = None
         self._inbox: Subscription | None = None
         #: By proposal. None while the voter decides.
@@ -379,6 +383,14 @@ class _Agent:
         self._spawn(self._keep_beating())
         if self._is_member:
             log.info("%s has joined the fleet %s as process %d", self._id, fleet, os.getpid())
+            if self._app.failure_hooks and not self._has_failure_hooks:
+                self._spawn(self._announce_failure_hooks())
+
+    async def _announce_failure_hooks(self) -> None:
+        log.warning("on_failure does not run below ledger format 7: upgrade every electable agent")
+        while not (self._has_failure_hooks or self.is_draining or self._refused.done()):
+            await self._rejoin()
+            await asyncio.sleep(_ANNOUNCE_EVERY)
 
     async def _open_inbox(self) -> None:
         if self._inbox is None:
@@ -392,7 +404,9 @@ class _Agent:
 
     async def _join(self) -> None:
         try:
-            self._heed(cast(Directives, await retried(self._ask_to_join, None)))
+            reply = await retried(self._ask_to_join, None)
+            self._heed(cast(Directives, reply))
+            self._has_failure_hooks = reply.get("hasFailureHooks", False)
             self._is_member = True
             await self._open_inbox()
             if self.is_draining:
@@ -403,6 +417,8 @@ class _Agent:
     async def _ask_to_join(self) -> Json:
         data = self._membership("join", profile=self._options.profile)
         headers = {"Conclave-Max-Silence": str(self._options.max_silence_ms)}
+        if self._app.failure_hooks:
+            headers["Conclave-Failure-Hooks"] = ",".join(self._app.failure_hooks.values())
         try:
             return await self._connection.request(f"{self._prefix}.agent.join.{self._id}", data, headers)
         except ConclaveError as error:

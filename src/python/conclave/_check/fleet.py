@@ -14,7 +14,7 @@ from .findings import Finding, Findings, Skip
 from .read import read_assignment
 from .replay import judge
 
-_PAGE_ITEMS_MAX = 1000
+_PAGE_ITEMS_MAX = 500
 #: Tasks that are read at once.
 _READS_MAX = 8
 #: Replays that are open at once. Most take a moment, but one that diverges is first given seconds to reach its record.
