@@ -116,6 +116,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
   'faults one by one': {
     inCi: 'test/integration/leader-kills.test.ts',
     files: [
+      'test/hooks/failure-causes.test.ts',
       'test/integration/faults.test.ts',
       'test/restores/survivors.test.ts',
       // It removes each transition of the protocol's charts in turn.

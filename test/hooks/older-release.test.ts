@@ -1,7 +1,7 @@
-/** What is carried in a fleet that has real processes of release 0.6.0. */
+/** What is carried, and `onFailure`, in a fleet that has real processes of release 0.6.0. */
 import { createRequire } from 'node:module';
 import { expect, onTestFinished, test } from 'vitest';
-import { defineActor } from '../../src/index.ts';
+import { defineActor, defineTask } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
@@ -61,3 +61,29 @@ test.skipIf(release === null)('an older agent runs and reads such a task, whose 
   expect(await old.fleet.task(task.id)).toMatchObject({ status: 'completed' });
   await old.leave();
 });
+
+const failing = () => Promise.reject(new Error('on purpose'));
+
+test.skipIf(release === null)('under an older leader, an agent with onFailure warns and works', async () => {
+  const warnings = [];
+  const log = { ...silentLog, warn: (_, text) => warnings.push(text) };
+  const tasks = [defineTask('order').handle(() => 'shipped', { onFailure: failing })];
+  const { traced } = await start({}, { electable: false, tasks, log });
+  expect(await (await traced.submit({ type: 'order' })).result()).toBe('shipped');
+  expect(warnings).toContainEqual(expect.stringContaining('onFailure needs ledger format 7'));
+});
+
+test.skipIf(release === null)(
+  'a failure on an older agent gets its hook, which that agent can list',
+  async () => {
+    const failures = [];
+    const tasks = [defineTask('order').handle(failing, { onFailure: (failed) => failures.push(failed) })];
+    const { old } = await start({ electable: false, tasks: { '*': failing } }, { tasks });
+    const { id } = await old.fleet.submit({ type: 'order', agent: 'old', maxRetries: 0 });
+    await expect
+      .poll(() => old.fleet.tasks({ type: 'order:failed' }))
+      .toMatchObject({ tasks: [{ status: 'completed', target: id }] });
+    expect(failures).toMatchObject([{ id, error: { message: 'on purpose' } }]);
+    await old.leave();
+  },
+);

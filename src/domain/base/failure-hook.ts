@@ -13,7 +13,7 @@ export interface FailureHook {
 }
 
 /** What a hook's task knows of the task that has failed. Its own payload is a copy of that task's. */
-export interface Failure {
+export interface HookedFailure {
   readonly id: TaskId;
   readonly type: string;
   readonly error: TaskError;

@@ -2,7 +2,7 @@
 import { present } from '../../lib/assert.ts';
 import { runningRoleOf } from '../base/actor-tasks.ts';
 import type { EventOf } from '../base/events.ts';
-import type { Failure } from '../base/failure-hook.ts';
+import type { HookedFailure } from '../base/failure-hook.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 
@@ -32,7 +32,7 @@ export function keepErrorForHook({ dueHooks }: FleetState, { spec, error }: Task
 }
 
 /** Call when a hook's task has been created. It follows the oldest due failure. */
-export function noteHookSubmitted(state: FleetState, hook: Task, failure: Failure): void {
+export function noteHookSubmitted(state: FleetState, hook: Task, failure: HookedFailure): void {
   const due = present(state.dueHooks.get(failure.id), 'due hook of task ', failure.id);
   if (due.errors.length === 1) state.dueHooks.delete(due.id);
   else state.dueHooks.set(due.id, { ...due, errors: due.errors.slice(1) });
@@ -40,7 +40,7 @@ export function noteHookSubmitted(state: FleetState, hook: Task, failure: Failur
 }
 
 /** Call when a hook's task has ended or been retried. */
-export function noteHookStatus({ openHooks }: FleetState, hook: Task, { id }: Failure): void {
+export function noteHookStatus({ openHooks }: FleetState, hook: Task, { id }: HookedFailure): void {
   const others = openHooks.get(id)?.hooks.filter((each) => each !== hook.spec.id) ?? [];
   const hooks = isEnded(hook) ? others : [...others, hook.spec.id];
   if (hooks.length === 0) openHooks.delete(id);

@@ -4,7 +4,7 @@ import { carriedByTask, inheriting } from './inherit-carried.ts';
 import { truncated } from '../../lib/cut-text.ts';
 import { sumOf } from '../../lib/sum.ts';
 import type { DecisionContext } from '../base/decision.ts';
-import type { Failure } from '../base/failure-hook.ts';
+import type { HookedFailure } from '../base/failure-hook.ts';
 import { given } from '../base/fields.ts';
 import { bytesInEntry } from '../base/sizes.ts';
 import type { Task } from '../base/state.ts';
@@ -94,10 +94,10 @@ function failureOf(
   task: Task,
   due: DueHooks,
   payload: LedgerValue | null,
-): Failure {
+): HookedFailure {
   const { id, type, options, parent } = task.spec;
   const error = present(due.errors[0] ?? task.error, 'error of task ', id);
-  const failure: Failure = {
+  const failure: HookedFailure = {
     id,
     type,
     error,

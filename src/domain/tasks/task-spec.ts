@@ -1,6 +1,6 @@
 /** A task as it is requested, and as the ledger records it. These are apart from `events.ts`, so that the models of features can use them. */
 import type { ActorRole } from '../base/actor-tasks.ts';
-import type { Failure } from '../base/failure-hook.ts';
+import type { HookedFailure } from '../base/failure-hook.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
 import type { Tick } from '../base/request-fields.ts';
 import type { RequestValue, StoredValue } from '../base/stored-value.ts';
@@ -31,7 +31,7 @@ export interface TaskSpec<Payload = StoredValue | null> {
   /** Set if another task submitted it as its child. Format 3. */
   readonly parent?: Parent;
   /** Set if it runs the `onFailure` of another task. Format 7. */
-  readonly failure?: Failure;
+  readonly failure?: HookedFailure;
 }
 
 export interface Parent {

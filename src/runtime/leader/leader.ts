@@ -69,7 +69,7 @@ export class Leader {
   readonly #serverClock = new ServerClockWatch(this);
   #seeding: Seeding | undefined;
   readonly #feed: Feed;
-  readonly #failureLog: FailureLog;
+  #failureLog: FailureLog | undefined;
   readonly #ownStarts = new OwnStarts(this);
   readonly #formatWatch: FormatWatch;
   /** Who requested an election. */
@@ -86,7 +86,6 @@ export class Leader {
       onCommitted: (entry, sequence) => this.#committed(entry, sequence),
       onOutcome: options.onOver,
     });
-    this.#failureLog = new FailureLog(state, options);
     this.requestQueue = new RequestQueue(this);
     this.room = new LeaderRoom(this);
     this.#mailboxWaits = new MailboxWaits(this.state);
@@ -277,7 +276,7 @@ export class Leader {
     this.#alarm.close();
     this.listIndex.close();
     this.values.close();
-    this.#failureLog.flush();
+    this.#failureLog?.flush();
   }
 
   readonly #logDropped = (dropped: DroppedMessage): void => {
@@ -313,7 +312,10 @@ export class Leader {
     this.waits.applied(event);
     this.values.observe(event);
     this.#ownStarts.observe(event);
-    if (event.type === 'task.failed') this.committer.afterCommit(this.#failureLog.prepare(event));
+    if (event.type === 'task.failed') {
+      this.#failureLog ??= new FailureLog(this.state, this.options);
+      this.committer.afterCommit(this.#failureLog.prepare(event));
+    }
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
     if (eventTable[event.type].about === 'member') this.liveness.observe(event as MemberEvent);
   }

@@ -1,5 +1,5 @@
 /** The option `onFailure` of `handle`, and the handler of the workflow `TYPE:failed` that runs it. */
-import type { Failure } from '../../domain/base/failure-hook.ts';
+import type { HookedFailure } from '../../domain/base/failure-hook.ts';
 import type { Carried } from '../../domain/base/carried.ts';
 import type { ErrorClass } from '../steps/steps.ts';
 import type { TaskError } from '../../domain/base/task-error.ts';
@@ -67,7 +67,7 @@ function handlerOf(run: FailureHandler, { errors = [], changed = [] }: Shared): 
     changed,
   };
   return async (task, context) => {
-    const { failure } = task as { readonly failure?: Failure };
+    const { failure } = task as { readonly failure?: HookedFailure };
     if (failure === undefined)
       throw new DoNotRetry(`${task.type} runs onFailure, and only the fleet can submit it`);
     const { inputMarks, ...failed } = failure;
