@@ -72,6 +72,72 @@ def test_a_wait_without_an_end_and_a_mistake_are_not_hidden(app):
         asyncio.run(FakeContext(careless).run("nap"))
 
 
+def test_starts_sends_saves_and_steps_that_run_at_most_once(app):
+    @app.workflow()
+    async def busy(ctx):
+        await ctx.save("page", ctx.saved["page"] + 1)
+        await ctx.step("thread", ctx.save_blocking, "tenant", ctx.carried["tenant"])
+        await ctx.send("tell", await ctx.start("audit", "audit", 7), "hello")
+        await ctx.actor("account", "ada").send("book", "deposit", 5)
+        steps = [ctx.step(name, print, at_most_once=True) for name in ("cut", "later")]
+        errors = await asyncio.gather(*steps, ctx.send("lost", "GONE", 1), return_exceptions=True)
+        return [ctx.saved["page"], *(type(each).__name__ for each in errors)]
+
+    results = {"cut": conclave.Interrupted("cut"), "later": conclave.RetryLater(1), "lost": Declined()}
+    fake = FakeContext(busy, results=results, saved={"page": 1}, carried={"tenant": "acme"})
+    assert asyncio.run(fake.run()) == [1, "Interrupted", "RetryLater", "Declined"]
+    assert (fake.saves, fake.started) == ({"page": 2, "tenant": "acme"}, {"audit": {"type": "audit", "payload": 7}})
+    assert fake.sent == {
+        "tell": {"to": "STARTED-1", "message": "hello"},
+        "book": {"to": "account/ada", "message": {"type": "deposit", "argument": 5}},
+    }
+
+
+@pytest.mark.parametrize("join", [lambda tasks: asyncio.gather(*tasks), asyncio.wait])
+@pytest.mark.parametrize("cleanup", [60, None])
+def test_a_cancellation_runs_the_cleanup_of_every_branch(app, join, cleanup):
+    released = []
+
+    @app.workflow(cleanup=cleanup)
+    async def trip(ctx):
+        async def book(part):
+            try:
+                await ctx.sleep(f"wait-{part}", 60)
+            finally:
+                await ctx.step(f"release-{part}", lambda: released.append((part, ctx.is_cancelled)))
+                await ctx.step(f"tell-{part}", released.append, (part, ctx.is_cancelled))
+
+        await join([asyncio.create_task(book(part)) for part in "ab"])
+
+    with pytest.raises(conclave.TaskFailed, match="was cancelled"):
+        asyncio.run(FakeContext(trip, cancel_at="wait-b").run())
+    assert sorted(released) == ([("a", False), ("a", True), ("b", False), ("b", True)] if cleanup else [])
+    with pytest.raises(conclave.ConclaveError, match="cancel_at names no operation"):
+        asyncio.run(FakeContext(trip, cancel_at="typo").run())
+
+
+def test_a_cancellation_waits_for_a_step_that_is_not_cancellable(app):
+    @app.workflow(cleanup=60)
+    async def paying(ctx):
+        await ctx.step("pay", ctx.write, "paid", cancellable=False)
+        await ctx.step("ship", ctx.write, "shipped")
+
+    fake = FakeContext(paying, cancel_at="pay")
+    with pytest.raises(conclave.TaskFailed):
+        asyncio.run(fake.run())
+    assert fake.output == ["paid"]
+
+
+def test_runs_on_failure(app):
+    async def tell(ctx, failed):
+        await ctx.step("tell", ctx.write, [failed.type, failed.payload, str(failed.error)])
+
+    app.task("order", on_failure=tell)(lambda ctx: None)
+    fake = FakeContext(app.handlers["order:failed"][1], failure=Declined("no"))
+    asyncio.run(fake.run(7))
+    assert fake.output == [["order", 7, "no"]]
+
+
 def test_the_guide_works_as_printed(cluster, monkeypatch, capsys):
     handlers, client, _, test = guide_samples()
     refunds = types.ModuleType("refunds")

@@ -67,6 +67,7 @@ def test_a_workflow_keeps_the_payload_with_which_it_has_begun():
     assert begun_without[-1]["name"] == "(marks)" and MarkRecord(begun_without, marked).payload == {"id": 1}
 
 
+@pytest.mark.release
 def test_below_format_7_a_value_is_its_json_and_warns(tmp_path, app, warned):
     def decide() -> Approved | Rejected:
         return Rejected(id=1)

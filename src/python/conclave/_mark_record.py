@@ -51,5 +51,7 @@ def _depends_on_marks(record: Json) -> bool:
     # The result of a child and the answer to a request are inside their records, with their marks beside them.
     if any(FIELD in each for each in value.get("outcomes", [value])):
         return True
+    if value.get("status") == "rejected":
+        return has_marks(value["value"])
     thrown = value.get("failure", {}).get("thrown")
-    return has_marks(json.loads(thrown) if thrown else value.get("error", value.get("value")))
+    return has_marks(json.loads(thrown) if thrown else value.get("error"))

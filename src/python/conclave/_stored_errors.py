@@ -138,7 +138,7 @@ class _Marker:
 
 def has_marks(stored: Any) -> bool:
     """Whether a worker that ignores marks would restore another error."""
-    if not isinstance(stored, dict) or "$python" not in stored:
+    if not isinstance(stored, dict) or not isinstance(stored.get("$python"), dict):
         return False
     return "marks" in stored["$python"] or any(map(has_marks, [stored.get("cause"), *stored.get("errors", ())]))
 

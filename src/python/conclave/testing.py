@@ -10,18 +10,20 @@ from datetime import UTC, datetime
 from typing import Any, Generic, TypeVar
 
 from . import _loop
-from ._effects import Start
+from ._carried import Carried, carried_field
+from ._effects import Send, Start
+from ._fake_cancellation import Cancellation
 from ._fake_order import TIMED_OUT, Order
 from ._marked import json_of
 from ._operations import Call, Operation, Receive, Reply, Request, Sleep
 from ._output import Try, current_try
 from ._step import Step
-from ._stored_errors import restored_error, stored_error
+from ._stored_errors import reported_error, restored_error, stored_error
 from ._values import Json, Mismatch, plain
 from ._wire import Assignment
 from .app import Handler
 from .context import Context, completion
-from .errors import RetryLater
+from .errors import RetryLater, TaskFailed, invalid
 from .schedules import Tick
 
 P = TypeVar("P")
@@ -39,7 +41,8 @@ class FakeContext(Generic[P, R]):
     then the earliest deadline, which advances `now`. If nothing can end, `run` raises `WouldWait`.
 
     `results` replaces the steps, children and requests of these names with a value, an exception, or a function, which
-    gets the step's arguments, the payload or the message. `messages` are in the mailbox from the start.
+    gets the step's arguments, the payload or the message. `messages` are in the mailbox from the start. The task is
+    cancelled when it reaches the operation `cancel_at`. `failure` is the error for the workflow of an `on_failure`.
     """
 
     def __init__(
@@ -52,6 +55,10 @@ class FakeContext(Generic[P, R]):
         name: str | None = None,
         start_version: int | None = None,
         tick: Tick | None = None,
+        saved: Mapping[str, object] | None = None,
+        carried: Carried | None = None,
+        cancel_at: str | None = None,
+        failure: Exception | None = None,
     ) -> None:
         self._handler = handler
         self._results = dict(results or {})
@@ -63,10 +70,21 @@ class FakeContext(Generic[P, R]):
             "attempt": 1,
             "name": name,
             "startVersion": start_version or handler.version,
+            "carried": carried_field(carried).get("carried", {}),
         }
+        if failure is not None:
+            type = handler.name.removesuffix(":failed")
+            self._assignment["failure"] = {"id": "FAILED", "type": type, "error": reported_error(failure)}
+        self._cancel_at = cancel_at
+        self._cancellation = Cancellation(self._order, has_cleanup=handler.cleanup_ms is not None)
         self._pieces: list[tuple[Json, Try | None]] = []
-        self.is_cancelled = False
-        self.saved: dict[str, Any] = {}
+        self._is_aborted = False
+        #: What earlier attempts have saved, and the latest of each name that this one has.
+        self.saved: dict[str, Any] = plain.dump(dict(saved or {}), "saved")
+        self.saves: dict[str, Any] = {}
+        #: By the name of its operation, as JSON: the type and payload of each `start`, and each `send` with its `to`.
+        self.started: dict[str, Json] = {}
+        self.sent: dict[str, Json] = {}
         #: The names of the operations, in the order in which they have begun.
         self.names: list[str] = []
         #: By the name of its `accept`, each reply as JSON, or the rejection.
@@ -85,6 +103,17 @@ class FakeContext(Generic[P, R]):
         self._order.time = time
 
     @property
+    def is_cancelled(self) -> bool:
+        """A test may also set this, for a plain `def` that checks it."""
+        if (current := current_try.get()) is not None:
+            current.has_noticed = current.is_stopped
+        return self._is_aborted or (self._cancellation.is_delivered if current is None else current.is_stopped)
+
+    @is_cancelled.setter
+    def is_cancelled(self, is_cancelled: bool) -> None:
+        self._is_aborted = is_cancelled
+
+    @property
     def output(self) -> list[Any]:
         """What the handler has written, without what a retried step has withdrawn."""
         return [each["value"] for each, of in self._pieces if "value" in each and not (of and of.is_withdrawn)]
@@ -94,7 +123,7 @@ class FakeContext(Generic[P, R]):
         return [each["text"] for each, _ in self._pieces if each["kind"] == "log"]
 
     async def run(self, payload: P | None = None) -> R:
-        """Returns the handler's result, or None if it continues as new. Raises what it raises."""
+        """Returns the result, or None after `continue_as_new`. Raises its error, or `TaskFailed` if cancelled."""
         handler = self._handler
         self.loop = asyncio.get_running_loop()
         context = Context(handler, self, self._assignment)
@@ -108,9 +137,12 @@ class FakeContext(Generic[P, R]):
         return handler.result.load(report["result"], "result")  # type: ignore[no-any-return]
 
     async def _drive(self, call: Coroutine[Any, Any, Any]) -> Any:
-        root = asyncio.create_task(call)
+        root = self._root = asyncio.create_task(call)
         try:
             awaited = await self._order.drive(root)
+            # `gather` ends the handler with its first cancelled branch, while the others may still be cleaning up.
+            while awaited is None and (branch := self._cancellation.unfinished_branch()) is not None:
+                awaited = await self._order.drive(branch)
         finally:
             # As at a suspension, `finally` blocks run, and can begin no operation.
             self._order.close()
@@ -120,7 +152,12 @@ class FakeContext(Generic[P, R]):
             raise _Mistake(self._mistake)
         if awaited is not None:
             raise WouldWait(awaited)
-        return root.result()
+        if self._cancellation.is_delivered and (root.cancelled() or root.exception() is None):
+            raise TaskFailed("task TEST was cancelled", "TEST", "cancelled")
+        result = root.result()
+        if self._cancel_at is not None and self._cancel_at not in self.names:
+            raise invalid("cancel_at", f"names no operation that the handler has reached: {', '.join(self.names[:20])}")
+        return result
 
     def write(self, piece: Json) -> None:
         self._pieces.append((piece, current_try.get()))
@@ -129,10 +166,14 @@ class FakeContext(Generic[P, R]):
         self.progress = progress
 
     async def save(self, name: str, value: Any) -> None:
-        self.saved[name] = value
+        if self._order.is_over:
+            raise asyncio.CancelledError
+        if name in self.names:
+            self.refuse(f"the name {name} is used for a saved value and for an operation")
+        self.saves[name] = value
 
     def before_successor(self) -> None:
-        """Nothing cancels a test."""
+        """A test's cancellation comes only at an operation."""
 
     def refuse(self, mistake: str) -> None:
         self._mistake = self._mistake or mistake
@@ -147,7 +188,16 @@ class FakeContext(Generic[P, R]):
             self.refuse(f"{operation.kind} {name} begins inside step {outer.step}")
         if name in self.names:
             self.refuse(f"the name {name} is used for two operations")
+        if name in self.saves:
+            self.refuse(f"the name {name} is used for a saved value and for an operation")
         self.names.append(name)
+        if name == self._cancel_at:
+            self._cancellation.begin(self._root)
+        async with self._cancellation.around(operation):
+            return await self._outcome(operation)
+
+    async def _outcome(self, operation: Operation) -> Any:
+        name = operation.name
         await asyncio.sleep(0)
         match operation:
             case Step():
@@ -155,7 +205,15 @@ class FakeContext(Generic[P, R]):
             case Call() | Request():
                 return await self._other_task(operation)
             case Start():
-                return "STARTED"
+                payload = json_of(operation.task["payload"])
+                id = await self._given(name, payload) if name in self._results else f"STARTED-{len(self.started) + 1}"
+                self.started[name] = {"type": operation.task["type"], "payload": payload}
+                return id
+            case Send():
+                message = json_of(operation.send["message"])
+                if name in self._results:
+                    await self._given(name, message)
+                self.sent[name] = {"to": operation.recipient, "message": message}
             case Receive():
                 return await self._receive(operation)
             case Sleep():
@@ -181,10 +239,10 @@ class FakeContext(Generic[P, R]):
             is_given = step.name in self._results
             work = self._given(step.name, *step.arguments) if is_given else _loop.call(step.function, *step.arguments)
             try:
-                return await asyncio.create_task(work, context=context)
-            except RetryLater:
-                raise
+                return await _stoppable(asyncio.create_task(work, context=context), current)
             except Exception as error:
+                if isinstance(error, RetryLater) and not step.tries.is_once:
+                    raise
                 # A step without a limit of tries must not hang the test.
                 if not step.has_retry(error, number) or (step.tries.retries == math.inf and number == 100):
                     raise restored_error(stored_error(error), step.errors).with_traceback(error.__traceback__) from None
@@ -222,6 +280,18 @@ class FakeContext(Generic[P, R]):
 
     def _deadline(self, timeout_ms: int | None) -> float:
         return math.inf if timeout_ms is None else self.time + timeout_ms
+
+
+async def _stoppable(task: asyncio.Task[Any], current: Try) -> Any:
+    """A cancelled step has not ended until its function has, and a thread learns of that only from its try."""
+    try:
+        await asyncio.wait([task])
+    except asyncio.CancelledError:
+        current.is_stopped = True
+        task.cancel()
+        await asyncio.gather(task, return_exceptions=True)
+        raise
+    return task.result()
 
 
 class _Mistake(BaseException):
