@@ -125,7 +125,7 @@ test('a hook surrounds each run of a method, and sees its rejection', async () =
     'call nap 1 suspended',
     'call nap 1 completed',
   ]);
-  expect(works.find(({ name }) => name === 'fail').error).toBe(boom);
+  expect(works).toContainEqual(expect.objectContaining({ name: 'fail', error: boom }));
 });
 
 test.each([
@@ -148,7 +148,7 @@ test.each([
 });
 
 test('a step runs in the context of the code that began it, also if a replay has held it back', async () => {
-  const path = new AsyncLocalStorage();
+  const path = new AsyncLocalStorage<string>();
   const nest = (mark) => (work, run) => path.run(`${path.getStore() ?? ''}/${mark}${work.name}`, run);
   const handler = order.handle((_, { step, sleep }) =>
     Promise.all([

@@ -20,7 +20,9 @@ test('one trace runs from a request through steps, a sleep, a child and a call, 
   const spans = [];
   const done = () => Promise.resolve();
   const provider = new NodeTracerProvider({
-    spanProcessors: [{ onStart: (span) => spans.push(span), onEnd: done, forceFlush: done, shutdown: done }],
+    spanProcessors: [
+      { onStart: (span) => spans.push(span), onEnd: () => undefined, forceFlush: done, shutdown: done },
+    ],
   });
   // Another file may have registered its provider in this process.
   openTelemetry.trace.disable();
@@ -105,7 +107,7 @@ test('a backend sets carried over HTTP, and a page can neither set nor read it',
     });
   const { body } = await look({ carried });
   expect(body.answer).toEqual({ ...carried, traceparent });
-  const path = `${root}/tasks/${body.task_id}`;
+  const path = `${root}/tasks/${String(body.task_id)}`;
   expect((await call(`${path}/calls`, { json: { method: 'look', carried } })).body.answer).toEqual(carried);
   expect((await call(path)).body.carried).toEqual(carried);
   const tooLarge = { carried: { a: 'x'.repeat(2_048) } };
@@ -116,7 +118,7 @@ test('a backend sets carried over HTTP, and a page can neither set nor read it',
     expect(refused.body).toMatchObject({ code: 'INVALID', detail: expect.stringContaining('carried') });
 
   const mint = (more) => call(`${root}/task-tokens`, { json: { ...address, send: ['look'], ...more } });
-  const headers = { Authorization: `Bearer ${(await mint()).body.token}` };
+  const headers = { Authorization: `Bearer ${String((await mint()).body.token)}` };
   expect((await look({}, headers)).body.answer).toEqual({});
   expect((await look({ carried }, headers)).status).toBe(403);
   expect((await look({ propagated: carried }, headers)).status).toBe(403);
