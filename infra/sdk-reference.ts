@@ -52,6 +52,7 @@ const sources = [
   'src/nats/connection/connection.ts',
   'src/runtime/agent/attempts/handler-context.ts',
   'src/runtime/agent/attempts/running-task.ts',
+  'src/sdk/hooks/types.ts',
   'src/sdk/steps/steps.ts',
   'src/sdk/tasks/named.ts',
   ...['history', 'summaries', 'tries'].map((name) => `src/sdk/fleet/${name}.ts`),
