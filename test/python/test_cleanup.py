@@ -59,6 +59,34 @@ def test_each_branch_cleans_up_once_through_replays_and_no_queued_job_begins(app
     assert sorted(effects) == ["book-0", "book-1", "undo-0", "undo-1"]
 
 
+def test_a_group_whose_body_cleans_up_first_does_not_interrupt_the_cleanups_of_its_tasks(app, serve, fleet):
+    effects = []
+
+    @app.workflow(cleanup=3600)
+    async def nested(ctx):
+        async def member():
+            try:
+                await ctx.receive("never", type="never")
+            finally:
+                await has_body_ended.wait()
+                await ctx.step("undo-member", effects.append, "member")
+
+        has_body_ended = asyncio.Event()
+        async with asyncio.TaskGroup() as group:
+            group.create_task(member())
+            try:
+                await ctx.sleep("hold", 3600)
+            finally:
+                await ctx.step("undo-body", effects.append, "body")
+                has_body_ended.set()
+
+    serve()
+    until_status(run := fleet.submit(nested), "suspended")
+    run.cancel()
+    until_cleaned_up(run)
+    assert effects == ["body", "member"]
+
+
 @pytest.mark.parametrize("how", ["thread", "exempt", "async"])
 def test_a_running_step_is_stopped_or_else_gives_its_result_to_the_cleanup(app, serve, fleet, how):
     effects, is_stopped = [], threading.Event()

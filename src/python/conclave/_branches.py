@@ -16,7 +16,9 @@ class Branch:
     is_ordinary: bool
     #: How often asyncio had cancelled it for other reasons, when the handler got the cancellation.
     earlier_cancels: int = 0
+    #: It has had that cancellation, and whether from the journal instead of from an ancestor.
     is_told: bool = False
+    is_told_directly: bool = False
 
     @property
     def cancels(self) -> int:
@@ -57,7 +59,7 @@ class Branches:
             if (above := branch.task()) is not None and not above.done() and not self._has_cancellation(branch):
                 outermost, task = branch, above
             branch = branch.parent
-        outermost.is_told = True
+        outermost.is_told = outermost.is_told_directly = True
         task.cancel(message)
         return True
 

@@ -8,15 +8,18 @@ Outside a handler, and in its steps, asyncio's own code runs. The one private na
 
 import asyncio
 import functools
+import inspect
 import threading
 import types
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Iterator
 from typing import Any, Self
 
 from ._branches import Branches
+from ._connection import log
 
 _Future = asyncio.Future[Any]
 _installing = threading.Lock()
+_is_installed = threading.Event()
 
 
 class _TaskSet(set[_Future]):
@@ -34,6 +37,16 @@ class _TaskSet(set[_Future]):
             self.remove(first)
             return first
         return super().pop()
+
+
+class _GroupTasks(_TaskSet):
+    """
+    A `TaskGroup` visits its tasks only to cancel them. If its body has cleaned up first, they have had the cancellation
+    of their Conclave task meanwhile, and a second one would interrupt their own cleanups.
+    """
+
+    def __iter__(self) -> Iterator[_Future]:
+        return (each for each in super().__iter__() if not self._branches.of(each).is_told_directly)
 
 
 def _keeping_order(method: Callable[..., Any]) -> Callable[..., Any]:
@@ -140,7 +153,10 @@ async def wait(fs: Any, *, timeout: float | None, return_when: str) -> Any:
 
 
 def _redirect(forwarder: Any, replacement: Callable[..., Any], current: Callable[[], Branches | None]) -> None:
-    function = getattr(asyncio.tasks, forwarder.__name__)
+    function = inspect.unwrap(getattr(asyncio.tasks, forwarder.__name__))
+    if getattr(function, "__globals__", None) is not vars(asyncio.tasks):
+        log.warning("another library has replaced asyncio.%s, so its order may differ in a replay", forwarder.__name__)
+        return
     original = types.FunctionType(function.__code__, function.__globals__)
 
     def replaced(works: Any, **options: Any) -> Any:
@@ -153,8 +169,9 @@ def _redirect(forwarder: Any, replacement: Callable[..., Any], current: Callable
 def install(current: Callable[[], Branches | None]) -> None:
     """Patches asyncio, once. `current` gives the branches of the handler that is running, if it is to be ordered."""
     with _installing:
-        if hasattr(asyncio.tasks, "_conclave_wait"):
+        if _is_installed.is_set():
             return
+        _is_installed.set()
         _redirect(as_completed, _as_completed, current)
         _redirect(wait, _wait, current)
         initialize = asyncio.TaskGroup.__init__
@@ -163,6 +180,6 @@ def install(current: Callable[[], Branches | None]) -> None:
         def initialize_ordered(group: Any) -> None:
             initialize(group)
             if (branches := current()) is not None:
-                group._tasks = _TaskSet((), branches)
+                group._tasks = _GroupTasks((), branches)
 
         asyncio.TaskGroup.__init__ = initialize_ordered  # type: ignore[method-assign, assignment]
