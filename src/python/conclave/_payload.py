@@ -29,6 +29,9 @@ async def arguments_for(handler: Handler[Any, Any], attempt: Attempt, journal: J
     parts = {} if journal is None else journal.history.parts
     part = _DEFAULTS
     payload = with_defaults(attempt.assignment.get("payload"), parts.get(part, []))
+    if "failure" in attempt.assignment:
+        # `on_failure` has no annotation that marks could serve.
+        payload = json_of(payload)
     from_version = attempt.assignment.get("payloadVersion")
     if handler.migrate is not None and attempt.format < _PAYLOAD_VERSIONS_FORMAT:
         raise Refused("CONFLICT", str(attempt.lacking_format("migrate", _PAYLOAD_VERSIONS_FORMAT)))
