@@ -99,6 +99,17 @@ test('a busy leader is replaced', async () => {
   expect(next.isLeader).toBe(true);
 });
 
+test('a busy standby loses its place', async () => {
+  const { deploy, hostOf, pass, fleet } = await deployedFleet({ standbysMax: 1 });
+  await deploy('busy', {}, { ...patient, electable: true, priority: 1 });
+  await deploy('next', {}, { electable: true });
+  await pass(20_000);
+  expect((await fleet.agent('next')).isStandby).toBe(false);
+  hostOf('busy').pause();
+  await pass(10_000);
+  expect((await fleet.agent('next')).isStandby).toBe(true);
+});
+
 test.each([-1, 0.5, 3_600_001, '1m'])('maxSilenceMs %j is refused', async (maxSilenceMs) => {
   const { deploy } = await deployedFleet();
   await expect(deploy('busy', {}, { maxSilenceMs })).rejects.toMatchObject({
