@@ -3,6 +3,7 @@
 from typing import Any, Literal, NotRequired, TypedDict
 
 from ._values import Json
+from ._wire import Assignment, CleanupNotice
 
 
 class Profile(TypedDict):
@@ -71,6 +72,37 @@ class VoteRequest(TypedDict):
     proposer: str
     deadlineMs: int
     largePayload: NotRequired[Json]
+
+
+class Probe(TypedDict):
+    kind: Literal["probe"]
+    term: int
+
+
+class NamedCleanup(AttemptName, CleanupNotice):
+    pass
+
+
+class LedgerStanding(TypedDict, total=False):
+    """What a message of work says about the ledger, for all its assignments."""
+
+    at: float
+    format: int
+    reachableFormat: int
+
+
+class WorkMessage(LedgerStanding):
+    kind: Literal["work"]
+    term: int
+    #: An incarnation.
+    to: str
+    isUnknown: bool
+    assign: list[Assignment]
+    abort: list[AttemptName]
+    vote: list[VoteRequest]
+    offer: NotRequired[list[AttemptName]]
+    mail: NotRequired[list[AttemptName]]
+    cleanup: NotRequired[list[NamedCleanup]]
 
 
 class Ballot(TypedDict):

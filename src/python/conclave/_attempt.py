@@ -6,6 +6,7 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Any, Protocol, cast
 
+from ._agent_messages import LedgerStanding
 from ._around import AttemptHooks
 from ._connection import INLINE_BYTES_MAX, download, is_upload_gone, log, with_message_uploads, with_upload
 from ._keys import CROCKFORD, key_id
@@ -50,7 +51,9 @@ class Link(Protocol):
 
 
 class Attempt:
-    def __init__(self, link: Link, incarnation: str, work: Json, assignment: Assignment, is_workflow: bool) -> None:
+    def __init__(
+        self, link: Link, incarnation: str, work: LedgerStanding, assignment: Assignment, is_workflow: bool
+    ) -> None:
         self.link = link
         self.assignment = assignment
         self.id: str = assignment["id"]

@@ -26,11 +26,13 @@ from ._agent_messages import (
     Ballot,
     Directives,
     Heartbeat,
+    Probe,
     Profile,
     RunningAttempt,
     RunningSteps,
     TypeVersions,
     VoteRequest,
+    WorkMessage,
 )
 from ._attempt import Attempt, Stale
 from ._connection import Connection, ConnectOptions, checked_id, log, random_id, retried, settings_of
@@ -554,19 +556,18 @@ class _Agent:
                 self._rejoin()
 
     async def _on_inbox(self, message: Msg) -> None:
-        work = json.loads(message.data)
-        is_work = work["kind"] == "work"
+        work: WorkMessage | Probe = json.loads(message.data)
         # Anything else is meant for another process that has, or had, this id.
-        if not (work["to"] == self._incarnation if is_work else self._is_member):
+        if not (work["to"] == self._incarnation if work["kind"] == "work" else self._is_member):
             return
         self._learn_term(work["term"])
         if message.reply:
             answer = {"incarnation": self._incarnation, "isLeading": False, "term": self._term, "sequence": 0}
             await self._connection.publish(message.reply, encode(answer))
-        if is_work and work["term"] == self._term and not self._refused.done():
+        if work["kind"] == "work" and work["term"] == self._term and not self._refused.done():
             self._take(work)
 
-    def _take(self, work: Json) -> None:
+    def _take(self, work: WorkMessage) -> None:
         if work["isUnknown"]:
             self._rejoin()
         attempts = []
