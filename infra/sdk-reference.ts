@@ -31,6 +31,7 @@ const sources = [
   'src/sdk/check/types.ts',
   'src/sdk/tasks/task-type.ts',
   'src/sdk/tasks/define-workflow.ts',
+  'src/sdk/tasks/on-failure.ts',
   ...['define', 'event-time', 'tag-task', 'actors', 'answers', 'instance', 'chart'].map(
     (name) => `src/machines/${name}.ts`,
   ),

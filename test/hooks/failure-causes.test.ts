@@ -83,7 +83,9 @@ const cells = Object.keys(causes).flatMap((cause) =>
 function crashLeaderAtFailure({ ledger, events, hostOf, state }) {
   const leader = hostOf(state.leader.id);
   ledger.stream.consume(1, {
-    hear: () => void (leader.isAlive && events('task.failed').length > 0 && leader.crash()),
+    hear: () => {
+      if (leader.isAlive && events('task.failed').length > 0) leader.crash();
+    },
     gone: () => undefined,
   });
 }

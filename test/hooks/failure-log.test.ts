@@ -6,8 +6,9 @@ import { simulateFleet } from '../../src/simulation/index.ts';
 async function loggingFleet() {
   const sim = simulateFleet({ seed: 1 });
   const lines = [];
-  const at = (level) => (fields, text) =>
-    void (/^(a task has|\d+ more tasks?) failed/.test(text) && lines.push({ level, ...fields, text }));
+  const at = (level) => (fields, text) => {
+    if (/^(a task has|\d+ more tasks?) failed/.test(text)) lines.push({ level, ...fields, text });
+  };
   const tasks = {
     bug: () => Promise.reject(new TypeError('no city')),
     parent: (_, { call }) => call('child', { type: 'bug', maxRetries: 0 }).catch(() => null),

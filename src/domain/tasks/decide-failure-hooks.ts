@@ -72,7 +72,7 @@ function hookOf(
   const cause = ['failure', context.state.genesis, task.keySeed ?? id, number];
   return {
     type: due.hookType,
-    payload: payload ?? ('null' as JsonText),
+    payload: payload ?? 'null',
     failure: failureOf(context, task, due, payload),
     target: id,
     priority,

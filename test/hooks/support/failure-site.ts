@@ -1,8 +1,8 @@
 /** A simulated fleet whose leaders run no tasks, and a hook that notes each run. `valueFleet` checks its invariants and snapshots. */
 import { SECOND, valueFleet } from '../../simulation/support/value-fleet.ts';
 
-export async function failureSite({ settings = {}, ids = ['ada'], log = undefined } = {}) {
-  const site = await valueFleet({ ids, log, settings: { formatDelayMs: 1, ...settings } });
+export async function failureSite({ settings = {}, ids = ['ada'] } = {}) {
+  const site = await valueFleet({ ids, settings: { formatDelayMs: 1, ...settings } });
   const runs = [];
   const until = async (holds) => {
     for (let waited = 0; !(await holds()); waited += 1) {

@@ -116,11 +116,7 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
   };
   switch (body.kind) {
     case 'join': {
-      const { handles } = body.profile;
-      if (
-        failureHooks?.some(({ type, hookType }) => !handles.includes(type) || !handles.includes(hookType)) ===
-        true
-      ) {
+      if (!handlesHooks(body.profile, failureHooks)) {
         leader.requestQueue.reject(message, unhandledHook);
         break;
       }
@@ -151,6 +147,10 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
 function failureHooksIn({ headers }: Incoming): FailureHook[] | undefined {
   const types = new Set(headers[FAILURE_HOOKS_HEADER]?.match(/[^\s,]+/g));
   return types.size === 0 ? undefined : [...types].sort().map(failureHookOf);
+}
+
+function handlesHooks({ handles }: Profile, hooks: readonly FailureHook[] = []): boolean {
+  return hooks.every(({ type, hookType }) => handles.includes(type) && handles.includes(hookType));
 }
 
 function joined(leader: Leader, id: AgentId): JoinReply {
