@@ -54,7 +54,6 @@ const sources = [
   'src/runtime/agent/attempts/handler-context.ts',
   'src/runtime/agent/attempts/running-task.ts',
   'src/sdk/hooks/types.ts',
-  'src/sdk/tasks/on-failure.ts',
   'src/sdk/steps/steps.ts',
   'src/sdk/tasks/named.ts',
   ...['history', 'summaries', 'tries'].map((name) => `src/sdk/fleet/${name}.ts`),
