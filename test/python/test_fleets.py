@@ -1,4 +1,4 @@
-"""A full fleet, a fleet with narrow permissions, and one with a deposed leader."""
+"""A full fleet, one of an older format, one with narrow permissions, and one with a deposed leader."""
 
 import asyncio
 import collections
@@ -6,6 +6,7 @@ import json
 import subprocess
 
 import nats
+import pytest
 from support import HERE, NODE, PATIENCE, Cluster, result, serving, shown, until, until_status
 
 import conclave
@@ -29,7 +30,9 @@ def test_a_full_fleet_drains_and_no_step_runs_twice(tmp_path, app):
         await ctx.receive("go")
         await ctx.step("plan", grow)
         await ctx.sleep("pause", 0.5)
-        await asyncio.gather(ctx.step("left", grow), ctx.step("right", grow), ctx.call("child", child, max_retries=0))
+        # A beginning that the full fleet refuses must not make this step look cut off.
+        right = ctx.step("right", grow, at_most_once=True)
+        await asyncio.gather(ctx.step("left", grow), right, ctx.call("child", child, max_retries=0))
         ended.add(ctx.id)
 
     with Cluster(tmp_path) as cluster, conclave.blocking.connect(cluster.url, timeout=PATIENCE) as fleet:
@@ -42,6 +45,28 @@ def test_a_full_fleet_drains_and_no_step_runs_twice(tmp_path, app):
             until(lambda: len(ended) == len(started))
     assert {key: count for key, count in runs.items() if count != 1} == {}
     assert len(runs) == 24 * 5
+
+
+def test_what_needs_format_7_says_so_before_any_effect(tmp_path, app, caplog):
+    effects = []
+
+    async def ignore(ctx, failed): ...
+
+    @app.workflow(cleanup=60, on_failure=ignore)
+    async def wiring(ctx):
+        await ctx.save("status", await ctx.step("plain", effects.append, "plain"))
+        await ctx.step("wire", effects.append, "wire", at_most_once=True)
+
+    migrating = app.task("migrating", migrate=lambda payload, _: payload)(lambda ctx: effects.append("migrated"))
+    with Cluster(tmp_path) as cluster, conclave.blocking.connect(cluster.url, timeout=PATIENCE) as fleet:
+        cluster.agent("leader", "format-6")
+        with cluster.worker(app):
+            for handler in (wiring, migrating):
+                assert until_status(fleet.submit(handler, max_retries=0), "failed")["error"]["code"] == "CONFLICT"
+            until(lambda: "on_failure does not run below ledger format 7" in caplog.text)
+        with pytest.raises(conclave.ConclaveError) as refusal:
+            fleet.submit(wiring, carried={"tenant": "acme"})
+    assert (refusal.value.code, effects) == ("CONFLICT", ["plain"])
 
 
 def test_the_shipped_roles_suffice_with_credentials_files(app, caplog):
