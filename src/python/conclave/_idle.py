@@ -30,6 +30,9 @@ _MAIL_POLL = 5
 def rest(journal: "Journal", missing: Recorded | None) -> None:
     """`missing` is the first record that the handler has yet to begin."""
     work, turns = journal.work, journal.turns
+    # This is so twice for each plain step: while it runs, and while its result is stored.
+    if not work.waiting and not work.is_idle:
+        return journal.outbox.flush_soon()
     until = min((journal.cancellation.end_time(each, each.until) for each in work.waiting), default=math.inf)
     wait_ms = until - journal.attempt.now()
     is_draining = journal.attempt.link.is_draining
