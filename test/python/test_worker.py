@@ -12,6 +12,7 @@ import pytest
 from support import COMMAND, PATIENCE, Cluster, ask_leader, result, until, until_status
 
 import conclave
+from conclave._agent import Agent
 
 BUSY = """
 import ctypes, conclave
@@ -87,9 +88,19 @@ def test_a_worker_votes(app, serve, fleet):
     assert ballot(fleet.run(task).info()["proposal"]) == ("reject", "300000 characters")
 
 
-@pytest.mark.parametrize("end", ["stopped", "cancelled", "removed"])
-def test_serve_shares_the_loop_and_leaves_nothing_on_it(app, cluster, fleet, end):
+@pytest.mark.parametrize("end", ["stopped", "stopped-while-joining", "cancelled", "removed"])
+def test_serve_shares_the_loop_and_leaves_nothing_on_it(app, cluster, fleet, monkeypatch, end):
     begun, release = asyncio.Event(), asyncio.Event()
+    ask_to_join = Agent._ask_to_join
+
+    async def with_late_reply(agent):
+        reply = await ask_to_join(agent)
+        await agent._stopping.wait()
+        await asyncio.sleep(0.05)
+        return reply
+
+    if end == "stopped-while-joining":
+        monkeypatch.setattr(Agent, "_ask_to_join", with_late_reply)
 
     async def hold():
         begun.set()
@@ -111,8 +122,9 @@ def test_serve_shares_the_loop_and_leaves_nothing_on_it(app, cluster, fleet, end
                 await serving
             run.cancel()
         else:
-            worker.stop() if end == "stopped" else serving.cancel()
+            serving.cancel() if end == "cancelled" else worker.stop()
             while ask_leader(fleet, "agent", id=worker.id)["state"] != "draining":
+                assert not serving.done()
                 await asyncio.sleep(0.02)
             release.set()
             with contextlib.suppress(asyncio.CancelledError):

@@ -232,6 +232,10 @@ class Agent:
         stopping = self._spawn(self._stopping.wait())
         try:
             await self._first_of(connecting := self._spawn(self._connect()), stopping)
+            if self._seen and not connecting.done():
+                # Work has overtaken the reply to the join. The agent is a member, and must drain as one.
+                patience = max(self._options.drain, _LAST_CHANCE)
+                await self._first_of(connecting, self._spawn(self._hurrying.wait()), timeout=patience)
             if connecting.done():
                 connecting.result()
                 await self._first_of(stopping)
