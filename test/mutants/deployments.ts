@@ -54,7 +54,7 @@ export const deployments: readonly Mutant[] = [
     rule: 'deployments, retirement',
     breaks: 'an update of its profile resumes a retired agent',
     file: 'src/domain/members/decide-members.ts',
-    find: 'member.profile.retired === true',
+    find: 'known.retired === true',
     replace: 'false',
     tests: of('deployments/retired'),
   },

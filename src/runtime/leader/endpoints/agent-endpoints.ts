@@ -120,7 +120,7 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
         leader.requestQueue.reject(message, unhandledHook);
         break;
       }
-      const silenceMs = Number(message.headers?.[MAX_SILENCE_HEADER]);
+      const silenceMs = Number(message.headers[MAX_SILENCE_HEADER]);
       const request: JoinRequest = {
         id,
         incarnation,
