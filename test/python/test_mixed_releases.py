@@ -1,0 +1,54 @@
+"""Workers of 0.6.0 and of this release continue each other's workflows, under a leader of either."""
+
+import os
+import subprocess
+from decimal import Decimal
+from pathlib import Path
+
+import pytest
+from mixed_releases import Price, order
+from support import COMMAND, HERE, NODE, PATIENCE, ROOT, Cluster, result, until, until_status
+
+import conclave
+
+pytestmark = pytest.mark.release
+
+
+@pytest.fixture(scope="module")
+def old_command():
+    script = """
+        const { oldRelease } = await import('./test/support/old-release.ts');
+        console.log((await oldRelease('0.6.0'))?.command ?? '');
+    """
+    printed = subprocess.check_output([*NODE, "--input-type=module", "--eval", script], cwd=ROOT, text=True).strip()
+    if printed.startswith("SKIPPED"):
+        print(printed)
+        pytest.skip(printed)
+    return Path(printed)
+
+
+@pytest.mark.parametrize("leader", ["old", "new"])
+@pytest.mark.parametrize("workers", ["old new old", "new old new"])
+def test_a_workflow_moves_between_releases(tmp_path, old_command, leader, workers):
+    packages = {"old": old_command.parents[2] / "src/python", "new": ROOT / "src/python"}
+    effects = tmp_path / "effects"
+    effects.touch()
+    with Cluster(tmp_path) as cluster:
+        command = ["node", old_command] if leader == "old" else COMMAND
+        patient = ["--set", "settings.deadAfterIntervals=100", "--set", "settings.leaderSilenceMs=60000"]
+        cluster.start(
+            [*command, "agent", "--id", "leader", "--run", "unused=true", *patient], env=cluster.environment()
+        )
+        fleet = cluster.enter_context(conclave.blocking.connect(cluster.url, timeout=PATIENCE))
+        run = fleet.submit(order, Price(amount=Decimal(1)))
+        for turn, release in enumerate(workers.split()):
+            path = os.pathsep.join(map(str, [packages[release], HERE]))
+            worker = cluster.worker_process("mixed_releases:app", PYTHONPATH=path, EFFECTS=str(effects))
+            until(lambda turn=turn: f"decline {turn}" in effects.read_text())
+            until_status(run, "suspended")
+            if turn < 2:
+                worker.terminate()
+                worker.wait()
+            run.send({"type": "go"})
+        assert result(run) == Price(amount=Decimal("4.30"))
+    assert effects.read_text().splitlines() == [f"{what} {turn}" for turn in range(3) for what in ("charge", "decline")]
