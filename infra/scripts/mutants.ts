@@ -2,9 +2,10 @@
  * Applies each mutant of test/mutants/ to a copy of the repository and runs its tests there, which must fail. Exits with 1
  * if a mutant survives or no longer fits its file.
  *
- * Words select the mutants whose rule, description or file contains all of them. `--check` runs no tests: it only
- * verifies that each mutant still fits its file and names existing tests.
+ * Words select the mutants whose rule, description or file contains all of them, and `--since COMMIT` those whose file has changed.
+ * `--check` runs no tests: it only verifies that each mutant still fits its file and names existing tests.
  */
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -26,7 +27,7 @@ interface Fate {
 }
 
 const { values, positionals: words } = parseArgs({
-  options: { check: { type: 'boolean', default: false } },
+  options: { check: { type: 'boolean', default: false }, since: { type: 'string' } },
   allowPositionals: true,
 });
 const copies: Copy[] = [];
@@ -37,11 +38,13 @@ try {
 }
 
 async function main(): Promise<number> {
-  const wanted = mutants.filter(({ rule, breaks, file }) =>
-    words.every((word) => `${rule} ${breaks} ${file}`.includes(word)),
+  const changed = values.since === undefined ? null : filesChangedSince(values.since);
+  const wanted = mutants.filter(
+    ({ rule, breaks, file }) =>
+      changed?.includes(file) !== false && words.every((word) => `${rule} ${breaks} ${file}`.includes(word)),
   );
   if (wanted.length === 0) {
-    console.log(`No mutant's rule, description or file contains all of: ${words.join(', ')}`);
+    console.log(`No mutant matches: ${process.argv.slice(2).join(' ')}`);
     return 1;
   }
   const fitting = wanted.filter((mutant) => {
@@ -52,6 +55,12 @@ async function main(): Promise<number> {
   console.log(`${fitting.length} of ${wanted.length} mutants fit their files and tests`);
   if (fitting.length < wanted.length) return 1;
   return values.check ? 0 : runAll(wanted);
+}
+
+function filesChangedSince(commit: string): string[] {
+  return execFileSync('git', ['diff', '--name-only', commit, '--'], { cwd: root, encoding: 'utf8' }).split(
+    '\n',
+  );
 }
 
 function problemsOf({ file, find, replace, tests }: Mutant): string[] {

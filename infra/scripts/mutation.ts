@@ -58,14 +58,14 @@ const linked = ['node_modules', '.local'];
 const WITHIN_MS = 240_000;
 /** These tests need no build. */
 const pure =
-  /^test\/(unit|machines|workflows|simulation|scenarios|tidy|plain-actors|steps|deployments|keys|restores\/(hold|step-keys|seen-ledger))\b/;
+  /^test\/(unit|machines|workflows|simulation|scenarios|tidy|plain-actors|steps|deployments|keys|liveness|hooks\/(around|carried|on-failure)|values\/(cut-text|array-fields|type-marks)|restores\/(hold|upload-chunks|step-keys|seen-ledger))\b/;
 
 export class Copy {
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-mutants-'));
   #isBuilt = true;
 
   constructor() {
-    const apart = [...linked, '.git', 'coverage'];
+    const apart = [...linked, '.git', '.cache', 'coverage'];
     for (const path of readdirSync(root).filter((each) => !apart.includes(each)))
       cpSync(join(root, path), join(this.#folder, path), { recursive: true, force: true });
     for (const path of linked.filter((each) => existsSync(join(root, each))))

@@ -71,7 +71,7 @@ test.each([
   const answer = await fleet
     .actor(lot, 'vase')
     .call('bid', undefined, { timeoutMs: 3 * MINUTE })
-    .catch(({ code }) => code);
+    .catch((error: unknown) => error.code);
   expect(answer).toBe({ returns: 'too late', throws: 'CONFLICT', follows: 'accepted' }[how]);
   expect(await reasons()).toEqual(Array(count).fill(expect.stringMatching('^1 call ended without .*`lot`')));
   await pass(5.1 * MINUTE);
