@@ -214,3 +214,41 @@ def test_the_guide_compensates_as_printed(app, serve, fleet):
     until_status(run := fleet.submit("trip", ["hotel", "car"]), "suspended")
     run.send({"type": "paid"})
     assert (result(run), booked) == ("booked", {"hotel", "car"})
+
+
+def test_a_refusal_from_a_task_group_inside_a_step_is_not_retried(app, serve, fleet):
+    charges = []
+
+    async def charge():
+        charges.append(1)
+        raise conclave.DoNotRetry("declined")
+
+    async def charge_in_group():
+        async with asyncio.TaskGroup() as group:
+            group.create_task(charge())
+
+    @app.workflow(step_backoff=0)
+    async def grouped(ctx):
+        await ctx.step("charge", charge_in_group)
+
+    serve()
+    until_status(fleet.submit(grouped), "failed")
+    assert charges == [1]
+
+
+def test_a_step_whose_annotation_cannot_be_stored_warns_although_the_error_is_caught(app, serve, fleet, warned):
+    class Receipt: ...
+
+    def send() -> Receipt:
+        return Receipt()
+
+    @app.workflow()
+    async def forgiving(ctx):
+        try:
+            await ctx.step("send", send)
+        except Exception:
+            return "fallback"
+
+    serve()
+    assert result(fleet.submit(forgiving)) == "fallback"
+    assert ["never runs" in each for each in warned()] == [True]

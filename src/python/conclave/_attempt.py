@@ -227,7 +227,7 @@ class Attempt:
 
     def failure(self, error: Exception, blame: Blame | None = None) -> Failed:
         """The report of an error that has left the handler."""
-        is_final = any(isinstance(each, DoNotRetry) for each in leaves_of(error)) or "isStored" in (blame or {})
+        is_final = forbids_retry(error) or "isStored" in (blame or {})
         self.error = error
         report: Failed = {"kind": "failed", "error": reported_error(error), "isFinal": is_final}
         if isinstance(error, RetryLater):
@@ -291,6 +291,10 @@ def final(error: Exception) -> DoNotRetry:
     failure = DoNotRetry(str(error))
     vars(failure)["code"] = vars(error).get("code")
     return failure
+
+
+def forbids_retry(error: BaseException) -> bool:
+    return any(isinstance(each, DoNotRetry) for each in leaves_of(error))
 
 
 def leaves_of(error: BaseException) -> list[BaseException]:

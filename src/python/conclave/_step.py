@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import _loop
 from ._annotations import name_of
+from ._attempt import forbids_retry
 from ._connection import log
 from ._mailbox import Mailbox
 from ._operations import End, Operation, escaped, failed_end
@@ -21,7 +22,7 @@ from ._output import Try, current_try
 from ._stored_errors import ErrorClasses, cut, description_of
 from ._values import Codec, Json
 from ._wire import Changes, Entry, Record
-from .errors import ConclaveError, DoNotRetry, Interrupted, RetryLater
+from .errors import ConclaveError, Interrupted, RetryLater
 
 if TYPE_CHECKING:
     from ._journal import Journal
@@ -193,7 +194,7 @@ class Step(Operation):
 
     def has_retry(self, error: Exception, failures: int) -> bool:
         retries = self.tries.expected_retries if isinstance(error, tuple(self.errors)) else self.tries.retries
-        return failures <= retries and not isinstance(error, DoNotRetry) and not self.tries.is_once
+        return failures <= retries and not forbids_retry(error) and not self.tries.is_once
 
     def _failed(self, journal: "Journal", current: Try, error: Exception) -> None:
         if isinstance(error, RetryLater) and not self.tries.is_once:

@@ -307,5 +307,7 @@ def codec_for(annotation: Any, field: str) -> Codec:
     try:
         return _cached_codec(annotation, repr(annotation)) if _is_hashable(annotation) else Codec(annotation)
     except (PydanticUserError, TypeError) as error:
-        problem = f"has the type {annotation!r}, which cannot be stored: use a pydantic model, a dataclass or JSON"
+        problem = (
+            f"has the type {annotation!r}, which cannot be stored: use JSON, or a model or dataclass of such fields"
+        )
         raise invalid(field, problem) from error

@@ -11,11 +11,12 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypedDict, TypeVar, TypeVarTuple, Unpack, overload
 
-from ._annotations import annotation_of
+from ._annotations import annotation_of, name_of
 from ._awaits import Awaits, must_be_awaited
 from ._carried import carried_in
 from ._effects import Send, Start
 from ._keys import key_id
+from ._losses import warn_once
 from ._operations import Call, Operation, Receive, Reply, Request, Sleep, rejection
 from ._output import current_try
 from ._step import Step, Tries
@@ -272,7 +273,14 @@ class Context:
             raise invalid("function", 'must be the function itself, as in ctx.step("pay", pay, order)')
         tries = tries_with(self._handler.tries, options)
         returns = options["returns"] if "returns" in options else annotation_of(function, "return")
-        codec = codec_for(returns, f"the result of step {name}")
+        try:
+            codec = codec_for(returns, f"the result of step {name}")
+        except ConclaveError:
+            # A handler that catches every error would take this for a failure of the function.
+            warn_once(
+                name_of(function), "result", f"has the type {returns!r}, which cannot be stored, so its step never runs"
+            )
+            raise
         step = Step(_checked_name(name), self._handler.errors, function, arguments, codec, tries)
         return await self._perform(step, options.get("cancellable", True))
 
