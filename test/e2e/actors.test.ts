@@ -39,7 +39,7 @@ const ordering = order.handle(async (_, { request, step }) => {
   const erin = { type: account, name: 'erin' };
   await request('pay', erin, { type: 'withdraw', argument: { amount: 30 } });
   await request('tip', erin, { type: 'withdraw', argument: { amount: 30 } }).catch(() => null);
-  await step('ship', () => Promise.reject(new Error('no carrier')), { retries: 0 });
+  await step('ship', () => Promise.reject(new Error('no carrier')));
 });
 
 const regionOf = (page: Page, name: string) => page.getByRole('region', { name, exact: true });
@@ -134,6 +134,17 @@ describe.skipIf(hasNoBrowser)('the page of an actor', () => {
     await panel.getByRole('link', { name: 'account erin' }).waitFor();
     await panel.getByText('20', { exact: true }).waitFor();
     expect(await page.locator('body').innerText()).not.toContain('replied');
+
+    // A plain retry gets the same rejection, although the account now has the money.
+    const overdrawn = await client.submit(order, null, { name: 'order-18' });
+    await overdrawn.outcome();
+    await actor.call('deposit', 100);
+    await client.retry(overdrawn.id);
+    await expect.poll(() => overdrawn.status()).toBe('failed');
+    await page.evaluate(`location.hash = '#/tasks/${overdrawn.id}'`);
+    await page.getByText('Error in step pay').waitFor();
+    await timeline.getByText('request to account erin').waitFor();
+    expect(await page.locator('main .button.main').allInnerTexts()).toEqual(['Retry from this step']);
   });
 
   test('calls a method, and shows its result or its error', async () => {

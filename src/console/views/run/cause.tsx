@@ -30,7 +30,7 @@ export function Failed({ run, rows }: { readonly run: RunTree; readonly rows: re
     (each) =>
       each.run.task.task_id === repaired.task.task_id && each.label === step && each.state === 'failed',
   );
-  const isLeading = !isPlainRetryLeading(run.task);
+  const isLeading = !isPlainRetryLeading(run.task, run.workflow);
   return (
     <Failure error={task.error} task={task} hasAdvice={repaired === origin}>
       {origin !== run && (

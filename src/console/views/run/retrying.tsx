@@ -7,7 +7,7 @@ import {
 } from '../../../domain/workflows/retry-consequences.ts';
 import { shellQuoted } from '../../../lib/suggestions.ts';
 import { change, read } from '../../api/request.ts';
-import type { Task } from '../../api/shapes.ts';
+import type { Task, Workflow } from '../../api/shapes.ts';
 import { ask, type Question } from '../../parts/question.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
 import { capitalised } from '../../parts/wording.ts';
@@ -33,11 +33,14 @@ export interface Retry {
 
 type Point = NonNullable<Question['points']>[number];
 
-/** The plain retry of a failed task repeats the least, so its button leads unless it is refused or would meet the same stored failure. */
-export function isPlainRetryLeading({ status, retry_advice: advice, attempts }: Task): boolean {
-  return (
-    status === 'failed' && (advice?.allows ?? 'any') === 'any' && attempts.at(-1)?.blame?.is_stored !== true
-  );
+/** The plain retry of a failed task repeats the least, so its button leads unless it is refused or would meet the same failure or rejection. */
+export function isPlainRetryLeading(task: Task, workflow?: Workflow): boolean {
+  const { status, retry_advice: advice, attempts, error } = task;
+  const blame = attempts.at(-1)?.blame;
+  if (status !== 'failed' || (advice?.allows ?? 'any') !== 'any' || blame?.is_stored === true) return false;
+  const isRequest = workflow?.saved.some(({ name, kind }) => name === blame?.step && kind === 'request');
+  // A recipient that has failed may still answer.
+  return isRequest !== true || error?.name === 'Unanswered' || error?.code === 'TIMEOUT';
 }
 
 export async function retryTask(task: Task, { request, name, detail, yes = 'Retry' }: Retry): Promise<void> {

@@ -11,6 +11,7 @@ import {
   type ChildGroup,
   type WorkflowStep,
 } from '../../../domain/workflows/workflow-outline.ts';
+import { truncated } from '../../../lib/cut-text.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { InstanceEvent, Task, Workflow } from '../../api/shapes.ts';
 import { clock, count } from '../../parts/wording.ts';
@@ -66,6 +67,8 @@ type Branch = Omit<RunRow, 'depth'> & { readonly below?: readonly Branch[] };
 /** A step with more children shows only `NOTABLE` failed or open ones, until it is unfolded. */
 const GROUP_MAX = 12;
 const NOTABLE = 3;
+/** A longer name would leave no room for the answer. The row's panel has all of it. */
+const RECIPIENT_LENGTH_MAX = 24;
 
 const taskStates: Readonly<Record<string, RowState>> = {
   completed: 'done',
@@ -176,8 +179,10 @@ function requestParts(
 ): Partial<Pick<Branch, 'kind' | 'note' | 'state'>> {
   const answer = answerIn(record);
   return {
-    ...(record?.recipient && { kind: `request to ${recipientTitle(record.recipient)}` }),
-    ...(answer && { note: answer.line }),
+    ...(record?.recipient && {
+      kind: `request to ${truncated(recipientTitle(record.recipient), RECIPIENT_LENGTH_MAX)}`,
+    }),
+    ...(answer && { note: answer.isReply && answer.line !== '' ? `→ ${answer.line}` : answer.line }),
     ...(answer?.isReply === false && { state: 'failed' }),
   };
 }

@@ -176,7 +176,7 @@ function Heading(props: {
               Chart and history
             </a>
           )}
-          <Actions task={task} />
+          <Actions task={task} workflow={run.workflow} />
         </div>
       </div>
       <dl class="run-facts">

@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import { runningStepsText } from '../../../domain/workflows/running-steps-text.ts';
 import { change } from '../../api/request.ts';
-import type { Explanation, Task } from '../../api/shapes.ts';
+import type { Explanation, Task, Workflow } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';
 import { ActButton } from '../../parts/act-button.tsx';
 import { Icon } from '../../parts/icon.tsx';
@@ -185,7 +185,7 @@ export function factsOf(task: Task): readonly Fact[] {
 
 const END_ACTOR = 'End and discard the state';
 
-export function Actions({ task }: { readonly task: Task }) {
+export function Actions({ task, workflow }: { readonly task: Task; readonly workflow?: Workflow }) {
   const { isBusy, problem, act } = useActing();
   const path = `tasks/${task.task_id}`;
   const cancel = (): void => {
@@ -275,7 +275,8 @@ export function Actions({ task }: { readonly task: Task }) {
           Cancel its children
         </ActButton>
       )}
-      {(advice?.allows ?? 'any') === 'any' && button('retry', 'Retry', retry, isPlainRetryLeading(task))}
+      {(advice?.allows ?? 'any') === 'any' &&
+        button('retry', 'Retry', retry, isPlainRetryLeading(task, workflow))}
       {task.ended_at !== null && task.successor === undefined && (
         <ActButton why={whyNot.value} isBusy={isBusy} onPress={remove}>
           Delete
