@@ -30,7 +30,10 @@ test('calls of all kinds share requests, and run once and in order after a lost 
   loseResponse(link);
   const kinds = [
     (argument) => remote.call('add', argument),
-    (argument) => remote.send({ type: 'add', argument }) ?? argument,
+    (argument) => {
+      remote.send({ type: 'add', argument });
+      return argument;
+    },
     async (argument) => (await remote.request({ type: 'add', argument })).answer,
   ];
   expect(await Promise.all(upTo(42).map((n) => kinds[n % 3](n)))).toEqual(upTo(42));
@@ -143,7 +146,7 @@ test.each([1, 3])('%i calls that may be stored are not repeated with another `as
   const { here, actor, page, link } = await startBoard({});
   const grants = {};
   const remote = page(grants);
-  let later;
+  let later = Promise.resolve(null);
   loseResponse(link, () => {
     grants.as = { user: 'bob' };
     here.http.setSigningKeys(nextKeys);

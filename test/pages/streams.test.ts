@@ -173,9 +173,9 @@ test('it learns of an actor that has gone while it was away', async () => {
   const { actor, fleet, page } = await startBoard();
   const { id } = await actor.send('add', 'teapot');
   const remote = page({}, { follow: 'name' });
-  const { unsubscribe } = remote.subscribe(() => undefined);
+  const subscription = remote.subscribe(() => undefined);
   await contextOf(remote).toEqual({ cards: ['teapot'] });
-  unsubscribe();
+  subscription.unsubscribe();
   await actor.call('close');
   await fleet.delete(id);
   follow(remote);

@@ -28,7 +28,11 @@ export function Failed({ run, rows }: { readonly run: RunTree; readonly rows: re
     repaired === origin ? {} : { retryText: `Retry ${shortTitleOf(repaired.task)} from ${step ?? ''}` };
   const row = rows.findLast(
     (each) =>
-      each.run.task.task_id === repaired.task.task_id && each.label === step && each.state === 'failed',
+      each.run.task.task_id === repaired.task.task_id &&
+      each.label === step &&
+      each.state === 'failed' &&
+      // The row of an earlier attempt offers no retry.
+      !('attempt' in each.subject),
   );
   const isLeading = !isPlainRetryLeading(run.task, run.workflow);
   return (
