@@ -39,8 +39,10 @@ export function isPlainRetryLeading(task: Task, workflow?: Workflow): boolean {
   const blame = attempts.at(-1)?.blame;
   if (status !== 'failed' || (advice?.allows ?? 'any') !== 'any' || blame?.is_stored === true) return false;
   const isRequest = workflow?.saved.some(({ name, kind }) => name === blame?.step && kind === 'request');
-  // A recipient that has failed may still answer.
-  return isRequest !== true || error?.name === 'Unanswered' || error?.code === 'TIMEOUT';
+  // After these errors the request may take effect, or have done so: a schema can refuse a reply.
+  return (
+    isRequest !== true || error?.name === 'Unanswered' || ['TIMEOUT', 'INVALID'].includes(error?.code ?? '')
+  );
 }
 
 export async function retryTask(task: Task, { request, name, detail, yes = 'Retry' }: Retry): Promise<void> {

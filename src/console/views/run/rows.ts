@@ -1,4 +1,5 @@
 /** Arranges a run as the rows of its waterfall: steps, failed tries, messages, votes, events and children, each with its times. */
+import { failedStep } from '../../../domain/workflows/retry-consequences.ts';
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import {
   childGroupsOf,
@@ -148,7 +149,10 @@ function branchesOf(run: RunTree, view: View): Branch[] {
     ...failedAttempts(run, steps, new Set([...tries.keys()].map(labelOf))),
     ...(inner.get(null) ?? []).map(branchOf),
     ...unclaimed.flatMap(({ members }) => members.map((child) => childBranch(run, child, view))),
-    ...listedMessages(run.workflow).map((message) => messageBranch(run, message)),
+    ...listedMessages(run.workflow)
+      // The row of a request that has failed its run shows that answer already.
+      .filter(({ key }) => key !== failedStep(run.task) || records.get(key ?? '')?.kind !== 'request')
+      .map((message) => messageBranch(run, message)),
   ].sort((a, b) => listedAt(a) - listedAt(b));
 }
 
