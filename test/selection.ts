@@ -80,6 +80,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/compat/rolling-upgrade.test.ts',
       'test/compat/rolling-workflows.test.ts',
       'test/compat/waits-0-4.test.ts',
+      'test/pages/older-release.test.ts',
       'test/values/older-readers.test.ts',
     ],
   },

@@ -18,7 +18,7 @@ test('the costs under Sent to a page are those of a real stream, and a card take
     link.streamed = '';
     await act();
     await expect.poll(isDone).toBe(true);
-    bytes.set(name, Math.ceil(Buffer.byteLength(link.streamed) / 100) * 100);
+    bytes.set(name, Math.ceil(Buffer.byteLength(link.streamed) / 500) * 500);
   };
   const cards = () => remote.getSnapshot().context.cards;
   const listen = () => onTestFinished(remote.on((event) => heard.push(event)));

@@ -6,6 +6,7 @@
  * change is computed once for each such text.
  */
 import { createHash } from 'node:crypto';
+import { given } from '../../domain/base/fields.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { editOf } from '../../lib/text-edit.ts';
 import { eventOfJson } from '../requests/server-sent-events.ts';
@@ -20,7 +21,8 @@ const PLACES_MIN = 8;
 export class ShownSnapshot {
   /** As JSON. */
   readonly context: string | undefined;
-  readonly #others: object;
+  /** Its other fields as JSON, in their order. Null holds the place of the context. */
+  readonly #fields: readonly (string | null)[];
   readonly #id: number | undefined;
   #digest: string | undefined;
   #whole: Buffer | undefined;
@@ -28,9 +30,11 @@ export class ShownSnapshot {
   readonly #changes = new Map<string, Buffer>();
 
   /** `id` is that of its event. */
-  constructor({ context, ...others }: { readonly context?: unknown }, id: number | undefined) {
-    this.context = JSON.stringify(context);
-    this.#others = others;
+  constructor(snapshot: { readonly context?: unknown }, id: number | undefined) {
+    this.context = JSON.stringify(snapshot.context);
+    this.#fields = Object.entries(given(snapshot)).map(([field, value]) =>
+      field === 'context' ? null : `"${field}":${JSON.stringify(value)}`,
+    );
     this.#id = id;
   }
 
@@ -56,8 +60,8 @@ export class ShownSnapshot {
   }
 
   #eventWith(name: string, field: string, json: string | undefined): Buffer {
-    const others = JSON.stringify(this.#others);
-    const data = json === undefined ? others : `${others.slice(0, -1)},"${field}":${json}}`;
+    const inPlaceOfContext = json === undefined ? [] : [`"${field}":${json}`];
+    const data = `{${this.#fields.flatMap((each) => each ?? inPlaceOfContext).join(',')}}`;
     return Buffer.from(eventOfJson(name, data, this.#id));
   }
 }

@@ -151,7 +151,7 @@ function branchesOf(run: RunTree, view: View): Branch[] {
     ...unclaimed.flatMap(({ members }) => members.map((child) => childBranch(run, child, view))),
     ...listedMessages(run.workflow)
       // The row of a request that has failed its run shows that answer already.
-      .filter(({ key }) => key !== failedStep(run.task) || records.get(key ?? '')?.kind !== 'request')
+      .filter(({ key }) => key !== failedStep(run.task) || records.get(key)?.kind !== 'request')
       .map((message) => messageBranch(run, message)),
   ].sort((a, b) => listedAt(a) - listedAt(b));
 }
