@@ -4,7 +4,7 @@ import { given, isRecord } from '../domain/base/fields.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import type { AttemptContext, Tagging } from '../runtime/agent/attempts/handler-context.ts';
 import { withoutDeferral } from '../runtime/agent/attempts/retry-later.ts';
-import type { CarryingTask } from '../runtime/agent/attempts/running-task.ts';
+import type { AssignedTask } from '../runtime/agent/attempts/running-task.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { Continuation } from '../sdk/steps/continuation.ts';
 import type {
@@ -32,7 +32,7 @@ import { codecFor, isExact } from '../values/codec.ts';
 const ID = '00000000000000000000000000';
 
 /** Returns the first argument of a handler: the first attempt of a task of the type `test`, with `fields` in place of the defaults. */
-export function fakeTask<Payload = null>(fields: Partial<CarryingTask<Payload>> = {}): CarryingTask<Payload> {
+export function fakeTask<Payload = null>(fields: Partial<AssignedTask<Payload>> = {}): AssignedTask<Payload> {
   return {
     id: ID,
     type: 'test',

@@ -1,6 +1,6 @@
 /** A handler as users write it. */
 import type { AttemptContext, Tagging } from '../../runtime/agent/attempts/handler-context.ts';
-import type { AssignedTask, CarryingTask, RunningTask } from '../../runtime/agent/attempts/running-task.ts';
+import type { AssignedTask, RunningTask } from '../../runtime/agent/attempts/running-task.ts';
 import type {
   ExactFunctions,
   StepFunctions,
@@ -34,4 +34,4 @@ export type ExactContext<Message = unknown, Payload = unknown, Answers = unknown
   TaskContext<Message, Payload, Answers>;
 
 /** Whatever an agent can call. Every `WorkflowHandler` is one. */
-export type AnyHandler = (task: CarryingTask, context: TaskContext) => unknown;
+export type AnyHandler = (task: AssignedTask, context: TaskContext) => unknown;

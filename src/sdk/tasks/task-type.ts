@@ -12,7 +12,7 @@ import {
 import { hookCodeOf, type HandleOptions } from './on-failure.ts';
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { FIRST_VERSION, type VersionFields } from '../../domain/versions/versions.ts';
-import type { CarryingTask } from '../../runtime/agent/attempts/running-task.ts';
+import type { AssignedTask } from '../../runtime/agent/attempts/running-task.ts';
 import { listItem, withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
 import { define, replayChecks, requireJournal, warningsIn, payloadFor } from '../steps/definition.ts';
@@ -164,7 +164,7 @@ export interface TaskType<
    */
   handle(
     run: (
-      task: CarryingTask<Payload>,
+      task: AssignedTask<Payload>,
       context: TaskContext<Message, PayloadInput, Answers>,
     ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
     options?: HandleOptions,
@@ -185,7 +185,7 @@ export interface ExactTaskType<
   /** Like that of `TaskType`, with steps whose results are exact. */
   handle(
     run: (
-      task: CarryingTask<Payload>,
+      task: AssignedTask<Payload>,
       context: ExactContext<Message, PayloadInput, Answers>,
     ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
     options?: HandleOptions,

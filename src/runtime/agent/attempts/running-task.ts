@@ -49,7 +49,7 @@ export interface RunningTask<Payload = unknown> {
   readonly carried?: Carried;
 }
 
-/** A task that has its `startVersion`. */
+/** The task as an agent passes it to a handler. */
 export interface AssignedTask<Payload = unknown> extends RunningTask<Payload> {
   /**
    * The version of the type that first ran this task. It is the same in every later attempt, so `if (startVersion >= 2)` guards a step
@@ -58,7 +58,7 @@ export interface AssignedTask<Payload = unknown> extends RunningTask<Payload> {
   readonly startVersion: number;
 }
 
-/** The task as an agent passes it to a handler. Later releases may add members, so a test builds it with `fakeTask`. */
+/** The task as a hook gets it. Later releases may add members. */
 export interface CarryingTask<Payload = unknown> extends AssignedTask<Payload> {
   /** What the task carries, such as a tenant and the headers of its trace. It is the same in each attempt, and may be empty. */
   readonly carried: Carried;
