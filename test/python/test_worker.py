@@ -60,7 +60,7 @@ def test_a_bad_option_is_named(app, option):
 def test_a_retired_worker_gets_only_the_tasks_that_need_it(app, serve, fleet):
     app.task("kept")(lambda ctx: "done")
     serve(id="retired", retired=True)
-    until(lambda: any(each["id"] == "retired" for each in ask_leader(fleet, "agents")["agents"]))
+    until(lambda: any(each["id"] == "retired" for each in ask_leader(fleet, "agents", state="alive")["agents"]))
     other = fleet.submit("kept")
     assert result(fleet.submit("kept", agent="retired")) == "done"
     until_status(other, "pending")
@@ -81,7 +81,7 @@ def test_a_worker_votes(app, serve, fleet):
         return mine[0]["decision"], mine[0]["reason"]
 
     serve(id="judge")
-    until(lambda: any(each["id"] == "judge" for each in ask_leader(fleet, "agents")["agents"]))
+    until(lambda: any(each["id"] == "judge" for each in ask_leader(fleet, "agents", state="alive")["agents"]))
     for data, decision in [({"vote": "approve"}, "approve"), ({"vote": "maybe"}, "abstain"), ({}, "abstain")]:
         assert ballot(ask_leader(fleet, "propose", type="change", data=data)["id"]) == (decision, None)
     task = fleet._thread.wait(fleet._twin._api.submit({"type": "ts-echo", "payload": "x" * 300_000, "approval": {}}))
