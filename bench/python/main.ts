@@ -74,7 +74,7 @@ try {
   );
   const ratios = rates.map(([own = 0, ...rivals]) => own / Math.max(...rivals));
   lines.push(
-    `ratio to the faster DBOS, on PostgreSQL ${postgres.version}: ${summary(ratios, 1)}; the target is 3`,
+    `ratio to the faster DBOS, on PostgreSQL ${postgres.version}: ${summary(ratios, 1)}; the target is 5`,
   );
   process.stdout.write(`${lines.join('\n')}\n`);
 } finally {
