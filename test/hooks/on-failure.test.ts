@@ -374,6 +374,7 @@ describe('retention', () => {
     await expect(fleet.delete(kept)).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
     await fleet.retry(retried);
     await site.until(() => state.dueHooks.get(retried).errors.length === 2);
+    expect(state.dueHooks.get(retried).errors).toMatchObject([{ code: 'EXPIRED' }, null]);
     expect(violations(state)).toEqual([]);
     expect(canonical(throughPages(state))).toBe(canonical(state));
 

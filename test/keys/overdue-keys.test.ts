@@ -92,22 +92,24 @@ test.each(formats)('renewing keys leaves cold actors compressed (format %i)', as
   expect([state.tasks.compressedSize, state.keys.size, overdueIn(state)]).toEqual([3, 3, 0]);
 });
 
-async function idleFleet(settings) {
+async function idleFleet(settings, keys = 4 * KEY_VISITS_MAX) {
   const sim = simulateFleet({ seed: 1 });
   const { fleet } = await sim.joinFleet({ id: 'ada', tasks: [], settings });
-  const tasks = keyed(4 * KEY_VISITS_MAX);
+  const tasks = keyed(keys);
   while (tasks.length > 0) await fleet.submitMany(tasks.splice(0, 1_000));
   return { ...sim, ledger: sim.world.ledger('default') };
 }
 
 test('the leader writes entries until no key is overdue', async () => {
-  const { hostOf, pass, joinFleet, ledger } = await idleFleet({});
+  // More than the entries of an election and a join visit anyway.
+  const keys = 8 * KEY_VISITS_MAX;
+  const { hostOf, pass, joinFleet, ledger } = await idleFleet({}, keys);
   hostOf('ada').crash();
   await pass(STOP_MS);
   await joinFleet({ id: 'ada', tasks: [] });
   await pass(1_000);
   const state = replayed(ledger);
-  expect([state.keys.size, overdueIn(state)]).toEqual([4 * KEY_VISITS_MAX, 0]);
+  expect([state.keys.size, overdueIn(state)]).toEqual([keys, 0]);
 });
 
 test('keys with a short window do not keep an idle leader writing', async () => {
