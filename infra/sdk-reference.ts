@@ -40,7 +40,7 @@ const sources = [
   'src/sdk/fleet/proposal.ts',
   'src/sdk/fleet/bulk.ts',
   'src/sdk/options/page.ts',
-  ...['replay', 'replay-archive', 'verify', 'verify-archive'].map((name) => `src/sdk/archive/${name}.ts`),
+  ...['replay', 'replay-entries', 'verify', 'verify-entries'].map((name) => `src/sdk/ledger/${name}.ts`),
   'src/http/start.ts',
   'src/http/options.ts',
   'src/http/mint.ts',

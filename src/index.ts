@@ -50,11 +50,11 @@ export {
   type PrivateServerOptions,
 } from './nats/server/private-server.ts';
 export { connectFleet, lazyFleet } from './sdk/connect.ts';
-export { readDeployments, replayLedger } from './sdk/archive/replay.ts';
+export { readDeployments, replayLedger } from './sdk/ledger/replay.ts';
 export type { Deployment, DeploymentHistory } from './runtime/reads/past/deployments.ts';
-export type { Replayed, ReplayOptions } from './sdk/archive/replay-archive.ts';
-export { verifyLedger } from './sdk/archive/verify.ts';
-export type { VerifyOptions } from './sdk/archive/verify-archive.ts';
+export type { Replayed, ReplayOptions } from './sdk/ledger/replay-entries.ts';
+export { verifyLedger } from './sdk/ledger/verify.ts';
+export type { VerifyOptions } from './sdk/ledger/verify-entries.ts';
 export type { HistoryReport, TermRecord } from './domain/checks/history.ts';
 export { Fleet } from './sdk/fleet.ts';
 export type { Tick } from './domain/base/request-fields.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { withRestoreMark } from '../../src/nats/streams/restore-mark.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { readEventHistory } from '../../src/sdk/archive/replay-archive.ts';
+import { readEventHistory } from '../../src/sdk/ledger/replay-entries.ts';
 import { withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';

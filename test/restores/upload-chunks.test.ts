@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { checksumOf } from '../../src/nats/backup/s2-checksum.ts';
-import { blocksOf, DamagedArchive } from '../../src/nats/backup/s2.ts';
+import { blocksOf, DamagedDump } from '../../src/nats/backup/s2.ts';
 import { chunksOf, densityGauge } from '../../src/nats/backup/upload-chunks.ts';
 import { UploadWindow } from '../../src/nats/backup/upload-window.ts';
 import { newFolder } from '../support/backups.ts';
@@ -75,7 +75,7 @@ test('a stream is dense if 33 of its messages can end in one frame', () => {
 });
 
 test('a damaged frame gets no new checksums', async () => {
-  await expect(sent(framed(mixed, 1e6).fill(7, 2_000, 2_001))).rejects.toThrow(DamagedArchive);
+  await expect(sent(framed(mixed, 1e6).fill(7, 2_000, 2_001))).rejects.toThrow(DamagedDump);
 });
 
 /** Sends chunks to a receiver in virtual time. Returns when it has stored the last, and the longest time that one was queued. */

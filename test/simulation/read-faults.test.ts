@@ -7,7 +7,7 @@ import { StoredSnapshots } from '../../src/runtime/ledger/stored-snapshots.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { LedgerSource } from '../../src/runtime/reads/past/ledger-source.ts';
-import { verifyArchive } from '../../src/sdk/archive/verify-archive.ts';
+import { verifyEntries } from '../../src/sdk/ledger/verify-entries.ts';
 import { Stage } from './behaviours/stage.ts';
 
 const often = { snapshotEntries: 20, snapshotLookMs: 200, ledgerKeptMs: 0 };
@@ -29,7 +29,7 @@ async function worked(settings: Partial<Settings>) {
   while (settings === often && ledger.first === 1);
   await stage.run(3_000);
   const ports = stage.world.host('reader').ports(stage.fleet.name);
-  const verify = () => stage.ask(verifyArchive(new LedgerSource(ports.ledger), {}));
+  const verify = () => stage.ask(verifyEntries(new LedgerSource(ports.ledger), {}));
   return { stage, ledger, ports, work, verify };
 }
 

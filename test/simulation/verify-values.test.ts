@@ -1,7 +1,7 @@
 /** `verify` beside a running fleet, which purges what the checked state still needed. */
 import { expect, test } from 'vitest';
 import { LedgerSource } from '../../src/runtime/reads/past/ledger-source.ts';
-import { verifyArchive } from '../../src/sdk/archive/verify-archive.ts';
+import { verifyEntries } from '../../src/sdk/ledger/verify-entries.ts';
 import { inspectValues } from '../../src/runtime/values/records.ts';
 import { answerTo, run } from '../../src/coroutine.ts';
 import { MINUTE, SECOND, textOf, throughPages, valueFleet } from './support/value-fleet.ts';
@@ -27,7 +27,7 @@ test('a value that is purged after the ledger was read is no problem', async () 
       return super.inspectValues(...given);
     }
   }
-  expect(await settled(verifyArchive(new Slow(ledger), {}))).toMatchObject({ ok: true, problems: [] });
+  expect(await settled(verifyEntries(new Slow(ledger), {}))).toMatchObject({ ok: true, problems: [] });
 });
 
 test('a message that is gone when it is read counts only if the ledger still needs it', async () => {

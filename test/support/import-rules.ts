@@ -52,9 +52,9 @@ const command = [
   ...[
     'connect',
     'join',
-    'archive/replay',
-    'archive/replay-archive',
-    'archive/verify',
+    'ledger/replay',
+    'ledger/replay-entries',
+    'ledger/verify',
     'agent/signals',
     'options/load-pino',
   ].map((name) => `src/sdk/${name}.ts`),

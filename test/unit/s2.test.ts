@@ -1,6 +1,6 @@
 /** Each kind of element of an S2 block. The tests of backups decode what real servers write. */
 import { expect, test } from 'vitest';
-import { DamagedArchive, decodeBlock, decodedSizeCounter } from '../../src/nats/backup/s2.ts';
+import { DamagedDump, decodeBlock, decodedSizeCounter } from '../../src/nats/backup/s2.ts';
 
 const varint = (value) => (value < 128 ? [value] : [(value & 127) | 128, ...varint(value >> 7)]);
 const decoded = (size, elements) =>
@@ -31,7 +31,7 @@ test.each([
   ['is longer than it says', 6, seven],
   ['is shorter than it says', 8, seven],
 ])('refuses a block that %s', (_, size, elements) => {
-  expect(() => decoded(size, elements)).toThrow(DamagedArchive);
+  expect(() => decoded(size, elements)).toThrow(DamagedDump);
 });
 
 test('counts the decoded bytes however the file is cut into pieces', () => {

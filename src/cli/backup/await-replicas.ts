@@ -1,5 +1,5 @@
 /**
- * Waits until a restored stream is complete on each of its servers. One server receives the archive, and the other replicas then copy from
+ * Waits until a restored stream is complete on each of its servers. One server receives the dump, and the other replicas then copy from
  * it, in order. Until each has the last message, the loss of that one server can lose the stream.
  */
 import { setTimeout as sleep } from 'node:timers/promises';

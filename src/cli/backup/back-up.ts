@@ -5,9 +5,9 @@
 import { mkdir, open, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
-import { DamagedArchive } from '../../nats/backup/s2.ts';
+import { DamagedDump } from '../../nats/backup/s2.ts';
 import { describeStream } from '../../nats/backup/stream-admin.ts';
-import { formatOf } from '../../nats/backup/stream-archive.ts';
+import { formatOf } from '../../nats/backup/stream-dump.ts';
 import { downloadStream } from '../../nats/backup/stream-transfer.ts';
 import { closureOf, unfinishedRestoreText } from '../../nats/streams/restore-subjects.ts';
 import { streamKinds, streamTable, type StreamKind } from '../../nats/streams/stream-table.ts';
@@ -15,7 +15,7 @@ import { VERSION } from '../../sdk/version.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { codeOf } from '../input/values.ts';
 import {
-  archiveFiles,
+  dumpFiles,
   DESCRIPTION_FILE,
   digestOfText,
   MADE_BY,
@@ -115,7 +115,7 @@ async function copyAndVerify(job: Job): Promise<BackupReport> {
   const { ledger } = copies;
   if (ledger === undefined) throw new ConclaveError('NOT_FOUND', 'the ledger was deleted during the backup');
   // The disk is written while the files are verified.
-  const synced = Promise.all(Object.values(copies).map(({ path }) => syncArchive(path)));
+  const synced = Promise.all(Object.values(copies).map(({ path }) => syncDump(path)));
   const verified = steps.run('verifying the copies', (show) =>
     verifyCopies({ ...copies, ledger }, fleet, (done, total) => {
       access.signal?.throwIfAborted();
@@ -130,7 +130,7 @@ async function copyAndVerify(job: Job): Promise<BackupReport> {
   return reportOf(job, { at, copies: { ...copies, ledger }, ranges });
 }
 
-async function syncArchive(path: string): Promise<void> {
+async function syncDump(path: string): Promise<void> {
   const file = await open(path, 'r+');
   await file.sync().finally(() => file.close());
   await syncFolder(dirname(path));
@@ -152,17 +152,17 @@ async function copyStream(
     .run(`copying the ${title}`, (show) => downloadStream(access, { stream, fd: file.fd, show }))
     .finally(() => file.close());
   const format = await formatOf(partial).catch((error: unknown) => {
-    throw error instanceof DamagedArchive
+    throw error instanceof DamagedDump
       ? new Inconsistent(`the archive of the ${title} ${error.message}`)
       : error;
   });
-  const archive = `${kind}/${archiveFiles[format]}`;
+  const dump = `${kind}/${dumpFiles[format]}`;
   const described = `${kind}/${DESCRIPTION_FILE}`;
   const text = JSON.stringify({ ...description, [MADE_BY]: VERSION }, null, 2);
-  await rename(partial, join(folder, archive));
+  await rename(partial, join(folder, dump));
   await writeSynced(join(folder, described), text);
   return {
-    copy: { description, path: join(folder, archive), bytes },
-    files: { [described]: digestOfText(text), [archive]: { bytes, sha256 } },
+    copy: { description, path: join(folder, dump), bytes },
+    files: { [described]: digestOfText(text), [dump]: { bytes, sha256 } },
   };
 }

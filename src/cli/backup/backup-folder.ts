@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { descriptionIn, rangeOf, type StreamDescription } from '../../nats/backup/stream-admin.ts';
-import type { ArchiveFormat } from '../../nats/backup/stream-archive.ts';
+import type { DumpFormat } from '../../nats/backup/stream-dump.ts';
 import type { ShowBytes } from '../../nats/backup/stream-transfer.ts';
 import { parseObject } from '../../nats/streams/jetstream-api.ts';
 import { closureOf } from '../../nats/streams/restore-subjects.ts';
@@ -19,7 +19,7 @@ import { subjectsOf } from '../../wire/subjects.ts';
 
 export const MANIFEST_FILE = 'manifest.json';
 export const DESCRIPTION_FILE = 'backup.json';
-export const archiveFiles: Readonly<Record<ArchiveFormat, string>> = {
+export const dumpFiles: Readonly<Record<DumpFormat, string>> = {
   messages: 'stream.arc.s2',
   tar: 'stream.tar.s2',
 };
@@ -30,14 +30,14 @@ const MANIFEST_VERSION = 1;
 /** One stream of a backup. */
 export interface StreamCopy {
   readonly description: StreamDescription;
-  /** Of the archive. */
+  /** Of the dump. */
   readonly path: string;
   readonly bytes: number;
 }
 
 export type Copies = Readonly<Partial<Record<StreamKind, StreamCopy>>> & { readonly ledger: StreamCopy };
 
-/** The messages that a verification found in an archive. A restored stream must have the same range. */
+/** The messages that a verification found in a dump. A restored stream must have the same range. */
 export interface MessageRange {
   readonly first: number;
   readonly last: number;
@@ -152,17 +152,17 @@ export async function readCopies(
     const described = `${kind}/${DESCRIPTION_FILE}`;
     const body = has(described) ? parseObject(await readFile(join(folder, described))) : null;
     const description = descriptionIn(body ?? {});
-    const [archive, other] = Object.values(archiveFiles).filter((name) => has(`${kind}/${name}`));
+    const [dump, other] = Object.values(dumpFiles).filter((name) => has(`${kind}/${name}`));
     if (Object.values(rangeOf(description)).some(Number.isNaN))
       throw damagedBackup(folder, `${described} is missing or invalid`);
     if (manifest === null && MADE_BY in description)
       throw damagedBackup(folder, `${MANIFEST_FILE} is missing`);
-    if (archive === undefined || other !== undefined)
-      throw damagedBackup(folder, `${kind} must have one of ${Object.values(archiveFiles).join(' and ')}`);
+    if (dump === undefined || other !== undefined)
+      throw damagedBackup(folder, `${kind} must have one of ${Object.values(dumpFiles).join(' and ')}`);
     if (closureOf(description.config) !== null)
       throw damagedBackup(folder, `${kind} was copied from an unfinished restore`);
     checkName(kind, String(description.config['name']), fleet);
-    const path = join(folder, kind, archive);
+    const path = join(folder, kind, dump);
     copies[kind] = { description, path, bytes: (await stat(path)).size };
   }
   const { ledger } = copies;

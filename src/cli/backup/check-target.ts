@@ -1,7 +1,7 @@
 /**
  * Checks, without changing anything, that the target of a restore can take a backup:
  *
- * 1. The server's release reads the archives, and takes their largest message.
+ * 1. The server's release reads the dumps, and takes their largest message.
  * 2. Enough servers run for the replicas and the placement.
  * 3. The account and the server have room. The fleet's own streams count as free, since they are deleted before a restore.
  *
@@ -17,7 +17,7 @@ import {
   type SurveyedServer,
 } from '../../nats/backup/server-survey.ts';
 import { ask, describeStream, type StreamDescription } from '../../nats/backup/stream-admin.ts';
-import { formatOf } from '../../nats/backup/stream-archive.ts';
+import { formatOf } from '../../nats/backup/stream-dump.ts';
 import type { ServerInfo } from '../../nats/connection/client.ts';
 import { isAtLeast } from '../../nats/server/server-version.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
@@ -46,7 +46,7 @@ interface Target {
   readonly job: Job;
   /** The connected server, unless the streams go to the JetStream of others. */
   readonly server: ServerInfo | null;
-  /** The oldest release of nats-server that reads the archives. */
+  /** The oldest release of nats-server that reads the dumps. */
   readonly floor: string;
   readonly wanted: readonly StreamDescription[];
   readonly existing: readonly StreamDescription[];

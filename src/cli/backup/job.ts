@@ -65,7 +65,7 @@ export interface BackupReport {
   readonly backupAt: number;
   readonly streams: readonly (MessageRange & {
     readonly name: string;
-    /** The size of its archive. */
+    /** The size of its dump. */
     readonly bytes: number;
     readonly replicas: number;
   })[];

@@ -55,7 +55,7 @@ interface CheckedBackup {
   readonly copies: Copies;
   readonly ranges: MessageRanges;
   readonly dense: readonly StreamKind[];
-  /** Known only if the archives have been read. */
+  /** Known only if the dumps have been read. */
   readonly messageBytesMax?: number;
 }
 

@@ -6,7 +6,7 @@
  * 3. The entries after that snapshot can be applied.
  * 4. The value stream is the one that the resulting state names, and has every record that this state needs, with the right digest.
  *
- * The archives are read as streams. Memory holds one snapshot and the fleet's state.
+ * The dumps are read as streams. Memory holds one snapshot and the fleet's state.
  */
 import { charts } from '../../../actors/table.ts';
 import type { FleetState } from '../../domain/base/state.ts';
@@ -20,9 +20,9 @@ import { errorMessage } from '../../lib/error-message.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
 import { sumOf } from '../../lib/sum.ts';
-import { DamagedArchive } from '../../nats/backup/s2.ts';
+import { DamagedDump } from '../../nats/backup/s2.ts';
 import { rangeOf } from '../../nats/backup/stream-admin.ts';
-import { messagesOf, type ArchivedMessage } from '../../nats/backup/stream-archive.ts';
+import { messagesOf, type DumpedMessage } from '../../nats/backup/stream-dump.ts';
 import type { ShowBytes } from '../../nats/backup/stream-transfer.ts';
 import { densityGauge } from '../../nats/backup/upload-chunks.ts';
 import { snapshotSubjectsOf } from '../../nats/ledger/snapshot-subjects.ts';
@@ -61,7 +61,7 @@ export async function verifyCopies(copies: Copies, fleet: string, show: ShowByte
   };
 }
 
-/** Reads the archives, and notes the range of each. */
+/** Reads the dumps, and notes the range of each. */
 class CopyReader {
   readonly copies: Copies;
   readonly ranges: Partial<Record<StreamKind, MessageRange>> = {};
@@ -78,7 +78,7 @@ class CopyReader {
   }
 
   /** Nothing if the backup lacks the stream. */
-  async *messages(kind: StreamKind): AsyncGenerator<ArchivedMessage, void> {
+  async *messages(kind: StreamKind): AsyncGenerator<DumpedMessage, void> {
     const copy = this.copies[kind];
     if (copy === undefined) return;
     const described = rangeOf(copy.description);
@@ -98,7 +98,7 @@ class CopyReader {
         yield message;
       }
     } catch (error) {
-      if (!(error instanceof DamagedArchive)) throw error;
+      if (!(error instanceof DamagedDump)) throw error;
       throw new Inconsistent(`the archive of the ${streamTable[kind].title} ${error.message}`);
     }
     this.ranges[kind] = { first: first ?? last + 1, last };

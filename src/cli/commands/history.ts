@@ -82,7 +82,7 @@ async function history(kinds: readonly EventPattern[], options: Options, command
   const { timezone: zone = systemZone(), search, attention, limit } = options;
   const now = Date.now();
   const range = rangeOf(options.timezone === undefined ? withDatesInUtc(options) : options, { now, zone });
-  const { readEventHistory } = await import('../../sdk/archive/replay-archive.ts');
+  const { readEventHistory } = await import('../../sdk/ledger/replay-entries.ts');
   const query = { ...range, kinds, search, attention, limit };
   const view = await readEventHistory(await connectOptionsOf(shared, 'history'), query);
   const time = (at: number): string => localTimeText(at, zone);

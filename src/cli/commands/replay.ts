@@ -98,7 +98,7 @@ async function showState(
   moment: { readonly at: number | undefined; readonly untilMs: number | undefined },
   subject: Subject | null,
 ): Promise<void> {
-  const { replayLedger } = await import('../../sdk/archive/replay.ts');
+  const { replayLedger } = await import('../../sdk/ledger/replay.ts');
   const options = { ...(await connectOptionsOf(shared, 'replay')), ...given(moment) };
   const replayed = await withProgress({ total: 1, isQuiet: shared.isJson }, ({ show }) =>
     replayLedger({ ...options, onProgress: show }),
@@ -159,7 +159,7 @@ function agentText(agent: AgentView): Printable {
 }
 
 async function showEntries(shared: SharedOptions, span: Span, subject: Subject | null): Promise<void> {
-  const { readEntries } = await import('../../sdk/archive/replay-archive.ts');
+  const { readEntries } = await import('../../sdk/ledger/replay-entries.ts');
   const options = { ...(await connectOptionsOf(shared, 'replay')), ...span };
   let shown = 0;
   const onEntry = (entry: Entry, sequence: number): void => {

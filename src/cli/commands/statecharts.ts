@@ -51,7 +51,7 @@ async function readStatecharts(
   { at, ...filter }: Wanted,
 ): Promise<readonly StatechartView[]> {
   if (at !== undefined) {
-    const { replayLedger } = await import('../../sdk/archive/replay.ts');
+    const { replayLedger } = await import('../../sdk/ledger/replay.ts');
     const options = await connectOptionsOf(sharedOptionsOf(command), 'conclave');
     return (await replayLedger({ ...options, at })).statecharts(filter);
   }

@@ -20,7 +20,7 @@ export function addVerify(program: Command): void {
 
 async function verify(_options: object, command: Command): Promise<void> {
   const shared = sharedOptionsOf(command);
-  const { verifyLedger } = await import('../../sdk/archive/verify.ts');
+  const { verifyLedger } = await import('../../sdk/ledger/verify.ts');
   const options = await connectOptionsOf(shared, 'verify');
   const report = await withProgress({ total: 1, isQuiet: shared.isJson }, ({ show }) =>
     verifyLedger({ ...options, onProgress: show }),

@@ -5,7 +5,7 @@ import { NewerFormat } from '../../domain/formats/format.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import { isUnreadableText, UNREADABLE_REMEDY } from '../../domain/health/ledger-fault-text.ts';
 import { usableSnapshots, type LedgerSource, newestBase, unshortened } from '../../runtime/reads/index.ts';
-import { withArchive } from '../../sdk/archive/ledger-archive.ts';
+import { withLedger } from '../../sdk/ledger/with-ledger.ts';
 import type { ConnectOptions } from '../../index.ts';
 import { decodeEntry, recordOf } from '../../wire/encoding/entry.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
@@ -17,13 +17,13 @@ import type { FleetState } from '../../domain/base/state.ts';
 
 export async function checkLedger(options: ConnectOptions, diagnostics: Diagnostics): Promise<Finding[]> {
   try {
-    return await withArchive(options, async (archive) => {
-      if (archive === null) return [];
-      const state = await requireKnownFormat(archive);
+    return await withLedger(options, async (source) => {
+      if (source === null) return [];
+      const state = await requireKnownFormat(source);
       return [
-        await checkSnapshots(archive, diagnostics),
-        await checkElections(archive),
-        ...(await checkValues(archive, state, diagnostics, () => requireKnownFormat(archive))),
+        await checkSnapshots(source, diagnostics),
+        await checkElections(source),
+        ...(await checkValues(source, state, diagnostics, () => requireKnownFormat(source))),
       ];
     });
   } catch (failure) {
@@ -51,11 +51,11 @@ export async function checkLedger(options: ConnectOptions, diagnostics: Diagnost
 /** A snapshot is overdue after this many times `snapshotEntries`. */
 const OVERDUE = 3;
 
-async function checkSnapshots(archive: LedgerSource, { settings }: Diagnostics): Promise<Finding> {
+async function checkSnapshots(source: LedgerSource, { settings }: Diagnostics): Promise<Finding> {
   const check = 'snapshots';
   // List snapshots before reading the last sequence, so that a concurrent snapshot does not look like truncation.
-  const listed = await archive.snapshots();
-  const { first, last } = await archive.ends();
+  const listed = await source.snapshots();
+  const { first, last } = await source.ends();
   const newest = listed.at(-1)?.sequence ?? 0;
   if (newest > last) return beyond(newest, last);
   if (last === 0) return ok(check, 'none yet: the ledger is empty');
@@ -63,12 +63,12 @@ async function checkSnapshots(archive: LedgerSource, { settings }: Diagnostics):
   // Snapshots older than the ledger's first entry are not needed; the next snapshot removes them.
   const needed = listed.filter(({ sequence }) => sequence + 1 >= first);
   let usable = 0;
-  for await (const _ of usableSnapshots(archive, needed, first)) usable += 1;
+  for await (const _ of usableSnapshots(source, needed, first)) usable += 1;
   const found = `${usable} usable of ${listed.length}; the ledger has entries ${first} to ${last}`;
-  if (archive.unreadableSnapshot !== null)
+  if (source.unreadableSnapshot !== null)
     return (first > 1 && usable === 0 ? error : warning)(
       check,
-      `${found}; nats-server holds snapshot ${archive.unreadableSnapshot}, but cannot read it`,
+      `${found}; nats-server holds snapshot ${source.unreadableSnapshot}, but cannot read it`,
       UNREADABLE_REMEDY,
     );
   if (first > 1 && usable === 0) return uncovered(first);
@@ -109,11 +109,11 @@ const LATELY_MS = 300_000;
 const ELECTIONS_MANY = 3;
 
 /** Counts terms that began because the leader was lost, not requested elections. */
-async function checkElections(archive: LedgerSource): Promise<Finding> {
-  const { first, last } = await archive.ends();
+async function checkElections(source: LedgerSource): Promise<Finding> {
+  const { first, last } = await source.ends();
   const starts: { readonly at: number; readonly cause: string }[] = [];
   let at = 0;
-  await archive.read({ from: Math.max(first, last - ENTRIES_MAX + 1), to: last }, (_, data) => {
+  await source.read({ from: Math.max(first, last - ENTRIES_MAX + 1), to: last }, (_, data) => {
     const entry = decodeEntry(data);
     if (entry === null) return 'enough';
     at = entry.at;
@@ -138,16 +138,16 @@ function causeOf({ events: [head] }: Entry): string | null {
  * Checks that this release can read the ledger to its end, and returns the state there.
  * Throws `NewerFormat` if a newer release has written to the ledger. Other faults are left to the other checks.
  */
-function requireKnownFormat(archive: LedgerSource): Promise<FleetState> {
+function requireKnownFormat(source: LedgerSource): Promise<FleetState> {
   return unshortened(async () => {
-    const { first, last } = await archive.ends();
-    await archive.requireReadable(last);
+    const { first, last } = await source.ends();
+    await source.requireReadable(last);
     const checker = new HistoryChecker(charts);
-    const base = await newestBase(archive, { first, last });
+    const base = await newestBase(source, { first, last });
     if (base !== null) checker.begin(base);
     const from = checker.state.sequence + 1;
     if (from < first) return checker.state;
-    await archive.read({ from, to: last }, (sequence, data) => {
+    await source.read({ from, to: last }, (sequence, data) => {
       checker.add(recordOf(sequence, data));
       return checker.newerFormat === null ? 'more' : 'enough';
     });

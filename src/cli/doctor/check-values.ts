@@ -17,7 +17,7 @@ const check = 'value stream';
 const PROBE_MS = 4_000;
 
 export async function checkValues(
-  archive: LedgerSource,
+  source: LedgerSource,
   state: FleetState,
   diagnostics: Diagnostics,
   latestState: () => Promise<FleetState>,
@@ -37,7 +37,7 @@ export async function checkValues(
   if (state.valueStream === null) return checkRoom(diagnostics);
   if (damage !== undefined) return [error(check, damage.text, damage.remedy)];
   try {
-    const { stream, problems } = await archive.inspectValues(state, false, latestState);
+    const { stream, problems } = await source.inspectValues(state, false, latestState);
     if (stream === null || problems.length > 0)
       return [error(check, problems.join('; '), damageRemedy(diagnostics.subjects.fleet, name))];
     const found = `holds ${mebibytes(stream.bytes)} of ${mebibytes(stream.bytesMax)}; tasks need ${mebibytes(state.liveValueBytes)}`;

@@ -30,7 +30,7 @@ import { findLedgerElsewhere } from '../../nats/topology/ledger-elsewhere.ts';
 import type { ValueCreateOutcome } from '../../ports.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import { LedgerSource } from '../../runtime/reads/past/ledger-source.ts';
-import { newestState } from '../../sdk/archive/replay-archive.ts';
+import { newestState } from '../../sdk/ledger/replay-entries.ts';
 import { addressOf } from '../../sdk/connect.ts';
 import { settingsOf } from '../../sdk/options/options.ts';
 import { subjectsOf, type Subjects } from '../../wire/subjects.ts';

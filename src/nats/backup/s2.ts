@@ -1,5 +1,5 @@
 /**
- * Decodes S2, the extension of Snappy with which nats-server compresses a stream's archive. No package on npm reads it.
+ * Decodes S2, the extension of Snappy with which nats-server compresses a stream's dump. No package on npm reads it.
  *
  * A file is a series of frames: one byte of type, three of length, and a body. The body of a data frame has a checksum and one block,
  * compressed or not. Decoding skips the checksum, because the callers check what they read against SHA-256.
@@ -8,7 +8,7 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { checksumOf } from './s2-checksum.ts';
 
 /** The file is not what a server writes. */
-export class DamagedArchive extends Error {}
+export class DamagedDump extends Error {}
 
 const HEAD_BYTES = 4;
 const CHECKSUM_BYTES = 4;
@@ -20,7 +20,7 @@ const frameTypes = { compressed: 0, plain: 1, firstSkippable: 0x80 } as const;
 const LOOP_BYTES_MAX = 128;
 const SHORT_BYTES = 16;
 
-/** The decoded blocks of a file. A block is valid only until the next one is requested. Throws `DamagedArchive`. */
+/** The decoded blocks of a file. A block is valid only until the next one is requested. Throws `DamagedDump`. */
 export async function* blocksOf(path: string): AsyncGenerator<Buffer, void> {
   const decode = blockDecoder();
   for await (const frame of framesOf(path)) {
@@ -35,7 +35,7 @@ export function blockDecoder(): (frame: Frame) => Buffer | null {
   return ({ type, body }) => {
     if (type === frameTypes.plain) return body.subarray(CHECKSUM_BYTES);
     if (type === frameTypes.compressed) return decodeBlock(body.subarray(CHECKSUM_BYTES), output);
-    if (type < frameTypes.firstSkippable) throw new DamagedArchive('has an unknown frame');
+    if (type < frameTypes.firstSkippable) throw new DamagedDump('has an unknown frame');
     return null;
   };
 }
@@ -53,7 +53,7 @@ export function* splitFrame(
 ): Generator<Buffer, void> {
   // New checksums must not hide damage that the server would have found by the old one.
   if (checksumOf(block) !== body.readUInt32LE(0))
-    throw new DamagedArchive('has a block that does not match its checksum');
+    throw new DamagedDump('has a block that does not match its checksum');
   const checksum = Buffer.alloc(CHECKSUM_BYTES);
   for (const [index, from] of [0, ...cuts].entries()) {
     const part = block.subarray(from, cuts[index]);
@@ -68,7 +68,7 @@ function frameOf(type: number, body: readonly Buffer[]): Buffer {
   return frame;
 }
 
-/** A frame is valid only until the next one is requested. Throws `DamagedArchive`. */
+/** A frame is valid only until the next one is requested. Throws `DamagedDump`. */
 export async function* framesOf(path: string): AsyncGenerator<Frame, void> {
   const file = await open(path);
   // Each read also takes the head of the next frame, and runs while the caller works on the frame before it.
@@ -98,11 +98,11 @@ interface Frame {
 
 async function readFrame(file: FileHandle, head: Buffer, buffer: Buffer): Promise<Frame | null> {
   if (head.length === 0) return null;
-  if (head.length < HEAD_BYTES) throw new DamagedArchive('is cut off');
+  if (head.length < HEAD_BYTES) throw new DamagedDump('is cut off');
   const [type, length] = [head.readUInt8(0), head.readUIntLE(1, 3)];
-  if (length + HEAD_BYTES > buffer.length) throw new DamagedArchive('has an oversized frame');
+  if (length + HEAD_BYTES > buffer.length) throw new DamagedDump('has an oversized frame');
   const read = await readInto(file, buffer, length + HEAD_BYTES);
-  if (read.length < length) throw new DamagedArchive('is cut off');
+  if (read.length < length) throw new DamagedDump('is cut off');
   return { type, body: read.subarray(0, length), nextHead: read.subarray(length) };
 }
 
@@ -146,8 +146,8 @@ export function decodeBlock(block: Buffer, output: Buffer): Buffer {
   throw damagedBlock();
 }
 
-function damagedBlock(): DamagedArchive {
-  return new DamagedArchive('has a block that cannot be decompressed');
+function damagedBlock(): DamagedDump {
+  return new DamagedDump('has a block that cannot be decompressed');
 }
 
 /** Returns the number of bytes written. This loop takes most of the time of a verification. */

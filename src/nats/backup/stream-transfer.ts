@@ -1,4 +1,4 @@
-/** Moves a stream's archive between a server and a file, with JetStream's requests for snapshots and restores. */
+/** Moves a stream's dump between a server and a file, with JetStream's requests for snapshots and restores. */
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { createInbox } from 'nats';
@@ -9,9 +9,9 @@ import type { BusRequest, RequestOutcome } from '../../ports.ts';
 import { statusOf } from '../bus/message.ts';
 import { faultOf } from '../errors.ts';
 import { isFault, readOutcome, type ApiOutcome } from '../streams/jetstream-api.ts';
-import { DamagedArchive, decodedSizeCounter } from './s2.ts';
+import { DamagedDump, decodedSizeCounter } from './s2.ts';
 import { answerOf, ask, descriptionIn, type StreamAccess, type StreamDescription } from './stream-admin.ts';
-import { formatOf } from './stream-archive.ts';
+import { formatOf } from './stream-dump.ts';
 import { chunksOf } from './upload-chunks.ts';
 import { UploadWindow } from './upload-window.ts';
 
@@ -23,9 +23,9 @@ const CHUNK_BYTES = 131_072;
  */
 const WINDOW_BYTES = 2 * 1024 ** 2;
 const SILENCE_MS = 60_000;
-/** A server before 2.15 unpacks the archive only after its last chunk. */
+/** A server before 2.15 unpacks the dump only after its last chunk. */
 const UNPACK_MS = 3_600_000;
-/** The status of the empty message that ends an archive. It has none if the archive fits in one chunk. */
+/** The status of the empty message that ends a dump. It has none if the dump fits in one chunk. */
 const endStatus = { none: 0, complete: 204, tooSlow: 408 } as const;
 
 export type ShowBytes = (done: number, total: number) => void;
@@ -36,7 +36,7 @@ export interface Download {
   readonly sha256: string;
 }
 
-/** Writes the stream's archive, without its consumers, to an open file. */
+/** Writes the stream's dump, without its consumers, to an open file. */
 export async function downloadStream(
   access: StreamAccess,
   { stream, fd, show }: { readonly stream: string; readonly fd: number; readonly show: ShowBytes },
@@ -106,13 +106,13 @@ async function askForSnapshot(access: StreamAccess, stream: string, inbox: strin
 export interface Upload {
   readonly description: StreamDescription;
   readonly path: string;
-  /** Whether it is known that no frame of the archive has many messages. */
+  /** Whether it is known that no frame of the dump has many messages. */
   readonly isSparse: boolean;
   readonly bytes: number;
   readonly show: ShowBytes;
 }
 
-/** Creates a stream from an archive. The server takes the configuration from `description`, and only the messages from the archive. */
+/** Creates a stream from a dump. The server takes the configuration from `description`, and only the messages from the dump. */
 export async function uploadStream(access: StreamAccess, upload: Upload): Promise<'created' | 'nameTaken'> {
   const { config, state } = upload.description;
   const stream = String(config['name']);
@@ -148,7 +148,7 @@ export async function uploadStream(access: StreamAccess, upload: Upload): Promis
   };
   // The server stores the messages in the loop that reads the connection, so a slow disk delays its pongs.
   await access.bus.excusingSilence(sendAll).catch((error: unknown) => {
-    if (!(error instanceof DamagedArchive)) throw error;
+    if (!(error instanceof DamagedDump)) throw error;
     throw new ConclaveError('LEDGER_BROKEN', `the archive of stream ${stream} ${error.message}`);
   });
   return 'created';

@@ -1,5 +1,5 @@
 /**
- * Cuts an archive into the chunks of a restore, so that no chunk keeps the server busy for long.
+ * Cuts a dump into the chunks of a restore, so that no chunk keeps the server busy for long.
  *
  * From 2.15 on, nats-server decodes a whole S2 frame and stores its messages, with a sync for each, before it reads the next chunk. It
  * ends a restore that has read no chunk for five seconds (`processStreamRestore` in server/jetstream_api.go). Its own frames hold 1 MiB,
@@ -7,7 +7,7 @@
  * uncompressed ones. Every other frame is sent as it is.
  */
 import { blockDecoder, bytesOfFrame, framesOf, splitFrame } from './s2.ts';
-import { entryScanner } from './stream-archive.ts';
+import { entryScanner } from './stream-dump.ts';
 
 /** Storing this many takes less than five seconds while a sync takes less than 150 ms. */
 export const FRAME_MESSAGES_MAX = 32;
@@ -33,7 +33,7 @@ export function densityGauge(): (bytes: number) => boolean {
   };
 }
 
-/** No chunk has parts of two frames. Only a list of messages that may be dense is decoded, since that is slow. Throws `DamagedArchive`. */
+/** No chunk has parts of two frames. Only a list of messages that may be dense is decoded, since that is slow. Throws `DamagedDump`. */
 export async function* chunksOf(
   path: string,
   mayBeDense: boolean,

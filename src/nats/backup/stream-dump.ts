@@ -1,16 +1,16 @@
 /**
- * Reads the messages in a stream's archive, as nats-server sends it for a backup. There are two formats, both compressed with S2:
+ * Reads the messages in a stream's dump, as nats-server sends it for a backup. There are two formats, both compressed with S2:
  *
  * - From 2.15 on, a list of messages with an end marker (server/stream_backup.go). The server reads the stream while it is in use, and
- *   silently leaves out what is purged meanwhile. So only the archive itself says what a backup holds.
+ *   silently leaves out what is purged meanwhile. So only the dump itself says what a backup holds.
  * - Before, a tar file of the stream's folder (server/filestore.go). Its blocks may also have messages that were purged before the
  *   backup, or stored after it began.
  */
-import { blocksOf, DamagedArchive, varintAt } from './s2.ts';
+import { blocksOf, DamagedDump, varintAt } from './s2.ts';
 
-export type ArchiveFormat = 'messages' | 'tar';
+export type DumpFormat = 'messages' | 'tar';
 
-export interface ArchivedMessage {
+export interface DumpedMessage {
   readonly sequence: number;
   readonly subject: string;
   /** Valid only until the next message is requested. Null: the earlier message with this sequence was deleted. */
@@ -22,8 +22,8 @@ const ENTRY_NUMBERS = 5;
 /** Twice the largest message that a server can be configured to take. */
 const FIELD_BYTES_MAX = 128 * 1024 ** 2;
 
-/** Throws `DamagedArchive`. */
-export async function formatOf(path: string): Promise<ArchiveFormat> {
+/** Throws `DamagedDump`. */
+export async function formatOf(path: string): Promise<DumpFormat> {
   const bytes = new ByteReader(blocksOf(path));
   try {
     return (await bytes.take(MAGIC.length)).toString('latin1') === MAGIC ? 'messages' : 'tar';
@@ -32,8 +32,8 @@ export async function formatOf(path: string): Promise<ArchiveFormat> {
   }
 }
 
-/** The messages from the sequence `first` on, in order. Throws `DamagedArchive`, also if the archive's end is missing. */
-export async function* messagesOf(path: string, first: number): AsyncGenerator<ArchivedMessage, void> {
+/** The messages from the sequence `first` on, in order. Throws `DamagedDump`, also if the dump's end is missing. */
+export async function* messagesOf(path: string, first: number): AsyncGenerator<DumpedMessage, void> {
   const read = (await formatOf(path)) === 'messages' ? listedMessages : messagesInTar;
   const bytes = new ByteReader(blocksOf(path));
   try {
@@ -44,7 +44,7 @@ export async function* messagesOf(path: string, first: number): AsyncGenerator<A
 }
 
 /** An entry has five numbers, a name, headers and data. Those without a sequence describe the stream and its consumers. */
-async function* listedMessages(bytes: ByteReader): AsyncGenerator<ArchivedMessage, void> {
+async function* listedMessages(bytes: ByteReader): AsyncGenerator<DumpedMessage, void> {
   await bytes.take(MAGIC.length);
   for (;;) {
     const [nameBytes = 0, , sequence = 0, headerBytes = 0, dataBytes = 0] =
@@ -58,7 +58,7 @@ async function* listedMessages(bytes: ByteReader): AsyncGenerator<ArchivedMessag
 
 /** Returns a function that takes the blocks of a list of messages in order, and says at which offsets of each an entry ends. */
 export function entryScanner(): (block: Buffer) => number[] {
-  /** The bytes before the next entry. The first ones are the archive's magic, which counts as an entry. */
+  /** The bytes before the next entry. The first ones are the dump's magic, which counts as an entry. */
   let left = MAGIC.length;
   const numbers: number[] = [];
   let [value, weight] = [0, 1];
@@ -89,14 +89,14 @@ export function entryScanner(): (block: Buffer) => number[] {
 
 const TAR_RECORD_BYTES = 512;
 
-async function* messagesInTar(bytes: ByteReader): AsyncGenerator<ArchivedMessage, void> {
+async function* messagesInTar(bytes: ByteReader): AsyncGenerator<DumpedMessage, void> {
   for (;;) {
     const head = await bytes.take(TAR_RECORD_BYTES);
     if (head.every((byte) => byte === 0)) return;
     const name = head.toString('latin1', 0, head.indexOf(0));
     const size = Number.parseInt(head.toString('latin1', 124, 136), 8);
     const file = (await bytes.take(Math.ceil(size / TAR_RECORD_BYTES) * TAR_RECORD_BYTES)).subarray(0, size);
-    if (name === 'errors.txt') throw new DamagedArchive(`has the server's error: ${file.toString()}`);
+    if (name === 'errors.txt') throw new DamagedDump(`has the server's error: ${file.toString()}`);
     if (/^msgs\/\d+\.blk$/.test(name)) yield* messagesInBlock(file);
   }
 }
@@ -104,12 +104,12 @@ async function* messagesInTar(bytes: ByteReader): AsyncGenerator<ArchivedMessage
 /** A record has its length (4 bytes), sequence (8), time (8) and the length of its subject (2), and ends with a checksum (8). */
 const record = { head: 22, tail: 8, hasHeaders: 2 ** 31, isErased: 0x80, isTombstone: 0x40 } as const;
 
-function* messagesInBlock(block: Buffer): Generator<ArchivedMessage, void> {
+function* messagesInBlock(block: Buffer): Generator<DumpedMessage, void> {
   for (let at = 0; at < block.length;) {
     const word = at + record.head <= block.length ? block.readUInt32LE(at) : 0;
     const end = at + (word % record.hasHeaders);
     if (end < at + record.head + record.tail || end > block.length)
-      throw new DamagedArchive('has a block with a broken record');
+      throw new DamagedDump('has a block with a broken record');
     const sequence = block.readUIntLE(at + 4, 6);
     const flags = block.readUInt8(at + 11);
     const subjectEnd = at + record.head + block.readUInt16LE(at + 20);
@@ -135,14 +135,14 @@ class ByteReader {
   }
 
   async take(length: number): Promise<Buffer> {
-    if (!(length >= 0 && length <= FIELD_BYTES_MAX)) throw new DamagedArchive('has an invalid length');
+    if (!(length >= 0 && length <= FIELD_BYTES_MAX)) throw new DamagedDump('has an invalid length');
     if (length <= this.#rest.length) return this.#advance(length);
     if (this.#joined.length < length) this.#joined = Buffer.allocUnsafeSlow(length);
     for (let filled = 0; ;) {
       filled += this.#advance(length - filled).copy(this.#joined, filled);
       if (filled === length) return this.#joined.subarray(0, length);
       const { value } = await this.#blocks.next();
-      if (value === undefined) throw new DamagedArchive('is cut off');
+      if (value === undefined) throw new DamagedDump('is cut off');
       this.#rest = value;
     }
   }
@@ -153,7 +153,7 @@ class ByteReader {
       let found = varintAt(this.#rest, 0);
       if (found !== null) this.#advance(found.end);
       for (const bytes: number[] = []; found === null; found = varintAt(Uint8Array.from(bytes), 0)) {
-        if (bytes.length === 10) throw new DamagedArchive('has an invalid number');
+        if (bytes.length === 10) throw new DamagedDump('has an invalid number');
         bytes.push((await this.take(1)).readUInt8(0));
       }
       values.push(found.value);

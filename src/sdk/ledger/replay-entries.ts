@@ -23,10 +23,10 @@ import type { AgentView, ProposalView, StatusView, TaskView } from '../../wire/v
 import { given } from '../../domain/base/fields.ts';
 import type { StatechartView } from '../../wire/views/statecharts.ts';
 import type { StatechartFilter } from '../fleet/statecharts.ts';
-import { withArchive } from './ledger-archive.ts';
+import { withLedger } from './with-ledger.ts';
 import { callback, wholeNumber } from '../options/option-values.ts';
 import { connectNames, checkConnect, type ConnectOptions } from '../options/options.ts';
-import { uncovered } from './verify-archive.ts';
+import { uncovered } from './verify-entries.ts';
 
 export interface ReplayOptions extends ConnectOptions {
   /** The last sequence to apply. Default: the end of the ledger. */
@@ -59,16 +59,16 @@ export interface Replayed {
   openTasks(): TaskView[];
 }
 
-/** `archive` is null if the fleet has no ledger yet. */
-export async function replayArchive(archive: LedgerSource | null, options: ReplayOptions): Promise<Replayed> {
-  if (archive === null) throw noLedger(options);
-  const { state, problems } = await unshortened(() => replay(archive, options));
+/** `source` is null if the fleet has no ledger yet. */
+export async function replayEntries(source: LedgerSource | null, options: ReplayOptions): Promise<Replayed> {
+  if (source === null) throw noLedger(options);
+  const { state, problems } = await unshortened(() => replay(source, options));
   return replayedOf(state, pastStateQueries(state, options.fleet ?? DEFAULT_FLEET), problems);
 }
 
 /** The state at the end of a ledger that has entries. Throws as `replayLedger` does. */
-export async function newestState(archive: LedgerSource): Promise<FleetState> {
-  return (await unshortened(() => replay(archive, {}))).state;
+export async function newestState(source: LedgerSource): Promise<FleetState> {
+  return (await unshortened(() => replay(source, {}))).state;
 }
 
 export interface EntriesOptions extends ConnectOptions {
@@ -82,14 +82,14 @@ export interface EntriesOptions extends ConnectOptions {
 /** Reads entries as they were written. Throws as `replayLedger` does. */
 export async function readEntries(options: EntriesOptions): Promise<void> {
   checkConnect(options, { ...connectNames, from: wholeNumber, to: wholeNumber, onEntry: callback });
-  return withArchive(options, async (archive) => {
-    if (archive === null) throw noLedger(options);
-    const { first, last } = await archive.ends();
+  return withLedger(options, async (source) => {
+    if (source === null) throw noLedger(options);
+    const { first, last } = await source.ends();
     const { from = first, to = last } = options;
     if (from < first) throw notFound(`entry ${from} was purged: the oldest retained entry is ${first}`);
     if (Math.max(from, to) > last) throw notYet(Math.max(from, to), last);
     const unknown: { error: Error | null } = { error: null };
-    await archive.read({ from, to }, (sequence, data) => {
+    await source.read({ from, to }, (sequence, data) => {
       const { entry, newerFormat } = recordOf(sequence, data);
       if (entry === null) unknown.error = newerFormat ?? broken(`entry ${sequence} has an unknown version`);
       else options.onEntry(entry, sequence);
@@ -111,28 +111,28 @@ export function withChronicle<T>(
   options: ConnectOptions,
   use: (chronicle: Chronicle) => Promise<T>,
 ): Promise<T> {
-  return withArchive(options, async (archive) => {
-    if (archive === null) throw noLedger(options);
+  return withLedger(options, async (source) => {
+    if (source === null) throw noLedger(options);
     // No historical state is queried, so save no checkpoints.
-    return use(new Chronicle(archive, new Milestones(Infinity)));
+    return use(new Chronicle(source, new Milestones(Infinity)));
   });
 }
 
 async function replay(
-  archive: LedgerSource,
+  source: LedgerSource,
   options: ReplayOptions,
 ): Promise<{ readonly state: FleetState; readonly problems: readonly string[] }> {
-  const { first, last } = await archive.ends();
+  const { first, last } = await source.ends();
   const { at = last, untilMs = Infinity, onProgress } = options;
   if (at > last) throw notYet(at, last);
   const checker = new HistoryChecker(charts);
-  const start = await newestBase(archive, { first, last: at }, { untilMs });
-  if (start === null && first > 1) throw purged(await oldestBase(archive, first), { first, at, untilMs });
+  const start = await newestBase(source, { first, last: at }, { untilMs });
+  if (start === null && first > 1) throw purged(await oldestBase(source, first), { first, at, untilMs });
   if (start !== null) checker.begin(start);
   const from = checker.state.sequence + 1;
   const later: { at: number | null } = { at: null };
   let previous = start?.lastHash ?? '';
-  await archive.read({ from, to: at }, (sequence, data) => {
+  await source.read({ from, to: at }, (sequence, data) => {
     const record = recordOf(sequence, data);
     if (options.stopAtDamage === true && record.entry?.previous !== previous) return 'enough';
     previous = record.hash;

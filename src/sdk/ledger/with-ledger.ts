@@ -7,9 +7,9 @@ import { defaultLog } from '../options/log.ts';
 import { checkLedgerWay, type ConnectOptions } from '../options/options.ts';
 
 /** Opens the ledger for the duration of `use`, which receives null if the fleet has no ledger yet. */
-export async function withArchive<T>(
+export async function withLedger<T>(
   options: Omit<ConnectOptions, 'settings'>,
-  use: (archive: LedgerSource | null) => Promise<T>,
+  use: (source: LedgerSource | null) => Promise<T>,
 ): Promise<T> {
   checkLedgerWay(options);
   const log = options.log ?? defaultLog('archive');

@@ -2,8 +2,8 @@
 import type { DeploymentHistory } from '../../runtime/reads/past/deployments.ts';
 import { callback, flag, wholeNumber } from '../options/option-values.ts';
 import { connectNames, checkConnect, type ConnectOptions } from '../options/options.ts';
-import { withArchive } from './ledger-archive.ts';
-import type { Replayed, ReplayOptions } from './replay-archive.ts';
+import { withLedger } from './with-ledger.ts';
+import type { Replayed, ReplayOptions } from './replay-entries.ts';
 
 /**
  * Reconstructs the fleet's state at a past entry or time. Throws `NOT_FOUND` if there is no ledger, if the entry does not exist
@@ -18,9 +18,9 @@ export async function replayLedger(options: ReplayOptions = {}): Promise<Replaye
     stopAtDamage: flag,
     onProgress: callback,
   });
-  return withArchive(options, async (archive) => {
-    const { replayArchive } = await import('./replay-archive.ts');
-    return replayArchive(archive, options);
+  return withLedger(options, async (source) => {
+    const { replayEntries } = await import('./replay-entries.ts');
+    return replayEntries(source, options);
   });
 }
 
@@ -30,6 +30,6 @@ export async function replayLedger(options: ReplayOptions = {}): Promise<Replaye
  */
 export async function readDeployments(options: ConnectOptions = {}): Promise<DeploymentHistory> {
   checkConnect(options, connectNames);
-  const { withChronicle } = await import('./replay-archive.ts');
+  const { withChronicle } = await import('./replay-entries.ts');
   return withChronicle(options, (chronicle) => chronicle.deployments());
 }

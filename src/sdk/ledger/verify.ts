@@ -1,7 +1,7 @@
 /** Reads a fleet's whole ledger from NATS and checks it. Clients load this file too, so it imports the checks only when they run. */
 import type { HistoryReport } from '../../domain/checks/history.ts';
-import type { VerifyOptions } from './verify-archive.ts';
-import { withArchive } from './ledger-archive.ts';
+import type { VerifyOptions } from './verify-entries.ts';
+import { withLedger } from './with-ledger.ts';
 import { callback } from '../options/option-values.ts';
 import { connectNames, checkConnect } from '../options/options.ts';
 
@@ -12,8 +12,8 @@ import { connectNames, checkConnect } from '../options/options.ts';
  */
 export async function verifyLedger(options: VerifyOptions = {}): Promise<HistoryReport> {
   checkConnect(options, { ...connectNames, onEntry: callback, onProgress: callback });
-  return withArchive(options, async (archive) => {
-    const { verifyArchive } = await import('./verify-archive.ts');
-    return verifyArchive(archive, options);
+  return withLedger(options, async (source) => {
+    const { verifyEntries } = await import('./verify-entries.ts');
+    return verifyEntries(source, options);
   });
 }

@@ -19,27 +19,27 @@ export interface VerifyOptions extends Omit<ConnectOptions, 'settings'> {
 
 const PROBLEMS_SHOWN = 100;
 
-/** `archive` is null if the fleet has no ledger yet. */
-export async function verifyArchive(
-  archive: LedgerSource | null,
+/** `source` is null if the fleet has no ledger yet. */
+export async function verifyEntries(
+  source: LedgerSource | null,
   options: VerifyOptions,
 ): Promise<HistoryReport> {
-  if (archive === null) return new HistoryChecker(charts).report();
-  return unshortened(() => check(archive, options));
+  if (source === null) return new HistoryChecker(charts).report();
+  return unshortened(() => check(source, options));
 }
 
-async function check(archive: LedgerSource, { onEntry, onProgress }: VerifyOptions): Promise<HistoryReport> {
+async function check(source: LedgerSource, { onEntry, onProgress }: VerifyOptions): Promise<HistoryReport> {
   const checker = new HistoryChecker(charts);
-  const { first, last } = await archive.ends();
-  await archive.requireReadable(last);
+  const { first, last } = await source.ends();
+  await source.requireReadable(last);
   if (first > 1) {
     // The oldest snapshot leaves the most entries to verify.
-    const base = await oldestBase(archive, first);
+    const base = await oldestBase(source, first);
     if (base === null) throw uncovered(first);
     checker.begin(base);
   }
   const from = checker.state.sequence + 1;
-  await archive.read({ from, to: last }, (sequence, data) => {
+  await source.read({ from, to: last }, (sequence, data) => {
     const record = recordOf(sequence, data);
     checker.add(record);
     if (record.entry !== null) onEntry?.(withAllValues(record.entry), record.sequence);
@@ -47,16 +47,16 @@ async function check(archive: LedgerSource, { onEntry, onProgress }: VerifyOptio
     return 'more';
   });
   const report = checker.report();
-  const { problems } = await archive.inspectValues(checker.state, true, () => catchUp(archive, checker));
+  const { problems } = await source.inspectValues(checker.state, true, () => catchUp(source, checker));
   if (problems.length === 0) return report;
   return { ...report, ok: false, problems: [...report.problems, ...problems].slice(0, PROBLEMS_SHOWN) };
 }
 
 /** Adds the entries that were written during the check. */
-async function catchUp(archive: LedgerSource, checker: HistoryChecker): Promise<HistoryChecker['state']> {
-  const { last } = await archive.ends();
-  await archive.requireReadable(last);
-  await archive.read({ from: checker.state.sequence + 1, to: last }, (sequence, data) => {
+async function catchUp(source: LedgerSource, checker: HistoryChecker): Promise<HistoryChecker['state']> {
+  const { last } = await source.ends();
+  await source.requireReadable(last);
+  await source.read({ from: checker.state.sequence + 1, to: last }, (sequence, data) => {
     checker.add(recordOf(sequence, data));
     return 'more';
   });
