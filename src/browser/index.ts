@@ -8,8 +8,8 @@ export {
   type RemoteActorOptions,
   type RemoteActorHandle,
   type RemoteRequestSnapshot,
-  type RemoteSnapshot,
 } from './remote-actor.ts';
+export type { RemoteSnapshot } from './remote-snapshot.ts';
 export { remoteTask, type RemoteOutputOptions, type RemotePiece, type RemoteTask } from './remote-task.ts';
 export type { TurnState } from './chat-view.ts';
 export { remoteChat, turnOf, type RemoteChatOptions } from './remote-chat.ts';
