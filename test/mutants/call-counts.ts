@@ -7,7 +7,7 @@ export const callCounts: readonly Mutant[] = [
   {
     rule,
     breaks: 'a deleted actor leaves the texts of its rejections',
-    file: 'src/domain/fleet/apply.ts',
+    file: 'src/domain/fleet/remove-task.ts',
     find: "if (kindOf(task) === 'actor') forgetRejections(state, id);",
     replace: '',
     tests: of('plain-actors/counts', 'go with a deleted actor'),

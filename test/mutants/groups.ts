@@ -29,7 +29,7 @@ export const groups: readonly Mutant[] = [
   {
     rule: 'limits, running',
     breaks: 'dropping a task frees the place of its lingering handler',
-    file: 'src/domain/fleet/apply.ts',
+    file: 'src/domain/fleet/remove-task.ts',
     find: '  keepScopesOf(state, task);\n',
     replace: '',
     tests: of('unit/limits'),

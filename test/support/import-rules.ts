@@ -111,6 +111,7 @@ const domainOrder = [
   'calls',
   ['versions', 'output', 'retention'],
   'capacity',
+  'archive',
   'cold',
   ['keys', 'step-keys'],
   'workflows',

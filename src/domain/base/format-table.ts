@@ -160,6 +160,7 @@ export const formatTable = [
       passedRuns: 'schedules that pass over a diverged run of a lenient type',
       cleanupWaits: 'the types of messages that a cleanup waits for',
       payloadVersions: 'payloads that a handler converts with `migrate`',
+      archive: 'ended runs and keys that leave the state, in blocks of the value stream',
       holds: 'a restored fleet that is held until it is resumed',
       renumberedEvents: 'ids of events that differ from those which a restore has discarded',
       optionalMarks: 'marks that earlier readers skip: the fields of an array, and any text in a state',

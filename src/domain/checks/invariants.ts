@@ -240,7 +240,7 @@ function checkTotals(state: FleetState, check: InvariantCheck): void {
   const compare = (what: string, recorded: number, counted: number): void => {
     if (recorded !== counted) check(false, `I5: ${what}: counted ${counted}, counts say ${recorded}`);
   };
-  compare('tasks submitted', state.tasksCreated, state.tasks.size + tasksDropped);
+  compare('tasks submitted', state.tasksCreated, state.tasks.size + state.archivedRuns + tasksDropped);
   compare(
     'ends of tasks',
     sum(outcomes),
@@ -249,6 +249,7 @@ function checkTotals(state: FleetState, check: InvariantCheck): void {
       state.runs.size +
       state.failedRuns.size +
       state.failedActors.size +
+      state.archivedRuns +
       tasksDropped +
       retriedByHand,
   );
@@ -282,7 +283,7 @@ function checkKept(state: FleetState, check: InvariantCheck): void {
     const ids = state[queue];
     const own = ended.filter((task) => queueOf(state, task) === queue);
     check(isEach(ids, own), `${ids.size} of ${own.length} ended tasks wait to be dropped`);
-    const ends = [...ids].map((id) => state.tasks.get(id)?.endedAt ?? 0);
+    const ends = [...ids].map((id) => state.recalledRuns.get(id)?.at ?? state.tasks.get(id)?.endedAt ?? 0);
     check(isAscending(ends), `ended tasks do not wait in the order of their ends: ${ends.join(', ')}`);
   }
 }

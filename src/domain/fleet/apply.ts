@@ -8,27 +8,20 @@ import { assert, InvariantBroken, present } from '../../lib/assert.ts';
 import { firstEntry } from '../../lib/first-entry.ts';
 import { applyMember } from '../members/apply-member.ts';
 import { applyFormatRaised } from './apply-format.ts';
-import { kindOf } from '../base/task-kind.ts';
-import { forgetRejections } from '../calls/rejection-groups.ts';
+import { removeTask } from './remove-task.ts';
 import { applyTask } from './apply-task.ts';
-import { keyBytes, taskBytes } from '../base/bytes.ts';
-import { removeEnded } from '../base/ended-tasks.ts';
+import { keyBytes } from '../base/bytes.ts';
 import type { Entry, EntryContext, EventOf, LedgerEvent } from '../base/events.ts';
 import { FORMAT_BASE } from '../base/format-table.ts';
 import { NewerFormat } from '../formats/format.ts';
 import { expireKeys, remember, reviewMessageKeysOf } from '../keys/key-lifetimes.ts';
 import { applyFeatureEvent } from './features.ts';
-import { attemptKey, noteCompany, TERMS_MAX, type FleetState, isEnded } from '../base/state.ts';
+import { attemptKey, noteCompany, TERMS_MAX, type FleetState } from '../base/state.ts';
 import type { Charts } from '../base/transitions.ts';
 import { sweepWindows } from '../limits/apply-starts.ts';
-import { forgetScopes, keepScopesOf } from '../limits/lingering.ts';
+import { forgetScopes } from '../limits/lingering.ts';
 import { applyOutput } from '../output/record-output.ts';
 import { keepIncident } from '../incidents/keep-incident.ts';
-import type { TaskId } from '../base/ids.ts';
-import { hasRelations, relateDropped } from '../workflows/apply-relations.ts';
-import { releaseHoldings } from '../values/holders.ts';
-import { releaseSegments } from '../values/segments.ts';
-import { forgetReminders } from '../messages/messages-feature.ts';
 import { applyCallDropped } from '../tasks/drop-call.ts';
 
 /** A gap between terms this long means that the fleet was stopped: an election takes less. */
@@ -141,7 +134,8 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       applyTask(state, event, charts.task);
       break;
     case 'tasks.dropped':
-      for (const id of event.ids) dropTask(state, id);
+      for (const id of event.ids) removeTask(state, id);
+      state.counts.tasksDropped += event.ids.length;
       if (event.isEarly === true)
         state.counts.tasksDroppedEarly = (state.counts.tasksDroppedEarly ?? 0) + event.ids.length;
       break;
@@ -197,27 +191,4 @@ function expire<K, V extends { readonly expiresAt: number }>(
     remembered.delete(key);
     gone?.(key, value);
   }
-}
-
-/** Drops an ended task. Its keys stay until they expire, and a handler that outlived its attempt keeps its slot. */
-function dropTask(state: FleetState, id: TaskId): void {
-  const { tasks, counts, bytes } = state;
-  const task = present(tasks.get(id), 'task ', id);
-  if (!isEnded(task)) throw new InvariantBroken(`task ${id} is dropped while ${task.status}`);
-  if (task.status === 'failed') forgetReminders(state, task);
-  if (kindOf(task) === 'actor') forgetRejections(state, id);
-  if (hasRelations(task)) relateDropped(state, task);
-  const { type } = task.spec;
-  const left = (counts.tasksByType.get(type) ?? 0) - 1;
-  bytes.kept -= taskBytes(task);
-  removeEnded(state, task);
-  keepScopesOf(state, task);
-  releaseHoldings(state, task);
-  if (task.segments !== undefined) releaseSegments(state, task);
-  tasks.delete(id);
-  if (task.status === 'failed') state.keysByWork.delete(id);
-  counts.tasks[task.status] -= 1;
-  if (left > 0) counts.tasksByType.set(type, left);
-  else counts.tasksByType.delete(type);
-  counts.tasksDropped += 1;
 }

@@ -21,6 +21,7 @@ import { applyMessaged, applySaved } from '../workflows/apply-workflow.ts';
 import { checkWorkflow, checkReferences, saveProblem, wakeProblem } from '../workflows/check-workflows.ts';
 import { valuesFeature } from '../values/values-feature.ts';
 import { erasureFeature } from '../retention/erasure-feature.ts';
+import { archiveFeature } from './archive-feature.ts';
 import { coldFeature } from '../cold/cold-feature.ts';
 import { stopsFeature } from '../workflows/stops.ts';
 import { tagsFeature } from '../tags/tags-feature.ts';
@@ -82,6 +83,7 @@ const features = Object.values({
   values: valuesFeature,
   erasure: erasureFeature,
   cold: coldFeature,
+  archive: archiveFeature,
   stops: stopsFeature,
   tags: tagsFeature,
   answers: answersFeature,

@@ -17,6 +17,7 @@ import { lifetimeModel } from '../workflows/lifetime-model.ts';
 import { messagesModel } from '../messages/messages-model.ts';
 import { valuesModel } from '../values/values-model.ts';
 import { erasureModel } from '../retention/erasure-model.ts';
+import { archiveModel } from '../archive/archive-model.ts';
 import { coldModel } from '../cold/cold-model.ts';
 import { stopsModel } from '../workflows/stops-model.ts';
 import { tagsModel } from '../tags/tags-model.ts';
@@ -41,6 +42,7 @@ const models = {
   values: valuesModel,
   erasure: erasureModel,
   cold: coldModel,
+  archive: archiveModel,
   stops: stopsModel,
   tags: tagsModel,
   answers: answersModel,

@@ -80,11 +80,11 @@ export interface ValueState {
   valueStream: KnownStream | null;
   readonly values: Map<string, HeldValue>;
   readonly packs: Map<number, Pack>;
-  /** Total length of the records of `values`, and of the live parts of `packs`. */
+  /** Total length of the records of `values`, of the live parts of `packs`, and of the archive. */
   liveValueBytes: number;
 }
 
-const referenceRow = rowOf<Reference>('a reference', {
+export const referenceRow = rowOf<Reference>('a reference', {
   sequence: column.count,
   offset: column.count,
   length: column.count,

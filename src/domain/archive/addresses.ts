@@ -1,0 +1,39 @@
+/** How requests name the records that may be in the archive. At most one live row has a given address. */
+import { chainOf, type Brand, type TaskId } from '../base/ids.ts';
+import type { FleetState } from '../base/state.ts';
+import { keptSuccessorOf } from '../workflows/chains.ts';
+import { nameKeyOf } from '../workflows/names.ts';
+
+/** Index records hold hashes of these texts, so changing one needs a new ledger format. */
+export type Address = Brand<string, 'Address'>;
+
+/** What a request looks up: a task by its id or by its type and name, or a key of `FleetState.keys`. */
+export type Lookup =
+  | { readonly id: string }
+  | { readonly type: string; readonly name: string }
+  | { readonly key: string };
+
+/** Every id of a chain leads to its latest task, which is the only one to be archived. So all of them have the same address. */
+export function addressOfId(id: string): Address {
+  return `id ${chainOf(id)}` as Address;
+}
+
+export function addressOfName(type: string, name: string): Address {
+  return `name ${nameKeyOf(type, name)}` as Address;
+}
+
+export function addressOfKey(key: string): Address {
+  return `key ${key}` as Address;
+}
+
+export function addressOf(lookup: Lookup): Address {
+  if ('id' in lookup) return addressOfId(lookup.id);
+  return 'key' in lookup ? addressOfKey(lookup.key) : addressOfName(lookup.type, lookup.name);
+}
+
+/** Whether the state has the record. The archive then has no live row with its address. */
+export function isInMemory(state: FleetState, lookup: Lookup): boolean {
+  if ('id' in lookup)
+    return state.tasks.has(lookup.id as TaskId) || keptSuccessorOf(state, lookup.id as TaskId) !== undefined;
+  return 'key' in lookup ? state.keys.has(lookup.key) : state.names.has(nameKeyOf(lookup.type, lookup.name));
+}

@@ -1,0 +1,107 @@
+/** What the ledger knows of the archive: a descriptor of each block, and the events by which records leave the state and come back. */
+import { counted } from '../../lib/counted.ts';
+import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
+import type { TaskId } from '../base/ids.ts';
+import { column, rowOf } from '../base/rows.ts';
+import { counter, recordMap } from '../base/state-parts.ts';
+import type { Reference } from '../base/stored-value.ts';
+import { internal, referenceRow } from '../values/values-model.ts';
+import type { ArchiveRow } from './rows.ts';
+
+/** Replaced, never changed in place. It leaves the state with its last live row. The times are of the rows that were live at its writing. */
+export interface Block {
+  /** Counts up from 0. Compaction and rewriting keep it. */
+  readonly id: number;
+  readonly kind: ArchiveRow['kind'];
+  readonly type: string;
+  readonly record: Reference;
+  readonly rows: number;
+  /** A bitmap of the live rows (`blocks.ts`), and their number. */
+  readonly live: string;
+  readonly liveRows: number;
+  /** The least and the greatest `endedAt`. */
+  readonly endedFrom: number;
+  readonly endedTo: number;
+  /** The least and the greatest `keptUntil`, or null if no row has one. */
+  readonly keptFrom: number | null;
+  readonly keptTo: number | null;
+  /** The greatest `endedAt` of a run with `once`, or null. */
+  readonly onceEndedTo: number | null;
+}
+
+/** A run that is in memory again. It waits among the ended runs as if it had ended `at` this ledger time. */
+interface RecalledRun {
+  readonly id: TaskId;
+  readonly at: number;
+}
+
+interface Stored {
+  readonly block: Block;
+  /** What directories need to know of the rows. `apply` ignores it. */
+  readonly summary: string;
+}
+
+export interface ArchiveEvents {
+  /** The runs with these `ids`, or these `keys`, leave the state. They are the block's live rows, in their order. */
+  'archive.written': Stored & { readonly ids: readonly TaskId[]; readonly keys: readonly string[] };
+  /** Row number `index` of the block is dead, and its record is in the state again. */
+  'archive.recalled': { readonly block: number; readonly index: number; readonly row: ArchiveRow };
+  /** These live rows are dropped for good. Without `rows`, the whole block is. */
+  'archive.dropped': {
+    readonly blocks: readonly { readonly id: number; readonly rows?: readonly number[] }[];
+  };
+  /** Replaces the block with the same id. The live rows that the new one lacks count as dropped. */
+  'archive.rewritten': Stored;
+}
+
+export interface ArchiveState {
+  /** By id, oldest first. */
+  readonly blocks: Map<number, Block>;
+  blocksCreated: number;
+  /** The live rows of each kind, and the length of all blocks. */
+  archivedRuns: number;
+  archivedKeys: number;
+  archiveBytes: number;
+  readonly recalledRuns: Map<TaskId, RecalledRun>;
+}
+
+const blockRow = rowOf<Block>('a block', {
+  id: column.count,
+  kind: column.oneOf(['run', 'key']),
+  type: column.text(),
+  record: column.row(referenceRow),
+  rows: column.count,
+  live: column.text(),
+  liveRows: column.count,
+  endedFrom: column.number,
+  endedTo: column.number,
+  keptFrom: column.numberOrNull,
+  keptTo: column.numberOrNull,
+  onceEndedTo: column.numberOrNull,
+});
+
+export const archiveModel = defineModel<ArchiveEvents, ArchiveState>()({
+  format: formatFor.archive,
+  events: {
+    'archive.written': internal(({ block }) => `${counted(block.liveRows, block.kind)} moved to the archive`),
+    // A key is the text of a caller, so it is not shown.
+    'archive.recalled': internal(
+      ({ row }) => `${row.kind === 'run' ? `task ${row.id}` : 'a key'} was read from the archive`,
+    ),
+    'archive.dropped': internal(() => 'records were dropped from the archive'),
+    'archive.rewritten': internal(({ block }) => `block ${block.id} of the archive was rewritten`),
+  },
+  state: {
+    blocks: recordMap({ keyOf: ({ id }: Block) => id, row: blockRow, copy: 'shared' }),
+    blocksCreated: counter,
+    archivedRuns: counter,
+    archivedKeys: counter,
+    archiveBytes: counter,
+    recalledRuns: recordMap({
+      keyOf: ({ id }: RecalledRun) => id,
+      row: rowOf<RecalledRun>('a recalled run', { id: column.text(), at: column.number }),
+      copy: 'shared',
+    }),
+  },
+});

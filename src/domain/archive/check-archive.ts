@@ -1,0 +1,51 @@
+/** The invariants of the archive's descriptors and totals. */
+import type { LedgerEvent } from '../base/events.ts';
+import type { AppliedChanges, InvariantCheck } from '../base/feature.ts';
+import { isAscending } from '../base/queue-checks.ts';
+import type { FleetState } from '../base/state.ts';
+import type { Block } from './archive-model.ts';
+import { liveRowsOf } from './blocks.ts';
+
+export function checkArchive(state: FleetState, check: InvariantCheck): void {
+  const { blocks, blocksCreated, archivedRuns, archivedKeys, archiveBytes } = state;
+  const counted = { run: 0, key: 0, bytes: 0 };
+  for (const block of blocks.values()) {
+    checkBlock(state, block, check);
+    counted[block.kind] += block.liveRows;
+    counted.bytes += block.record.length;
+  }
+  check(isAscending([...blocks.keys(), blocksCreated - 1]), 'the blocks are not in the order of their ids');
+  check(counted.run === archivedRuns, `archivedRuns wrongly says ${archivedRuns}`);
+  check(counted.key === archivedKeys, `archivedKeys wrongly says ${archivedKeys}`);
+  check(counted.bytes === archiveBytes, `archiveBytes wrongly says ${archiveBytes}`);
+  for (const id of state.recalledRuns.keys())
+    check(state.runs.has(id), `task ${id} is wrongly listed as recalled`);
+}
+
+export function checkChangedBlocks(
+  state: FleetState,
+  check: InvariantCheck,
+  { events }: AppliedChanges,
+): void {
+  if (state.blocks.size === 0) return;
+  for (const id of events.flatMap(blocksChangedBy)) {
+    const block = state.blocks.get(id);
+    if (block !== undefined) checkBlock(state, block, check);
+  }
+}
+
+function blocksChangedBy(event: LedgerEvent): number[] {
+  if (event.type === 'archive.written' || event.type === 'archive.rewritten') return [event.block.id];
+  if (event.type === 'archive.dropped') return event.blocks.map(({ id }) => id);
+  return event.type === 'archive.recalled' ? [event.block] : [];
+}
+
+function checkBlock({ valueStream }: FleetState, block: Block, check: InvariantCheck): void {
+  const { id, record, liveRows } = block;
+  const { released = 0, last = 0 } = valueStream ?? {};
+  check(record.sequence > released && record.sequence <= last, `block ${id} has a dangling reference`);
+  check(
+    liveRows > 0 && liveRows === liveRowsOf(block).length,
+    `block ${id} wrongly has ${liveRows} live rows`,
+  );
+}

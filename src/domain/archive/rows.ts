@@ -1,0 +1,48 @@
+/** The rows of the archive. Each is plain, immutable data, which has the same form in a block and in the event of its recall. */
+import type { StoredAnswer } from '../answers/answers-model.ts';
+import type { TaskId } from '../base/ids.ts';
+import { addressOfId, addressOfKey, addressOfName, type Address } from './addresses.ts';
+
+interface RowFields {
+  /** The task type. All rows of a block have the same type and kind. */
+  readonly type: string;
+  /** Ledger time at which the run, or the work of the key, ended. */
+  readonly endedAt: number;
+  /** Ledger time at which the run's own `keepMs`, or the key's window, has passed. */
+  readonly keptUntil?: number;
+}
+
+/** A completed or cancelled run that refers to nothing in the value stream. `fleet/archived-runs.ts` makes and reads it. */
+export interface RunRow extends RowFields {
+  readonly kind: 'run';
+  readonly id: TaskId;
+  /** The snapshot row of the task. */
+  readonly task: readonly unknown[];
+  /** Only if it is the latest task of its name: the rest of the name's record. */
+  readonly named?: { readonly name: string; readonly burstAt: number };
+  /** Only if it ends a chain: the id of the chain's first task. */
+  readonly first?: TaskId;
+  /** It was submitted with `once`. */
+  readonly isOnce?: true;
+}
+
+export interface KeyRow extends RowFields {
+  readonly kind: 'key';
+  readonly key: string;
+  /** The snapshot row of the key. */
+  readonly remembered: readonly unknown[];
+  readonly answer?: StoredAnswer;
+}
+
+export type ArchiveRow = RunRow | KeyRow;
+
+export function addressesOf(row: ArchiveRow): Address[] {
+  if (row.kind === 'key') return [addressOfKey(row.key)];
+  const { id, type, named } = row;
+  return named === undefined ? [addressOfId(id)] : [addressOfId(id), addressOfName(type, named.name)];
+}
+
+/** Whether the id is that of the run, or of an earlier task of its chain. An id that was never given out may have the same address. */
+export function answersToId({ id: latest, first = latest }: RunRow, id: string): boolean {
+  return addressOfId(id) === addressOfId(latest) && first <= id && id <= latest;
+}

@@ -1,0 +1,32 @@
+/** How the events of the archive are applied and checked. `apply` reads neither blocks nor the directory. */
+import { assert } from '../../lib/assert.ts';
+import { blockOf, clearRows, dropRows, rewriteBlock, setBlock } from '../archive/blocks.ts';
+import { checkArchive, checkChangedBlocks } from '../archive/check-archive.ts';
+import type { Feature } from '../base/feature.ts';
+import { recallRun } from './archived-runs.ts';
+import { removeTask } from './remove-task.ts';
+
+export const archiveFeature: Feature<'archive'> = {
+  apply: {
+    'archive.written': (state, { block, ids, keys }) => {
+      assert(block.id === state.blocksCreated, 'a new block has the wrong id');
+      assert(
+        block.liveRows === ids.length + keys.length,
+        'the live rows of a block are not those that leave',
+      );
+      state.blocksCreated += 1;
+      setBlock(state, block);
+      for (const id of ids) removeTask(state, id);
+    },
+    'archive.recalled': (state, { block, index, row }) => {
+      clearRows(state, blockOf(state, block), [index]);
+      if (row.kind === 'run') recallRun(state, row);
+    },
+    'archive.dropped': (state, { blocks }) => {
+      for (const { id, rows } of blocks) dropRows(state, blockOf(state, id), rows);
+    },
+    'archive.rewritten': (state, { block }) => rewriteBlock(state, block),
+  },
+  checkState: checkArchive,
+  checkChanges: checkChangedBlocks,
+};
