@@ -65,7 +65,7 @@ groups:
           summary: One append in a hundred takes longer than half a second.
           description: Every answer waits for one. Look at the broker's disk, and at the network between its replicas.
       - alert: ConclaveWorkNotDone
-        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks|short_lived_keys|unfinished_cleanups|unfinished_calls"}) > 0
+        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks|short_lived_keys|short_lived_names|unfinished_cleanups|unfinished_calls"}) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -95,7 +95,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Idempotency keys last less than three days, so a late repeat of a call runs again.
-          description: The fleet is short of keys. `conclave status` names the type, and the limit to raise.
+          description: The fleet is short of keys. `conclave status` names the type, and the remedy.
+      - alert: ConclaveNamesShortLived
+        expr: max by (job) (conclave_work_problems{cause="short_lived_names"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Runs with `once` are kept for less than three days, so a late repeat of a name runs again.
+          description: A limit drops ended runs before their age. `conclave status` names the type, the limit and the remedy.
       - alert: ConclaveReplicaMissing
         expr: max by (job) (conclave_work_problems{cause="missing_replicas"}) > 0
         labels: { severity: warning }

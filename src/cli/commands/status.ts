@@ -75,6 +75,7 @@ function factsAbout(view: StatusView): Fact[] {
             `${counted(tasks.droppedEarly, 'ended task')}, for room in the value stream`,
           ] as const,
         ]),
+    ...(view.history === undefined ? [] : [['history', historyText(view.history)] as const]),
     ['types', countsOf(tasks.byType)],
     ...(paused.length === 0 ? [] : [['paused', paused] as const]),
     ...(view.hold === undefined ? [] : [['hold', holdText(view.hold)] as const]),
@@ -88,6 +89,10 @@ function factsAbout(view: StatusView): Fact[] {
     ['ledger', ledgerText(view)],
     ['durability', durabilityText(view.durability)],
   ];
+}
+
+function historyText({ since, reachMs }: NonNullable<StatusView['history']>): string {
+  return `ended runs reach back ${duration(reachMs)}, to ${new Date(since).toISOString()}`;
 }
 
 function holdText({ since, datedAt }: NonNullable<StatusView['hold']>): string {

@@ -1,5 +1,6 @@
 /** Checks of the fleet: its leader, health and agents. */
 import { duration } from '../../lib/duration.ts';
+import { numberAt, objectAt } from '../../nats/streams/jetstream-api.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { isCause, reasonTable } from '../../domain/health/reasons.ts';
 import { causesIn, hasCause, ledgerFaultIn, type StatusReply } from '../../wire/messages/status-causes.ts';
@@ -46,11 +47,13 @@ export function checkHealth({ status }: Diagnostics): Finding[] {
 }
 
 /** A leader before 0.4.0 does not say how full it is. */
-export function checkCapacity({ status, subjects }: Diagnostics): Finding[] {
+export function checkCapacity({ status, subjects, streams: { ledger } }: Diagnostics): Finding[] {
   const capacity = 'failure' in status ? undefined : status.value.capacity;
   const fullest = capacity && fullestOf(capacity);
   if (capacity === undefined || fullest === undefined) return [];
-  const problem = fullFleet(subjects.fleet, capacity);
+  const bytesMax =
+    ledger.kind === 'answer' ? (numberAt(objectAt(ledger.body, 'config'), 'max_bytes') ?? 0) : 0;
+  const problem = fullFleet(subjects.fleet, capacity, bytesMax > 0 ? bytesMax : undefined);
   return [
     problem === null ? ok('capacity', useText(fullest)) : warning('capacity', problem.text, problem.remedy),
   ];

@@ -49,6 +49,10 @@ export interface DecisionContext {
   readonly roomQueue?: RoomKeeper;
   /** Default: no cycle of waits for room in mailboxes is seen. */
   readonly mailboxWaits?: MailboxWaitKeeper;
+  /** Default: nobody is warned when a limit drops a run with `once`. */
+  readonly onceNames?: OnceNames;
+  /** The byte limit of the ledger's stream, if it is known. */
+  readonly ledgerBytesMax?: number | undefined;
   /** Evaluates cron expressions. Required by decisions about schedules. */
   readonly calendar?: Calendar;
   /** Default: no task or call gets a seed for its step keys. */
@@ -69,6 +73,20 @@ export interface Seeding {
   readonly sha256: (text: string) => string;
   /** Random. A restore ends the term, and within a term no call number repeats, so all of its calls can share one salt. */
   readonly termSalt: string;
+}
+
+/** One or more named runs of a type, with the latest of their ends. */
+export interface DroppedRuns {
+  readonly type: string;
+  readonly endedAt: number;
+  readonly hasOnce: boolean;
+}
+
+/** See `src/domain/retention/short-lived-names.ts`. */
+export interface OnceNames {
+  /** A message with `once` was sent to a task of this type. */
+  messaged(type: string): void;
+  dropped(runs: DroppedRuns, limit: keyof Settings, at: number): void;
 }
 
 /** What a task needs and a full fleet does not have. */

@@ -164,6 +164,7 @@ export const formatTable = [
       holds: 'a restored fleet that is held until it is resumed',
       renumberedEvents: 'ids of events that differ from those which a restore has discarded',
       optionalMarks: 'marks that earlier readers skip: the fields of an array, and any text in a state',
+      historyReach: 'the latest run that a limit has dropped before its age',
       typeMarks: 'the marks with which Python reads a value as its annotation says',
       boundedKeyExpiry: 'a bound on the keys that one entry renews or removes',
     },

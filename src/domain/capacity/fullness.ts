@@ -2,7 +2,7 @@
 import { counted } from '../../lib/counted.ts';
 import { commandText, type WorkFinding } from '../base/work-problems.ts';
 import type { FleetState } from '../base/state.ts';
-import { KEPT_BYTES_MAX } from './ledger-size.ts';
+import { orRaise } from './remedies.ts';
 import type { Settings } from '../settings/settings.ts';
 import { usedBytesOf, usedTasksOf } from './capacity.ts';
 
@@ -42,7 +42,11 @@ export function fullestOf({ limits }: Pick<Capacity, 'limits'>): Capacity['limit
   return limits.toSorted((a, b) => b.used / b.max - a.used / a.max)[0];
 }
 
-export function fullFleet(fleet: string, { limits, waiting }: Capacity): WorkFinding | null {
+export function fullFleet(
+  fleet: string,
+  { limits, waiting }: Capacity,
+  ledgerBytesMax: number | undefined,
+): WorkFinding | null {
   const near = limits.filter(({ used, max }) => used >= WARNING_SHARE * max);
   const worst = fullestOf({ limits: near });
   if (worst === undefined) return null;
@@ -54,17 +58,21 @@ export function fullFleet(fleet: string, { limits, waiting }: Capacity): WorkFin
     subject: setting,
     count: near.length,
     text: `the fleet is ${isFull ? 'full' : 'nearly full'}: it uses ${near.map(useText).join(' and ')}${waiters}`,
-    remedy: remedyFor(fleet, worst),
+    remedy: orRaiseLimit(howToUseLess(fleet, setting), worst, ledgerBytesMax),
   };
 }
 
-function remedyFor(fleet: string, { setting, max }: Capacity['limits'][number]): string {
-  if (setting === 'requestKeysMax')
-    return 'send fewer and larger requests, shorten the windows of keys, or raise requestKeysMax';
-  if (setting === 'proposalsOpenMax')
-    return `decide the open proposals (${commandText(fleet, 'proposals')}), or raise proposalsOpenMax`;
-  const drain = `let open tasks end, or cancel some (${commandText(fleet, 'tasks --status open')})`;
-  if (setting === 'tasksMax') return `${drain}, or raise tasksMax`;
-  const raise = max < KEPT_BYTES_MAX ? ', or raise keptBytesMax, up to 192 MiB with a ledger of 1 GiB' : '';
-  return `${drain}${raise}`;
+/** `otherwise`, and the advice to raise this limit if that can help. */
+export function orRaiseLimit(
+  otherwise: string,
+  { setting, max }: Capacity['limits'][number],
+  ledgerBytesMax: number | undefined,
+): string {
+  return orRaise(otherwise, setting as keyof Settings, { settings: { [setting]: max }, ledgerBytesMax });
+}
+
+function howToUseLess(fleet: string, setting: string): string {
+  if (setting === 'requestKeysMax') return 'send fewer and larger requests, shorten the windows of keys';
+  if (setting === 'proposalsOpenMax') return `decide the open proposals (${commandText(fleet, 'proposals')})`;
+  return `let open tasks end, or cancel some (${commandText(fleet, 'tasks --status open')})`;
 }

@@ -4,6 +4,7 @@
  * within its window. The shares are below those at which a fleet holds timers back or counts as nearly full.
  */
 import { present } from '../../lib/assert.ts';
+import { orRaise, type LimitsInForce } from './remedies.ts';
 import { fullDuration } from '../../lib/duration.ts';
 import { counted } from '../../lib/counted.ts';
 import { sumOf } from '../../lib/sum.ts';
@@ -119,7 +120,7 @@ function emitDrops(context: DecisionContext, all: readonly string[]): void {
 }
 
 /** The problem of types whose callers' own keys last less than they should. It ends with time, or when the fleet has room again. */
-export function shortLivedKeys(fleet: Fleet, at: number): WorkFinding | null {
+export function shortLivedKeys(fleet: Fleet & LimitsInForce, at: number): WorkFinding | null {
   const losses = [...fleet.state.keyLosses.values()].filter(
     ({ endedAt }) => at - endedAt < KEY_LIFE_WANTED_MS,
   );
@@ -132,7 +133,7 @@ export function shortLivedKeys(fleet: Fleet, at: number): WorkFinding | null {
     subject: worst.type,
     count: losses.length,
     text: `the idempotency keys of messages to \`${worst.type}\` last only ${fullDuration(roughly(at - worst.endedAt))}${others}, because the fleet is short of keys; a later repeat is taken as a new message`,
-    remedy: `raise ${shortage.setting}, or give a key only to messages that may be sent again`,
+    remedy: orRaise('give a key only to messages that may be sent again', shortage.setting, fleet),
   };
 }
 

@@ -22,6 +22,7 @@ import { checkWorkflow, checkReferences, saveProblem, wakeProblem } from '../wor
 import { valuesFeature } from '../values/values-feature.ts';
 import { erasureFeature } from '../retention/erasure-feature.ts';
 import { archiveFeature } from './archive-feature.ts';
+import { reachFeature } from '../retention/reach.ts';
 import { coldFeature } from '../cold/cold-feature.ts';
 import { stopsFeature } from '../workflows/stops.ts';
 import { tagsFeature } from '../tags/tags-feature.ts';
@@ -82,6 +83,7 @@ const features = Object.values({
   messages: messagesFeature,
   values: valuesFeature,
   erasure: erasureFeature,
+  reach: reachFeature,
   cold: coldFeature,
   archive: archiveFeature,
   stops: stopsFeature,

@@ -18,6 +18,7 @@ import { messagesModel } from '../messages/messages-model.ts';
 import { valuesModel } from '../values/values-model.ts';
 import { erasureModel } from '../retention/erasure-model.ts';
 import { archiveModel } from '../archive/archive-model.ts';
+import { reachModel } from '../retention/reach-model.ts';
 import { coldModel } from '../cold/cold-model.ts';
 import { stopsModel } from '../workflows/stops-model.ts';
 import { tagsModel } from '../tags/tags-model.ts';
@@ -41,6 +42,7 @@ const models = {
   messages: messagesModel,
   values: valuesModel,
   erasure: erasureModel,
+  reach: reachModel,
   cold: coldModel,
   archive: archiveModel,
   stops: stopsModel,

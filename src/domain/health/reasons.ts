@@ -156,6 +156,7 @@ export const reasonTable = {
   },
   fleet_full: { ...byLeader, page: null },
   short_lived_keys: { ...byLeader, page: null },
+  short_lived_names: { ...byLeader, page: null },
   snapshots_failing: { ...byLeader, page: null },
   overdue_schedules: { ...byLeader, page: 'schedules', link: onlySubject },
   failing_schedules: { ...byLeader, page: 'schedules', link: onlySubject },

@@ -7,7 +7,8 @@ import { DROP_BATCH_MAX, oldestToDrop, type Kept } from '../settings/retention.t
 import type { Settings } from '../settings/settings.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { endedCompanionsOf, isLeftBehind } from './attached-tasks.ts';
-import { keptIn, mustStay, type TaskRetentionSettings } from './task-retention.ts';
+import { noteLimitDrops } from './reach.ts';
+import { exceededLimitOf, keptIn, mustStay, type TaskRetentionSettings } from './task-retention.ts';
 import { usedBytesOf, usedTasksOf, type LimitedState } from '../capacity/capacity.ts';
 import { bytesIn, type EndedQueue, isFailedActor } from '../base/ended-tasks.ts';
 import { bytesWithGate } from '../base/bytes.ts';
@@ -21,7 +22,13 @@ export const JUST_ENDED_MS = 5_000;
 /** Drops the oldest of one queue of ended tasks, each with the proposal that it waited for. */
 export function decideTasksDrop(context: DecisionContext, queue: EndedQueue = 'ended'): void {
   const { state, settings, isAwaited, at } = context;
-  dropTasks(context, oldestToDrop(keptIn(state, settings, queue, isAwaited), at));
+  const kept = keptIn(state, settings, queue, isAwaited);
+  const ids = oldestToDrop(kept, at);
+  if (queue === 'runs' || queue === 'failedRuns') {
+    const young = ids.filter((id) => kept.endedAt(id) + kept.ms > at);
+    noteLimitDrops(context, young, exceededLimitOf(state, settings, queue));
+  }
+  dropTasks(context, ids);
 }
 
 /** The ledger time at which an ended task's own `keepMs` has passed, or null. */
@@ -63,6 +70,7 @@ export function decideDropForRoom(context: DecisionContext, tasks: number): void
   if (usedBytesOf(state) >= settings.keptBytesMax || usedTasksOf(state) + tasks > settings.tasksMax) return;
   let excessBytes = state.bytes.kept - settings.keptBytesMax;
   let excess = state.tasks.size + tasks - settings.tasksMax;
+  const limit = excess > 0 ? 'tasksMax' : 'keptBytesMax';
   const sizeOf = (queue: EndedQueue): number => (excess > 0 ? state[queue].size : bytesIn(state, queue));
   const results = (['runs', 'ended'] as const).toSorted((a, b) => sizeOf(b) - sizeOf(a));
   const ids: TaskId[] = [];
@@ -75,6 +83,7 @@ export function decideDropForRoom(context: DecisionContext, tasks: number): void
       excess -= 1;
       ids.push(id);
     }
+  noteLimitDrops(context, ids, limit);
   dropTasks(context, ids);
 }
 

@@ -7,6 +7,7 @@
  * compressed task must be decompressed to be measured, so that is done once for each, and a few at a time.
  */
 import { KeyedHeap } from '../../lib/heap.ts';
+import { noteLimitDrops } from './reach.ts';
 import { mustStay } from './task-retention.ts';
 import { sumOf } from '../../lib/sum.ts';
 import type { DecisionContext } from '../base/decision.ts';
@@ -110,6 +111,7 @@ export class StreamDrops {
       const isYoung = (state.tasks.head(id)?.endedAt ?? at) + JUST_ENDED_MS > at;
       if (!isYoung && !mustStay(context, id)) ids.push(id);
     }
+    noteLimitDrops(context, ids, 'valueStreamBytesMax');
     dropTasks(context, ids, state.format >= formatFor.earlyDrops);
     return ids.length;
   }

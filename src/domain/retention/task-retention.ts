@@ -59,6 +59,27 @@ export function keptIn(
   };
 }
 
+/** The setting for which a queue of runs is too long or too large. Several bound each queue, so it is the first that would help if it were higher. */
+export function exceededLimitOf(
+  state: FleetState,
+  settings: TaskRetentionSettings,
+  queue: 'runs' | 'failedRuns',
+): keyof TaskRetentionSettings {
+  const helps = (maxOf: typeof countMaxOf, name: keyof TaskRetentionSettings): boolean =>
+    maxOf(state, { ...settings, [name]: 2 * settings[name] }, queue) > maxOf(state, settings, queue);
+  if (state[queue].size > countMaxOf(state, settings, queue)) {
+    const own = queue === 'runs' ? 'endedRunsMax' : 'failedRunsMax';
+    return helps(countMaxOf, own) ? own : 'tasksMax';
+  }
+  const ofBytes = ['endedRunsBytesMax', 'endedTasksBytesMax'] as const;
+  // Where both are equal and shared, neither helps alone. The second is then the default of the first.
+  const rest =
+    helps(bytesMaxOf, 'keptBytesMax') || settings.endedRunsBytesMax !== settings.endedTasksBytesMax
+      ? 'keptBytesMax'
+      : 'endedTasksBytesMax';
+  return ofBytes.find((name) => helps(bytesMaxOf, name)) ?? rest;
+}
+
 /** Whether the fleet is full because ended tasks exceed their limits: clients have not fetched them yet. */
 export function isFullOfResults(state: FleetState, settings: TaskRetentionSettings): boolean {
   const { keptBytesMax, endedTasksBytesMax } = settings;

@@ -1,5 +1,6 @@
 /** Decides the requests that set, remove, run, pause and resume a schedule. */
 import { hasSeconds } from '../../lib/parse/cron.ts';
+import { orRaise } from '../capacity/remedies.ts';
 import { isIdName } from '../../lib/parse/name.ts';
 import { abbreviationProblem } from '../../lib/parse/zone-abbreviations.ts';
 import { refusalOfVersions } from '../versions/decide-versions.ts';
@@ -166,7 +167,7 @@ function invalidTiming(context: DecisionContext, timing: Timing, before: Timing 
 }
 
 function limitOf(
-  { state, settings }: DecisionContext,
+  { state, settings, ledgerBytesMax }: DecisionContext,
   name: string,
   { bytes }: ScheduleDefinition<RequestValue>,
 ): Refusal | null {
@@ -176,7 +177,7 @@ function limitOf(
   const others = [...state.schedules.values()].filter((each) => each.name !== name);
   if (others.reduce((sum, each) => sum + each.bytes, bytes) <= bytesMax) return null;
   return refusedLastingly(
-    `the tasks of all schedules may have ${bytesMax} bytes: use smaller payloads, or raise keptBytesMax`,
+    `the tasks of all schedules may have ${bytesMax} bytes: ${orRaise('use smaller payloads', 'keptBytesMax', { settings, ledgerBytesMax })}`,
   );
 }
 

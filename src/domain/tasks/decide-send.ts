@@ -339,6 +339,7 @@ export function store(
   if (found.kind === 'refused') return null;
   const task = found.value;
   const { type, data, start, once, request } = outgoing;
+  if (once === true && start !== null) context.onceNames?.messaged(start.type);
   const version = neededVersionOf(state, outgoing, sender.from && state.tasks.get(sender.from));
   const carried = storableCarried(
     context,

@@ -23,5 +23,5 @@ export function interruptionLimitOf({ interruptions, spec }: Task): string | nul
 export function stallHintOf({ falseDeaths }: Task): string {
   if (falseDeaths === 0) return '';
   const times = falseDeaths === 1 ? 'once' : `${falseDeaths} times`;
-  return `; ${times} before, its agent fell silent and came back, so the handler probably blocks the event loop: move the work to a worker thread, or raise the agent's maxSilenceMs (max_silence in Python)`;
+  return `; ${times} before, its agent fell silent and came back, so the handler probably blocks the event loop: move the work to a worker thread, or raise the agent's maxSilenceMs (max_silence in Python) if it is below an hour`;
 }

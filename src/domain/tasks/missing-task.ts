@@ -12,7 +12,7 @@ export function wasDropped(state: FleetState, id: string): boolean {
 export function missingTaskText(id: string, isDropped: boolean | undefined): string {
   if (isDropped === undefined) return `no task ${id}: it was dropped, or never existed`;
   if (!isDropped) return `no task ${id} in this fleet`;
-  return `task ${id} has ended and was dropped: unless it was deleted, read outcomes sooner, or raise the settings endedTasksMax, endedTasksBytesMax, endedTasksMs or failedTasksMax, or those for runs`;
+  return `task ${id} has ended and was dropped: unless it was deleted, read outcomes sooner, or check the settings endedTasksMax, endedTasksBytesMax, endedTasksMs or failedTasksMax, or those for runs`;
 }
 
 export function noTask(id: string, state: FleetState): string {

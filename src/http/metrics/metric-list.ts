@@ -57,6 +57,10 @@ export const metricList = {
     'setting',
   ),
   conclave_capacity_waiting_tasks: gauge('fleet', 'Tasks that cannot continue until the fleet has room'),
+  conclave_history_reach_seconds: gauge(
+    'fleet',
+    'How far the completed and cancelled runs reach back; absent if none is kept',
+  ),
   conclave_large_values: gauge('fleet', 'Large values that the fleet holds in the value stream'),
   conclave_large_value_bytes: gauge(
     'fleet',

@@ -141,6 +141,10 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   const shares = view.capacity?.limits.map(({ setting, used, max }) => [setting, used / max] as const);
   fleet.set('conclave_capacity_used_ratio', 'setting', shares ?? []);
   fleet.setOne('conclave_capacity_waiting_tasks', view.capacity?.waiting ?? null);
+  fleet.setOne(
+    'conclave_history_reach_seconds',
+    view.history === undefined ? null : view.history.reachMs / 1_000,
+  );
   const backlogs = [...readReplica.state.backlogs.values()].filter((each) => !isOfReminders(each));
   fleet.setOne(
     'conclave_task_messages_delayed',

@@ -200,6 +200,8 @@ export class Leader {
       coldPayloadOf: this.values.payloads.take,
       roomQueue: this.room.queue,
       mailboxWaits: this.#mailboxWaits,
+      onceNames: this.workHealth.onceNames,
+      ledgerBytesMax: this.options.ledger.broker?.bytesMax,
       idleBacklog: () => this.values.idleBacklog,
       refusalOfNew: () => {
         const { fullness } = this.#ledgerWatch;

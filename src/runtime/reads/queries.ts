@@ -342,6 +342,7 @@ export class Queries {
       facts,
       ...(told?.() ?? { news: [], heard: [] }),
       isPast,
+      ledgerBytesMax: this.#source.broker()?.bytesMax,
       at: ledgerNow(),
       now: now(),
     });

@@ -499,6 +499,15 @@ export const StatusViewSchema = Described('fleet status', {
     total: Count('kept'),
     byStatus: CountsOf(proposalStatuses, 'by status'),
   }),
+  history: Type.Optional(
+    Described(
+      'how far the completed and cancelled runs reach back; absent if none is kept, and from a leader before 0.7.0',
+      {
+        since: Time('the end of the oldest kept run, or of a later one that a limit has dropped'),
+        reachMs: Count('the time since then, milliseconds'),
+      },
+    ),
+  ),
   recovery: Described('recovery counts', {
     deaths: Count('agents found dead'),
     reassigned: Count('tasks whose attempt was lost and that went to another agent'),

@@ -1,7 +1,7 @@
 /** The top of the overview: one sentence, and below it the numbers of agents and tasks. */
 import type { Overview } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
-import { count, plural } from '../../parts/wording.ts';
+import { count, plural, span } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
 import { headlineOf } from './headline.ts';
 
@@ -9,6 +9,7 @@ export function Verdict({ fleet }: { readonly fleet: Overview }) {
   const { sentence, glyph, tone } = headlineOf(fleet);
   const { alive, draining } = fleet.status.agents;
   const { pending, awaiting_approval: held, running, assigned } = fleet.status.tasks.by_status;
+  const { history } = fleet.status;
   const listOf = (status: string): string => hrefOf({ view: 'tasks', filter: { status } });
   return (
     <section class="verdict">
@@ -21,6 +22,9 @@ export function Verdict({ fleet }: { readonly fleet: Overview }) {
         <a href={hrefOf({ view: 'agents' })}>
           {plural(alive, 'agent')} alive{draining > 0 && `, ${count(draining)} draining`}
         </a>
+        {history !== undefined && (
+          <a href={hrefOf({ view: 'storage' })}>{span(history.reach_ms)} of history</a>
+        )}
       </p>
     </section>
   );

@@ -1,5 +1,6 @@
 /** The storage view: how much room is left in memory and in the value stream, and what uses them. */
 import { byteSize } from '../../../lib/byte-size.ts';
+import { History } from './history.tsx';
 import { dataKindTitles } from '../../../wire/views/data-kinds.ts';
 import type { StorageUse } from '../../api/shapes.ts';
 import { Nothing } from '../../parts/nothing.tsx';
@@ -54,6 +55,7 @@ function Stores({ use: { memory, stream } }: { readonly use: StorageUse }) {
           }}
         />
       )}
+      <History />
     </div>
   );
 }

@@ -1,5 +1,6 @@
 /** Runs the leader's checks that work is progressing, and logs the findings. Driven by heartbeats and status requests. */
 import { divergedProblem } from '../../../domain/divergence/diverged-problem.ts';
+import { ShortLivedNames } from '../../../domain/retention/short-lived-names.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import {
@@ -47,6 +48,7 @@ export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly log: Log;
   readonly settings: Settings;
   readonly capacity: () => Capacity;
+  readonly ledgerBytesMax: number | undefined;
   readonly stream?: Pick<StreamHealth, 'observe' | 'check'>;
   readonly inspected?: () => InspectedStreams;
 }
@@ -66,6 +68,7 @@ interface Warning {
 }
 
 export class WorkHealth {
+  readonly onceNames = new ShortLivedNames();
   readonly #options: WorkHealthOptions;
   readonly #hung = new HungHandlers();
   readonly #starved: StarvedTasks;
@@ -102,7 +105,7 @@ export class WorkHealth {
 
   /** The current problems. The cost grows with members, queues, task types and diverged tasks, not with other tasks. */
   check(): WorkProblem[] {
-    const { clock, ledgerNow, fleet, state, roster } = this.#options;
+    const { clock, ledgerNow, fleet, state, roster, ledgerBytesMax } = this.#options;
     const [now, at] = [(clock.ledgerClock ?? clock).now(), ledgerNow()];
     const schedules = troubledSchedules(fleet, state, at, cronCalendar);
     const stream = this.#options.stream?.check();
@@ -116,8 +119,9 @@ export class WorkHealth {
       unfinished_calls: this.#unfinished.check('call', at),
       failed_actors: failedActorsProblem(fleet, state),
       diverged_tasks: divergedProblem(fleet, state, at),
-      fleet_full: this.#mailboxes.named(fullFleet(fleet, this.#options.capacity()), now),
-      short_lived_keys: shortLivedKeys({ state, settings: this.#options.settings }, at),
+      fleet_full: this.#mailboxes.named(fullFleet(fleet, this.#options.capacity(), ledgerBytesMax), now),
+      short_lived_keys: shortLivedKeys(this.#options, at),
+      short_lived_names: this.onceNames.check(this.#options, at),
       snapshots_failing: failingSnapshots(fleet, state, roster),
       overdue_schedules: overdueSchedules(state, at),
       failing_schedules: schedules.failing,
@@ -176,6 +180,7 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
     fleet: leader.options.subjects.fleet,
     state: leader.state,
     capacity: () => leader.room.capacity,
+    ledgerBytesMax: leader.options.ledger.broker?.bytesMax,
     inspected: () => leader.inspectedStreams,
     stream: new StreamHealth(leader),
     queueHeads: () => leader.placement.queueHeads(),

@@ -4,6 +4,7 @@
  * tasks but those with a failing step.
  */
 import { given } from '../../../domain/base/fields.ts';
+import { orRaiseLimit } from '../../../domain/capacity/fullness.ts';
 import type { FleetState, Proposal } from '../../../domain/base/state.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { problemWith } from '../../../domain/health/reasons.ts';
@@ -32,6 +33,7 @@ interface Sources {
   readonly status: StatusView;
   readonly catalog: Catalog;
   readonly diverged: DivergedTypes;
+  readonly ledgerBytesMax: number | undefined;
   readonly problems: readonly WorkProblem[];
   /** Open proposals, the one that expires first in front. */
   readonly proposals: readonly Proposal[];
@@ -154,12 +156,13 @@ function stuckIn(
   return { ...row, filter, text: `${stuck.length} runs of \`${type}\` are still ${where}` };
 }
 
-function capacity({ status, problems }: Sources): Concern[] {
+function capacity({ status, problems, ledgerBytesMax }: Sources): Concern[] {
   if (problemWith('fleet_full', problems) !== undefined) return [];
   return (status.capacity?.limits ?? []).flatMap(({ setting, used, max }) => {
     if (used < CAPACITY_SHARE * max) return [];
     const text = `the fleet is at ${Math.floor((100 * used) / max)} % of \`${setting}\``;
-    return { kind: 'capacity', text, detail: 'raise the setting, or end open work', view: 'tasks' };
+    const detail = orRaiseLimit('end open work', { setting, used, max }, ledgerBytesMax);
+    return { kind: 'capacity', text, detail, view: 'tasks' };
   });
 }
 

@@ -43,6 +43,7 @@ export interface OverviewSources {
   /** Election messages since the last term-start, oldest first. */
   readonly heard: readonly ReceivedNews[];
   readonly isPast: boolean;
+  readonly ledgerBytesMax: number | undefined;
   /** Ledger time. */
   readonly at: number;
   /** Monotonic. */

@@ -1,5 +1,6 @@
 /** Builds the public views defined in `src/wire/views/views.ts` from the state. The queries are in `queries.ts`. */
 import { remediesFor } from '../../../domain/divergence/divergence-text.ts';
+import { reachView } from './reach-view.ts';
 import { begunVersion, neededVersion } from '../../../domain/versions/task-versions.ts';
 import { FIRST_VERSION, type TypeVersion } from '../../../domain/versions/versions.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
@@ -345,6 +346,7 @@ export function statusView(state: FleetState, of: StatusFacts): StatusView {
       ...of.pace,
     },
     proposals: { total: state.proposals.size, byStatus: { ...counts.proposals } },
+    ...reachView(state, of.at),
     recovery: { deaths: counts.deaths, reassigned: counts.reassigned, reElections: counts.reElections },
     durability: durabilityView(of),
     format: of.format,

@@ -1,0 +1,44 @@
+/** How far history reaches. Every decision that drops runs for a limit of count or bytes, and not for their age, reports them here. */
+import { present } from '../../lib/assert.ts';
+import type { DecisionContext, DroppedRuns } from '../base/decision.ts';
+import type { Feature } from '../base/feature.ts';
+import { formatFor } from '../base/format-table.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { Settings } from '../settings/settings.ts';
+
+/** Call before the tasks are dropped. `valueStreamBytesMax` stands for the size of the value stream. */
+export function noteLimitDrops(
+  context: DecisionContext,
+  ids: readonly TaskId[],
+  limit: keyof Settings,
+): void {
+  const { runs, failedRuns, tasks } = context.state;
+  let latest = -Infinity;
+  for (const id of ids) {
+    if (!runs.has(id) && !failedRuns.has(id)) continue;
+    const { spec, endedAt } = present(tasks.get(id), 'task ', id);
+    const end = present(endedAt, 'end of task ', id);
+    if (runs.has(id)) latest = Math.max(latest, end);
+    if (spec.options?.name === undefined) continue;
+    const dropped: DroppedRuns = { type: spec.type, endedAt: end, hasOnce: spec.options.once === true };
+    context.onceNames?.dropped(dropped, limit, context.at);
+  }
+  cutHistory(context, latest, limit);
+}
+
+function cutHistory(context: DecisionContext, endedAt: number, limit: keyof Settings): void {
+  const { format, historyCut } = context.state;
+  if (format >= formatFor.historyReach && endedAt > (historyCut?.endedAt ?? -Infinity))
+    context.emit({ type: 'history.cut', endedAt, limit });
+}
+
+export const reachFeature: Feature<'reach'> = {
+  apply: {
+    'history.cut': (state, { endedAt, limit }) => {
+      state.historyCut = { endedAt, limit };
+    },
+  },
+  checkState: ({ historyCut, at }, check) => {
+    check(historyCut === null || historyCut.endedAt <= at, 'history is cut in the future');
+  },
+};
