@@ -96,6 +96,12 @@ export function retireAnswer(state: FleetState, answer: StoredAnswer): void {
   } else dropAnswer(state, state.dueAnswers, ticket);
 }
 
+/** Adds an answer that was archived with its key. Such an answer is never a large value. */
+export function addKeyedAnswer(state: FleetState, answer: StoredAnswer): void {
+  insertAnswer(state.keyedAnswers, answer);
+  state.bytes.kept += recordBytes(answer);
+}
+
 /** Does nothing if the table has no such answer. */
 export function dropAnswer(state: FleetState, table: AnswerTable, ticket: string): void {
   const answer = table.byTicket.get(ticket);

@@ -26,6 +26,11 @@ export function addressOfKey(key: string): Address {
   return `key ${key}` as Address;
 }
 
+/** A repeated request asks for its answer by the ticket alone, and its key may have been archived since it got that ticket. */
+export function addressOfTicket(ticket: string): Address {
+  return `ticket ${ticket}` as Address;
+}
+
 export function addressOf(lookup: Lookup): Address {
   if ('id' in lookup) return addressOfId(lookup.id);
   return 'key' in lookup ? addressOfKey(lookup.key) : addressOfName(lookup.type, lookup.name);

@@ -1,7 +1,8 @@
 /** The rows of the archive. Each is plain, immutable data, which has the same form in a block and in the event of its recall. */
 import type { StoredAnswer } from '../answers/answers-model.ts';
 import type { TaskId } from '../base/ids.ts';
-import { addressOfId, addressOfKey, addressOfName, type Address } from './addresses.ts';
+import { addressOfId, addressOfKey, addressOfName, addressOfTicket, type Address } from './addresses.ts';
+import type { Remembered } from '../base/state.ts';
 
 interface RowFields {
   /** The task type. All rows of a block have the same type and kind. */
@@ -26,18 +27,19 @@ export interface RunRow extends RowFields {
   readonly isOnce?: true;
 }
 
+/** An idempotency key with its answer. `archived-keys.ts` makes and reads it. */
 export interface KeyRow extends RowFields {
   readonly kind: 'key';
   readonly key: string;
-  /** The snapshot row of the key. */
-  readonly remembered: readonly unknown[];
+  readonly remembered: Remembered;
   readonly answer?: StoredAnswer;
 }
 
 export type ArchiveRow = RunRow | KeyRow;
 
 export function addressesOf(row: ArchiveRow): Address[] {
-  if (row.kind === 'key') return [addressOfKey(row.key)];
+  if (row.kind === 'key')
+    return [addressOfKey(row.key), ...(row.answer === undefined ? [] : [addressOfTicket(row.answer.ticket)])];
   const { id, type, named } = row;
   return named === undefined ? [addressOfId(id)] : [addressOfId(id), addressOfName(type, named.name)];
 }

@@ -69,6 +69,7 @@ import { forgetReminders, resumeReminders } from '../messages/messages-feature.t
 import { keepStart, startAfresh } from '../workflows/start-time.ts';
 import { endStatuses, isOneOf } from '../base/statuses.ts';
 import { dropNewSeeds } from '../step-keys/choice.ts';
+import { restartArchivedWindowsOf } from '../keys/key-recipients.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
 export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
@@ -125,6 +126,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   }
   if (isEnded(task) === wasEnded) return;
   noteEnd(state, task);
+  if (!isContinued) restartArchivedWindowsOf(state, task);
   if (event.type === 'task.failed') listFailure(state, task, event);
   if (task.spec.failure !== undefined) noteHookStatus(state, task, task.spec.failure);
   if (status === 'completed' || status === 'cancelled') forgetReminders(state, task);

@@ -5,6 +5,7 @@ import { checkArchive, checkChangedBlocks } from '../archive/check-archive.ts';
 import type { Feature } from '../base/feature.ts';
 import { recallRun } from './archived-runs.ts';
 import { removeTask } from './remove-task.ts';
+import { archiveKeys, recallKey } from '../archive/archived-keys.ts';
 
 export const archiveFeature: Feature<'archive'> = {
   apply: {
@@ -17,10 +18,12 @@ export const archiveFeature: Feature<'archive'> = {
       state.blocksCreated += 1;
       setBlock(state, block);
       for (const id of ids) removeTask(state, id);
+      archiveKeys(state, block, keys);
     },
     'archive.recalled': (state, { block, index, row }) => {
       clearRows(state, blockOf(state, block), [index]);
       if (row.kind === 'run') recallRun(state, row);
+      else recallKey(state, row);
     },
     'archive.dropped': (state, { blocks }) => {
       for (const { id, rows } of blocks) dropRows(state, blockOf(state, id), rows);

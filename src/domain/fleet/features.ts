@@ -32,6 +32,7 @@ import { failedActorsFeature } from '../retention/failed-actors.ts';
 import { checkIdleTime, idleEndProblem } from '../tasks/idle-actors.ts';
 import { noteEndedMessages } from '../keys/key-lifetimes.ts';
 import { roomsFeature } from '../rooms/series.ts';
+import { recipientsFeature } from '../keys/key-recipients.ts';
 import { keysFeature } from '../keys/keys-feature.ts';
 import { restoresFeature } from '../restores/restores-feature.ts';
 import { holdFeature } from '../pauses/hold-feature.ts';
@@ -92,6 +93,7 @@ const features = Object.values({
   failedActors: failedActorsFeature,
   calls: callsFeature,
   keys: keysFeature,
+  keyRecipients: recipientsFeature,
   restores: restoresFeature,
   hold: holdFeature,
   rooms: roomsFeature,

@@ -26,6 +26,7 @@ import { answersModel } from '../answers/answers-model.ts';
 import { failedActorsModel } from '../retention/failed-actors-model.ts';
 import { restoresModel } from '../restores/restores-model.ts';
 import { roomsModel } from '../rooms/rooms-model.ts';
+import { recipientsModel } from '../keys/recipients-model.ts';
 import { keysModel } from '../keys/keys-model.ts';
 import { holdModel } from '../restores/hold-model.ts';
 
@@ -51,6 +52,7 @@ const models = {
   failedActors: failedActorsModel,
   calls: callsModel,
   keys: keysModel,
+  keyRecipients: recipientsModel,
   restores: restoresModel,
   hold: holdModel,
   rooms: roomsModel,

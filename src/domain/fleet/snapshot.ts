@@ -39,6 +39,7 @@ import { chartBytes } from '../statecharts/statecharts-model.ts';
 import { TaskTable } from './task-table.ts';
 import { CompressedTask } from '../base/task-store.ts';
 import { recordBytes } from '../answers/answers-model.ts';
+import { RECIPIENT_BYTES } from '../keys/recipients-model.ts';
 
 /** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3, and so on. */
 const VERSION_OFFSET = 4;
@@ -254,6 +255,7 @@ export function measured(state: Records): KeptBytes {
   for (const backlog of state.backlogs.values()) bytes.kept += backlog.bytes;
   for (const request of state.openRequests.byTicket.values()) bytes.kept += recordBytes(request);
   bytes.kept += state.dueAnswers.bytes + state.keyedAnswers.bytes;
+  bytes.kept += state.keyRecipients.size * RECIPIENT_BYTES;
   for (const store of [state.requests, state.keys])
     for (const [key, remembered] of store) bytes.kept += keyBytes(key, remembered);
   for (const queue of endedQueues)

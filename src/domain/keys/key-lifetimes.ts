@@ -8,6 +8,7 @@
  * for its window, and a caller's own key lives with its recipient, unless `capacity/key-shortage.ts` drops it.
  *
  * `state.keys` stays in order of expiry: a key moves to the end when its work ends, and when it would expire while its work is open.
+ * A key from the archive also goes to the end, so it may be removed up to a window late.
  *
  * After a long stop every key is overdue. From format 7 on, one entry visits only some of them, and the leader writes more entries. So
  * decisions ask `liveKey`, whose answer does not depend on the visit. A visit leaves a compressed task compressed.
@@ -27,6 +28,7 @@ import { lacksItsName } from '../workflows/names.ts';
 import { arrivalTime } from '../restores/hold.ts';
 import { present } from '../../lib/assert.ts';
 import { deleteKey, firstKey } from '../../lib/map-queue.ts';
+import { expireKeyRecipients } from './key-recipients.ts';
 
 /** The overdue keys that the start of one entry renews or removes. Replay depends on it, so only a new format can change it. */
 export const KEY_VISITS_MAX = 1_000;
@@ -51,9 +53,21 @@ export function addKey(state: FleetState, key: string, remembered: Remembered): 
   link(state, key, added);
 }
 
+/** Adds a key that was archived. Its recipient may have failed or been retried meanwhile. */
+export function restoreKey(state: FleetState, key: string, remembered: Remembered): void {
+  state.keys.set(key, remembered);
+  state.bytes.kept += keyBytes(key, remembered);
+  link(state, key, remembered);
+  listEnded(state, key, remembered);
+  const message = remembered.ended && messageOf(remembered);
+  const task = message && peekLatestOf(state, message.id);
+  if (task !== undefined) review(state, task, key);
+}
+
 /** Call at the start of each entry. */
 export function expireKeys(state: FleetState): void {
   const visitsMax = state.format >= formatFor.boundedKeyExpiry ? KEY_VISITS_MAX : Infinity;
+  expireKeyRecipients(state, visitsMax);
   for (let visits = 0; visits < visitsMax; visits += 1) {
     const key = firstOverdueKey(state, state.at);
     if (key === undefined) return;
@@ -72,7 +86,10 @@ export function firstOverdueKey(state: FleetState, at: number): string | undefin
 
 /** Call before a task ends or is retried. Either would revive those of its keys that have expired, and that no entry has visited yet. */
 export function removeExpiredKeysOf(state: FleetState, task: Task): void {
-  if (state.format < formatFor.boundedKeyExpiry || firstOverdueKey(state, state.at) === undefined) return;
+  if (state.format < formatFor.boundedKeyExpiry) return;
+  // Only a key from the archive can be overdue behind one that is not.
+  if (state.blocksCreated === 0 ? firstOverdueKey(state, state.at) === undefined : state.keys.size === 0)
+    return;
   for (const key of [...(state.keysByWork.get(task.spec.id) ?? []), ...sortedKeysOf(state, task)]) {
     const known = state.keys.get(key);
     if (known !== undefined && liveKey(state, key, state.at) === undefined) removeKey(state, key, known);
@@ -264,7 +281,8 @@ function restartWindow({ keys, at }: FleetState, key: string): void {
   keys.set(key, { ...known, expiresAt: at + known.windowMs });
 }
 
-function isOpen(state: FleetState, remembered: Remembered): boolean {
+/** Whether the key's work keeps it beyond its `expiresAt`. */
+export function isOpen(state: FleetState, remembered: Remembered): boolean {
   if (remembered.windowMs === undefined) return false;
   if (remembered.proposal !== null) return state.proposals.get(remembered.proposal)?.status === 'open';
   const message = state.format >= formatFor.messageKeys ? messageOf(remembered) : undefined;

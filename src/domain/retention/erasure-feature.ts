@@ -17,6 +17,7 @@ import { requireFormat } from '../formats/format.ts';
 import { endedCompanionsOf, keptChainsOf } from './attached-tasks.ts';
 import { dropTasks } from './decide-drops.ts';
 import { dropAnswersOf } from '../answers/decide-answers.ts';
+import { deleteArchivedAnswersOf } from '../keys/key-recipients.ts';
 
 const ROUND_MS = 21_600_000;
 
@@ -74,6 +75,7 @@ export const erasureFeature: Feature<'erasure'> = {
   apply: {
     'erasure.requested': (state, { id }) => {
       markHooksOfDeleted(state, id as TaskId);
+      deleteArchivedAnswersOf(state, id);
       const { at, erasure } = state;
       const earlier = erasure ?? { since: at, nextAt: null, sequence: 0, stream: null, valuesUpTo: 0 };
       const start = earlier.nextAt === null && { since: at, nextAt: at + ROUND_MS };
