@@ -10,6 +10,7 @@ import { recordCall } from './record-call.ts';
 import { replayCall } from './replay-call.ts';
 import { noteTools } from './saved-rounds.ts';
 import { callbacksIn, contextOptions, notify, withoutCallbacks, type SdkOptions } from './sdk.ts';
+import { stoppableTransforms } from './stoppable-transforms.ts';
 
 type Call = (options: SdkOptions) => unknown;
 
@@ -130,7 +131,12 @@ function callAgent(
   const settings = { ...agent.settings, prepareCall };
   const own = Object.create(agent, { settings: { value: settings } }) as Agent;
   return replayOrRun(generation, `${method}Text`, () =>
-    own[method]({ ...withoutCallbacks(given), timeout: undefined, abortSignal: generation.signal }),
+    own[method]({
+      ...withoutCallbacks(given),
+      ...stoppableTransforms(given),
+      timeout: undefined,
+      abortSignal: generation.signal,
+    }),
   );
 }
 

@@ -21,6 +21,7 @@ import {
   type Part,
   type ValuePath,
 } from './sdk.ts';
+import { stoppableTransforms } from './stoppable-transforms.ts';
 import { loaded, storedLeniently } from './stored.ts';
 import { withoutRepeats } from './telemetry.ts';
 import { durableTool } from './tool-call.ts';
@@ -48,6 +49,7 @@ export function loopOptions(generation: Generation, modelKind?: string): SdkOpti
     ...toolOptions(generation),
     ...roundOptions(generation),
     ...callbacks(generation),
+    ...stoppableTransforms(call),
     ...(generation.hasNextRound && withoutRepeats(call, work)),
     model: durableModel(generation, call.model, modelKind),
     abortSignal: generation.signal,

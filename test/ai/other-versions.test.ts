@@ -42,3 +42,20 @@ test.for(groups)(
     expect(all).not.toContain('skipped');
   },
 );
+
+test('a transform that stops the stream leaves no unhandled rejection on Node 24', async ({
+  skip,
+  signal,
+}) => {
+  const node = (await otherNode(24)) ?? skip();
+  const vitest = [
+    'node_modules/vitest/vitest.mjs',
+    'run',
+    'test/ai/differential.test.ts',
+    '-t',
+    'stops the stream',
+  ];
+  const env = { TESTS: undefined, NO_COLOR: '1' };
+  const { stdout } = await execa(node, vitest, { cwd: root, env, cancelSignal: signal });
+  expect(stdout).toMatch(/Tests +1 passed/);
+});
