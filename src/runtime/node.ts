@@ -334,6 +334,7 @@ export class FleetNode {
     return {
       isLeading: this.elector?.isLeading ?? false,
       isStandby: this.elector?.isStandby ?? false,
+      lacksDirectory: this.elector?.lacksDirectory ?? false,
       fault: this.#brokenBy ?? this.elector?.fault ?? null,
       sequence: this.elector?.replica.state.sequence ?? 0,
       replica: this.elector?.replica.state ?? null,

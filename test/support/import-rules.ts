@@ -162,6 +162,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'election',
     'leader',
     ['reads', 'agent'],
+    'archive',
     ['ledger', 'output', 'values'],
     'heartbeats',
     'messaging',

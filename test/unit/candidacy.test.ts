@@ -39,6 +39,7 @@ function stage({ knowsTheTime = true } = {}) {
     ledgerTime,
     state: () => fleet.state,
     score: () => 6,
+    lacksDirectory: () => false,
     directives: () => null,
   });
   const hear = (id: string, priority: number): void => {

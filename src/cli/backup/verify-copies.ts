@@ -14,7 +14,7 @@ import { apply, beginEntry, leaderOf } from '../../domain/fleet/apply.ts';
 import { emptyState } from '../../domain/fleet/empty-state.ts';
 import type { Restored } from '../../domain/fleet/snapshot.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
-import { bySequence, holdersOf, needsOfSegments, needsOfValues } from '../../domain/values/needs.ts';
+import { bySequence, holdersOf, needsOfSegments, needsOfRecords } from '../../domain/values/needs.ts';
 import { mismatchOf } from '../../domain/values/stream-room.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
@@ -206,7 +206,7 @@ function missingEntry(sequence: number): Inconsistent {
 }
 
 async function checkValues(reader: CopyReader, state: FleetState): Promise<void> {
-  const needs = needsOfValues(state);
+  const needs = needsOfRecords(state);
   if (state.packs.size > 0) for (const task of state.tasks.values()) needs.push(...needsOfSegments(task));
   const unmet = bySequence(needs);
   const damaged = new Set<number>();

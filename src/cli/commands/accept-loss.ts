@@ -18,7 +18,8 @@ The leader reads every record that a task needs, and gives up those that stay mi
 stream, and 11 s more if a record is missing. It refuses while nats-server cannot read other records either.
 
 Try a healthy replica and a backup first, as \`conclave doctor\` describes. This cannot be undone: a task that needs lost data fails,
-and a lost result cannot be read. With an intact stream, it changes nothing.`;
+and a lost result cannot be read. The names and keys in a lost block of the archive become free, so their work can run again.
+With an intact stream, it changes nothing.`;
 
 const ONE_REPLICA =
   'only the replica that leads the value stream was read; if there are others, try each first with `nats stream cluster step-down`';
@@ -45,8 +46,8 @@ async function acceptLoss(
   try {
     const loss = await scanned((body) => client.caller.call('acceptLoss', body), dryRun);
     printAnswer(shared.isJson, dryRun ? { ...loss, dryRun } : loss, () => {
-      const { lost, holders = [], holdersTotal } = loss;
-      const summary = `${counted(lost, 'large value')} ${dryRun ? 'would be given up' : 'given up'}`;
+      const { holders = [], holdersTotal } = loss;
+      const summary = `${lostText(loss)} ${dryRun ? 'would be given up' : 'given up'}`;
       if (!dryRun || holders.length === 0) return summary;
       return `${summary}, needed by: ${namesAndRest(holders, holdersTotal, holders.length)}`;
     });
@@ -54,6 +55,12 @@ async function acceptLoss(
   } finally {
     await client.close();
   }
+}
+
+function lostText({ lost, archived }: LossReply): string {
+  if (archived === undefined) return counted(lost, 'large value');
+  const { blocks, runs, keys } = archived;
+  return `${counted(lost - blocks, 'large value')}, ${counted(runs, 'archived run')} and ${counted(keys, 'archived key')}`;
 }
 
 /** Asks until the leader's scan has ended. A new leader begins it again. */

@@ -2,7 +2,7 @@
 import type { FleetState } from '../../domain/base/state.ts';
 import { mebibytes } from '../../domain/capacity/ledger-size.ts';
 import { damageRemedy } from '../../domain/values/damage-text.ts';
-import { lackOfRoom } from '../../domain/values/stream-room.ts';
+import { lackOfRoom, neededBytesOf } from '../../domain/values/stream-room.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
 import { reasonOf } from '../../nats/errors.ts';
 import { numberAt, objectAt } from '../../nats/streams/jetstream-api.ts';
@@ -41,7 +41,7 @@ export async function checkValues(
     if (stream === null || problems.length > 0)
       return [error(check, problems.join('; '), damageRemedy(diagnostics.subjects.fleet, name))];
     const found = `holds ${mebibytes(stream.bytes)} of ${mebibytes(stream.bytesMax)}; tasks need ${mebibytes(state.liveValueBytes)}`;
-    if (lackOfRoom('payload', { ...stream, liveBytes: state.liveValueBytes, recordBytes: 0 }, 1) === null)
+    if (lackOfRoom('payload', { ...stream, liveBytes: neededBytesOf(state), recordBytes: 0 }, 1) === null)
       return [ok(check, found)];
     return [
       warning(

@@ -36,6 +36,15 @@ export function addressOf(lookup: Lookup): Address {
   return 'key' in lookup ? addressOfKey(lookup.key) : addressOfName(lookup.type, lookup.name);
 }
 
+/** Whether a block of this kind and type could have a row with the address. */
+export function mayBeIn(
+  { kind, type }: { readonly kind: string; readonly type: string },
+  address: Address,
+): boolean {
+  if (address.startsWith('name ')) return kind === 'run' && address.startsWith(addressOfName(type, ''));
+  return address.startsWith('id ') === (kind === 'run');
+}
+
 /** Whether the state has the record. The archive then has no live row with its address. */
 export function isInMemory(state: FleetState, lookup: Lookup): boolean {
   if ('id' in lookup)

@@ -16,6 +16,8 @@ export interface Block {
   readonly kind: ArchiveRow['kind'];
   readonly type: string;
   readonly record: Reference;
+  /** The id of the index record that got its summary, or null. That record may be gone: ask `indexRecordOf`. */
+  readonly indexedIn: number | null;
   readonly rows: number;
   /** A bitmap of the live rows (`blocks.ts`), and their number. */
   readonly live: string;
@@ -28,6 +30,23 @@ export interface Block {
   readonly keptTo: number | null;
   /** The greatest `endedAt` of a run with `once`, or null. */
   readonly onceEndedTo: number | null;
+}
+
+/** A record with the summaries of many blocks, from which directories load. Replaced, never changed in place. */
+export interface IndexRecord {
+  readonly id: number;
+  readonly record: Reference;
+  /** The number of its summaries, and of those whose block has been neither removed nor rewritten. */
+  readonly summaries: number;
+  readonly liveBlocks: number;
+}
+
+/** A block or an index record was copied from the message `from` to the message `to`. */
+export interface ArchiveMove {
+  readonly table: 'blocks' | 'indexRecords';
+  readonly id: number;
+  readonly from: number;
+  readonly to: number;
 }
 
 /** A run that is in memory again. It waits among the ended runs as if it had ended `at` this ledger time. */
@@ -53,16 +72,25 @@ export interface ArchiveEvents {
   };
   /** Replaces the block with the same id. The live rows that the new one lacks count as dropped. */
   'archive.rewritten': Stored;
+  /** A new index record has the summaries of these blocks, which had none. */
+  'archive.indexed': Pick<IndexRecord, 'record' | 'summaries'> & { readonly blocks: readonly number[] };
+  /** These index records are dropped. Their blocks stay. */
+  'archive.unindexed': { readonly ids: readonly number[] };
+  'archive.moved': { readonly moves: readonly ArchiveMove[] };
 }
 
 export interface ArchiveState {
   /** By id, oldest first. */
   readonly blocks: Map<number, Block>;
   blocksCreated: number;
-  /** The live rows of each kind, and the length of all blocks. */
+  /** The live rows of each kind, and the length of all blocks and index records. */
   archivedRuns: number;
   archivedKeys: number;
   archiveBytes: number;
+  /** The length of the blocks of runs, which are evicted when anything else needs their room. */
+  archivedRunBytes: number;
+  readonly indexRecords: Map<number, IndexRecord>;
+  indexRecordsCreated: number;
   readonly recalledRuns: Map<TaskId, RecalledRun>;
 }
 
@@ -71,6 +99,7 @@ const blockRow = rowOf<Block>('a block', {
   kind: column.oneOf(['run', 'key']),
   type: column.text(),
   record: column.row(referenceRow),
+  indexedIn: column.numberOrNull,
   rows: column.count,
   live: column.text(),
   liveRows: column.count,
@@ -79,6 +108,13 @@ const blockRow = rowOf<Block>('a block', {
   keptFrom: column.numberOrNull,
   keptTo: column.numberOrNull,
   onceEndedTo: column.numberOrNull,
+});
+
+const indexRow = rowOf<IndexRecord>('an index record', {
+  id: column.count,
+  record: column.row(referenceRow),
+  summaries: column.count,
+  liveBlocks: column.count,
 });
 
 export const archiveModel = defineModel<ArchiveEvents, ArchiveState>()({
@@ -91,6 +127,9 @@ export const archiveModel = defineModel<ArchiveEvents, ArchiveState>()({
     ),
     'archive.dropped': internal(() => 'records were dropped from the archive'),
     'archive.rewritten': internal(({ block }) => `block ${block.id} of the archive was rewritten`),
+    'archive.indexed': internal(({ blocks }) => `the archive indexed ${counted(blocks.length, 'block')}`),
+    'archive.unindexed': internal(({ ids }) => `the archive dropped ${counted(ids.length, 'index record')}`),
+    'archive.moved': internal(() => 'compaction moved records of the archive'),
   },
   state: {
     blocks: recordMap({ keyOf: ({ id }: Block) => id, row: blockRow, copy: 'shared' }),
@@ -98,6 +137,9 @@ export const archiveModel = defineModel<ArchiveEvents, ArchiveState>()({
     archivedRuns: counter,
     archivedKeys: counter,
     archiveBytes: counter,
+    archivedRunBytes: counter,
+    indexRecords: recordMap({ keyOf: ({ id }: IndexRecord) => id, row: indexRow, copy: 'shared' }),
+    indexRecordsCreated: counter,
     recalledRuns: recordMap({
       keyOf: ({ id }: RecalledRun) => id,
       row: rowOf<RecalledRun>('a recalled run', { id: column.text(), at: column.number }),

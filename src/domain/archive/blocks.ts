@@ -4,6 +4,7 @@ import type { FleetState } from '../base/state.ts';
 import type { Reference } from '../base/stored-value.ts';
 import { refer } from '../values/apply-values.ts';
 import type { Block } from './archive-model.ts';
+import { leaveIndexRecord } from './index-records.ts';
 import type { ArchiveRow } from './rows.ts';
 
 /** Each hexadecimal digit of a bitmap stands for four rows, the first of them in its lowest bit. */
@@ -21,6 +22,7 @@ export function describeBlock(id: number, record: Reference, rows: readonly (Arc
     kind,
     type,
     record,
+    indexedIn: null,
     rows: rows.length,
     live: bitmapOf(rows.length, (index) => rows[index] !== null),
     liveRows: live.length,
@@ -68,6 +70,7 @@ export function setBlock(state: FleetState, block: Block): void {
 
 function removeBlock(state: FleetState, block: Block): void {
   state.blocks.delete(block.id);
+  leaveIndexRecord(state, block);
   count(state, block, -1);
 }
 
@@ -95,12 +98,14 @@ export function rewriteBlock(state: FleetState, block: Block): void {
     block.kind === kind && block.type === type && block.liveRows <= liveRows,
     'a rewritten block gains rows',
   );
-  setBlock(state, block);
+  leaveIndexRecord(state, blockOf(state, block.id));
+  setBlock(state, { ...block, indexedIn: null });
   if (kind === 'run') state.counts.tasksDropped += liveRows - block.liveRows;
 }
 
 function count(state: FleetState, { kind, liveRows, record }: Block, sign: 1 | -1): void {
   state[kind === 'run' ? 'archivedRuns' : 'archivedKeys'] += sign * liveRows;
+  if (kind === 'run') state.archivedRunBytes += sign * record.length;
   state.archiveBytes += sign * record.length;
   state.liveValueBytes += sign * record.length;
 }

@@ -8,12 +8,28 @@ import { liveRowsOf } from './blocks.ts';
 
 export function checkArchive(state: FleetState, check: InvariantCheck): void {
   const { blocks, blocksCreated, archivedRuns, archivedKeys, archiveBytes } = state;
-  const counted = { run: 0, key: 0, bytes: 0 };
+  const counted = { run: 0, key: 0, bytes: 0, runBytes: 0 };
+  const indexed = new Map<number | null, number>();
   for (const block of blocks.values()) {
     checkBlock(state, block, check);
     counted[block.kind] += block.liveRows;
     counted.bytes += block.record.length;
+    if (block.kind === 'run') counted.runBytes += block.record.length;
+    indexed.set(block.indexedIn, (indexed.get(block.indexedIn) ?? 0) + 1);
   }
+  const { released = 0, last = 0 } = state.valueStream ?? {};
+  for (const { id, record, liveBlocks } of state.indexRecords.values()) {
+    counted.bytes += record.length;
+    check(
+      record.sequence > released && record.sequence <= last,
+      `index record ${id} has a dangling reference`,
+    );
+    check(liveBlocks === indexed.get(id), `index record ${id} wrongly has ${liveBlocks} live blocks`);
+  }
+  check(
+    counted.runBytes === state.archivedRunBytes,
+    `archivedRunBytes wrongly says ${state.archivedRunBytes}`,
+  );
   check(isAscending([...blocks.keys(), blocksCreated - 1]), 'the blocks are not in the order of their ids');
   check(counted.run === archivedRuns, `archivedRuns wrongly says ${archivedRuns}`);
   check(counted.key === archivedKeys, `archivedKeys wrongly says ${archivedKeys}`);

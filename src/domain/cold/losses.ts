@@ -1,11 +1,12 @@
 /** Gives up data that the value stream has lost, on an operator's word. */
+import { sumOf } from '../../lib/sum.ts';
 import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import { bytesInEntry } from '../base/sizes.ts';
 import type { FleetState } from '../base/state.ts';
 import { requireFormat } from '../formats/format.ts';
 import { lacksAny } from '../values/apply-values.ts';
-import { holdersOf, isStillNeeded, needsOfSegments, needsOfValues } from '../values/needs.ts';
+import { holdersOf, isStillNeeded, needsOfSegments, needsOfRecords, ownerOf } from '../values/needs.ts';
 import { mismatchOf, type StreamFacts } from '../values/stream-room.ts';
 import type { Need, SequenceRange } from '../values/values-model.ts';
 import { batchesOf } from './departures.ts';
@@ -20,11 +21,16 @@ export interface Findings {
 }
 
 export interface LostData {
-  /** The number of large values, plus that of the tasks that lose segments. */
+  /** The number of large values and blocks, plus that of the tasks that lose segments. */
   readonly lost: number;
   /** As in `holdersOf`. */
   readonly holders: readonly string[];
+  /** The blocks among `lost`, and their live rows. Absent if there are none. */
+  readonly archived?: { readonly blocks: number; readonly runs: number; readonly keys: number };
 }
+
+/** What the id of a block or an index record takes in an entry. */
+const ID_BYTES = 16;
 
 /** `bytesMax` is the size of one event. A dry run emits nothing. */
 export function decideLoss(
@@ -45,9 +51,21 @@ export function decideLoss(
     if (refusal !== null) damaged = [];
   }
   const all = [...(isShorter ? needsOutside(state, kept) : []), ...damaged];
-  const owners = new Set(all.map((need) => ('value' in need ? need.value : need.task)));
-  const loss = { lost: owners.size, holders: holdersOf(state, all) };
+  const owners = new Set(all.map(ownerOf));
+  const blocks = [
+    ...new Set(all.flatMap((need) => ('block' in need ? (state.blocks.get(need.block) ?? []) : []))),
+  ];
+  const rowsOf = (kind: string): number => sumOf(blocks, (each) => (each.kind === kind ? each.liveRows : 0));
+  const archived = { blocks: blocks.length, runs: rowsOf('run'), keys: rowsOf('key') };
+  const loss = { lost: owners.size, holders: holdersOf(state, all), ...(blocks.length > 0 && { archived }) };
   if (isDryRun) return accepted(loss);
+  for (const batch of batchesOf(context, blocks, () => ID_BYTES, bytesMax))
+    context.emit({ type: 'archive.dropped', blocks: batch.map(({ id }) => ({ id })) });
+  const indexes = [...state.indexRecords.values()].filter(
+    ({ record }) => isShorter && lacksAny(kept, [record]),
+  );
+  for (const batch of batchesOf(context, indexes, () => ID_BYTES, bytesMax))
+    context.emit({ type: 'archive.unindexed', ids: batch.map(({ id }) => id) });
   for (const needs of batchesOf(context, damaged, () => 2 * bytesInEntry.reference, bytesMax))
     context.emit({ type: 'values.givenUp', needs, ...context.asked });
   if (isShorter) context.emit({ type: 'values.lost', kept, ...context.asked });
@@ -56,7 +74,7 @@ export function decideLoss(
 
 function needsOutside(state: FleetState, kept: SequenceRange | null): Need[] {
   const isOutside = ({ part }: Need): boolean => lacksAny(kept, [part]);
-  const needs = needsOfValues(state).filter(isOutside);
+  const needs = needsOfRecords(state).filter(isOutside);
   for (const task of state.packs.size === 0 ? [] : state.tasks.values())
     needs.push(...needsOfSegments(task).filter(isOutside));
   return needs;

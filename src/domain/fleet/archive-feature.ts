@@ -2,6 +2,8 @@
 import { assert } from '../../lib/assert.ts';
 import { blockOf, clearRows, dropRows, rewriteBlock, setBlock } from '../archive/blocks.ts';
 import { checkArchive, checkChangedBlocks } from '../archive/check-archive.ts';
+import { addIndexRecord, removeIndexRecord } from '../archive/index-records.ts';
+import { applyArchiveMove } from '../archive/moves.ts';
 import type { Feature } from '../base/feature.ts';
 import { recallRun } from './archived-runs.ts';
 import { removeTask } from './remove-task.ts';
@@ -29,6 +31,13 @@ export const archiveFeature: Feature<'archive'> = {
       for (const { id, rows } of blocks) dropRows(state, blockOf(state, id), rows);
     },
     'archive.rewritten': (state, { block }) => rewriteBlock(state, block),
+    'archive.indexed': addIndexRecord,
+    'archive.unindexed': (state, { ids }) => {
+      for (const id of ids) removeIndexRecord(state, id);
+    },
+    'archive.moved': (state, { moves }) => {
+      for (const move of moves) applyArchiveMove(state, move);
+    },
   },
   checkState: checkArchive,
   checkChanges: checkChangedBlocks,

@@ -75,7 +75,7 @@ export function applyGivenUp(state: FleetState, { needs }: ValueEvents['values.g
   for (const need of needs) {
     const { sequence, offset } = need.part;
     if ('value' in need) setRecords(state, present(state.values.get(need.value), 'value ', need.value), []);
-    else
+    else if ('task' in need)
       loseSegments(state, need.task, (parts) =>
         parts.some((each) => each.sequence === sequence && each.offset === offset),
       );
@@ -103,12 +103,14 @@ export function changeStream(state: ValueState, changes: Partial<KnownStream>): 
   state.valueStream = { ...streamOf(state), ...changes };
 }
 
-/** The lowest sequence that a live value needs, or Infinity. */
-export function lowestLive({ values, packs }: Pick<ValueState, 'values' | 'packs'>): number {
+/** The lowest sequence that a live record has, or Infinity. */
+export function lowestLive({ values, packs, blocks, indexRecords }: FleetState): number {
   let lowest = Infinity;
   for (const sequence of packs.keys()) lowest = Math.min(lowest, sequence);
   for (const { records } of values.values())
     for (const { sequence } of records) lowest = Math.min(lowest, sequence);
+  for (const table of [blocks, indexRecords])
+    for (const { record } of table.values()) lowest = Math.min(lowest, record.sequence);
   return lowest;
 }
 

@@ -3,13 +3,24 @@
  * that record to the end. The original then stays for `valueGraceMs`, so every copy takes room for that long before it frees any.
  */
 import { sumOf } from '../../lib/sum.ts';
+import type { FleetState } from '../base/state.ts';
+import type { Reference } from '../base/stored-value.ts';
 import { liveRecords, streamFill, type LiveRecord, type StreamFacts } from './stream-room.ts';
-import type { Pack, ValueState } from './values-model.ts';
+import type { Pack } from './values-model.ts';
+
+/** A block or an index record of the archive. */
+export interface ArchiveRecord {
+  readonly table: 'blocks' | 'indexRecords';
+  readonly id: number;
+  readonly record: Reference;
+}
+
+type LiveMessage = LiveRecord | Pack | ArchiveRecord;
 
 /** Seal up to `upTo`, and copy these records and the live parts of these packs. They are in the order of the stream. */
 export interface Compaction {
   readonly upTo: number;
-  readonly copies: readonly (LiveRecord | Pack)[];
+  readonly copies: readonly LiveMessage[];
 }
 
 /** What the leader knows of the stream beyond the state. */
@@ -31,7 +42,7 @@ export interface CompactionInput {
 interface Stretch {
   readonly end: number;
   readonly garbage: number;
-  readonly source?: LiveRecord | Pack;
+  readonly source?: LiveMessage;
 }
 
 interface Layout {
@@ -53,7 +64,7 @@ const PROGRESS_SHARE = 0.4;
 const MARGIN = 1.25;
 
 /** The next round, or null if there is nothing to do or no room for it. A round goes as far towards its goal as there is room. */
-export function planCompaction(state: ValueState, input: CompactionInput): Compaction | null {
+export function planCompaction(state: FleetState, input: CompactionInput): Compaction | null {
   const { stretches, releasedBytes } = layoutOf(state, input);
   const unreleased = input.facts.bytes - releasedBytes;
   const garbage = sumOf(stretches, (each) => each.garbage);
@@ -62,7 +73,7 @@ export function planCompaction(state: ValueState, input: CompactionInput): Compa
     : cheapestGoal(stretches);
   let goal = Math.max(wanted ?? 0, Math.min(input.erase ?? 0, input.last));
   let room = roomForCopies(input, unreleased);
-  const copies: (LiveRecord | Pack)[] = [];
+  const copies: LiveMessage[] = [];
   for (const { end, source } of stretches) {
     if (end > goal) break;
     if (source === undefined) continue;
@@ -73,11 +84,12 @@ export function planCompaction(state: ValueState, input: CompactionInput): Compa
   return goal > (state.valueStream?.released ?? Infinity) ? { upTo: goal, copies } : null;
 }
 
-export function isPack(live: LiveRecord | Pack): live is Pack {
+export function isPack(live: LiveMessage): live is Pack {
   return 'liveBytes' in live;
 }
 
-export function copiedBytesOf(live: LiveRecord | Pack): number {
+export function copiedBytesOf(live: LiveMessage): number {
+  if ('table' in live) return live.record.length;
   return isPack(live) ? live.liveBytes : live.length;
 }
 
@@ -128,14 +140,16 @@ export function roundBytesOf(
   return Math.min(room, Math.max(recordBytes, room / 4));
 }
 
-function layoutOf(state: ValueState, { facts, sizes, last }: CompactionInput): Layout {
+function layoutOf(state: FleetState, { facts, sizes, last }: CompactionInput): Layout {
   const released = state.valueStream?.released ?? Infinity;
-  const live = new Map<number, LiveRecord | Pack>(state.packs);
+  const live = new Map<number, LiveMessage>(state.packs);
   for (const record of liveRecords(state)) live.set(record.sequence, record);
+  for (const table of ['blocks', 'indexRecords'] as const)
+    for (const { id, record } of state[table].values()) live.set(record.sequence, { table, id, record });
   const sizeOf = (sequence: number): number => {
     const source = live.get(sequence);
     if (source === undefined) return sizes.get(sequence) ?? 0;
-    return sizes.get(sequence) ?? (isPack(source) ? source.bytes : source.length);
+    return sizes.get(sequence) ?? (isPack(source) ? source.bytes : copiedBytesOf(source));
   };
   const first = Math.max(1, facts.first);
   const dead = [...sizes.keys()].filter((sequence) => sequence >= first && !live.has(sequence));

@@ -19,8 +19,12 @@ export function needsOfSegments({ spec, segments = [] }: Task): Need[] {
   return segments.flatMap(({ parts }) => parts.map((part) => ({ part, task: spec.id })));
 }
 
-export function needsOfValues({ values }: Pick<FleetState, 'values'>): Need[] {
-  return [...values.values()].flatMap(({ hash, records }) => records.map((part) => ({ part, value: hash })));
+/** The records that are whole messages: those of large values, and blocks. Nothing needs an index record, since it can be rebuilt. */
+export function needsOfRecords({ values, blocks }: FleetState): Need[] {
+  return [
+    ...[...values.values()].flatMap(({ hash, records }) => records.map((part) => ({ part, value: hash }))),
+    ...Array.from(blocks.values(), ({ id, record }) => ({ part: record, block: id })),
+  ];
 }
 
 export function bySequence(needs: readonly Need[]): Map<number, Need[]> {
@@ -35,7 +39,11 @@ export function isSamePart(one: Reference, other: Reference): boolean {
 }
 
 /** False once the bytes have been copied elsewhere, replaced, dropped or given up. */
-export function isStillNeeded({ values, tasks }: FleetState, need: Need): boolean {
+export function isStillNeeded({ values, tasks, blocks }: FleetState, need: Need): boolean {
+  if ('block' in need) {
+    const block = blocks.get(need.block);
+    return block !== undefined && isSamePart(block.record, need.part);
+  }
   const parts =
     'value' in need
       ? values.get(need.value)?.records
@@ -43,9 +51,15 @@ export function isStillNeeded({ values, tasks }: FleetState, need: Need): boolea
   return parts?.some((part) => isSamePart(part, need.part)) === true;
 }
 
-/** The ids of the tasks that have these needs, and the names of other holders (`holders.ts`). */
+/** The hash of the value, the id of the task, or the name of the block. */
+export function ownerOf(need: Need): string {
+  if ('block' in need) return `archive block ${need.block}`;
+  return 'value' in need ? need.value : need.task;
+}
+
+/** The ids of the tasks that have these needs, and the names of blocks and other holders (`holders.ts`). */
 export function holdersOf({ values }: Pick<FleetState, 'values'>, needs: readonly Need[]): string[] {
   const holdersOfOne = (need: Need): string[] =>
-    'task' in need ? [need.task] : [...(values.get(need.value)?.holders ?? [])];
+    'value' in need ? [...(values.get(need.value)?.holders ?? [])] : [ownerOf(need)];
   return [...new Set(needs.flatMap(holdersOfOne))];
 }

@@ -1,6 +1,7 @@
 /** How the value stream's bytes are shared, and whether it matches the ledger. */
 import { lowestLive } from './apply-values.ts';
 import type { SequenceRange, ValueState } from './values-model.ts';
+import type { FleetState } from '../base/state.ts';
 import type { Reference } from '../base/stored-value.ts';
 
 /**
@@ -10,6 +11,8 @@ import type { Reference } from '../base/stored-value.ts';
 export const streamShares = {
   /** The largest value. */
   value: 0.2,
+  /** The blocks and index records of the archive. */
+  archive: 0.25,
   /** Above this many live bytes, the fleet is degraded. */
   notice: 0.5,
   /** Above this many, ended tasks are dropped. */
@@ -40,9 +43,15 @@ export const streamFill: Readonly<Record<StreamWriter | 'compaction', number>> =
 };
 
 export interface StreamLoad extends Pick<StreamFacts, 'bytes' | 'bytesMax'> {
+  /** As in `neededBytesOf`. */
   readonly liveBytes: number;
   /** The size of the largest record. */
   readonly recordBytes: number;
+}
+
+/** The live bytes that count against the shares. Archived runs do not, because they are evicted for whatever needs their room. */
+export function neededBytesOf({ liveValueBytes, archivedRunBytes }: FleetState): number {
+  return liveValueBytes - archivedRunBytes;
 }
 
 /** The bytes that a writer may add: before the live bytes have their share, and before the stream is full. */
@@ -65,12 +74,12 @@ export interface StreamRoom {
   readonly freeBytes: number;
 }
 
-export function streamRoomOf(load: StreamLoad): StreamRoom {
+export function streamRoomOf(load: StreamLoad, archivedRunBytes = 0): StreamRoom {
   const { live, fill } = roomOf('payload', load);
   // A heartbeat with any other number would be invalid.
   const count = (bytes: number): number => Math.floor(Math.min(Math.max(0, bytes), Number.MAX_SAFE_INTEGER));
   return {
-    garbageBytes: count(load.bytes - load.liveBytes),
+    garbageBytes: count(load.bytes - load.liveBytes - archivedRunBytes),
     maxBytes: count(load.bytesMax),
     freeBytes: count(Math.min(live, fill)),
   };
@@ -95,7 +104,7 @@ export interface StreamFacts extends SequenceRange {
  * How the stream differs from what the ledger says, as a phrase that follows its name, or null. `found` is null if there is none.
  * `last` is the ledger's from before the broker was asked.
  */
-export function mismatchOf(state: ValueState, found: StreamFacts | null, last: number): string | null {
+export function mismatchOf(state: FleetState, found: StreamFacts | null, last: number): string | null {
   const known = state.valueStream;
   if (known === null) return null;
   if (found === null) return 'is missing';

@@ -58,8 +58,12 @@ export interface SequenceRange {
   readonly last: number;
 }
 
-/** A record of the large value with this hash, or a part of one of this task's segments. */
-export type Need = { readonly part: Reference } & ({ readonly value: string } | { readonly task: TaskId });
+/** A record of the large value with this hash, a part of one of this task's segments, or this block of the archive. */
+export type Need = { readonly part: Reference } & (
+  | { readonly value: string }
+  | { readonly task: TaskId }
+  | { readonly block: number }
+);
 
 export interface ValueEvents {
   'values.opened': { readonly stream: string };
@@ -71,7 +75,7 @@ export interface ValueEvents {
   'values.purged': { readonly upTo: number };
   /** An operator has accepted that only these messages remain. Null: the stream is gone. */
   'values.lost': Asked & { readonly kept: SequenceRange | null };
-  /** An operator has accepted that these cannot be read. Each loses its whole value or segment. */
+  /** An operator has accepted that these cannot be read. Each loses its whole value or segment. Blocks have been dropped just before. */
   'values.givenUp': Asked & { readonly needs: readonly Need[] };
 }
 

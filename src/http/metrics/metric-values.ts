@@ -152,7 +152,10 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   );
   fleet.setOne('conclave_large_values', readReplica.state.values.size);
   const segmentBytes = sumOf(readReplica.state.packs.values(), ({ liveBytes }) => liveBytes);
-  fleet.setOne('conclave_large_value_bytes', readReplica.state.liveValueBytes - segmentBytes);
+  fleet.setOne(
+    'conclave_large_value_bytes',
+    readReplica.state.liveValueBytes - readReplica.state.archiveBytes - segmentBytes,
+  );
   fleet.setOne('conclave_segment_bytes', segmentBytes);
   fleet.setOne('conclave_cold_tasks', readReplica.state.tasks.compressedSize);
   fillSchedules(fleet, readReplica);

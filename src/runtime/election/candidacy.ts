@@ -15,6 +15,7 @@ type Shared = 'clock' | 'id' | 'incarnation' | 'roster' | 'score';
 export interface CandidacyOptions extends Pick<LeaderParts, Shared> {
   readonly ledgerTime: LedgerTime;
   readonly state: () => FleetState;
+  readonly lacksDirectory: () => boolean;
   /** The latest leader directives. */
   readonly directives: () => DirectivesMessage | null;
   /** Overrides the order of candidates. Tests use it to shuffle them. */
@@ -55,7 +56,7 @@ export class Candidacy {
     const others = roster
       .candidates()
       .filter((each) => each.id !== id && (handover === 'trigger' || each.id !== leader?.id));
-    return ranked([...others, { id, score: score() }]);
+    return ranked([...others, { id, score: score() }]).sort((a, b) => this.#byDirectory(a.id, b.id));
   }
 
   delayMs(): number {
@@ -66,7 +67,8 @@ export class Candidacy {
   /** Whether this process lets that candidate go first. */
   yieldsTo(from: Candidate): boolean {
     const { id, score } = this.#options;
-    return this.#isReluctant() || outranks(from, { id, score: score() });
+    const order = this.#byDirectory(from.id, id);
+    return this.#isReluctant() || (order === 0 ? outranks(from, { id, score: score() }) : order < 0);
   }
 
   /** Whether this process knows every rival's score and ranks first. */
@@ -98,6 +100,14 @@ export class Candidacy {
       if (isNamed && member.profile.electable && member.status === 'alive' && member.id !== leader?.id)
         yield member.id;
     }
+  }
+
+  /** Whatever their scores, a candidate that has the archive's directory comes before one that is still loading it. */
+  #byDirectory(a: AgentId, b: AgentId): number {
+    const { id, roster, lacksDirectory } = this.#options;
+    const lacks = (agent: AgentId): boolean =>
+      agent === id ? lacksDirectory() : roster.get(agent)?.lacksDirectory === true;
+    return Number(lacks(a)) - Number(lacks(b));
   }
 
   #isMember(): boolean {

@@ -18,6 +18,7 @@ import type { LedgerTime } from '../ledger/ledger-time.ts';
 import { Leader } from '../leader/leader.ts';
 import { openService } from '../leader/endpoints/service.ts';
 import { TruncationCheck } from '../ledger/truncation-check.ts';
+import type { DirectoryLoader } from '../archive/directory-loader.ts';
 import type { Replica } from '../ledger/replica.ts';
 import type { Appender, WriteOutcome } from '../ledger/appender.ts';
 import { nameOf } from '../messaging/chart-record.ts';
@@ -41,6 +42,7 @@ export interface CoordinatorParts extends LeaderParts {
 export interface CoordinatorOptions extends CoordinatorParts {
   readonly appender: Appender;
   readonly replica: Replica;
+  readonly directoryLoader: DirectoryLoader;
   readonly ledgerTime: LedgerTime;
   /** The ledger is nearly full. */
   readonly onFull: () => void;

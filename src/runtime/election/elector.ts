@@ -6,6 +6,7 @@ import type { ElectionCause } from '../../domain/base/events.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
 import type { Subscription, Ports } from '../../ports.ts';
 import type { DirectivesMessage } from '../../wire/messages/heartbeats.ts';
+import { DirectoryLoader } from '../archive/directory-loader.ts';
 import { Campaign } from './campaign.ts';
 import { Candidacy, type CandidacyOptions } from './candidacy.ts';
 import { Coordinator, type CoordinatorParts } from './coordinator.ts';
@@ -42,6 +43,7 @@ export class Elector {
   readonly snapshotter: Snapshotter;
   readonly #options: ElectorOptions;
   readonly #following: Following;
+  readonly #directoryLoader: DirectoryLoader;
   readonly #appender: Appender;
   readonly #coordinator: Coordinator;
   readonly #campaign: Campaign;
@@ -59,8 +61,16 @@ export class Elector {
     this.#following = this.#createFollowing();
     this.replica = this.#following.replica;
     this.ledgerTime = this.#following.ledgerTime;
+    this.#directoryLoader = new DirectoryLoader({
+      ...options,
+      replica: this.replica,
+      isCurrent: () => this.isStandby,
+      leaderSource: () => this.leader?.values.keeper ?? null,
+      onLoaded: options.onStandby,
+    });
     this.#candidacy = new Candidacy({
       ...options,
+      lacksDirectory: () => this.lacksDirectory,
       state: () => this.replica.state,
       ledgerTime: this.ledgerTime,
       directives: () => directiveWatch.last,
@@ -134,6 +144,11 @@ export class Elector {
     return this.#following.isCaughtUp && !this.#campaign.isDormant;
   }
 
+  /** Whether this process could lead, but would make requests wait until it has loaded the archive's directory. */
+  get lacksDirectory(): boolean {
+    return this.#directoryLoader.directory.missing.size > 0 && this.isStandby;
+  }
+
   /** The ledger fault that prevents an election or keeps this leader from writing. Null if none, or if another process leads. */
   get fault(): string | null {
     if (this.#campaign.isDormant) return null;
@@ -163,6 +178,7 @@ export class Elector {
   close(): void {
     this.#watch.close();
     this.snapshotter.close();
+    this.#directoryLoader.close();
     this.#campaign.messages.close();
     this.#leaderlessEndpoints?.close();
     this.#dormancy.end();
@@ -182,7 +198,14 @@ export class Elector {
       ...this.#options,
       measure: (done) => this.#coordinator.measure(done),
       onMeasured: () => this.#watch.look(),
-      onCaughtUp: this.#options.onStandby,
+      onCaughtUp: () => {
+        this.#directoryLoader.update();
+        this.#options.onStandby();
+      },
+      onApplied: (events) => {
+        for (const event of events) this.#directoryLoader.directory.observe(event);
+        this.#directoryLoader.update();
+      },
       onGrown: () => this.snapshotter.grown(),
       onWritten: () => {
         this.#appender.looked(null);
@@ -198,6 +221,7 @@ export class Elector {
     return new Coordinator({
       ...this.#options,
       appender: this.#appender,
+      directoryLoader: this.#directoryLoader,
       replica: this.replica,
       ledgerTime: this.ledgerTime,
       onFull: () => this.snapshotter.urge(),

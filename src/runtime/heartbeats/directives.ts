@@ -186,7 +186,8 @@ export class Directives {
     const { clock, settings, score, state, onOutscored } = this.#options;
     const ready = standbys.filter(({ id, isDraining }) => {
       const member = state.members.get(id);
-      return !isDraining && member !== undefined && this.#heartbeatOf(member)?.isStandby === true;
+      const heartbeat = member && this.#heartbeatOf(member);
+      return !isDraining && heartbeat?.isStandby === true && heartbeat.lacksDirectory !== true;
     });
     const best = ready.length === 0 ? null : Math.max(...ready.map((each) => each.score));
     const { preemption, givesWay } = looked(

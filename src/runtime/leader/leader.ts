@@ -304,6 +304,8 @@ export class Leader {
   }
 
   #applied(event: LedgerEvent): void {
+    // The directory comes first, because the others may look up what the event has archived.
+    this.values.archive.observe(event);
     this.placement.observe(event);
     this.#alarm.observe(event);
     this.queries.touch(event);

@@ -5,6 +5,7 @@ import type { HandoverReason } from '../../domain/base/events.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { Charts } from '../../domain/base/transitions.ts';
 import type { Ports } from '../../ports.ts';
+import type { DirectoryLoader } from '../archive/directory-loader.ts';
 import type { ReceivedHeartbeat, Roster } from '../heartbeats/roster.ts';
 import type { Appender } from '../ledger/appender.ts';
 import type { Replica } from '../ledger/replica.ts';
@@ -32,6 +33,7 @@ export interface LeaderParts extends AgentDependencies, Ports {
 
 export interface LeaderOptions extends LeaderParts {
   readonly replica: Replica;
+  readonly directoryLoader: DirectoryLoader;
   readonly appender: Appender;
   readonly author: Author;
   /** The state of the coordinator chart inside `term`, or `over` outside it. */

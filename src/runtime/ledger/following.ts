@@ -23,6 +23,8 @@ export interface FollowingOptions {
   readonly onMeasured: () => void;
   /** Called once after each `begin` or `beginAgain`. */
   readonly onCaughtUp: () => void;
+  /** These events have been applied, or none if a snapshot was adopted. Called before the other listeners. */
+  readonly onApplied: (events: Entry['events']) => void;
   /** A term has started, possibly several entries ago. */
   readonly onTermStarted: (term: number, isOwn: boolean) => void;
   /** A live entry arrived, which shows that the ledger accepts writes. */
@@ -96,6 +98,7 @@ export class Following {
 
   #entered(entry: Entry, sequence: number): void {
     const { incarnation, onWritten, onTermStarted, onProgress, onHandover } = this.#options;
+    this.#options.onApplied(entry.events);
     this.#noteCaughtUp();
     this.noteRemoval();
     const isLive = this.#startedBehind !== null && sequence > this.#startedBehind;
@@ -113,6 +116,7 @@ export class Following {
   /** A snapshot skipped entries, which may include the current leader's term-start. */
   #adopted(): void {
     const { state } = this.replica;
+    this.#options.onApplied([]);
     this.ledgerTime.hear(state.at, false);
     this.#noteCaughtUp();
     this.noteRemoval();

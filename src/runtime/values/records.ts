@@ -2,7 +2,7 @@
 import { mismatchOf, type StreamFacts } from '../../domain/values/stream-room.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import type { Reference } from '../../domain/base/stored-value.ts';
-import { bySequence, holdersOf, needsOfSegments, needsOfValues } from '../../domain/values/needs.ts';
+import { bySequence, holdersOf, needsOfSegments, needsOfRecords } from '../../domain/values/needs.ts';
 import type { Need } from '../../domain/values/values-model.ts';
 import type { ValueStream, ValueStreamInfo, ValueReadOutcome } from '../../ports.ts';
 import { answerTo, available, type Coroutine } from '../../coroutine.ts';
@@ -81,7 +81,10 @@ function* unreadableMessages(
   state: FleetState,
   only?: ReadonlySet<number>,
 ): Coroutine<Map<number, string>> {
-  const all = [...needsOfValues(state), ...(yield* needsInPacks(state, only ?? new Set(state.packs.keys())))];
+  const all = [
+    ...needsOfRecords(state),
+    ...(yield* needsInPacks(state, only ?? new Set(state.packs.keys()))),
+  ];
   const problems = new Map<number, string>();
   for (const [sequence, needs] of bySequence(all)) {
     if (only?.has(sequence) === false) continue;
@@ -90,7 +93,8 @@ function* unreadableMessages(
     const failed = needs.filter(({ part }) => typeof partIn(message, part) === 'string');
     const tasks = holdersOf(state, failed);
     const flaw = message === null ? 'missing' : 'damaged';
-    const who = tasks.length === 1 ? `task ${tasks.join()} needs` : `tasks ${namesAndRest(tasks)} need`;
+    const noun = failed.some((need) => 'block' in need) ? '' : 'task ';
+    const who = tasks.length === 1 ? `${noun}${tasks.join()} needs` : `tasks ${namesAndRest(tasks)} need`;
     if (tasks.length > 0)
       problems.set(sequence, `message ${sequence} of the value stream, which ${who}, is ${flaw}`);
   }

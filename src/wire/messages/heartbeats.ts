@@ -92,6 +92,8 @@ export const HeartbeatSchema = Type.Object({
   priority: Type.Optional(Type.Number({ default: heartbeatDefaults.priority })),
   /** Follows the ledger and could lead. */
   isStandby: Type.Optional(Type.Boolean({ default: heartbeatDefaults.isStandby })),
+  /** It is still loading the directory of the archive, so other standbys should lead first. */
+  lacksDirectory: Type.Optional(Type.Boolean()),
   /** The agent's estimate of ledger time, or null if it has only its wall clock. */
   ledgerAt: Type.Optional(Type.Union([Type.Number(), Type.Null()], { default: heartbeatDefaults.ledgerAt })),
   term: Type.Optional(Type.Integer({ minimum: 0, default: heartbeatDefaults.term })),

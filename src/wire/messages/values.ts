@@ -93,6 +93,8 @@ export const LossReplySchema = Type.Object({
   /** The first of the tasks, schedules and backlogs that need the lost data, and their number. */
   holders: Type.Optional(Type.Array(Type.String())),
   holdersTotal: Type.Optional(Count),
+  /** The blocks of the archive that `lost` includes, and the runs and keys in them. */
+  archived: Type.Optional(Type.Object({ blocks: Count, runs: Count, keys: Count })),
 });
 export type LossReply = Static<typeof LossReplySchema>;
 

@@ -25,6 +25,8 @@ export interface Condition {
 export interface Standing {
   readonly isLeading: boolean;
   readonly isStandby: boolean;
+  /** It has not loaded all of the archive's directory. */
+  readonly lacksDirectory?: boolean;
   /** The ledger fault that prevents an election or keeps this leader from writing, or null. */
   readonly fault: string | null;
   /** Sequence of the last entry that the replica has applied, or 0 if there is none. */
@@ -71,7 +73,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const { incarnation, profile, condition, standing, term } = source;
   const { serverId } = source.bus;
   const { electable, priority, maxSilenceMs } = profile();
-  const { isStandby, ledgerAt, fault } = standing();
+  const { isStandby, lacksDirectory, ledgerAt, fault } = standing();
   const appends = source.appends();
   const deaf = source.deaf(UNRESPONSIVE_REPORTED_MAX);
   const problems = source.problems();
@@ -100,6 +102,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     running: now.running,
     reportsPending: now.reportsPending,
     maxPayload: source.bus.payloadBytesMax,
+    ...(lacksDirectory === true && { lacksDirectory }),
     ...(maxSilenceMs === undefined ? {} : { maxSilenceMs }),
     ...(now.steps.length === 0 ? {} : { steps: now.steps }),
     ...(now.holding && { holding: { ...now.holding, types: [...now.holding.types] } }),

@@ -1,4 +1,7 @@
-/** Keeps the value stream small: drops ended tasks and old logs under pressure, compacts, and purges what was released before the grace. */
+/** Keeps the value stream small: drops kept data under pressure, indexes the archive, compacts, and purges what was released before the grace. */
+import type { ArchiveMove } from '../../../domain/archive/archive-model.ts';
+import { decideArchiveMoves } from '../../../domain/archive/moves.ts';
+import { archiveBytesMax, decideEvictions } from '../../../domain/retention/archive-room.ts';
 import { valuesToErase } from '../../../domain/retention/erasure-feature.ts';
 import {
   decideMoves,
@@ -6,10 +9,16 @@ import {
   decideSeal,
   purgeableUpTo,
 } from '../../../domain/values/decide-values.ts';
-import { copiedBytesOf, isPack, planCompaction, type Compaction } from '../../../domain/values/compaction.ts';
-import { streamShares } from '../../../domain/values/stream-room.ts';
+import {
+  copiedBytesOf,
+  isPack,
+  planCompaction,
+  type ArchiveRecord,
+  type Compaction,
+} from '../../../domain/values/compaction.ts';
+import { neededBytesOf, streamShares } from '../../../domain/values/stream-room.ts';
 import type { Move } from '../../../domain/values/values-model.ts';
-import type { Coroutine } from '../../../coroutine.ts';
+import { Abandoned, attempt, type Coroutine } from '../../../coroutine.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
 import { PackWriter, tasksInPack } from './packs.ts';
@@ -19,6 +28,7 @@ import type { Reference } from '../../../domain/base/stored-value.ts';
 import type { PartMove } from '../../../domain/cold/cold-model.ts';
 import { decidePartMoves } from '../../../domain/cold/departures.ts';
 import { sumOf } from '../../../lib/sum.ts';
+import type { ArchiveIndexer } from './archive-indexer.ts';
 import type { LogTrimmer } from './log-trimmer.ts';
 import type { EarlyDrops } from './early-drops.ts';
 import type { DropNotice } from './drop-notice.ts';
@@ -31,6 +41,7 @@ const ROUNDS_MAX = 8;
 interface Moves {
   readonly records: Move[];
   readonly parts: PartMove[];
+  readonly archive: ArchiveMove[];
 }
 
 export interface CollectorParts {
@@ -39,6 +50,7 @@ export interface CollectorParts {
   readonly notice: DropNotice;
   readonly drops: EarlyDrops;
   readonly trimmer: LogTrimmer;
+  readonly indexer: ArchiveIndexer;
   /** The lowest message that is written and may yet be referred to. */
   readonly lowestUnrecorded: () => number;
 }
@@ -87,20 +99,36 @@ export class Collector {
     keeper.usage.update(options.clock.now(), { first, liveBytes: state.liveValueBytes, graceMs });
     yield* this.#dropKeptData(bytesMax);
     yield* this.#purge();
+    // An index record that has no room must not keep compaction from making some.
+    yield* attempt(this.#parts.indexer.pass());
     for (let round = 0; round < ROUNDS_MAX; round += 1) if (!(yield* this.#compact())) return;
   }
 
-  /** Ended tasks give way before open ones lose their logs. */
+  /** Archived runs are dropped first, then ended tasks, and then the logs of open ones. */
   *#dropKeptData(bytesMax: number): Coroutine<void> {
     const { uploads, notice, drops, trimmer } = this.#parts;
     // The notice must see the refusals before they are taken.
     notice.update();
     const wanted = uploads.takeWanted();
+    yield* this.#evict(bytesMax, wanted);
     const hasDroppedAll = yield* drops.pass({ bytesMax, wanted });
     yield* this.#keeper.commit((context) => {
       if (hasDroppedAll && notice.allowsDrops(wanted.length > 0))
         trimmer.trimSegments(context, streamShares.logs * bytesMax);
     });
+  }
+
+  *#evict(bytesMax: number, wanted: readonly number[]): Coroutine<void> {
+    const { state } = this.#leader;
+    if (state.archivedRunBytes === 0) return;
+    // Archived runs never cause a refusal. They go for a refused value only if ended tasks are to be dropped for it.
+    const needed = neededBytesOf(state);
+    const willDrop = wanted.some(
+      (bytes) => bytes < needed && bytes >= needed - this.#parts.drops.droppableBytes(bytesMax),
+    );
+    yield* this.#keeper.commit((context) =>
+      decideEvictions(context, willDrop ? 0 : archiveBytesMax(state, bytesMax)),
+    );
   }
 
   /** A deposed leader has applied releases that were never stored, but it never gets past the `commit` of such a release. */
@@ -139,7 +167,7 @@ export class Collector {
     });
     if (plan === null) return false;
     yield* keeper.commit((context) => decideSeal(context, plan.upTo));
-    const moves: Moves = { records: [], parts: [] };
+    const moves: Moves = { records: [], parts: [], archive: [] };
     try {
       yield* this.#copy(plan.copies, moves);
       keeper.usage.copied(sumOf(plan.copies, copiedBytesOf));
@@ -147,6 +175,7 @@ export class Collector {
       yield* keeper.commit((context) => {
         decideMoves(context, moves.records);
         decidePartMoves(context, moves.parts, keeper.eventBytes);
+        decideArchiveMoves(context, moves.archive);
         decideRelease(context);
       });
     }
@@ -165,6 +194,10 @@ export class Collector {
     const buffered: { id: TaskId; from: Reference; to: Reference }[] = [];
     try {
       for (const source of sources) {
+        if ('table' in source) {
+          yield* this.#copyArchived(source, moves);
+          continue;
+        }
         const { sequence } = source;
         if (isPack(source)) {
           const parts = yield* keeper.readIntact(sequence, (pack) =>
@@ -184,6 +217,22 @@ export class Collector {
       const placeOf = ({ sequence, offset }: Reference): PartMove['to'] => ({ sequence, offset });
       for (const { id, from, to } of buffered) moves.parts.push({ id, from: placeOf(from), to: placeOf(to) });
     }
+  }
+
+  /**
+   * An index record is dropped instead, and later rebuilt, if it is unreadable or has the summary of a block that is gone. So it never
+   * stops compaction, and the hashes of deleted names leave the stream.
+   */
+  *#copyArchived({ table, id, record }: ArchiveRecord, moves: Moves): Coroutine<void> {
+    const { state } = this.#leader;
+    if (state[table].get(id)?.record.sequence !== record.sequence) return;
+    const index = table === 'indexRecords' ? state.indexRecords.get(id) : undefined;
+    const isStale = index !== undefined && index.liveBlocks < index.summaries;
+    const data = isStale ? null : yield* this.#keeper.read(record);
+    if (data instanceof Uint8Array)
+      moves.archive.push({ table, id, from: record.sequence, to: yield* this.#keeper.write(data) });
+    else if (index === undefined) throw new Abandoned(`block ${id} cannot be read`);
+    else yield* this.#parts.indexer.drop(id);
   }
 
   /** The live parts of a pack. If its list does not account for them all, every task is searched. */

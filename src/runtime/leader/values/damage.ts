@@ -9,7 +9,7 @@ import {
   holdersOf,
   isSamePart,
   isStillNeeded,
-  needsOfValues,
+  needsOfRecords,
   partsToRun,
 } from '../../../domain/values/needs.ts';
 import type { Need } from '../../../domain/values/values-model.ts';
@@ -53,6 +53,8 @@ export interface DamageReport {
   readonly messages: number;
   /** Empty in the first second, while they are yet to be looked up. */
   readonly holders: readonly string[];
+  /** Whether any of them is a block of the archive. */
+  readonly hasBlocks: boolean;
 }
 
 const REREAD_MS = 1_000;
@@ -90,6 +92,12 @@ export class Damage {
     if (!this.#isWatching) this.#watch();
   }
 
+  /** Whether the record is known to be unreadable. */
+  has(part: Reference): boolean {
+    const flawed = this.#flawed.get(part.sequence);
+    return flawed !== undefined && affects(flawed, part);
+  }
+
   /** Why the task cannot run, as a phrase such as `message 7 of the value stream is missing`, or null. */
   obstacleTo(task: Task): string | null {
     if (this.#flawed.size === 0) return null;
@@ -107,8 +115,12 @@ export class Damage {
     const lasting = [...this.#flawed.values()].filter(({ since }) => since <= latest);
     const [oldest] = lasting.sort((a, b) => a.since - b.since || a.sequence - b.sequence);
     if (oldest === undefined) return null;
-    const holders = holdersOf(this.#leader.state, lasting.flatMap(affectedNeeds));
-    return { sequence: oldest.sequence, flaw: oldest.flaw, messages: lasting.length, holders };
+    const needs = lasting.flatMap(affectedNeeds);
+    const [holders, hasBlocks] = [
+      holdersOf(this.#leader.state, needs),
+      needs.some((need) => 'block' in need),
+    ];
+    return { sequence: oldest.sequence, flaw: oldest.flaw, messages: lasting.length, holders, hasBlocks };
   }
 
   /** Call when a loss has been accepted. The tasks then fail, or meet what is still unreadable again. */
@@ -156,7 +168,10 @@ export class Damage {
     const unknown = new Map([...this.#flawed].filter(([, { needs }]) => needs === null));
     if (unknown.size === 0) return;
     const inPacks = yield* needsInPacks(state, new Set(unknown.keys()), () => this.#keeper.pause(0));
-    const found = bySequence([...needsOfValues(state), ...inPacks]);
+    const found = bySequence([
+      ...needsOfRecords(state).filter(({ part }) => unknown.has(part.sequence)),
+      ...inPacks,
+    ]);
     for (const [sequence, flawed] of unknown) flawed.needs = found.get(sequence) ?? [];
   }
 

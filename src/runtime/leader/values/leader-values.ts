@@ -33,6 +33,7 @@ import {
 } from '../../../wire/messages/values.ts';
 import { validatorFor } from '../../../wire/validation/validator.ts';
 import type { BaseTexts } from '../../../domain/cold/bases.ts';
+import { ArchiveStore } from './archive-store.ts';
 import { AttemptBases } from './attempt-bases.ts';
 import { partBytesWithin, unreadableValue } from '../../values/transfer.ts';
 import { Collector } from './collector.ts';
@@ -72,6 +73,7 @@ const readValidator = validatorFor(ReadValueSchema);
 
 export class LeaderValues {
   readonly keeper: StreamKeeper;
+  readonly archive: ArchiveStore;
   readonly uploads: Uploads;
   readonly notice: DropNotice;
   readonly losses: LossRequests;
@@ -101,6 +103,7 @@ export class LeaderValues {
   constructor(leader: ValuesLeader) {
     this.#leader = leader;
     this.keeper = new StreamKeeper(leader);
+    this.archive = new ArchiveStore(leader, this.keeper);
     this.bases = new AttemptBases(leader, this.keeper.segments.bases);
     this.results = new ColdResults(leader);
     this.payloads = new ColdPayloads(leader);
@@ -114,9 +117,11 @@ export class LeaderValues {
       notice: this.notice,
       drops: this.#drops,
       trimmer: this.#trimmer,
+      indexer: this.archive.indexer,
       lowestUnrecorded: () =>
         Math.min(
           this.uploads.lowestSequence,
+          this.archive.lowestSequence,
           this.#merger?.lowestSequence ?? Infinity,
           this.#mover?.lowestSequence ?? Infinity,
         ),
@@ -182,6 +187,7 @@ export class LeaderValues {
   /** Call after each commit. */
   committed(): void {
     this.#mover?.schedule();
+    this.#leader.options.directoryLoader.update();
   }
 
   /** Call after the event has been applied. */

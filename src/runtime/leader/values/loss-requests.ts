@@ -57,8 +57,8 @@ export class LossRequests {
           if (verdict.kind !== 'refused') scan.loss = verdict.value;
           return verdict;
         },
-        view: ({ lost, holders }): LossReply => ({
-          lost,
+        view: ({ holders, ...counts }): LossReply => ({
+          ...counts,
           holders: holders.slice(0, NAMED_MAX),
           holdersTotal: holders.length,
         }),

@@ -5,7 +5,7 @@
  */
 import type { Findings } from '../../../domain/cold/losses.ts';
 import { lacksAny, lowestLive } from '../../../domain/values/apply-values.ts';
-import { bySequence, needsOfSegments, needsOfValues } from '../../../domain/values/needs.ts';
+import { bySequence, needsOfSegments, needsOfRecords } from '../../../domain/values/needs.ts';
 import type { Need } from '../../../domain/values/values-model.ts';
 import { mismatchOf, type StreamFacts } from '../../../domain/values/stream-room.ts';
 import { sumOf } from '../../../lib/sum.ts';
@@ -75,7 +75,7 @@ export class LossSurvey {
     if (found === null || found.id !== state.valueStream?.id) return before;
     const suspects = yield* this.#scan(found);
     const inPacks = yield* needsInPacks(state, suspects, () => this.#keeper.pause(0));
-    const inValues = needsOfValues(state).filter(({ part }) => suspects.has(part.sequence));
+    const inValues = needsOfRecords(state).filter(({ part }) => suspects.has(part.sequence));
     let unreadable = yield* this.#confirm([...inValues, ...inPacks], found);
     if (this.#missing.size > 0) {
       yield* this.#keeper.pause(SECOND_OPINION_MS);
@@ -93,7 +93,7 @@ export class LossSurvey {
   /** Reads each live message once, and returns those that may have a flaw. Only these need a search of all tasks. */
   *#scan(found: StreamFacts): Coroutine<Set<number>> {
     const { state } = this.#leader;
-    const records = bySequence(needsOfValues(state));
+    const records = bySequence(needsOfRecords(state));
     const live = [...records.keys(), ...state.packs.keys()]
       .filter((sequence) => !lacksAny(found, [{ sequence }]))
       .sort((a, b) => a - b);

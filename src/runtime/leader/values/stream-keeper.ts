@@ -16,6 +16,7 @@ import type { Placement } from '../../../domain/placement/placement.ts';
 import {
   lackOfRoom,
   mismatchOf,
+  neededBytesOf,
   streamRoomOf,
   type StreamRoom,
   type StreamFacts,
@@ -33,6 +34,7 @@ import type {
   ValueWriteOutcome,
 } from '../../../ports.ts';
 import { answerTo, attempt, available, Abandoned, run, type Coroutine } from '../../../coroutine.ts';
+import { digestOf } from '../../../wire/encoding/digest.ts';
 import { partIn, type Flaw } from '../../values/records.ts';
 import type { Committer } from '../committer.ts';
 import type { LeaderOptions } from '../options.ts';
@@ -92,6 +94,7 @@ export class StreamKeeper {
   /** As last described, plus what was written since. Null unless the stream matched the ledger then. */
   #facts: StreamFacts | null = null;
   #written = 0;
+  #losses = 0;
   #mismatch: string | null = null;
   readonly #faults = new Map<RequestKind, Fault>();
   #refusal: { readonly problem: Problem; readonly until: number } | null = null;
@@ -116,13 +119,18 @@ export class StreamKeeper {
   /** Null like `facts`. */
   get load(): StreamLoad | null {
     const { recordBytes } = this;
-    return this.#facts && { ...this.#facts, liveBytes: this.#leader.state.liveValueBytes, recordBytes };
+    return this.#facts && { ...this.#facts, liveBytes: neededBytesOf(this.#leader.state), recordBytes };
   }
 
   /** Null like `facts`. */
   get room(): StreamRoom | null {
     const { load } = this;
-    return load && streamRoomOf(load);
+    return load && streamRoomOf(load, this.#leader.state.archivedRunBytes);
+  }
+
+  /** Grows with each accepted loss of a range of messages. A write that was acknowledged before one may be gone. */
+  get losses(): number {
+    return this.#losses;
   }
 
   /** The size of a record that this broker can store and return. */
@@ -148,7 +156,7 @@ export class StreamKeeper {
     if (this.#leader.state.valueStream === null) return null;
     if (this.#mismatch !== null)
       return about(
-        `${this.#mismatch}, so cold tasks and those with large values wait`,
+        `${this.#mismatch}, so cold tasks and those with large values wait${this.#leader.state.blocks.size > 0 ? ', as do requests for what is archived' : ''}`,
         damageRemedy(fleet, name),
       );
     const fault = [...this.#faults.values()].find((each) => this.#isLasting(each));
@@ -181,13 +189,13 @@ export class StreamKeeper {
     const { fleet, valueStream: name } = this.#leader.options.subjects;
     const report = this.damage.report(lastedMs);
     if (report === null) return null;
-    const { sequence, flaw, messages, holders } = report;
+    const { sequence, flaw, messages, holders, hasBlocks } = report;
     const others = messages === 1 ? '' : `, and ${messages - 1} more cannot be read either`;
     const whose = holders.length === 0 ? '' : `: ${nameList(holders)}`;
     return {
       subject: name,
       count: Math.max(1, holders.length),
-      text: `message ${sequence} of the value stream ${name} ${flaw}${others}, so compaction waits, and so do the tasks that need the data${whose}`,
+      text: `message ${sequence} of the value stream ${name} ${flaw}${others}, so compaction waits, and so do the ${hasBlocks ? 'tasks and requests' : 'tasks'} that need the data${whose}`,
       remedy: damageRemedy(fleet, name),
     };
   }
@@ -259,6 +267,7 @@ export class StreamKeeper {
   /** Forgets what was found, after the ledger's idea of the stream has changed. */
   reset(): void {
     this.#facts = this.#mismatch = null;
+    this.#losses += 1;
     this.usage.forgetSizes();
     this.#faults.clear();
     this.damage.clear();
@@ -278,6 +287,11 @@ export class StreamKeeper {
     if (this.#facts === null) throw new Abandoned('it does not match the ledger');
     this.#facts = { ...this.#facts, bytes: this.#facts.bytes + data.length };
     return sequence;
+  }
+
+  /** Stores one record as a whole message. */
+  *writeRecord(data: Uint8Array): Coroutine<Reference> {
+    return { sequence: yield* this.write(data), offset: 0, length: data.length, hash: digestOf(data) };
   }
 
   /** A record's bytes, if they match its digest. */

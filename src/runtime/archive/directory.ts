@@ -1,0 +1,169 @@
+/**
+ * Says which live rows of the archive may have an address, without a read. It is a cache of facts that never change: the block with this id
+ * and digest has these hashes. Which blocks exist, and which rows are live, it always asks the replica's present state. So it stays valid
+ * when uncommitted entries are discarded or a snapshot is adopted, and then lacks only the blocks that it has never seen.
+ */
+import { mayBeIn, type Address } from '../../domain/archive/addresses.ts';
+import type { Block } from '../../domain/archive/archive-model.ts';
+import { isLiveRow } from '../../domain/archive/blocks.ts';
+import type { LedgerEvent } from '../../domain/base/events.ts';
+import type { FleetState } from '../../domain/base/state.ts';
+import type { Label } from '../../domain/fleet/archive-labels.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
+import { PlaceTable } from './place-table.ts';
+import {
+  BLOCK_ROWS_MAX,
+  hashOf,
+  passesFilter,
+  probesOf,
+  readSummary,
+  summaryBytes,
+  type IndexItem,
+} from './summary.ts';
+
+export interface RowPlace {
+  readonly block: number;
+  readonly index: number;
+}
+
+export type DirectoryAnswer =
+  | { readonly kind: 'absent' }
+  /** Equal hashes prove nothing, so the rows must be read. If none has the address, `covers` says whether it is absent. */
+  | { readonly kind: 'maybe'; readonly places: readonly RowPlace[] }
+  | { readonly kind: 'unknown' };
+
+interface KnownBlock {
+  readonly id: number;
+  readonly digest: string;
+  readonly filter: string;
+}
+
+/** A sweep visits every entry, so it waits until this share of the known blocks, and a few more, are gone. */
+const STALE_SHARE = 1 / 16;
+const STALE_BLOCKS_MIN = 16;
+/** While more blocks are missing, every miss is unknown, whatever their types. */
+const COMPARED_MAX = 256;
+const LABELS_KEPT = 16;
+
+export class Directory {
+  readonly #replica: { readonly state: FleetState };
+  /** A place in the table is `slot * BLOCK_ROWS_MAX + index`. Slot 0 is never used, because a place must be positive. */
+  readonly #table = new PlaceTable();
+  readonly #slots: (KnownBlock | undefined)[] = [undefined];
+  readonly #freeSlots: number[] = [];
+  readonly #byId = new Map<number, KnownBlock>();
+  /** The ids of the state's blocks whose summaries it lacks. */
+  readonly #missing = new Set<number>();
+  /** The table of blocks from which `#missing` was computed. A replica that replaces its state has another. */
+  #compared: FleetState['blocks'] | null = null;
+  /** A list tests every block for the same few labels. */
+  readonly #probes = new Map<Label, readonly number[]>();
+
+  constructor(replica: { readonly state: FleetState }) {
+    this.#replica = replica;
+  }
+
+  get missing(): ReadonlySet<number> {
+    const { blocks } = this.#replica.state;
+    if (blocks === this.#compared) return this.#missing;
+    this.#compared = blocks;
+    this.#missing.clear();
+    for (const { id } of blocks.values())
+      if (this.#descriptorOf(this.#byId.get(id)) === undefined) this.#missing.add(id);
+    return this.#missing;
+  }
+
+  /** The size of its hash tables. */
+  get bytes(): number {
+    return this.#table.bytes;
+  }
+
+  get isSweepDue(): boolean {
+    const known = this.#slots.length - 1 - this.#freeSlots.length;
+    const current = this.#replica.state.blocks.size - this.missing.size;
+    return known - current > STALE_BLOCKS_MIN + STALE_SHARE * known;
+  }
+
+  /** Call after the event, or its whole entry, has been applied. */
+  observe(event: LedgerEvent): void {
+    if (event.type === 'archive.written' || event.type === 'archive.rewritten')
+      this.add([event.block.id, event.block.record.hash, summaryBytes(event.summary)]);
+    else if (event.type === 'archive.dropped') for (const { id } of event.blocks) this.#forgetIfGone(id);
+    else if (event.type === 'archive.recalled') this.#forgetIfGone(event.block);
+  }
+
+  /** Ignores the summary unless the state has this very block. */
+  add([id, digest, summary]: IndexItem): void {
+    if (this.#replica.state.blocks.get(id)?.record.hash !== digest) return;
+    this.#missing.delete(id);
+    if (this.#byId.get(id)?.digest === digest) return;
+    const slot = this.#freeSlots.pop() ?? this.#slots.length;
+    const filter = readSummary(summary, (shard, rest, index) =>
+      this.#table.add(shard, rest, slot * BLOCK_ROWS_MAX + index),
+    );
+    const known = { id, digest, filter };
+    this.#slots[slot] = known;
+    this.#byId.set(id, known);
+  }
+
+  lookup(address: Address): DirectoryAnswer {
+    const { blocks, genesis } = this.#replica.state;
+    if (blocks.size === 0) return { kind: 'absent' };
+    const places: RowPlace[] = [];
+    for (const place of this.#table.placesOf(...hashOf(genesis, address))) {
+      const block = this.#descriptorOf(this.#slots[slotOf(place)]);
+      const index = place % BLOCK_ROWS_MAX;
+      if (block !== undefined && isLiveRow(block, index)) places.push({ block: block.id, index });
+    }
+    if (places.length > 0) return { kind: 'maybe', places };
+    return this.covers(address) ? { kind: 'absent' } : { kind: 'unknown' };
+  }
+
+  /** Whether it has the summary of every block that could have this address. */
+  covers(address: Address): boolean {
+    const { missing } = this;
+    if (missing.size > COMPARED_MAX) return false;
+    for (const id of missing) {
+      const block = this.#replica.state.blocks.get(id);
+      if (block !== undefined && mayBeIn(block, address)) return false;
+    }
+    return true;
+  }
+
+  /** False only if no row of the block has this label. */
+  mayHave(id: number, label: Label): boolean {
+    const known = this.#byId.get(id);
+    if (known === undefined || this.#descriptorOf(known) === undefined) return true;
+    if (this.#probes.size > LABELS_KEPT) this.#probes.clear();
+    const probes = getOrMake(this.#probes, label, () => probesOf(this.#replica.state.genesis, label));
+    return passesFilter(known.filter, probes);
+  }
+
+  /** Frees the memory of blocks that are gone. It pauses with the number of entries that it has visited, and must be run to its end. */
+  *sweep(): Generator<number, void> {
+    const stale: number[] = [];
+    for (const [slot, known] of this.#slots.entries()) {
+      if (known === undefined || this.#descriptorOf(known) !== undefined) continue;
+      if (this.#byId.get(known.id) === known) this.#byId.delete(known.id);
+      this.#slots[slot] = undefined;
+      stale.push(slot);
+    }
+    yield* this.#table.retain((place) => this.#slots[slotOf(place)] !== undefined);
+    for (const slot of stale) this.#freeSlots.push(slot);
+  }
+
+  /** Undefined if the state lacks the block, or has other bytes under its id. */
+  #descriptorOf(known: KnownBlock | undefined): Block | undefined {
+    if (known === undefined || this.#byId.get(known.id) !== known) return undefined;
+    const block = this.#replica.state.blocks.get(known.id);
+    return block?.record.hash === known.digest ? block : undefined;
+  }
+
+  #forgetIfGone(id: number): void {
+    if (!this.#replica.state.blocks.has(id)) this.#missing.delete(id);
+  }
+}
+
+function slotOf(place: number): number {
+  return Math.floor(place / BLOCK_ROWS_MAX);
+}

@@ -1,0 +1,97 @@
+/**
+ * A summary is what a directory needs of one block: the hash of each address with the number of its row, and a Bloom filter of the rows'
+ * labels. The event of a block carries its summary, and an index record holds those of many blocks. Both are stored, so a change of the
+ * layout or of a hash needs a new ledger format.
+ *
+ * The layout, in big-endian order: the filter's length (2 bytes), the filter, and for each address its hash (2 and 4) and its row (1).
+ */
+import { hash } from 'node:crypto';
+import type { Address } from '../../domain/archive/addresses.ts';
+import { addressesOf, type ArchiveRow } from '../../domain/archive/rows.ts';
+import { labelsOf, type Label } from '../../domain/fleet/archive-labels.ts';
+import { decodeBlock, decodeRow } from '../../wire/encoding/block.ts';
+import { SHARDS } from './place-table.ts';
+
+/** An index record is a MessagePack list of these. The digest is that of the block's record. */
+export type IndexItem = readonly [block: number, digest: string, summary: Uint8Array];
+
+export const BLOCK_ROWS_MAX = 128;
+
+const LENGTH_BYTES = 2;
+const ENTRY_BYTES = 7;
+/** With these two, about one block in a hundred is read in vain. */
+const FILTER_BITS_PER_LABEL = 10;
+const FILTER_PROBES = 7;
+/** Bounds the directory's memory. A block with more than 400 labels is read in vain more often. */
+const FILTER_BYTES_MAX = 512;
+const FILTER_BYTES_MIN = 8;
+
+/** 44 bits, as `PlaceTable` takes them. They depend on the ledger's genesis, so names that collide in one fleet do not in another. */
+export function hashOf(genesis: string, address: Address): [shard: number, rest: number] {
+  const digest = keyedDigest(genesis, address);
+  return [digest.readUInt16BE(0) % SHARDS, digest.readUInt32BE(2)];
+}
+
+/** In base64, as events have it. */
+export function summaryOf(genesis: string, rows: readonly ArchiveRow[]): string {
+  const filter = filterOf(genesis, new Set(rows.flatMap(labelsOf)));
+  const entries = rows.flatMap((row, index) => addressesOf(row).map((address) => ({ address, index })));
+  const summary = Buffer.alloc(LENGTH_BYTES + filter.length + ENTRY_BYTES * entries.length);
+  let at = summary.writeUInt16BE(filter.length);
+  at += filter.copy(summary, at);
+  for (const { address, index } of entries) {
+    const [shard, rest] = hashOf(genesis, address);
+    at = summary.writeUInt16BE(shard, at);
+    at = summary.writeUInt32BE(rest, at);
+    at = summary.writeUInt8(index, at);
+  }
+  return summary.toString('base64');
+}
+
+export function summaryBytes(summary: string): Uint8Array {
+  return Buffer.from(summary, 'base64');
+}
+
+/** From the bytes of a block. */
+export function rebuildSummary(genesis: string, data: Uint8Array): Uint8Array {
+  return summaryBytes(summaryOf(genesis, decodeBlock(data).map(decodeRow)));
+}
+
+/** Calls `visit` for each address. Returns the filter with one character for each byte, which takes far less heap than a typed array. */
+export function readSummary(
+  { buffer, byteOffset, length }: Uint8Array,
+  visit: (shard: number, rest: number, index: number) => void,
+): string {
+  const view = new DataView(buffer, byteOffset, length);
+  const filterBytes = view.getUint16(0);
+  for (let at = LENGTH_BYTES + filterBytes; at < length; at += ENTRY_BYTES)
+    visit(view.getUint16(at), view.getUint32(at + 2), view.getUint8(at + 6));
+  return Buffer.from(buffer, byteOffset + LENGTH_BYTES, filterBytes).toString('latin1');
+}
+
+/** The bits that a label sets, before they are reduced to the length of a filter. */
+export function probesOf(genesis: string, label: Label): number[] {
+  const digest = keyedDigest(genesis, label);
+  return Array.from({ length: FILTER_PROBES }, (_, i) => digest.readUInt32BE(4 * i));
+}
+
+export function passesFilter(filter: string, probes: readonly number[]): boolean {
+  const isSet = (probe: number): boolean =>
+    (filter.charCodeAt((probe >>> 3) % filter.length) & (1 << (probe & 7))) !== 0;
+  return filter !== '' && probes.every(isSet);
+}
+
+function filterOf(genesis: string, labels: ReadonlySet<Label>): Buffer {
+  const wanted = Math.max(FILTER_BYTES_MIN, Math.ceil((labels.size * FILTER_BITS_PER_LABEL) / 8));
+  const filter = Buffer.alloc(labels.size === 0 ? 0 : Math.min(FILTER_BYTES_MAX, wanted));
+  for (const label of labels)
+    for (const probe of probesOf(genesis, label)) {
+      const at = (probe >>> 3) % filter.length;
+      filter[at] = (filter[at] ?? 0) | (1 << (probe & 7));
+    }
+  return filter;
+}
+
+function keyedDigest(genesis: string, text: string): Buffer {
+  return hash('sha256', `${genesis} ${text}`, 'buffer');
+}

@@ -1,0 +1,176 @@
+/** The leader's access to the archive. It writes blocks first, lets the caller refer to them second, and keeps the archive within its share. */
+import type { ArchiveRow } from '../../../domain/archive/rows.ts';
+import type { DecisionContext } from '../../../domain/base/decision.ts';
+import type { LedgerEvent } from '../../../domain/base/events.ts';
+import type { Reference } from '../../../domain/base/stored-value.ts';
+import { archiveBytesMax, archiveRoom, decideEvictions } from '../../../domain/retention/archive-room.ts';
+import { roundBytesOf } from '../../../domain/values/compaction.ts';
+import { roomOf } from '../../../domain/values/stream-room.ts';
+import { sumOf } from '../../../lib/sum.ts';
+import { Abandoned, answerTo, inLanes, type Coroutine } from '../../../coroutine.ts';
+import { encodeBlock, encodeRow } from '../../../wire/encoding/block.ts';
+import { ArchiveReader } from '../../archive/reader.ts';
+import { BLOCK_ROWS_MAX, summaryOf } from '../../archive/summary.ts';
+import { ArchiveIndexer } from './archive-indexer.ts';
+import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
+
+interface Item {
+  readonly row: ArchiveRow;
+}
+
+export interface WrittenBlock<T> {
+  /** In the order of the block's rows. */
+  readonly items: readonly T[];
+  readonly record: Reference;
+  readonly summary: string;
+}
+
+interface EncodedBlock<T> {
+  readonly items: readonly T[];
+  readonly data: Uint8Array;
+}
+
+const ROW_BYTES_MAX = 32_768;
+const BLOCK_BYTES_MAX = 65_536;
+/** A lookup inflates a whole block. */
+const INFLATED_BYTES_MAX = 524_288;
+/** Deflating can add a few bytes to a single row, and to a block that is rewritten with fewer rows. */
+const MARGIN_BYTES = 512;
+const LANES = 4;
+
+export class ArchiveStore {
+  readonly reader: ArchiveReader;
+  readonly indexer: ArchiveIndexer;
+  readonly #leader: ValuesLeader;
+  readonly #keeper: StreamKeeper;
+  /** The calls of `write` that are under way, each with the lowest sequence that it can get. */
+  readonly #writes = new Set<{ readonly from: number }>();
+  /** The size of the block for which the archive's share last had no room, or 0. */
+  #refusedBytes = 0;
+
+  constructor(leader: ValuesLeader, keeper: StreamKeeper) {
+    this.#leader = leader;
+    this.#keeper = keeper;
+    this.indexer = new ArchiveIndexer(leader, keeper);
+    this.reader = new ArchiveReader({
+      state: () => leader.state,
+      directory: () => leader.options.directoryLoader.directory,
+      read: (record) => keeper.read(record),
+    });
+  }
+
+  /** Whether a new block has no room, even if all archived runs were evicted. Garbage does not count, since compaction removes it in time. */
+  get isFull(): boolean {
+    const { facts } = this.#keeper;
+    return facts !== null && archiveRoom(this.#leader.state, facts.bytesMax) < this.#refusedBytes;
+  }
+
+  /** No message below this is written and not yet recorded. */
+  get lowestSequence(): number {
+    return Math.min(...Array.from(this.#writes, ({ from }) => from));
+  }
+
+  /** Whether the row is small enough for a block. */
+  fits(row: ArchiveRow): boolean {
+    return encodeRow(row).length <= Math.min(ROW_BYTES_MAX, this.#blockBytesMax);
+  }
+
+  /** Call after the event has been applied. */
+  observe(event: LedgerEvent): void {
+    this.#leader.options.directoryLoader.directory.observe(event);
+    this.indexer.observe(event);
+  }
+
+  /**
+   * Cuts each group, whose rows have one type and kind, into blocks, and writes them for as long as there is room. `decide` then refers to
+   * those that it still wants. Returns after that commit. Throws `Abandoned` if the stream cannot be used, or has room for none.
+   *
+   * With `isRewrite`, each group is what remains of one block, and becomes one block.
+   */
+  *write<T extends Item>(
+    groups: readonly (readonly T[])[],
+    decide: (context: DecisionContext, blocks: WrittenBlock<T>[]) => void,
+    { isRewrite = false } = {},
+  ): Coroutine<void> {
+    const [keeper, { state, phase }] = [this.#keeper, this.#leader];
+    if (phase !== 'leading') throw new Abandoned('the term is ending');
+    yield* answerTo(keeper.open.bind(keeper));
+    const { load, losses } = keeper;
+    if (load === null) throw new Abandoned('the value stream cannot be used');
+    const room = isRewrite
+      ? { share: Infinity, fill: roundBytesOf(load, keeper.recordBytes) }
+      : { share: archiveRoom(state, load.bytesMax), fill: roomOf('segments', load).fill };
+    const pending = { from: (state.valueStream?.last ?? 0) + 1 };
+    this.#writes.add(pending);
+    try {
+      const blocks = yield* this.#store(this.#within(room, this.#encode(groups, isRewrite)));
+      if (losses !== keeper.losses) throw new Abandoned('the value stream has lost messages');
+      yield* keeper.commit((context) => {
+        decide(context, blocks);
+        decideEvictions(context, archiveBytesMax(state, load.bytesMax));
+      });
+    } finally {
+      this.#writes.delete(pending);
+    }
+  }
+
+  get #blockBytesMax(): number {
+    return Math.min(BLOCK_BYTES_MAX, this.#keeper.recordBytes) - MARGIN_BYTES;
+  }
+
+  /** Each block is encoded only when a lane is free, so the leader answers requests between them. */
+  *#store<T extends Item>(encoded: IterableIterator<EncodedBlock<T>>): Coroutine<WrittenBlock<T>[]> {
+    const [keeper, { genesis }] = [this.#keeper, this.#leader.state];
+    const blocks: WrittenBlock<T>[] = [];
+    let begun = 0;
+    yield* inLanes(encoded, LANES, function* ({ items, data }) {
+      const [position, summary] = [begun, summaryOf(genesis, rowsOf(items))];
+      begun += 1;
+      blocks[position] = { items, summary, record: yield* keeper.writeRecord(data) };
+    });
+    return blocks;
+  }
+
+  *#within<T>(
+    { share, fill }: { readonly share: number; readonly fill: number },
+    blocks: Iterable<EncodedBlock<T>>,
+  ): Generator<EncodedBlock<T>> {
+    let bytes = 0;
+    for (const block of blocks) {
+      const isFirst = bytes === 0;
+      bytes += block.data.length;
+      if (isFirst && share < Infinity) this.#refusedBytes = bytes > share ? bytes : 0;
+      if (bytes <= Math.min(share, fill)) yield block;
+      else if (isFirst) throw new Abandoned('the value stream has no room for the archive');
+      else return;
+    }
+  }
+
+  *#encode<T extends Item>(
+    groups: readonly (readonly T[])[],
+    isRewrite: boolean,
+  ): Generator<EncodedBlock<T>> {
+    for (const items of groups) {
+      if (isRewrite) yield { items, data: encodeBlock(rowsOf(items)) };
+      else yield* this.#cut(items, BLOCK_ROWS_MAX);
+    }
+  }
+
+  /** Only deflating shows the size of a block. One that is too large is cut again, into as many as it should then need. */
+  *#cut<T extends Item>(all: readonly T[], rowsMax: number): Generator<EncodedBlock<T>> {
+    for (let from = 0; from < all.length; from += rowsMax) {
+      const items = all.slice(from, from + rowsMax);
+      const inflated = sumOf(items, ({ row }) => encodeRow(row).length);
+      const data = inflated > INFLATED_BYTES_MAX ? null : encodeBlock(rowsOf(items));
+      const pieces = Math.ceil(
+        data === null ? inflated / INFLATED_BYTES_MAX : data.length / this.#blockBytesMax,
+      );
+      if (data !== null && (pieces === 1 || items.length === 1)) yield { items, data };
+      else yield* this.#cut(items, Math.ceil(items.length / pieces));
+    }
+  }
+}
+
+function rowsOf(items: readonly Item[]): ArchiveRow[] {
+  return items.map(({ row }) => row);
+}
