@@ -40,6 +40,7 @@ function roomText({ memory, stream }: StorageView): Printable {
         ? 'not needed yet'
         : listed({
             'in use': stream.liveBytes,
+            'of it archived': stream.archiveBytes ?? null,
             garbage: stream.garbageBytes,
             'left for payloads': stream.freeBytes,
             limit: stream.maxBytes,

@@ -71,6 +71,7 @@ export const metricList = {
     'fleet',
     'Size of what tasks have moved to the value stream, without garbage',
   ),
+  conclave_archive_bytes: gauge('fleet', 'Size of the archive in the value stream, without garbage'),
   conclave_schedules: gauge('fleet', 'Schedules by state: active, paused', 'state'),
   conclave_schedule_ticks_total: counterBy(
     'fleet',

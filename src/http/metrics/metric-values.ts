@@ -157,6 +157,7 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
     readReplica.state.liveValueBytes - readReplica.state.archiveBytes - segmentBytes,
   );
   fleet.setOne('conclave_segment_bytes', segmentBytes);
+  fleet.setOne('conclave_archive_bytes', readReplica.state.archiveBytes);
   fleet.setOne('conclave_cold_tasks', readReplica.state.tasks.compressedSize);
   fillSchedules(fleet, readReplica);
   fillReady(fleet, readReplica);

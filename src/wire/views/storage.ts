@@ -47,6 +47,7 @@ export const StorageViewSchema = Described("what uses the fleet's memory and its
   stream: Nullable(
     Closed({
       liveBytes: Count('bytes that are still needed'),
+      archiveBytes: Type.Optional(Count('the part of them that the archive has; absent while it is empty')),
       garbageBytes: FromLeader(
         "the stream's other bytes: what waits for compaction, and the broker's overhead",
       ),

@@ -50,6 +50,7 @@ function Stores({ use: { memory, stream } }: { readonly use: StorageUse }) {
           free={stream.free_bytes}
           until="large payloads are refused"
           facts={{
+            ...(stream.archive_bytes !== undefined && { 'In use by the archive': stream.archive_bytes }),
             'Garbage that waits for compaction': stream.garbage_bytes,
             'Limit of the stream': stream.max_bytes,
           }}

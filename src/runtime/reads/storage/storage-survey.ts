@@ -232,7 +232,7 @@ function breakdownOf(
     kinds,
     other: {
       memoryBytes: Math.max(0, memory.usedBytes + memory.reclaimableBytes - memoryBytes),
-      streamBytes: Math.max(0, (stream?.liveBytes ?? 0) - streamBytes),
+      streamBytes: Math.max(0, (stream?.liveBytes ?? 0) - (stream?.archiveBytes ?? 0) - streamBytes),
     },
     types: Array.from(types, ([type, sum]) => ({ type, tasks: sum.count, ...sizesOf(sum) }))
       .sort(ranking === 'all' ? largestFirst : (a, b) => b.streamBytes - a.streamBytes)
@@ -255,6 +255,7 @@ function roomIn(source: Source): Room {
   const told = source.streamRoom?.();
   const stream = {
     liveBytes: state.liveValueBytes,
+    ...(state.archiveBytes > 0 && { archiveBytes: state.archiveBytes }),
     garbageBytes: told?.garbageBytes ?? null,
     maxBytes: told?.maxBytes ?? null,
     freeBytes: told?.freeBytes ?? null,
