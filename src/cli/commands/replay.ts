@@ -211,7 +211,9 @@ function isAbout(event: LedgerEvent, entry: Entry, { kind, id }: Subject): boole
 
 function isAboutTask(event: LedgerEvent, id: string): boolean {
   if (event.type === 'proposal.opened') return event.proposal.task === id;
-  if (event.type === 'tasks.dropped') return event.ids.some((each) => each === id);
+  if (event.type === 'archive.recalled') return event.row.kind === 'run' && event.row.id === id;
+  if (event.type === 'tasks.dropped' || event.type === 'archive.written')
+    return event.ids.some((each) => each === id);
   return (
     taskOf(event) === id ||
     ((event.type === 'attempt.released' || event.type === 'attempt.wrote') && event.id === id)

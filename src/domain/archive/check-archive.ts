@@ -1,10 +1,11 @@
-/** The invariants of the archive's descriptors and totals. */
-import type { LedgerEvent } from '../base/events.ts';
+/** The invariants of the archive's descriptors and totals, and the checks of its recorded events. */
+import type { EventOf, LedgerEvent } from '../base/events.ts';
 import type { AppliedChanges, InvariantCheck } from '../base/feature.ts';
 import { isAscending } from '../base/queue-checks.ts';
 import type { FleetState } from '../base/state.ts';
 import type { Block } from './archive-model.ts';
 import { liveRowsOf } from './blocks.ts';
+import { obstacleToArchiving } from './obstacles.ts';
 
 export function checkArchive(state: FleetState, check: InvariantCheck): void {
   const { blocks, blocksCreated, archivedRuns, archivedKeys, archiveBytes } = state;
@@ -64,4 +65,25 @@ function checkBlock({ valueStream }: FleetState, block: Block, check: InvariantC
     liveRows > 0 && liveRows === liveRowsOf(block).length,
     `block ${id} wrongly has ${liveRows} live rows`,
   );
+}
+
+export function writingProblem(state: FleetState, { ids }: EventOf<'archive.written'>): string | null {
+  const wrong = ids.find((id) => {
+    const task = state.runs.has(id) ? state.tasks.get(id) : undefined;
+    return task === undefined || obstacleToArchiving(state, task) !== null;
+  });
+  return wrong === undefined ? null : `task ${wrong} is archived, although it must stay in memory`;
+}
+
+export function recallProblem(
+  { blocks }: FleetState,
+  { block: id, row }: EventOf<'archive.recalled'>,
+): string | null {
+  const block = blocks.get(id);
+  const belongs =
+    block?.kind === row.kind &&
+    block.type === row.type &&
+    block.endedFrom <= row.endedAt &&
+    row.endedAt <= block.endedTo;
+  return belongs ? null : `a recalled row does not belong to block ${id}`;
 }

@@ -45,6 +45,8 @@ export interface DecisionContext {
   readonly isAwaited?: (id: TaskId) => boolean;
   /** The payload of a task that has only its stub, or null if it is lost. Undefined while it is being read; the leader then decides again. */
   readonly coldPayloadOf?: (id: TaskId) => JsonText | null | undefined;
+  /** Default: nothing is archived. */
+  readonly archive?: ArchiveRoom;
   /** Gives tasks turns at the reserve of a full fleet. Default: no task gets one. */
   readonly roomQueue?: RoomKeeper;
   /** Default: no cycle of waits for room in mailboxes is seen. */
@@ -65,6 +67,16 @@ export interface DecisionContext {
   reportUnfinished?(kind: UnfinishedKind, task: Task, reason: string): void;
   /** Marks the start of a separate decision, which may go into another entry. `bytes` adds to its estimated size. */
   mayBreak?(bytes?: number): void;
+}
+
+/** What the leader knows of the room that archiving makes in memory. */
+export interface ArchiveRoom {
+  /** Whether the fleet archives what exceeds memory. If not, the other members mean nothing. */
+  readonly isUsable: boolean;
+  /** The ended runs that are about to be archived if their room is needed. */
+  readonly leaving: { readonly tasks: number; readonly bytes: number };
+  /** The runs that cannot be archived, oldest first. Null while archiving can make more room than `leaving`. */
+  droppableRuns(): Iterable<TaskId> | null;
 }
 
 /** See `src/domain/step-keys/seeds.ts`. */
@@ -140,10 +152,19 @@ export function refusedLastingly(message: string): Refusal {
   return { kind: 'refused', problem: { code: 'LIMIT_REACHED', message, isLasting: true } };
 }
 
+/** What counts against `tasksMax` and `keptBytesMax` when new work is admitted. */
+export function stayingIn({
+  state,
+  archive,
+}: Pick<DecisionContext, 'state' | 'archive'>): ArchiveRoom['leaving'] {
+  const { tasks = 0, bytes = 0 } = archive?.isUsable === true ? archive.leaving : {};
+  return { tasks: state.tasks.size - tasks, bytes: state.bytes.kept - bytes };
+}
+
 /** Reason for rejecting new work because `keptBytesMax` is reached, or null. */
-export function bytesLimitOf({ state, settings }: DecisionContext): string | null {
-  const { keptBytesMax } = settings;
-  if (state.bytes.kept < keptBytesMax) return null;
+export function bytesLimitOf(context: DecisionContext): string | null {
+  const { keptBytesMax } = context.settings;
+  if (stayingIn(context).bytes < keptBytesMax) return null;
   return `the fleet has reached its limit of ${keptBytesMax} bytes of tasks, proposals and keys (keptBytesMax)`;
 }
 

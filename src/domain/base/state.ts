@@ -283,7 +283,7 @@ export interface FleetState extends FeatureState {
   readonly ended: IdSet<TaskId>;
   /** Failed tasks that are kept, in the same order. They have a retention of their own. Empty in format 2. */
   readonly failed: IdSet<TaskId>;
-  /** Like `ended` and `failed`, for the tasks for which `isRun` holds. Empty below format 4. */
+  /** Like `ended` and `failed`, for the tasks for which `isRun` holds. A recall counts as an end. Empty below format 4. */
   readonly runs: IdSet<TaskId>;
   readonly failedRuns: IdSet<TaskId>;
   /** Ever submitted, dropped ones too. */

@@ -12,6 +12,7 @@ import type { Restored } from '../fleet/snapshot.ts';
 import { emptyState } from '../fleet/empty-state.ts';
 import { isEnded, type FleetState, type EndStatus } from '../base/state.ts';
 import type { Charts } from '../base/transitions.ts';
+import { NameAudit } from '../archive/name-audit.ts';
 import { LimitAudit } from '../limits/audit.ts';
 
 export interface TermRecord {
@@ -64,6 +65,7 @@ export class HistoryChecker {
   readonly #charts: Charts;
   #state = emptyState();
   #limits = new LimitAudit(this.#state);
+  readonly #names = new NameAudit();
   readonly #problems: string[] = [];
   readonly #terms: TermRecord[] = [];
   #entries = 0;
@@ -177,6 +179,8 @@ export class HistoryChecker {
     }
     for (const problem of historyProblems(this.#state, event, entry))
       this.#note(`entry ${sequence}: ${problem}`);
+    const reuse = this.#names.observe(this.#state, event);
+    if (reuse !== null) this.#note(`entry ${sequence}: ${reuse}`);
     apply(this.#state, event, leaderOf(entry), this.#charts);
     for (const problem of this.#limits.observe(event)) this.#note(`entry ${sequence}: ${problem}`);
     if (event.type !== 'term.started') return;

@@ -278,6 +278,10 @@ function sum(numbers: Readonly<Record<string, number>>): number {
 
 /** The retention queues hold exactly the ended tasks, oldest first. */
 function checkKept(state: FleetState, check: InvariantCheck): void {
+  check(
+    isAscending(state.tasks.heads().map(({ ordinal }) => ordinal)),
+    'the tasks are not in the order of their submission',
+  );
   const ended = [...state.tasks.values()].filter(isEnded);
   for (const queue of endedQueues) {
     const ids = state[queue];

@@ -1,7 +1,7 @@
 /** How the events of the archive are applied and checked. `apply` reads neither blocks nor the directory. */
 import { assert } from '../../lib/assert.ts';
 import { blockOf, clearRows, dropRows, rewriteBlock, setBlock } from '../archive/blocks.ts';
-import { checkArchive, checkChangedBlocks } from '../archive/check-archive.ts';
+import { checkArchive, checkChangedBlocks, recallProblem, writingProblem } from '../archive/check-archive.ts';
 import { addIndexRecord, removeIndexRecord } from '../archive/index-records.ts';
 import { applyArchiveMove } from '../archive/moves.ts';
 import type { Feature } from '../base/feature.ts';
@@ -40,5 +40,6 @@ export const archiveFeature: Feature<'archive'> = {
     },
   },
   checkState: checkArchive,
+  checkHistory: { 'archive.written': writingProblem, 'archive.recalled': recallProblem },
   checkChanges: checkChangedBlocks,
 };

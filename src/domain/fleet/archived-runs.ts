@@ -11,7 +11,7 @@ import { firstIdOf } from '../workflows/chains.ts';
 import { nameKeyOf, nameRecordOf } from '../workflows/names.ts';
 import { taskIn, taskRow } from './snapshot-rows.ts';
 
-/** `task` must have no segments: `withoutSegments` makes such a copy of a cold run. */
+/** `task` must have no segments, so a cold run is read back first. */
 export function rowOfRun(state: FleetState, task: Task): RunRow {
   assert(task.segments === undefined, 'a row refers to segments');
   const { id, type, options: { name, once } = {} } = task.spec;

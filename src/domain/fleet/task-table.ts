@@ -37,6 +37,9 @@ export class TaskTable implements Tasks<Task> {
   readonly #young: TaskId[] = [];
   readonly #compressor = new TaskCompressor();
   #compressed = 0;
+  /** Runs that came back from the archive after a later task had been added. While there are any, scans sort what they find. */
+  readonly #misplaced = new Set<TaskId>();
+  #lastOrdinal = -1;
   /** A new leader asks for these many times in a row. Null after any change. */
   #uncompressed: Task[] | null = null;
   /** Null until it is first needed, which it never is in most processes. */
@@ -82,6 +85,8 @@ export class TaskTable implements Tasks<Task> {
   set(id: TaskId, task: StoredTask): void {
     if (this.isCompressed(id)) this.#compressed -= 1;
     if (this.#companions !== null && !this.#tasks.has(id)) this.#companions.add(task);
+    if (task.ordinal >= this.#lastOrdinal) this.#lastOrdinal = task.ordinal;
+    else if (!this.#tasks.has(id)) this.#misplaced.add(id);
     this.#tasks.set(id, task);
     this.#uncompressed = null;
     if (task instanceof CompressedTask) this.#compressed += 1;
@@ -93,6 +98,7 @@ export class TaskTable implements Tasks<Task> {
     this.#uncompressed = null;
     const stored = this.#companions === null ? undefined : this.#tasks.get(id);
     if (stored !== undefined) this.#companions?.remove(stored);
+    if (this.#misplaced.size > 0) this.#misplaced.delete(id);
     return this.#tasks.delete(id);
   }
 
@@ -115,11 +121,12 @@ export class TaskTable implements Tasks<Task> {
   }
 
   keys(): IterableIterator<TaskId> {
-    return this.#tasks.keys();
+    return this.#misplaced.size === 0 ? this.#tasks.keys() : this.heads().map(idOf).values();
   }
 
   heads(test: (stored: StoredTask) => boolean = () => true): StoredTask[] {
-    return this.#tasks.filter(test);
+    const found = this.#tasks.filter(test);
+    return this.#misplaced.size === 0 ? found : found.sort((a, b) => a.ordinal - b.ordinal);
   }
 
   uncompressed(): Task[] {

@@ -3,6 +3,7 @@
  * task, member and record of a feature has at most one timer, which is removed when it no longer applies.
  */
 import {
+  agedAt,
   JUST_ENDED_MS,
   keptProposals,
   ownDropAt,
@@ -19,7 +20,9 @@ import { RetentionWatch } from '../settings/retention.ts';
 import type { Settings } from '../settings/settings.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { endedQueues, type EndedQueue } from '../base/ended-tasks.ts';
-import { keptIn } from '../retention/task-retention.ts';
+import type { ArchiveRoom } from '../base/decision.ts';
+import { given } from '../base/fields.ts';
+import { retentionOf } from '../retention/task-retention.ts';
 import { openRunsOf } from '../schedules/open-runs.ts';
 import { expiryOf } from '../tasks/expiry.ts';
 import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
@@ -66,12 +69,18 @@ export class Timers {
   /** No timer of a compressible task that is left out of the heap is due before this. */
   #leftOutAt = Infinity;
 
-  constructor(state: FleetState, settings: TimerSettings, isAwaited?: (id: TaskId) => boolean) {
+  constructor(
+    state: FleetState,
+    settings: TimerSettings,
+    isAwaited?: (id: TaskId) => boolean,
+    archive?: ArchiveRoom,
+  ) {
+    const fleet = { state, settings, ...given({ isAwaited, archive }) };
     this.#state = state;
     this.#settings = settings;
     this.#ended = endedQueues.map((queue) => ({
       queue,
-      watch: new RetentionWatch(() => keptIn(state, settings, queue, isAwaited)),
+      watch: new RetentionWatch(() => retentionOf(fleet, queue)),
     }));
     this.#decided = new RetentionWatch(() => keptProposals(state, settings));
     this.#held = new HeldTimers({ state, settings });
@@ -80,6 +89,7 @@ export class Timers {
       if (task.cold !== undefined) this.#held.observe(task.spec.id, true);
     }
     if (state.tasks.compressedSize > 0) this.#loadLeftOut(state.at);
+    for (const id of state.recalledRuns.keys()) this.#watchAge(id);
     for (const source of timerSources) for (const id of source.ids(state)) this.#watchRecord(source, id);
     for (const id of state.members.keys()) this.#watchMember(id);
   }
@@ -135,8 +145,19 @@ export class Timers {
         for (const source of timerSources)
           this.#watchRecord(source, source.changedByEnd?.(this.#state, event.id) ?? null);
         break;
+      case 'archive.recalled':
+        if (event.row.kind === 'run') {
+          this.#watchTask(this.#state.tasks.get(event.row.id));
+          this.#watchAge(event.row.id);
+        }
+        this.#watchChanged(event);
+        break;
+      case 'archive.written':
+        this.#forget(event.ids);
+        this.#watchChanged(event);
+        break;
       case 'tasks.dropped':
-        for (const each of event.ids) this.#set(each, null);
+        this.#forget(event.ids);
         for (const { watch } of this.#ended) watch.dropped(event.ids.length);
         break;
       default:
@@ -240,6 +261,16 @@ export class Timers {
     const isLeftOut = timer !== null && isCompressible(task) && timer.at > now + HORIZON_MS;
     if (isLeftOut) this.#leftOutAt = Math.min(this.#leftOutAt, timer.at);
     this.#set(task.spec.id, isLeftOut ? null : timer);
+  }
+
+  #watchAge(id: TaskId): void {
+    const at = agedAt(this.#state, this.#settings, id);
+    this.#set(`age ${id}`, at === null ? null : { kind: 'task.drop', at, id });
+  }
+
+  #forget(ids: readonly TaskId[]): void {
+    for (const id of ids) this.#set(id, null);
+    if (this.#state.blocksCreated > 0) for (const id of ids) this.#watchAge(id);
   }
 
   #loadLeftOut(now: number): void {

@@ -1,6 +1,6 @@
 /** Retention decisions. Only ended records are dropped, oldest first. */
 import { present } from '../../lib/assert.ts';
-import type { DecisionContext } from '../base/decision.ts';
+import { stayingIn, type DecisionContext } from '../base/decision.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
 import { bytesInEntry } from '../base/sizes.ts';
 import { DROP_BATCH_MAX, oldestToDrop, type Kept } from '../settings/retention.ts';
@@ -8,7 +8,7 @@ import type { Settings } from '../settings/settings.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { endedCompanionsOf, isLeftBehind } from './attached-tasks.ts';
 import { noteLimitDrops } from './reach.ts';
-import { exceededLimitOf, keptIn, mustStay, type TaskRetentionSettings } from './task-retention.ts';
+import { exceededLimitOf, mustStay, retentionOf, type TaskRetentionSettings } from './task-retention.ts';
 import { usedBytesOf, usedTasksOf, type LimitedState } from '../capacity/capacity.ts';
 import { bytesIn, type EndedQueue, isFailedActor } from '../base/ended-tasks.ts';
 import { bytesWithGate } from '../base/bytes.ts';
@@ -21,8 +21,8 @@ export const JUST_ENDED_MS = 5_000;
 
 /** Drops the oldest of one queue of ended tasks, each with the proposal that it waited for. */
 export function decideTasksDrop(context: DecisionContext, queue: EndedQueue = 'ended'): void {
-  const { state, settings, isAwaited, at } = context;
-  const kept = keptIn(state, settings, queue, isAwaited);
+  const { state, settings, at } = context;
+  const kept = retentionOf(context, queue);
   const ids = oldestToDrop(kept, at);
   if (queue === 'runs' || queue === 'failedRuns') {
     const young = ids.filter((id) => kept.endedAt(id) + kept.ms > at);
@@ -43,11 +43,21 @@ export function ownDropAt(state: FleetState, task: Task): number | null {
   return task.endedAt !== null && isLeftBehind(state, task) ? task.endedAt + JUST_ENDED_MS : keptUntil(task);
 }
 
-/** Drops a task at its `ownDropAt`, with its ended actors and failure hooks. */
+/** When a recalled run reaches `endedRunsMs`, or null for any other task. Younger runs may be ahead of it in its queue. */
+export function agedAt(
+  { recalledRuns, tasks }: FleetState,
+  { endedRunsMs }: TaskRetentionSettings,
+  id: TaskId,
+): number | null {
+  return recalledRuns.has(id) ? present(tasks.head(id)?.endedAt, 'end of task ', id) + endedRunsMs : null;
+}
+
+/** Drops a task at its `ownDropAt` or `agedAt`, with its ended actors and failure hooks. */
 export function decideOwnDrop(context: DecisionContext, id: TaskId): void {
   const { state, at } = context;
   const task = state.tasks.get(id);
-  const isDue = task !== undefined && (ownDropAt(state, task) ?? Infinity) <= at;
+  const isAged = (agedAt(state, context.settings, id) ?? Infinity) <= at;
+  const isDue = task !== undefined && (isAged || (ownDropAt(state, task) ?? Infinity) <= at);
   if (!isDue || mustStay(context, id)) return;
   dropTasks(context, [...endedCompanionsOf(state, task), id]);
   // The state does not say whether the instance was deleted, or only dropped. Any deletion in the actor's time may have been that one.
@@ -57,25 +67,31 @@ export function decideOwnDrop(context: DecisionContext, id: TaskId): void {
 }
 
 /** Whether `tasks` new tasks from a client would be refused for lack of room. */
-export function lacksRoomFor({ state, settings }: LimitedState, tasks: number): boolean {
-  return state.bytes.kept >= settings.keptBytesMax || state.tasks.size + tasks > settings.tasksMax;
+export function lacksRoomFor(fleet: LimitedState & Pick<DecisionContext, 'archive'>, tasks: number): boolean {
+  const [staying, { keptBytesMax, tasksMax }] = [stayingIn(fleet), fleet.settings];
+  return staying.bytes >= keptBytesMax || staying.tasks + tasks > tasksMax;
 }
 
 /**
  * Drops the oldest ended tasks that nobody awaits, as far as `tasks` new ones need it: first from the larger of the two queues of
- * results, and failed runs last. At most one batch, and nothing if the new tasks would be refused anyway.
+ * results, and failed runs last. At most one batch, and nothing if the new tasks would be refused anyway. It stops at runs that can
+ * be archived, so the new tasks wait for that.
  */
 export function decideDropForRoom(context: DecisionContext, tasks: number): void {
   const { state, settings } = context;
   if (usedBytesOf(state) >= settings.keptBytesMax || usedTasksOf(state) + tasks > settings.tasksMax) return;
-  let excessBytes = state.bytes.kept - settings.keptBytesMax;
-  let excess = state.tasks.size + tasks - settings.tasksMax;
+  const staying = stayingIn(context);
+  let excessBytes = staying.bytes - settings.keptBytesMax;
+  let excess = staying.tasks + tasks - settings.tasksMax;
   const limit = excess > 0 ? 'tasksMax' : 'keptBytesMax';
   const sizeOf = (queue: EndedQueue): number => (excess > 0 ? state[queue].size : bytesIn(state, queue));
   const results = (['runs', 'ended'] as const).toSorted((a, b) => sizeOf(b) - sizeOf(a));
   const ids: TaskId[] = [];
-  for (const queue of [...results, 'failedRuns'] as const)
-    for (const id of state[queue]) {
+  for (const queue of [...results, 'failedRuns'] as const) {
+    const { archive } = context;
+    const droppable = queue === 'runs' && archive?.isUsable === true ? archive.droppableRuns() : state[queue];
+    if (droppable === null) break;
+    for (const id of droppable) {
       if ((excessBytes < 0 && excess <= 0) || ids.length === DROP_BATCH_MAX) break;
       const task = present(state.tasks.get(id), 'task ', id);
       if ((queue === 'ended' && task.status === 'failed') || mustStay(context, id)) continue;
@@ -83,6 +99,7 @@ export function decideDropForRoom(context: DecisionContext, tasks: number): void
       excess -= 1;
       ids.push(id);
     }
+  }
   noteLimitDrops(context, ids, limit);
   dropTasks(context, ids);
 }

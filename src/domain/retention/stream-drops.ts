@@ -60,7 +60,8 @@ export class StreamDrops {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
-    if (event.type === 'tasks.dropped') for (const id of event.ids) this.#forget(id);
+    if (event.type === 'tasks.dropped' || event.type === 'archive.written')
+      for (const id of event.ids) this.#forget(id);
     else if (event.type === 'segments.written') for (const { id } of event.tasks) this.#changed(id);
     else if (event.type === 'logs.shortened') for (const id of event.ids) this.#changed(id);
     else this.#changed(taskOf(event));

@@ -9,7 +9,7 @@ import { formatFor } from '../base/format-table.ts';
 import { bytesIn, endedQueues, type EndedQueue } from '../base/ended-tasks.ts';
 import type { TaskId } from '../base/ids.ts';
 import { slackBytesOf, slackOf, type Kept } from '../settings/retention.ts';
-import type { retentionOfRuns, Settings } from '../settings/settings.ts';
+import { isRunsMaxGiven, type retentionOfRuns, type Settings } from '../settings/settings.ts';
 import type { FleetState } from '../base/state.ts';
 import { STATE_BYTES_MAX, usedBytesOf } from '../capacity/capacity.ts';
 
@@ -57,6 +57,26 @@ export function keptIn(
     bytesMax: bytesMaxOf(state, settings, queue),
     ms: isFailed ? Math.max(FAILED_TASKS_MS, ms) : ms,
   };
+}
+
+/** The limits beyond which the tasks of a queue are dropped. With an archive, those that only bound memory drop no run. */
+export function retentionOf(
+  fleet: Pick<DecisionContext, 'state' | 'isAwaited' | 'archive'> & {
+    readonly settings: TaskRetentionSettings;
+  },
+  queue: EndedQueue,
+): Kept<TaskId> {
+  const { state, settings, isAwaited, archive } = fleet;
+  const kept = keptIn(state, settings, queue, isAwaited);
+  if (queue !== 'runs' || archive?.isUsable !== true) return kept;
+  return { ...kept, max: keptRunsMaxOf(state, settings), bytesMax: Infinity };
+}
+
+/** How many completed and cancelled runs memory and archive may hold together. */
+export function keptRunsMaxOf(state: FleetState, settings: TaskRetentionSettings): number {
+  if (!isRunsMaxGiven(settings)) return Infinity;
+  const { endedRunsMax, endedTasksMax } = settings;
+  return endedRunsMax === endedTasksMax ? countMaxOf(state, settings, 'runs') : endedRunsMax;
 }
 
 /** The setting for which a queue of runs is too long or too large. Several bound each queue, so it is the first that would help if it were higher. */

@@ -155,7 +155,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   coldAfterMs: {
     unit: 'ms',
     reason:
-      'How long a suspended task or an ended run stays whole in memory, unless memory is short. With 0, no part of a task moves to the value stream.',
+      'How long a suspended task or an ended run stays whole in memory, unless memory is short. With 0, no part of a task moves to the value stream, and nothing is archived.',
   },
   warmBytes: {
     unit: 'bytes',
@@ -165,7 +165,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   submitTasksMax: { unit: 'tasks', reason: 'Maximum tasks in one submit.' },
   tasksMax: {
     unit: 'tasks',
-    reason: 'Maximum retained tasks, including cold and ended ones. Further submits are rejected.',
+    reason: 'Maximum tasks in memory, including cold and ended ones. Further submits are rejected.',
   },
   keptBytesMax: {
     unit: 'bytes',
@@ -197,12 +197,12 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   endedRunsMax: {
     unit: 'tasks',
     reason:
-      'Maximum retained completed and cancelled stateful tasks, which have a name or saved state. Default: `endedTasksMax`, if that is given.',
+      'Maximum completed and cancelled stateful tasks, which have a name or saved state. By default it limits memory, and older ones are archived. If given, it limits memory and archive together. Default: `endedTasksMax`, if that is given.',
   },
   endedRunsBytesMax: {
     unit: 'bytes',
     reason:
-      'Maximum bytes that ended stateful tasks take in memory. Default: `endedTasksBytesMax`, if that is given.',
+      'Maximum bytes that ended stateful tasks take in memory. Older ones are archived. Default: `endedTasksBytesMax`, if that is given.',
   },
   endedRunsMs: {
     unit: 'ms',

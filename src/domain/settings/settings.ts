@@ -99,13 +99,24 @@ export const retentionOfRuns = {
   failedRunsMax: 'failedTasksMax',
 } as const satisfies Partial<Record<Key, Key>>;
 
+/**
+ * Marks that travel with the settings and are no part of the public interface. `archivesEagerly` is for tests (`archive/mode.ts`).
+ * `isRunsMaxGiven` tells a given `endedRunsMax` from the default of the same value.
+ */
+export const internalSettings = ['archivesEagerly', 'isRunsMaxGiven'];
+
+/** Whether `endedRunsMax` was given or inherited. It then limits the archive too. */
+export function isRunsMaxGiven(settings: Pick<Settings, 'endedRunsMax'>): boolean {
+  return settings.endedRunsMax !== defaults.endedRunsMax || 'isRunsMaxGiven' in settings;
+}
+
 /** Fills in defaults. Throws `INVALID` naming every unknown, wrong or contradictory setting. */
 export function settingsFrom(given: Readonly<Partial<Record<string, unknown>>> = {}): Settings {
   const problems: FieldProblem[] = [];
   const values: Record<string, number> = {};
   for (const [name, value] of Object.entries(given)) {
     if (value === undefined) continue;
-    if (!keys.includes(name as Key)) {
+    if (!keys.includes(name as Key) && !internalSettings.includes(name)) {
       problems.push({ field: `settings.${name}`, message: 'is unknown' });
     } else if (
       typeof value !== 'number' ||
@@ -121,6 +132,7 @@ export function settingsFrom(given: Readonly<Partial<Record<string, unknown>>> =
   }
   for (const [ofRuns, ofTasks] of Object.entries(retentionOfRuns))
     if (values[ofTasks] !== undefined) values[ofRuns] ??= values[ofTasks];
+  if (values['endedRunsMax'] === defaults.endedRunsMax) values['isRunsMaxGiven'] = 1;
   const settings = { ...defaults, ...derivedSettings({ ...defaults, ...values }), ...values };
   if (!('valueBytesMax' in values) && 'payloadBytesMax' in values)
     settings.valueBytesMax = Math.min(settings.payloadBytesMax, VALUE_BYTES_MAX);

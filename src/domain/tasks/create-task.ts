@@ -1,6 +1,6 @@
 /** Turns a validated request into a new task. The caller has checked the limits, the key and the name. */
 import { rememberedKey } from '../keys/request-keys.ts';
-import type { DecisionContext } from '../base/decision.ts';
+import { stayingIn, type DecisionContext } from '../base/decision.ts';
 import type { EventOf, Naming, TaskSpec } from '../base/events.ts';
 import { timeOrderedId, type TaskId } from '../base/ids.ts';
 import type { LedgerValue, DecidedValue } from '../base/stored-value.ts';
@@ -20,8 +20,9 @@ export function startedByTask<Payload>(
   return version > FIRST_VERSION ? { ...request, isFromTask: true } : request;
 }
 
-export function tasksLimitOf({ state, settings }: DecisionContext, count: number): string | null {
-  if (state.tasks.size + count <= settings.tasksMax) return null;
+export function tasksLimitOf(context: DecisionContext, count: number): string | null {
+  const { settings } = context;
+  if (stayingIn(context).tasks + count <= settings.tasksMax) return null;
   return `the fleet has reached its limit of ${settings.tasksMax} tasks (tasksMax)`;
 }
 

@@ -17,6 +17,7 @@ import { Placement } from '../../domain/placement/placement.ts';
 import type { FleetState, Task } from '../../domain/base/state.ts';
 import type { Incoming } from '../../ports.ts';
 import { Alarm } from './watches/alarm.ts';
+import { Archiver } from './archive/archiver.ts';
 import { Committer } from './committer.ts';
 import { Dispatch } from './dispatch/dispatch.ts';
 import { OwnStarts } from './own-starts.ts';
@@ -55,6 +56,7 @@ export class Leader {
   readonly placement: Placement;
   readonly requestQueue: RequestQueue;
   readonly retention: LeaderRetention;
+  readonly archiver: Archiver;
   readonly room: LeaderRoom;
   readonly waits: ClientWaits;
   readonly workHealth: WorkHealth;
@@ -87,6 +89,7 @@ export class Leader {
       onOutcome: options.onOver,
     });
     this.requestQueue = new RequestQueue(this);
+    this.archiver = new Archiver(this, () => this.#alarm.set());
     this.room = new LeaderRoom(this);
     this.#mailboxWaits = new MailboxWaits(this.state);
     this.directives = new Directives({
@@ -118,6 +121,7 @@ export class Leader {
       ...options,
       state,
       isAwaited: this.waits.isAwaited,
+      archive: this.archiver,
       openAt: () => this.committer.at,
       onRing: () => this.#runTimers(),
     });
@@ -144,6 +148,7 @@ export class Leader {
     this.directives.start();
     this.#formatWatch.start();
     this.values.start();
+    this.archiver.schedule();
   }
 
   get state(): FleetState {
@@ -198,6 +203,7 @@ export class Leader {
       isAccepted: (agent, task) => this.dispatch.isDelivered(agent, task),
       isAwaited: this.waits.isAwaited,
       coldPayloadOf: this.values.payloads.take,
+      archive: this.archiver,
       roomQueue: this.room.queue,
       mailboxWaits: this.#mailboxWaits,
       onceNames: this.workHealth.onceNames,
@@ -277,6 +283,7 @@ export class Leader {
     this.#formatWatch.close();
     this.#alarm.close();
     this.listIndex.close();
+    this.archiver.close();
     this.values.close();
     this.#failureLog?.flush();
   }
@@ -315,6 +322,7 @@ export class Leader {
     this.workHealth.observe(event);
     this.waits.applied(event);
     this.values.observe(event);
+    this.archiver.observe(event);
     this.#ownStarts.observe(event);
     if (event.type === 'task.failed') {
       this.#failureLog ??= new FailureLog(this.state, this.options);
@@ -339,6 +347,7 @@ export class Leader {
     this.#feed.publish(entry, sequence);
     this.#ledgerWatch.written();
     this.values.committed();
+    this.archiver.schedule();
     this.#alarm.set();
     if (this.state.removed.has(this.options.author.incarnation)) this.#leaveIfRemoved(entry);
   }

@@ -12,7 +12,7 @@ import { fsyncPolicies, fsyncSources, type Fsync } from '../../domain/health/dur
 import { invalidField, invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
 import type { Profile } from '../../domain/base/events.ts';
 import { isRecord, given } from '../../domain/base/fields.ts';
-import type { Settings } from '../../domain/settings/settings.ts';
+import { internalSettings, type Settings } from '../../domain/settings/settings.ts';
 import type { BroughtConnections } from '../../nats/connection/connection.ts';
 import type { NatsAuth } from '../../nats/connection/credentials.ts';
 import { refuseWebSocket, serverUrls } from '../../nats/connection/server-urls.ts';
@@ -307,7 +307,12 @@ function warningLogOf({ log }: Pick<ConnectOptions, 'log'>): Pick<Log, 'warn'> {
 
 /** Returns the settings with defaults filled in. Throws `INVALID`, naming every unknown, invalid or contradictory setting. */
 export function settingsOf(given: GivenPublicSettings = {}): Settings {
-  checkNames(given, publicDefaults, 'settings');
+  const internal = internalSettings.filter((name) => isRecord(given) && name in given);
+  checkNames(
+    given,
+    { ...publicDefaults, ...Object.fromEntries(internal.map((name) => [name, true])) },
+    'settings',
+  );
   return effectiveSettings(given);
 }
 

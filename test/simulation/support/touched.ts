@@ -1,4 +1,5 @@
 /** Finds the records that events changed, and those linked to them. A checker needs to examine only these. */
+import { tasksRemovedBy } from '../../../src/domain/archive/moved-tasks.ts';
 import { memberOf, taskOf, type LedgerEvent } from '../../../src/domain/base/events.ts';
 import { proposalOf } from '../../../src/domain/fleet/event-table.ts';
 import type { AgentId, ProposalId, TaskId } from '../../../src/domain/base/ids.ts';
@@ -10,7 +11,7 @@ export function touchedBy(events: readonly LedgerEvent[], state: FleetState): To
   const touched = { tasks: new Set<TaskId>(), members: new Set<AgentId>(), proposals: new Set<ProposalId>() };
   for (const event of events) {
     // The state no longer shows the agent of a task that is changed and dropped in one entry.
-    const isForgotten = event.type === 'tasks.dropped' && event.ids.some((id) => touched.tasks.has(id));
+    const isForgotten = tasksRemovedBy(event).some((id) => touched.tasks.has(id));
     if (isForgotten) for (const id of state.members.keys()) touched.members.add(id);
     note(event, touched);
   }
@@ -39,6 +40,8 @@ function note(
   if (member !== null) members.add(member);
   if (proposal !== null) proposals.add(proposal);
   if (event.type === 'member.joined') for (const key of event.survived ?? []) tasks.add(partsOfKey(key).id);
-  else if (event.type === 'tasks.dropped') for (const id of event.ids) tasks.add(id);
+  else if (event.type === 'archive.recalled' && event.row.kind === 'run') tasks.add(event.row.id);
+  else if (event.type === 'tasks.dropped' || event.type === 'archive.written')
+    for (const id of event.ids) tasks.add(id);
   else if (event.type === 'proposals.dropped') for (const id of event.ids) proposals.add(id);
 }

@@ -8,6 +8,7 @@ import { textIn } from '../../../domain/base/stored-value.ts';
 import { isHeavy } from '../../../domain/cold/departures.ts';
 import { bytesMaxOf } from '../../../domain/retention/task-retention.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
+import { present } from '../../../lib/assert.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
 
 interface Idle {
@@ -85,8 +86,10 @@ export class Candidates {
       const { payload, id } = event.task;
       if (3 * (textIn(payload)?.length ?? 0) >= PAYLOAD_BYTES_MIN) this.#queued(this.#state.tasks.get(id));
     } else if (event.type === 'task.assigned') this.#dequeued(event.id);
-    else if (event.type === 'tasks.dropped') {
+    else if (event.type === 'tasks.dropped' || event.type === 'archive.written') {
       if (this.#idle.size > 0) for (const id of event.ids) this.#wake(id);
+    } else if (event.type === 'archive.recalled' && event.row.kind === 'run') {
+      this.look(present(this.#state.tasks.get(event.row.id), 'a recalled run'), this.#state.at);
     } else if ('id' in event) {
       if (event.type === 'task.cancelled' || event.type === 'task.failed') this.#dequeued(event.id);
       const task = this.#state.tasks.get(event.id as TaskId);

@@ -33,7 +33,8 @@ export class LogTrimmer {
   observe(event: LedgerEvent, state: FleetState): void {
     const tails = this.#tails;
     if (tails === null) return;
-    if (event.type === 'tasks.dropped') for (const id of event.ids) forget(tails, id);
+    if (event.type === 'tasks.dropped' || event.type === 'archive.written')
+      for (const id of event.ids) forget(tails, id);
     else if (event.type === 'logs.shortened') for (const id of event.ids) enlist(tails, state.tasks.get(id));
     else if (
       (event.type === 'task.saved' && ('moves' in event || 'emitted' in event)) ||

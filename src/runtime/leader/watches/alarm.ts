@@ -1,4 +1,5 @@
 /** Wakes the leader when the state's next timer is due in ledger time. `decideTimer` decides what a due timer does. */
+import type { ArchiveRoom } from '../../../domain/base/decision.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { Timers, type Timer } from '../../../domain/fleet/timers.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
@@ -11,6 +12,7 @@ export interface AlarmOptions extends Pick<LeaderOptions, 'clock' | 'settings' |
   /** Ledger time of the open entry. Timers due by then can be decided in that entry. */
   readonly openAt: () => number;
   readonly isAwaited: (id: TaskId) => boolean;
+  readonly archive: ArchiveRoom;
   /** Called when a timer may be due. */
   readonly onRing: () => void;
 }
@@ -24,7 +26,7 @@ export class Alarm {
   constructor(options: AlarmOptions) {
     this.#options = options;
     this.#timer = new Timeout(options.clock.ledgerClock ?? options.clock);
-    this.#timers = new Timers(options.state, options.settings, options.isAwaited);
+    this.#timers = new Timers(options.state, options.settings, options.isAwaited, options.archive);
   }
 
   observe(event: LedgerEvent): void {

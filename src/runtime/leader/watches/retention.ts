@@ -1,4 +1,6 @@
 /** The leader's part of retention: which results clients wait for, and how results and old keys give way to new work. */
+import { tasksRemovedBy } from '../../../domain/archive/moved-tasks.ts';
+import type { ArchiveRoom } from '../../../domain/base/decision.ts';
 import { decideDropForRoom, lacksRoomFor } from '../../../domain/retention/decide-drops.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { BLOCKED_PAUSE_MS } from '../../../domain/settings/retention.ts';
@@ -8,7 +10,12 @@ import { AwaitedResults } from '../dispatch/awaited-results.ts';
 import type { WatchingLeader } from './member-watch.ts';
 import { firstOverdueKey } from '../../../domain/keys/key-lifetimes.ts';
 
-type RetainingLeader = Pick<WatchingLeader, 'options' | 'state' | 'committer' | 'context' | 'whileLeading'>;
+type RetainingLeader = Pick<
+  WatchingLeader,
+  'options' | 'state' | 'committer' | 'context' | 'whileLeading'
+> & {
+  readonly archiver: ArchiveRoom & { wantRoom(tasks: number): void };
+};
 
 export class LeaderRetention {
   readonly awaited: AwaitedResults;
@@ -34,8 +41,8 @@ export class LeaderRetention {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     this.#eventAt = this.#leader.state.at;
-    if (event.type === 'tasks.dropped') this.awaited.dropped(event.ids);
-    else if (event.type === 'task.completed' && event.successor !== undefined)
+    this.awaited.dropped(tasksRemovedBy(event));
+    if (event.type === 'task.completed' && event.successor !== undefined)
       this.awaited.continued(event.id, event.successor);
   }
 
@@ -68,13 +75,14 @@ export class LeaderRetention {
   makeRoom(tasks: number): void {
     const leader = this.#leader;
     const { clock, settings } = leader.options;
-    const fleet = { state: leader.state, settings };
+    const fleet = { state: leader.state, settings, archive: leader.archiver };
     while (lacksRoomFor(fleet, tasks) && clock.now() >= this.#blockedAt + BLOCKED_PAUSE_MS) {
       const before = leader.state.tasks.size;
       leader.whileLeading('retention', () => decideDropForRoom(leader.context(), tasks));
       if (leader.state.tasks.size < before) continue;
       this.#blockedAt = clock.now();
-      return;
+      break;
     }
+    if (lacksRoomFor(fleet, tasks)) leader.archiver.wantRoom(tasks);
   }
 }

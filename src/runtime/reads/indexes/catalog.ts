@@ -4,6 +4,7 @@
  *
  * A task's position is its `ordinal`. A proposal's position is its index in the order of opening.
  */
+import { taskRecalledBy } from '../../../domain/archive/moved-tasks.ts';
 import {
   detailFilters,
   matcherOf,
@@ -138,10 +139,11 @@ export class Catalog {
 
   /** Call after the event has been applied. */
   touch(event: LedgerEvent): void {
-    if (event.type === 'tasks.dropped') for (const id of event.ids) this.touchTask(id);
+    if (event.type === 'tasks.dropped' || event.type === 'archive.written')
+      for (const id of event.ids) this.touchTask(id);
     if (event.type === 'proposals.dropped') for (const id of event.ids) this.touchProposal(id);
     if (event.type === 'segments.written') for (const { id } of event.tasks) this.touchTask(id);
-    const task = taskOf(event);
+    const task = taskRecalledBy(event) ?? taskOf(event);
     if (task !== null) this.touchTask(task);
     const proposal = proposalOf(event);
     if (proposal !== null) this.touchProposal(proposal);

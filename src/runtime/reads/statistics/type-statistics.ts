@@ -213,7 +213,7 @@ function completeFrom(state: FleetState, retention: TaskRetentionSettings | unde
   if (!hasLostSuccesses && !hasLostFailures) return -Infinity;
   const oldestIn = (queue: EndedQueue): number | undefined => {
     const [id] = state[queue];
-    return (id === undefined ? undefined : state.tasks.get(id)?.endedAt) ?? undefined;
+    return id && (state.recalledRuns.get(id)?.at ?? state.tasks.get(id)?.endedAt ?? undefined);
   };
   // Runs outlast plain tasks, and the other way round, so the queue that reaches less far back decides.
   const later = (a: EndedQueue, b: EndedQueue): number =>
@@ -231,6 +231,7 @@ function completeFrom(state: FleetState, retention: TaskRetentionSettings | unde
 function isFarFromFull(state: FleetState, retention: TaskRetentionSettings): boolean {
   const bytes = state.valueStream === null ? state.bytes.ended : bytesIn(state, 'ended') + state.bytes.failed;
   return (
+    state.archivedRuns === 0 &&
     4 * state.ended.size < retention.endedTasksMax &&
     4 * state.runs.size < retention.endedRunsMax &&
     4 * bytes < retention.endedTasksBytesMax

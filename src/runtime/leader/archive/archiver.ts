@@ -1,0 +1,211 @@
+/**
+ * Moves records into the archive, one batch at a time: it writes their rows first, and then records those that are still current. While
+ * the value stream does not answer, the records stay in memory. Only a fleet that cannot get a stream, or whose stream has no room, drops
+ * them as a fleet without an archive does.
+ */
+import { Abandoned, answerTo, type Coroutine } from '../../../coroutine.ts';
+import { describeBlock } from '../../../domain/archive/blocks.ts';
+import { isEager, mayArchive, stayMsOf } from '../../../domain/archive/mode.ts';
+import type { ArchiveRow } from '../../../domain/archive/rows.ts';
+import type { ArchiveRoom } from '../../../domain/base/decision.ts';
+import type { Problem } from '../../../domain/base/errors.ts';
+import type { LedgerEvent } from '../../../domain/base/events.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import {
+  decideArchivedDrop,
+  hasTooManyArchived,
+  type Excess,
+} from '../../../domain/retention/archive-limits.ts';
+import { BLOCKED_PAUSE_MS } from '../../../domain/settings/retention.ts';
+import { sumOf } from '../../../lib/sum.ts';
+import { Timeout } from '../../messaging/timeout.ts';
+import type { WrittenBlock } from '../values/archive-store.ts';
+import type { Leaving, RowSource } from './row-source.ts';
+import { RunSource, type ArchivingLeader } from './run-source.ts';
+
+/** Records can become due without a commit, so a fleet that archives looks this often. */
+const LOOK_MS = 1_000;
+/** After a failure the pause doubles from the first to the second. A stream that exists is tried at least as often as it is inspected. */
+const PAUSE_MS_MIN = 250;
+const PAUSE_MS_MAX = 300_000;
+/** A fleet that has never had a stream counts as one without it after this many requests in a row have gone unanswered. */
+const OPENINGS_MAX = 6;
+/** An upper bound on a descriptor without its type, in an entry. */
+const DESCRIPTOR_BYTES = 400;
+
+const nothing: Excess = { tasks: 0, bytes: 0 };
+
+export class Archiver implements ArchiveRoom {
+  readonly #leader: ArchivingLeader;
+  readonly #onUnusable: () => void;
+  readonly #runs: RunSource;
+  readonly #sources: readonly RowSource[];
+  readonly #timer: Timeout;
+  /** `paused`: after a failure, or a pass that found nothing. `unusable`: the same, and retention meanwhile drops what exceeds memory. */
+  #phase: 'free' | 'busy' | 'paused' | 'unusable' = 'free';
+  #failures = 0;
+  /** The stream cannot be created. */
+  #isRefused = false;
+  /** The last batch has failed for a cause that may pass, and its records are still due. */
+  #isStalled = false;
+
+  constructor(leader: ArchivingLeader, onUnusable: () => void) {
+    this.#leader = leader;
+    this.#onUnusable = onUnusable;
+    this.#timer = new Timeout(leader.options.clock);
+    this.#runs = new RunSource(leader);
+    this.#sources = [this.#runs];
+  }
+
+  get isEager(): boolean {
+    return isEager(this.#leader.options.settings);
+  }
+
+  get stayMs(): number {
+    return stayMsOf(this.#leader.options.settings);
+  }
+
+  /** Whether what exceeds memory is archived, now or once the stream answers again. */
+  get isUsable(): boolean {
+    return this.#phase !== 'unusable' && mayArchive(this.#leader.state, this.#leader.options.settings);
+  }
+
+  get leaving(): Excess {
+    return this.#isStalled ? nothing : this.#runs.leaving;
+  }
+
+  droppableRuns(): Iterable<TaskId> | null {
+    return this.#runs.droppable(this.leaving);
+  }
+
+  /** Call after the event has been applied. */
+  observe(event: LedgerEvent): void {
+    for (const source of this.#sources) source.observe(event);
+  }
+
+  /** Call when a request lacks room for this many tasks. */
+  wantRoom(tasks: number): void {
+    this.#runs.wantRoom(tasks);
+    this.schedule();
+  }
+
+  /** Call when the term begins, and after each commit. */
+  schedule(): void {
+    const leader = this.#leader;
+    const { state, options } = leader;
+    if (leader.phase === 'over') return;
+    if (hasTooManyArchived(state, options.settings) && !leader.requestQueue.isSettling)
+      leader.whileLeading('retention', () => decideArchivedDrop(leader.context()));
+    if (this.#phase !== 'free' || !this.isUsable) return;
+    if (this.#sources.some((source) => source.isDue())) {
+      this.#phase = 'busy';
+      this.#timer.set(0, () =>
+        leader.guard('archiving', () =>
+          leader.values.keeper.run(this.#pass(), (outcome) =>
+            typeof outcome === 'boolean' ? this.#passed(outcome) : this.#failed(),
+          ),
+        ),
+      );
+      return;
+    }
+    this.#isStalled = false;
+    if ((state.blocks.size > 0 || this.isEager) && !this.#timer.isSet) this.#lookLater();
+  }
+
+  close(): void {
+    this.#timer.clear();
+  }
+
+  #lookLater(): void {
+    this.#timer.set(LOOK_MS, () => this.schedule());
+  }
+
+  #pause(phase: 'paused' | 'unusable', ms: number, then: () => void): void {
+    if (this.#leader.phase === 'over') return;
+    this.#phase = phase;
+    this.#timer.set(ms, () => {
+      this.#phase = 'free';
+      then();
+    });
+    if (phase === 'unusable') this.#onUnusable();
+  }
+
+  #passed(hasFreed: boolean): void {
+    this.#failures = 0;
+    this.#isStalled = false;
+    this.#phase = 'free';
+    if (hasFreed) this.schedule();
+    else this.#pause('paused', BLOCKED_PAUSE_MS, () => this.#lookLater());
+  }
+
+  #failed(): void {
+    const { state, options, values } = this.#leader;
+    this.#failures += 1;
+    const hasStream = state.valueStream !== null;
+    const isLasting = hasStream ? values.archive.isFull : this.#isRefused || this.#failures >= OPENINGS_MAX;
+    this.#isStalled = !isLasting;
+    const msMax = hasStream ? options.settings.snapshotLookMs : PAUSE_MS_MAX;
+    const ms = Math.min(msMax, PAUSE_MS_MIN * 2 ** this.#failures);
+    this.#pause(isLasting ? 'unusable' : 'paused', ms, () => this.schedule());
+  }
+
+  /** Returns whether any record has left memory. */
+  *#pass(): Coroutine<boolean> {
+    const { keeper, archive } = this.#leader.values;
+    if (this.#leader.phase !== 'leading') throw new Abandoned();
+    let hasFreed = false;
+    for (const source of this.#sources) {
+      const leaving = source.isDue() ? yield* source.take() : [];
+      if (leaving.length === 0) continue;
+      const refusal = yield* answerTo<Problem | null>((done) => keeper.open(done));
+      this.#isRefused = refusal?.code === 'TOO_LARGE';
+      if (refusal !== null) throw new Abandoned(refusal.message);
+      yield* archive.write(groupsOf(leaving, keeper.eventBytes), (_, blocks) => {
+        for (const block of blocks) hasFreed = this.#record(block) || hasFreed;
+      });
+    }
+    return (yield* this.#runs.dropUnfit()) || hasFreed;
+  }
+
+  /** Returns false if no row is current, which leaves the block as garbage. */
+  #record({ items, record, summary }: WrittenBlock<Leaving>): boolean {
+    const { committer, state } = this.#leader;
+    const namesBytes = sumOf(items, ({ row }) => bytesOfName(row));
+    committer.admit(DESCRIPTOR_BYTES + valueBytes(items[0]?.row.type) + summary.length + namesBytes);
+    // The start of an entry expires keys, so the entry must be open before the rows are judged.
+    committer.afterFreshCommit(() => undefined);
+    const context = this.#leader.context();
+    const rows = items.map((each) => (each.isCurrent(context) ? each.row : null));
+    if (rows.every((row) => row === null)) return false;
+    context.emit({
+      type: 'archive.written',
+      block: describeBlock(state.blocksCreated, record, rows),
+      summary,
+      ids: rows.flatMap((row) => (row?.kind === 'run' ? row.id : [])),
+      keys: rows.flatMap((row) => (row?.kind === 'key' ? row.key : [])),
+    });
+    return true;
+  }
+}
+
+function bytesOfName(row: ArchiveRow): number {
+  return valueBytes(row.kind === 'run' ? row.id : row.key);
+}
+
+/** Groups the rows by their type, so that the ids or keys of one group fit into an event. */
+function groupsOf(leaving: readonly Leaving[], eventBytes: number): Leaving[][] {
+  const groups: Leaving[][] = [];
+  const open = new Map<string, { readonly items: Leaving[]; bytes: number }>();
+  for (const each of leaving) {
+    let group = open.get(each.row.type);
+    if (group === undefined || group.bytes >= eventBytes) {
+      group = { items: [], bytes: 0 };
+      open.set(each.row.type, group);
+      groups.push(group.items);
+    }
+    group.items.push(each);
+    group.bytes += bytesOfName(each.row);
+  }
+  return groups;
+}
