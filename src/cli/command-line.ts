@@ -101,6 +101,7 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   removeLimit: { omitted: '`limit --remove` sends it' },
   limits: ['Fleet:', addLimits],
   cancelReminder: ['Tasks:', addCancelReminder],
+  archivedRuns: { omitted: 'only replicas need it' },
   barrier: { omitted: 'only replicas need it' },
   trigger: ['Fleet:', addElect],
   adminCommands: ['Fleet:', addAdminCommands],

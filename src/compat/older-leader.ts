@@ -86,6 +86,11 @@ export function explainOlderRetire(error: unknown): unknown {
   return rejects(error, 'retire') ? needsUpgrade('retiring an agent', error) : error;
 }
 
+/** A leader before 0.7.0 rejects `archived` in a list of tasks. */
+export function explainOlderList(error: unknown): unknown {
+  return rejects(error, 'archived') ? needsUpgrade('listing the archive', error) : error;
+}
+
 function rejects(error: unknown, name: string): boolean {
   const fields = error instanceof ConclaveError ? error.fields : [];
   return fields.some(({ field, message }) => field === name && message.startsWith('is unknown'));

@@ -17,6 +17,8 @@ import type { Shutdown } from './shutdown.ts';
 import type { Writes } from './requests/writes.ts';
 import type { ValueReader } from '../sdk/client.ts';
 import type { LargeBodies } from './requests/large-bodies.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
+import { NEW_TASK_WAIT_MS } from './requests/limits.ts';
 
 export interface Backend {
   readonly queries: Queries;
@@ -50,6 +52,30 @@ export interface Backend {
     timeoutMs: number,
     look: () => T | undefined,
   ) => Promise<T | undefined>;
+}
+
+/**
+ * Runs a query for a task that may be archived, or so new that this replica lacks it. Resolves with undefined after `NEW_TASK_WAIT_MS`,
+ * which includes the time for the archive.
+ */
+export async function untilTaskFound<T>(
+  { queries, until, instanceConnection: { clock } }: Backend,
+  request: FastifyRequest,
+  query: () => T | undefined,
+): Promise<T | undefined> {
+  const deadline = clock.now() + NEW_TASK_WAIT_MS;
+  const inMemory = (): T | undefined => {
+    try {
+      return query();
+    } catch (error) {
+      // The archive has been asked already, and a new task comes into memory first.
+      if (error instanceof ConclaveError && error.isRetryable) return undefined;
+      throw error;
+    }
+  };
+  return (
+    (await queries.cold.completed(query)) ?? until(request, Math.max(0, deadline - clock.now()), inMemory)
+  );
 }
 
 export function untilSeen<T>(

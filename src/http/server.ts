@@ -129,7 +129,7 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
     past.forget();
   });
   const writes = writesOf({ caller, readReplica });
-  const instances = new InstanceLogs(clock, () => readReplica.state);
+  const instances = new InstanceLogs(clock, () => readReplica.state, queries.cold.kept);
   const eventWatches = new EventWatches(() => readReplica.state);
   for (const watches of [instances, eventWatches]) {
     readReplica.onEntry((entry) => {
@@ -232,6 +232,10 @@ function outputSourceOf(parts: {
       if (answer === null) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
       return answer;
     });
+  const reach = async (sequence: number): Promise<void> => {
+    if (!(await readReplica.reach(sequence, MIN_SEQUENCE_WAIT_MS)))
+      throw new ConclaveError('TIMEOUT', `this server has not read the ledger up to ${sequence} yet`);
+  };
   const read: Backend['output'] = (id, options) =>
     new OutputReader({
       ...parts,
@@ -247,17 +251,20 @@ function outputSourceOf(parts: {
         }),
       load: (query) => found(id, () => queries.storedOutput(query)),
       restores: () => readReplica.restores,
-      catchUp: async () => {
-        const { sequence } = await caller.ask('barrier', {});
-        if (!(await readReplica.reach(sequence, MIN_SEQUENCE_WAIT_MS)))
-          throw new ConclaveError('TIMEOUT', `this server has not read the ledger up to ${sequence} yet`);
-      },
+      catchUp: async () => reach((await caller.ask('barrier', {})).sequence),
     });
+  const fromArchive: OutputSource['tasks'] = async (query) => {
+    const { value, sequence } = await caller.ask('tasks', query);
+    // The reader goes on with this replica, which must know the runs that were listed or recalled.
+    await reach(sequence);
+    return value;
+  };
   const source: OutputSource = {
     clock: parts.clock,
     read,
     task: (id) => found(id, () => queries.task(id, 0)),
-    tasks: (query) => queries.cold.completed(() => queries.tasks(query)),
+    tasks: (query) =>
+      query.archived === true ? fromArchive(query) : queries.cold.completed(() => queries.tasks(query)),
   };
   return (id, options) => readFamily(source, id, options);
 }

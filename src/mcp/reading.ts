@@ -13,6 +13,7 @@ import { unmatchedNames, warningsField, type NamedChoice } from '../wire/validat
 import { pageWithinBudget } from './budget.ts';
 import { latestTask, outlineOf } from './workflows.ts';
 import { receivedValue } from '../wire/encoding/json-text.ts';
+import { explainOlderList } from '../compat/older-leader.ts';
 
 /** Below the one-minute timeout that clients apply to a tool call. */
 export const WAIT_MS = 50_000;
@@ -61,19 +62,27 @@ export const findTasks = toolOf({
   name: 'find_tasks',
   description: 'Lists matching tasks, newest first. Use explain_task for payloads and results.',
   hints,
-  takes: Closed({ status, ...pick(TasksSchema.properties, ...taskFilterNames), cursor, limit }),
+  takes: Closed({ status, ...pick(TasksSchema.properties, ...taskFilterNames, 'archived'), cursor, limit }),
   says: {
     status: '`open`: all that have not ended',
     ...mapTaskFilters(({ help }) => help),
+    archived: 'older ended runs instead; follow `next` past empty pages',
     ...page,
   },
   gives: shapes.tasks,
-  run: async ({ ask }, { limit: most = PAGE_ITEMS, ...filter }) =>
+  run: async ({ ask }, { limit: most = PAGE_ITEMS, archived, ...filter }) =>
     withWarnings(
       ask,
       filter,
       await pageWithinBudget(most, shapes.tasks, (size) =>
-        ask('tasks', { ...filter, order: 'newest', limit: size }),
+        ask('tasks', {
+          ...filter,
+          ...(archived === true && { archived }),
+          order: 'newest',
+          limit: size,
+        }).catch((error: unknown) => {
+          throw explainOlderList(error);
+        }),
       ),
     ),
 });

@@ -51,6 +51,7 @@ const tools: Surface<(grants: Grants) => Tool | Tool[] | null, OperationName> = 
   replayInput: { omitted: 'only a process that has the handlers can check them' },
   instanceHistory: { omitted: 'explain_task shows the state of an instance' },
   cancelReminder: (grants) => (grants.send.length === 0 ? null : cancelReminderTool(grants)),
+  archivedRuns: { omitted: 'only replicas need it' },
   barrier: { omitted: 'only replicas need it' },
   schedule: forOperators,
   unschedule: forOperators,

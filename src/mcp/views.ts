@@ -184,7 +184,18 @@ const shape = (schema: object): Shape => shapeOf(schema, differences);
 export const shapes = {
   status: shape(StatusSchema),
   agents: shape(Type.Object({ agents: Type.Array(AgentSchema), ...page, warnings }, closed)),
-  tasks: shape(Type.Object({ tasks: Type.Array(ListedTaskSchema), total, next, warnings }, closed)),
+  tasks: shape(
+    Type.Object(
+      {
+        tasks: Type.Array(ListedTaskSchema),
+        total,
+        next,
+        ...pick(TasksPageSchema.properties, 'archivedRuns'),
+        warnings,
+      },
+      closed,
+    ),
+  ),
   failures: shape(FailuresSchema),
   explained: shape(ExplainedSchema),
   outcome: shape(OutcomeViewSchema),

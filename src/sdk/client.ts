@@ -70,6 +70,9 @@ export interface Observer {
   close(): Promise<void>;
 }
 
+/** How long a replica's query waits for a leader that can read the archive. */
+const ARCHIVE_PATIENCE_MS = 5_000;
+
 /** Connects a client whose calls retry for `timeoutMs`. Throws `NO_NATS` or `FORBIDDEN`. */
 export async function openClient(options: ClientOptions, timeoutMs: number): Promise<Client> {
   const { ports, subjects } = await connectAs('client', options);
@@ -95,21 +98,30 @@ export async function openObserver(options: ClientOptions, role: string): Promis
   // The other clients of this file keep no replica, which needs the whole core.
   const { ReadReplica } = await import('../runtime/reads/read-replica.ts');
   const { ports, subjects } = await connectAs(role, options);
-  const readReplica = new ReadReplica({ ...ports, subjects, settings, log: options.log });
+  const newCaller = (timeoutMs: number): Caller =>
+    new Caller({
+      ports,
+      subjects,
+      rejections: readReplica.rejections,
+      fault: () => readReplica.cutOffBy,
+      timeoutMs,
+      requestWindowMs: settings.requestWindowMs,
+    });
+  let archiveCaller: Caller | undefined;
+  const readReplica: ReadReplica = new ReadReplica({
+    ...ports,
+    subjects,
+    settings,
+    log: options.log,
+    askForRuns: (query) => (archiveCaller ??= newCaller(ARCHIVE_PATIENCE_MS)).ask('archivedRuns', query),
+  });
   return {
     ports,
     subjects,
     readReplica,
-    newCaller: (timeoutMs) =>
-      new Caller({
-        ports,
-        subjects,
-        rejections: readReplica.rejections,
-        fault: () => readReplica.cutOffBy,
-        timeoutMs,
-        requestWindowMs: settings.requestWindowMs,
-      }),
+    newCaller,
     close: () => {
+      archiveCaller?.close();
       readReplica.close();
       return ports.close();
     },

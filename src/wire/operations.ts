@@ -75,6 +75,7 @@ import { instanceSession, outcomeSession, answerSession, AnswerViewSchema } from
 import { ReplayInputQuerySchema, ReplayInputSchema } from './messages/replay-input.ts';
 import { StorageQuerySchema, StorageViewSchema } from './views/storage.ts';
 import { TypeSummaryQuerySchema, TypeSummarySchema } from './views/type-summary.ts';
+import { ArchivedRunsQuerySchema, ArchivedRunsSchema } from './messages/archived-runs.ts';
 
 interface Messages {
   readonly asks: TSchema;
@@ -289,6 +290,11 @@ const withSharedSubject = {
     asks: ReplayInputQuerySchema,
     answers: ReplayInputSchema,
   },
+  archivedRuns: {
+    via: { subject: 'workflow', field: 'archivedRuns', is: 'present' },
+    asks: ArchivedRunsQuerySchema,
+    answers: ArchivedRunsSchema,
+  },
   type: {
     via: { subject: 'tasks', field: 'summary', is: 'present' },
     asks: TypeSummaryQuerySchema,
@@ -325,6 +331,7 @@ const withSharedSubject = {
 const operations = { ...withOwnSubject, ...withSharedSubject };
 
 export type OperationName = keyof typeof operations;
+export const operationNames = Object.keys(operations) as OperationName[];
 
 /** The last token of a subject for clients. It is also the name of the operation that owns the subject. */
 export type ApiSubject = keyof typeof withOwnSubject;

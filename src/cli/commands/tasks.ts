@@ -3,7 +3,13 @@ import { isUnreached, operationText } from '../../domain/divergence/divergence-t
 import { withFleetOption } from '../../lib/suggestions.ts';
 import { taskVersionText, versionCell } from '../../domain/versions/version-text.ts';
 import { runningStepsText } from '../../domain/workflows/running-steps-text.ts';
-import { mapTaskFilters, SORT_HELP, TASK_CURSOR_MAX, taskSorts } from '../../domain/tasks/filters.ts';
+import {
+  ARCHIVED_HELP,
+  mapTaskFilters,
+  SORT_HELP,
+  TASK_CURSOR_MAX,
+  taskSorts,
+} from '../../domain/tasks/filters.ts';
 import { given } from '../../domain/base/fields.ts';
 import { duration, fullDuration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
@@ -38,6 +44,8 @@ interface Options extends TaskFilter {
 }
 
 const PAGE_SIZE = 50;
+/** Requests after which a search of the archive prints what it has, with the cursor. */
+const ARCHIVE_REQUESTS_MAX = 100;
 /** Descendants whose own children are looked up, nearest first. Each costs a request. */
 const LOOKUPS_MAX = 50;
 const listed = ['open', ...taskStatuses] as const;
@@ -94,6 +102,7 @@ export function addTasks(program: Command): void {
       oneOf('status', listed),
     )
     .option('--sort <key>', `name, state or entered: ${SORT_HELP}`, oneOf('sort', taskSorts))
+    .option('--archived', ARCHIVED_HELP)
     .option('--newest', 'newest first (default: oldest first); reverses --sort')
     .option(
       '--cursor <cursor>',
@@ -114,12 +123,13 @@ export function addTask(program: Command): void {
 }
 
 async function list({ fleet, shared, print, warnOfUnknown }: Connected, options: Options): Promise<void> {
-  const { status, sort, newest, cursor, skip, limit } = options;
+  const { status, sort, archived, newest, cursor, skip, limit } = options;
   const order = newest === true ? ('newest' as const) : undefined;
   const filter = given({
     ...mapTaskFilters((_, name) => options[name]),
     status,
     sort,
+    archived,
     order,
     cursor,
     skip,
@@ -146,7 +156,10 @@ async function list({ fleet, shared, print, warnOfUnknown }: Connected, options:
   ];
   print(page, () => {
     const shown = `${page.tasks.length} of ${page.total ?? 'an unknown number'} shown`;
-    const summary = `${shown}; all tasks: ${countsOf(page.byStatus)}`;
+    const summary =
+      page.archivedRuns === undefined
+        ? `${shown}; all tasks: ${countsOf(page.byStatus)}`
+        : `${shown}; in memory: ${countsOf(page.byStatus)}; in the archive${archived === true ? '' : ' (--archived)'}: ${page.archivedRuns}`;
     const table = pageOf(
       titles,
       page.tasks.map((task) =>
@@ -163,12 +176,14 @@ async function list({ fleet, shared, print, warnOfUnknown }: Connected, options:
 async function searched(fleet: Connected['fleet'], filter: TaskFilter): Promise<TaskPage> {
   const { skip: _, limit = PAGE_SIZE, ...rest } = filter;
   let page = await fleet.tasks(filter);
-  while (page.total === null && page.next !== null && page.tasks.length < limit) {
+  let requestsLeft = filter.archived === true ? ARCHIVE_REQUESTS_MAX - 1 : Infinity;
+  while (page.total === null && page.next !== null && page.tasks.length < limit && requestsLeft > 0) {
+    requestsLeft -= 1;
     const more = await fleet.tasks({ ...rest, cursor: page.next, limit: limit - page.tasks.length });
     page = { ...more, tasks: [...page.tasks, ...more.tasks] };
   }
   const isWhole = page.next === null && filter.cursor === undefined && (filter.skip ?? 0) === 0;
-  return isWhole ? { ...page, total: page.total ?? page.tasks.length } : page;
+  return isWhole && filter.archived !== true ? { ...page, total: page.total ?? page.tasks.length } : page;
 }
 
 function durationCell(ms: number | undefined): Cell {

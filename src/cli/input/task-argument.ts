@@ -116,7 +116,13 @@ async function latestOfEachType(
     const { tasks, total } = await latest(each);
     found.push(...tasks);
     counted += total ?? 0;
-    if (counted === all.total) break;
+    if (counted === all.total) return found;
+  }
+  // `byType` lacks the types that have only archived runs.
+  for (let cursor = all.next; cursor !== null;) {
+    const page = await fleet.tasks({ name, cursor });
+    for (const task of page.tasks) if (!found.some((each) => each.type === task.type)) found.push(task);
+    cursor = page.next;
   }
   return found;
 }

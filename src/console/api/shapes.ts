@@ -121,6 +121,7 @@ export interface Page<Item> {
   readonly statistics?: {
     readonly by_status?: Readonly<Record<string, number>>;
     readonly by_type?: Readonly<Record<string, number>>;
+    readonly archived_runs?: number;
   };
   readonly as_of: Json<AsOf>;
 }

@@ -21,6 +21,8 @@ export interface Pages<Row> {
   readonly problem: string | null;
   /** Null until the first response. */
   readonly isEmpty: boolean | null;
+  /** Set while a costly list has stopped loading by itself. */
+  readonly goOn: (() => void) | null;
   /** For `onSee` of the list. */
   readonly see: (first: number, last: number) => void;
 }
@@ -33,19 +35,35 @@ const SLACK = 50;
 const PAGE_MAX = 500;
 /** The next page loads when this few rows remain below the visible ones. */
 const AHEAD = 200;
+/** A costly list stops after this many pages that were not full. */
+const SHORT_PAGES_MAX = 20;
 
-export function usePages<Row>(path: string, query: Query, keyOf: (row: Row) => string): Pages<Row> {
+/** `isCostly`: each page makes the fleet read from disk, so none is refetched, and a search does not go on without end. */
+export function usePages<Row>(
+  path: string,
+  query: Query,
+  keyOf: (row: Row) => string,
+  { isCostly = false } = {},
+): Pages<Row> {
   const entry = at.value;
   const key = JSON.stringify([path, query, entry]);
-  const reader = useMemo(() => new PageReader(key, { path, query: { ...query, at: entry }, keyOf }), [key]);
+  const reader = useMemo(
+    () => new PageReader(key, { path, query: { ...query, at: entry }, keyOf, isCostly }),
+    [key],
+  );
   useEffect(() => {
-    void reader.follow({ isOnce: entry !== null });
+    void reader.follow({ isOnce: isCostly || entry !== null });
     return () => reader.close();
   }, [reader]);
   const latest = useRef<Pages<Row> | null>(null);
   const shown = reader.shown.value;
   // Do not carry an empty result over to a new query.
-  if (shown.isEmpty !== null || latest.current === null || latest.current.isEmpty === true)
+  if (
+    shown.isEmpty !== null ||
+    shown.goOn !== null ||
+    latest.current === null ||
+    latest.current.isEmpty === true
+  )
     latest.current = shown;
   return latest.current;
 }
@@ -54,6 +72,7 @@ interface Question<Row> {
   readonly path: string;
   readonly query: Query;
   readonly keyOf: (row: Row) => string;
+  readonly isCostly: boolean;
 }
 
 class PageReader<Row> {
@@ -63,6 +82,7 @@ class PageReader<Row> {
   #leaves: readonly Leaf<Row>[] = [];
   #sight = { first: 0, last: 0 };
   #isLoading = false;
+  #shortPages = 0;
 
   constructor(key: string, question: Question<Row>) {
     this.#question = question;
@@ -73,6 +93,7 @@ class PageReader<Row> {
       statistics: undefined,
       problem: null,
       isEmpty: null,
+      goOn: null,
       see: (first, last) => {
         this.#sight = { first, last };
         void this.#loadNext();
@@ -111,12 +132,23 @@ class PageReader<Row> {
   async #loadNext(): Promise<void> {
     const cursor = this.#leaves.at(-1)?.next ?? null;
     if (this.#isLoading || cursor === null || this.shown.value.rows.length > this.#sight.last + AHEAD) return;
+    if (this.#question.isCostly && this.#shortPages >= SHORT_PAGES_MAX) {
+      if (this.shown.value.goOn === null)
+        this.shown.value = { ...this.shown.value, goOn: () => this.#goOn() };
+      return;
+    }
     this.#isLoading = true;
     // Pages grow as the user scrolls further.
     const limit = Math.min(PAGE_DEEP, Math.max(PAGE, this.shown.value.rows.length));
     const outcome = await this.#load({ cursor, limit });
     this.#isLoading = false;
     if (outcome === 'read') await this.#loadNext();
+  }
+
+  #goOn(): void {
+    this.#shortPages = 0;
+    this.shown.value = { ...this.shown.value, goOn: null };
+    void this.#loadNext();
   }
 
   /** Loads one page. `silence` means that a retry may succeed. Errors are stored in `shown`. */
@@ -127,6 +159,7 @@ class PageReader<Row> {
     const { path, query, keyOf } = this.#question;
     try {
       const page = await read<Page<Row>>(path, { ...query, ...of }, this.#ended.signal);
+      if (page.items.length < of.limit) this.#shortPages += 1;
       const leaf = { cursor: of.cursor, rows: page.items, next: page.next_cursor };
       this.#leaves = renew(this.#leaves, leaf, keyOf);
       const rows = this.#leaves.flatMap((each) => each.rows);

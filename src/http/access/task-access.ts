@@ -11,14 +11,16 @@ import { TASK_TOKEN_PREFIX } from '../../lib/task-token-prefix.ts';
 import type { SendMessage } from '../../wire/messages/send.ts';
 import { TASK_MESSAGE_BYTES } from '../../wire/messages/task-tokens.ts';
 import type { Sendable } from '../../wire/operations.ts';
-import type { Backend } from '../backend.ts';
-import { ENVELOPE_BYTES_MAX, NEW_TASK_WAIT_MS } from '../requests/limits.ts';
+import { untilTaskFound, type Backend } from '../backend.ts';
+import { ENVELOPE_BYTES_MAX } from '../requests/limits.ts';
 import { bearerOf, scopeOf, unauthenticated } from './auth.ts';
 import { taskLimiter } from './task-limits.ts';
 import type { TaskGrants, TaskToken, TaskTokens } from './task-tokens.ts';
 import { hasReference } from './task-views.ts';
 import { EncodedValue } from '../../wire/encoding/encoded-value.ts';
 import { matchesType } from '../../lib/parse/message-grant.ts';
+import { chainOf } from '../../domain/base/ids.ts';
+import { isInMemory } from '../../domain/archive/addresses.ts';
 
 declare module 'fastify' {
   interface FastifyContextConfig {
@@ -140,17 +142,20 @@ async function isOwnId(
   id: string,
 ): Promise<boolean> {
   if (id === grants.id) return true;
-  const latest = (of: string) => backend.queries.task(of, 0, { latest: true });
+  const { queries, replica, reads } = backend;
+  const { kept } = queries.cold;
   const look = (): true | undefined => {
-    const task = latest(id) ?? backend.queries.task(id, 0);
-    if (task === null) return undefined;
-    if (grants.id !== undefined) return task.id === latest(grants.id)?.id || undefined;
-    return (task.type === grants.type && task.name === grants.name) || undefined;
+    // An id of another chain is refused without a read of the archive.
+    if (grants.id !== undefined && chainOf(id) !== chainOf(grants.id)) return undefined;
+    const spec = (kept.latest(id) ?? kept.exact(id))?.spec;
+    if (spec === undefined) return undefined;
+    if (grants.id !== undefined) return spec.id === kept.latest(grants.id)?.spec.id || undefined;
+    return (spec.type === grants.type && spec.options?.name === grants.name) || undefined;
   };
-  if (look() === true) return true;
+  if (isInMemory(replica.state, { id }) && (await queries.cold.completed(look)) === true) return true;
   // This replica may not have the task yet.
-  await backend.reads.prepare(request);
-  return (await backend.until(request, NEW_TASK_WAIT_MS, look)) === true;
+  await reads.prepare(request);
+  return (await untilTaskFound(backend, request, look)) === true;
 }
 
 /** Grants restrict only task tokens, so every other caller has them all. */

@@ -4,7 +4,7 @@
  */
 import { statePaths } from '../../../actors/table.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
-import type { AgentId, ProposalId, TaskId } from '../../domain/base/ids.ts';
+import type { AgentId, ProposalId } from '../../domain/base/ids.ts';
 import type { Bus } from '../../ports.ts';
 import { answered } from '../../sdk/client.ts';
 import { namesIn, LedgerMoves, type ReadReplica } from '../../runtime/reads/index.ts';
@@ -47,7 +47,7 @@ export class MachineViews {
       case 'coordinator':
         return this.#inProcess(kind, id as AgentId);
       default:
-        return this.#inLedger(kind, id);
+        return this.#options.readReplica.queries.cold.completed(() => this.#inLedger(kind, id));
     }
   }
 
@@ -67,10 +67,10 @@ export class MachineViews {
 
   #stateOf(kind: LedgerChart, id: string): string | undefined {
     const { readReplica } = this.#options;
-    const { tasks, proposals } = readReplica.state;
+    const { proposals } = readReplica.state;
     switch (kind) {
       case 'task': {
-        const task = tasks.get(id as TaskId);
+        const task = readReplica.queries.cold.kept.exact(id);
         return task && statePaths.task[task.status];
       }
       case 'proposal': {

@@ -23,6 +23,8 @@ import { HttpError } from './problem.ts';
 import type { Exchange, Writes } from './writes.ts';
 import { unmatchedNames, warningsField, type NamedChoice } from '../../wire/validation/unmatched-names.ts';
 import type { StorageView } from '../../wire/views/storage.ts';
+import { explainOlderList } from '../../compat/older-leader.ts';
+import { TasksSchema, type TasksQuery } from '../../wire/messages/tasks.ts';
 
 export interface Reads {
   /** The replica's current position. */
@@ -51,6 +53,8 @@ export interface Wanted<L extends QueryName> {
   readonly asked: NamedQueries[L]['asked'];
   readonly bodyOf: (answer: NamedQueries[L]['answer']) => object | Promise<object>;
 }
+
+const PAST_HAS_COUNTS = 'a view of the past only counts the archived runs';
 
 export function readsOf(parts: {
   readonly readReplica: ReadReplica;
@@ -84,6 +88,15 @@ export function readsOf(parts: {
     },
     async show({ request, reply }, wanted) {
       const when = whenOf(request.query);
+      if (wanted.look === 'tasks' && (wanted.asked as TasksQuery).archived === true) {
+        if (when !== null)
+          throw invalidField('archived', `cannot be combined with at or time: ${PAST_HAS_COUNTS}`);
+        const { value, sequence, term } = await listArchive(writes, request, wanted.asked as TasksQuery);
+        return answer(reply, await wanted.bodyOf(value as Parameters<typeof wanted.bodyOf>[0]), {
+          sequence,
+          term,
+        });
+      }
       if (when === null) {
         if (
           wanted.look === 'type' ||
@@ -99,12 +112,33 @@ export function readsOf(parts: {
       }
       const sight = await past.look(when, wanted.look, wanted.asked);
       if (sight.kind !== 'seen') throw unseen(when, sight);
+      const { task_id: id } = request.params as { readonly task_id?: string };
+      // The route's own message would say that the task was dropped.
+      if (sight.answer === null && id !== undefined && readReplica.state.blocksCreated > 0)
+        throw new ConclaveError(
+          'NOT_FOUND',
+          `task ${id} was not in memory at that time, and ${PAST_HAS_COUNTS}`,
+        );
       return answer(reply, await wanted.bodyOf(sight.answer), sight.asOf);
     },
     storage: () => readReplica.storage(),
     warningsFor: async (choice) => warningsField(await unmatchedNames(choice, readReplica.queries)),
     answer,
   };
+}
+
+/** Only the leader has the filters of the blocks. `asked` may have parameters that are meant for this server. */
+async function listArchive(
+  writes: Writes,
+  request: FastifyRequest,
+  asked: TasksQuery,
+): Promise<AsOf & { readonly value: NamedQueries['tasks']['answer'] }> {
+  const query = Object.fromEntries(Object.entries(asked).filter(([name]) => name in TasksSchema.properties));
+  try {
+    return await writes.ask(request, 'tasks', query);
+  } catch (error) {
+    throw explainOlderList(error);
+  }
 }
 
 export function unseen(when: When, why: Unseen): Error {

@@ -1,7 +1,6 @@
 /** An actor's latest events, and the number of its listeners on this server. */
 import type { FastifyInstance } from 'fastify';
 import { ConclaveError } from '../../domain/base/errors.ts';
-import type { TaskId } from '../../domain/base/ids.ts';
 import { logRangeOf } from '../../domain/values/logs.ts';
 import { nameRecordOf } from '../../domain/workflows/names.ts';
 import { truncated } from '../../lib/cut-text.ts';
@@ -48,7 +47,7 @@ export function addActorEvents(
   streams: OpenCounts,
 ): void {
   const bodyOf = (id: string): object => {
-    const task = replica.state.tasks.get(id as TaskId);
+    const task = queries.cold.kept.exact(id);
     if (task === undefined) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
     const { first, end } = logRangeOf(task, 'events');
     const events = queries.cold

@@ -64,6 +64,7 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   runSchedule: [addScheduleRun],
   statecharts: [addStatecharts],
   cancelReminder: [addCancelReminder],
+  archivedRuns: { omitted: 'the server sends it itself for a task that is not in memory' },
   barrier: { omitted: 'the server sends it itself before a consistent read' },
   trigger: [addTrigger],
   lowerVersion: [addLowerVersion],

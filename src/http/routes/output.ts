@@ -10,8 +10,8 @@ import {
 } from '../../runtime/reads/index.ts';
 import { checkGrant } from '../access/task-access.ts';
 import { pieceFor } from '../access/task-views.ts';
-import type { Backend } from '../backend.ts';
-import { NEW_TASK_WAIT_MS, OUTPUT_STREAMS_MAX } from '../requests/limits.ts';
+import { untilTaskFound, type Backend } from '../backend.ts';
+import { OUTPUT_STREAMS_MAX } from '../requests/limits.ts';
 import { eventOf, eventStream, streamerOf, type StreamerOptions } from '../requests/server-sent-events.ts';
 import { readHeaders } from '../schemas/header-schemas.ts';
 import { problems } from '../schemas/openapi.ts';
@@ -81,19 +81,20 @@ export function addOutputRoutes(app: FastifyInstance, backend: Backend, options:
     const { task_id: id } = params;
     if (id === undefined) return queries.namedTask(query.task_type, query.name) ?? undefined;
     // A dropped task that was continued gives its successor.
-    const found = queries.task(id, 0)?.id;
+    const found = queries.cold.kept.orLatest(id)?.spec.id;
     return query.chain === true || found === id ? found : undefined;
   };
+  const ids = new WeakMap<FastifyRequest, string | undefined>();
   const preHandler = async (request: FastifyRequest<OutputRequest>): Promise<void> => {
     await reads.prepare(request);
     // A stream is usually opened right after the submit, which this replica may not have yet.
-    await backend.until(request, NEW_TASK_WAIT_MS, () => find(request));
+    ids.set(request, await untilTaskFound(backend, request, () => find(request)));
   };
   const follow = (request: FastifyRequest<OutputRequest>, reply: FastifyReply): FastifyReply => {
     const { after, follow, chain = false, descendants, task_type: type, name } = request.query;
     if (descendants === true) checkGrant(request, 'descendants');
     const resumed = request.headers['last-event-id'];
-    const id = find(request);
+    const id = ids.get(request);
     const stop = new AbortController();
     let pieces: AsyncIterable<OutputPiece>;
     try {
@@ -114,7 +115,8 @@ export function addOutputRoutes(app: FastifyInstance, backend: Backend, options:
         missing === undefined ? noNamedTask(type, name) : queries.missingTask(missing),
       );
     }
-    const statusOf = (): string | null => queries.task(id, 0, { latest: chain })?.status ?? null;
+    const statusOf = (): Promise<string | null> =>
+      queries.cold.completed(() => queries.cold.kept[chain ? 'latest' : 'orLatest'](id)?.status ?? null);
     return stream({ request, reply }, eventsOf(request, pieces, statusOf), stop);
   };
   const config = {
@@ -128,11 +130,11 @@ export function addOutputRoutes(app: FastifyInstance, backend: Backend, options:
 async function* eventsOf(
   request: FastifyRequest,
   pieces: AsyncIterable<OutputPiece>,
-  statusOf: () => string | null,
+  statusOf: () => Promise<string | null>,
 ): AsyncGenerator<string> {
   for await (const each of pieces) {
     const piece = pieceFor(request, each);
     if (piece !== null) yield eventOf(piece.kind, piece, piece.cursor);
   }
-  yield eventOf('end', { kind: 'end', status: statusOf() });
+  yield eventOf('end', { kind: 'end', status: await statusOf() });
 }

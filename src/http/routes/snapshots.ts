@@ -9,9 +9,9 @@ import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { checkGrant } from '../access/task-access.ts';
 import { OpenCounts } from '../access/task-limits.ts';
 import { snapshotFields } from '../access/task-views.ts';
-import type { Backend } from '../backend.ts';
+import { untilTaskFound, type Backend } from '../backend.ts';
 import { InstanceStreams, type Reader } from '../live/instance-streams.ts';
-import { NEW_TASK_WAIT_MS, SNAPSHOT_STREAMS_MAX } from '../requests/limits.ts';
+import { SNAPSHOT_STREAMS_MAX } from '../requests/limits.ts';
 import { eventStream, streamerOf, type StreamerOptions } from '../requests/server-sent-events.ts';
 import { readHeaders } from '../schemas/header-schemas.ts';
 import { problems, ref } from '../schemas/openapi.ts';
@@ -100,18 +100,15 @@ export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, option
   const preHandler = async (request: FastifyRequest<SnapshotsRequest>): Promise<void> => {
     await prepare(request);
     // A stream is usually opened right after the submit, which this replica may not have yet.
-    await backend.until(
-      request,
-      NEW_TASK_WAIT_MS,
-      () => queries.task(request.params.task_id, 0) ?? undefined,
-    );
+    const { task_id: id } = request.params;
+    const found = await untilTaskFound(backend, request, () => queries.cold.kept.orLatest(id)?.spec.id);
+    if (found !== id) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
   };
   app.get<SnapshotsRequest>(
     '/coordination/tasks/:task_id/snapshots',
     { config, schema: ofId, preHandler },
     (request, reply) => {
       const { task_id: id } = request.params;
-      if (queries.task(id, 0)?.id !== id) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
       listeners.add(id, reply);
       return follow(request, reply, (reader) => streams.snapshots(reader, { id }));
     },

@@ -105,7 +105,7 @@ export function addSubmit(app: FastifyInstance, backend: Backend): void {
       void reply.header('Location', `${path}/${id}`);
       return reads.answer(
         reply,
-        shapes.task.outward((await queries.cold.completed(() => queries.task(id))) ?? { id }),
+        shapes.task.outward((await writtenTask(queries, id, { latest: false })) ?? { id }),
       );
     },
   );
@@ -181,9 +181,14 @@ export function addExplanation(app: FastifyInstance, { reads, queries: fleet }: 
   });
 }
 
-function pageBody({ tasks, total, next, byStatus, byType }: TasksPage): object {
+function pageBody({ tasks, total, next, byStatus, byType, archivedRuns }: TasksPage): object {
   const items = tasks.map((task) => shapes.task.outward(task));
-  return { items, total, next_cursor: next, statistics: { by_status: byStatus, by_type: byType } };
+  return {
+    items,
+    total,
+    next_cursor: next,
+    statistics: { by_status: byStatus, by_type: byType, ...given({ archived_runs: archivedRuns }) },
+  };
 }
 
 export function addCancel(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
@@ -212,7 +217,7 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
       const { task_id: id } = request.params;
       const force = request.query.force === true && { force: true };
       const { status } = await writes.write({ request, reply }, 'cancel', { id, ...force, key: freshKey() });
-      const task = await latestTask(queries, id);
+      const task = await writtenTask(queries, id, { latest: true });
       void reply.code((task?.status ?? status) === 'cancelled' ? 200 : 202);
       return reads.answer(reply, shapes.task.outward(task ?? { id }));
     },
@@ -295,7 +300,7 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
           const isHidden = explained === error && request.identity?.scopes.includes('read') === false;
           throw isHidden ? withoutStepNames(error) : explained;
         });
-      const task = shapes.task.outward((await latestTask(queries, id)) ?? { id });
+      const task = shapes.task.outward((await writtenTask(queries, id, { latest: true })) ?? { id });
       return reads.answer(reply, { ...task, ...given({ warnings, plan }) });
     },
   );
@@ -313,6 +318,16 @@ function withoutStepNames(error: unknown): unknown {
     : invalidField(wrong.field, `does not fit the task or the other options; ${hint}`);
 }
 
-function latestTask(queries: Backend['queries'], id: string): Promise<TaskView | null> {
-  return queries.cold.completed(() => queries.task(id, undefined, { latest: true }));
+/** Null if the archive cannot be read for it: the write is committed, and an error would invite a second one. */
+function writtenTask(
+  queries: Backend['queries'],
+  id: string,
+  options: { readonly latest: boolean },
+): Promise<TaskView | null> {
+  return queries.cold
+    .completed(() => queries.task(id, undefined, options))
+    .catch((error: unknown) => {
+      if (error instanceof ConclaveError && error.isRetryable) return null;
+      throw error;
+    });
 }

@@ -25,6 +25,7 @@ import { answers } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
 import { asOf, exactly, orNull, someOf } from '../schemas/schemas.ts';
 import { nameParameters } from './snapshots.ts';
+import type { Task } from '../../domain/base/state.ts';
 
 interface TurnsRequest {
   readonly Params: { readonly task_id?: string };
@@ -76,10 +77,12 @@ export function addTurnRoutes(app: FastifyInstance, backend: Backend): void {
   const config = { taskToken: { query: ['cursor'], shows: Object.keys(fields) } };
   const handler = async (request: FastifyRequest<TurnsRequest>, reply: FastifyReply): Promise<object> => {
     const { params, query } = request;
-    const id =
+    const { kept } = queries.cold;
+    const find = (): Task | undefined =>
       params.task_id === undefined
-        ? (queries.namedTask(query.task_type, query.name) ?? undefined)
-        : (queries.task(params.task_id, 0, { latest: true }) ?? queries.task(params.task_id, 0))?.id;
+        ? kept.named(query.task_type, query.name)
+        : (kept.latest(params.task_id) ?? kept.exact(params.task_id));
+    const id = (await queries.cold.completed(find))?.spec.id;
     if (id === undefined && params.task_id !== undefined)
       throw new ConclaveError('NOT_FOUND', queries.missingTask(params.task_id));
     if (id === undefined) return reads.answer(reply, empty);
@@ -119,7 +122,7 @@ async function firstPage(reader: Reader, id: string): Promise<TurnsPage> {
   const { turns, cursor } = await turnsOf(reader, id);
   const latest = turns.pop();
   return {
-    ...pageOf(reader, id, turns, PAGE_BYTES.first),
+    ...(await pageOf(reader, id, turns, PAGE_BYTES.first)),
     pieces: latest === undefined ? [] : piecesIn(latest),
     queued: reader.mayReadQueued && latest?.isDone === false ? await queuedIn(reader, id) : [],
     after: chainCursorOf(id, cursor),
@@ -131,11 +134,15 @@ async function laterPage(reader: Reader, latest: string, cursor: string): Promis
   const [id = '', count] = cursor.split('.');
   if (chainOf(id) !== chainOf(latest))
     throw invalidField('cursor', 'must come from a page of this conversation');
-  if (reader.backend.queries.task(id, 0)?.id !== id) return { ...empty, task_id: id };
+  if ((await taskOf(reader, id)) === undefined) return { ...empty, task_id: id };
   const { turns } = await turnsOf(reader, id);
   // The latest task may have no turn yet, and then the end of the one before it is the first that the user sees.
   if (count === undefined) return pageOf(reader, id, turns, PAGE_BYTES.first);
   return pageOf(reader, id, turns.slice(0, Number(count)), PAGE_BYTES.later);
+}
+
+function taskOf({ backend: { queries } }: Reader, id: string): Promise<Task | undefined> {
+  return queries.cold.completed(() => queries.cold.kept.exact(id));
 }
 
 async function turnsOf(
@@ -153,7 +160,12 @@ async function turnsOf(
 }
 
 /** The last of these turns, up to and including the one that fills the page. */
-function pageOf({ backend }: Reader, task: string, all: readonly Turn[], bytesMax: number): TurnsPage {
+async function pageOf(
+  reader: Reader,
+  task: string,
+  all: readonly Turn[],
+  bytesMax: number,
+): Promise<TurnsPage> {
   const turns: EndedTurn[] = [];
   let left = all.length;
   for (let bytes = 0; left > 0 && bytes < bytesMax; left -= 1) {
@@ -161,13 +173,14 @@ function pageOf({ backend }: Reader, task: string, all: readonly Turn[], bytesMa
     bytes += Buffer.byteLength(JSON.stringify(turn));
     turns.unshift(turn);
   }
-  const next = left > 0 ? `${task}.${left}` : (backend.queries.task(task, 0)?.predecessor ?? null);
+  const next = left > 0 ? `${task}.${left}` : ((await taskOf(reader, task))?.durable?.predecessor ?? null);
   return { ...empty, task_id: task, turns, next_cursor: next };
 }
 
 /** Only what the output will show of these questions when their turn comes. One that is a large value is left out. */
-async function queuedIn({ backend: { queries } }: Reader, id: string): Promise<Message[]> {
-  if ((queries.task(id, 0)?.waiting?.unread ?? 0) === 0) return [];
+async function queuedIn(reader: Reader, id: string): Promise<Message[]> {
+  const { queries } = reader.backend;
+  if (((await taskOf(reader, id))?.durable?.sent ?? 0) === 0) return [];
   const { messages } = await queries.cold.completed(() => queries.workflow({ id, saved: false }));
   return messages
     .flatMap(({ type, value }) => (type === 'question' && isRecord(value) ? questionIn(value) : []))

@@ -1,5 +1,5 @@
 /** Query and page schemas of the list routes, derived from the wire's schemas. */
-import { FILTER_TEXT_MAX, SORT_HELP } from '../../domain/tasks/filters.ts';
+import { ARCHIVED_HELP, FILTER_TEXT_MAX, SORT_HELP } from '../../domain/tasks/filters.ts';
 import { FailuresSchema } from '../../wire/views/failures.ts';
 import { TypesSchema } from '../../wire/views/task-types.ts';
 import { AgentsSchema } from '../../wire/messages/members.ts';
@@ -56,6 +56,7 @@ export const queries = {
     ...taskFilters,
     status: says('tasks with this status; open: all that have not ended'),
     sort: says(SORT_HELP),
+    archived: says(`${ARCHIVED_HELP}; needs a leader, and a page before the last may be short or empty`),
     ...paging,
   }),
   failures: queryOf(FailuresSchema, { ...taskFilters, limit: says('maximum number of groups; default 50') }),
@@ -107,10 +108,15 @@ export const queries = {
   }),
 };
 
-const { total, next, byStatus, byType } = TasksPageSchema.properties;
+const { total, next, byStatus, byType, archivedRuns } = TasksPageSchema.properties;
 
 export const pages = {
-  tasks: pageOf(ref('Task'), { total, next }, { by_status: byStatus, by_type: byType }),
+  tasks: pageOf(
+    ref('Task'),
+    { total, next },
+    { by_status: byStatus, by_type: byType },
+    { archived_runs: archivedRuns },
+  ),
   proposals: pageOf(ref('Proposal'), ProposalsPageSchema.properties, {
     by_status: ProposalsPageSchema.properties.byStatus,
   }),
@@ -135,11 +141,12 @@ function pageOf(
   item: JsonSchema,
   of: { readonly total: object; readonly next: object },
   statistics: Readonly<Record<string, object>>,
+  optionalStatistics: Readonly<Record<string, object>> = {},
 ): JsonSchema {
   const names = Object.keys(statistics);
   const counted = {
     type: 'object',
-    properties: statistics,
+    properties: { ...statistics, ...optionalStatistics },
     required: names,
     additionalProperties: false,
     description: 'counts of everything retained',

@@ -8,6 +8,8 @@ import type { WorkHealth } from './work-health/work-health.ts';
 import type { Capacity } from '../../domain/capacity/fullness.ts';
 import type { SegmentReader } from '../values/segment-reader.ts';
 import type { StreamRoom } from '../../domain/values/stream-room.ts';
+import type { ArchiveReader } from '../archive/reader.ts';
+import { ownArchive } from '../reads/archive/own-archive.ts';
 
 interface QueriedLeader {
   readonly options: LeaderOptions;
@@ -18,6 +20,7 @@ interface QueriedLeader {
   readonly workHealth: WorkHealth;
   readonly values: {
     readonly keeper: { readonly segments: SegmentReader; readonly room: StreamRoom | null };
+    readonly archive: { readonly reader: ArchiveReader };
     obstacleTo(task: Task): string | null;
   };
 }
@@ -29,6 +32,7 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     fleet: subjects.fleet,
     state: () => leader.state,
     segments: leader.values.keeper.segments,
+    archive: ownArchive(() => leader.state, leader.values.archive.reader),
     streamObstacleTo: (task) => leader.values.obstacleTo(task),
     memberState: (id) => leader.liveness.stateOf(id),
     suspicionOf: (id) => leader.liveness.suspicionOf(id),

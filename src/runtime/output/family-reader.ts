@@ -3,12 +3,13 @@
  * its current task. The cursor lists the branches that are being read.
  */
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
-import { chainOf } from '../../domain/base/ids.ts';
+import { chainOf, timeIn } from '../../domain/base/ids.ts';
 import type { Clock } from '../../ports.ts';
 import type { TasksQuery } from '../../wire/messages/tasks.ts';
 import type { TaskView } from '../../wire/views/views.ts';
 import { hasEnded } from './attempt-plan.ts';
 import { FAMILY_CURSOR_PATTERN, type OutputOptions, type OutputPiece } from './pieces.ts';
+import type { TasksPage } from '../../wire/views/list-pages.ts';
 
 export interface OutputSource {
   readonly clock: Clock;
@@ -16,9 +17,7 @@ export interface OutputSource {
   readonly read: (id: string, options: OutputOptions) => AsyncIterableIterator<OutputPiece>;
   /** The task or, if it was dropped, its latest successor. Throws `NOT_FOUND`. */
   readonly task: (id: string) => Promise<TaskView>;
-  readonly tasks: (
-    query: TasksQuery,
-  ) => Promise<{ readonly tasks: readonly TaskView[]; readonly next: string | null }>;
+  readonly tasks: (query: TasksQuery) => Promise<Pick<TasksPage, 'tasks' | 'next' | 'archivedRuns'>>;
 }
 
 interface Branch {
@@ -36,6 +35,7 @@ type Result = IteratorResult<OutputPiece, undefined>;
 
 /** Bounds the cursor and the subscriptions. A branch may always read one child, because it cannot end before its children. */
 const BRANCHES_MAX = 32;
+const CHILDREN_PER_PAGE = 500;
 const POLL_MS_MIN = 50;
 const POLL_MS_MAX = 1_000;
 
@@ -232,7 +232,11 @@ class FamilyReader implements AsyncIterableIterator<OutputPiece> {
       listedAt = standing;
       for (let hasMore = waiting !== undefined && isStale; hasMore;) {
         const query = { parent, since: Math.floor(since), preview: 0, ...page };
-        const { tasks, next } = await this.#retried(() => this.#source.tasks(query));
+        const listed = await this.#retried(() => this.#source.tasks(query));
+        const { tasks, next } =
+          listed.archivedRuns === undefined
+            ? listed
+            : { tasks: await this.#laterChildren(branch, query.since), next: null };
         for (const { id, predecessor } of tasks) {
           if (id <= branch.lastChild || predecessor !== undefined) continue;
           while (this.#branches >= BRANCHES_MAX && branch.children.size > 0) await this.#pause(POLL_MS_MAX);
@@ -245,6 +249,32 @@ class FamilyReader implements AsyncIterableIterator<OutputPiece> {
       if (hasEnded(task) || this.#options.follow === false) return;
       await this.#pause(pauseMs);
     }
+  }
+
+  /**
+   * The children that may follow the branch's last, oldest first, in a fleet that has an archive. The memory is listed before and after
+   * the archive, so that a child which moves either way meanwhile is in one of the lists.
+   */
+  async #laterChildren(
+    { id: parent, lastChild }: Branch,
+    since: number,
+  ): Promise<Pick<TaskView, 'id' | 'predecessor'>[]> {
+    const query = {
+      parent,
+      since: lastChild === '' ? since : timeIn(lastChild),
+      preview: 0,
+      limit: CHILDREN_PER_PAGE,
+    };
+    const children = new Set<string>();
+    for (const archived of [false, true, false]) {
+      for (let page: TasksQuery | null = { ...query, archived }; page !== null;) {
+        const asked: TasksQuery = page;
+        const { tasks, next } = await this.#retried(() => this.#source.tasks(asked));
+        for (const { id, predecessor } of tasks) if (predecessor === undefined) children.add(id);
+        page = next === null ? null : { ...asked, cursor: next };
+      }
+    }
+    return [...children].sort().map((id) => ({ id }));
   }
 
   async #firstKept(id: string): Promise<string> {

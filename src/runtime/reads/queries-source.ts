@@ -10,6 +10,7 @@ import type { OverviewSources } from './overview/overview.ts';
 import type { Capacity } from '../../domain/capacity/fullness.ts';
 import type { SegmentReader } from '../values/segment-reader.ts';
 import type { StreamRoom } from '../../domain/values/stream-room.ts';
+import type { RunArchive } from '../values/kept-tasks.ts';
 
 export interface QueriesSource {
   readonly fleet: string;
@@ -41,6 +42,8 @@ export interface QueriesSource {
   readonly retention?: TaskRetentionSettings;
   /** Default: cold tasks are shown without what has moved to the value stream. */
   readonly segments?: SegmentReader | undefined;
+  /** Default: only the tasks in memory are found. */
+  readonly archive?: RunArchive | undefined;
   /** Why the task waits for the value stream, or null. Only the leader knows. */
   readonly streamObstacleTo?: (task: Task) => string | null;
   /** The state is historical. */

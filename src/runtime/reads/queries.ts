@@ -7,7 +7,7 @@ import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { type Entry, type LedgerEvent } from '../../domain/base/events.ts';
 import { fleetHealth } from '../../domain/health/health.ts';
 import type { HealthCause, HealthFacts } from '../../domain/health/reasons.ts';
-import type { AgentId, ProposalId, TaskId } from '../../domain/base/ids.ts';
+import type { AgentId, ProposalId } from '../../domain/base/ids.ts';
 import { noTask } from '../../domain/tasks/missing-task.ts';
 import type { FleetState, Member, Proposal } from '../../domain/base/state.ts';
 import type { WorkProblem } from '../../domain/base/work-problems.ts';
@@ -46,8 +46,6 @@ import { readyTasks, type ReadyTasks } from './statistics/ready-tasks.ts';
 import { schedulesPage } from './views/schedule-views.ts';
 import type { WorkflowQuery, WorkflowView } from '../../wire/messages/send.ts';
 import { addressedTask, withAdvice, workflowView } from './views/workflow-views.ts';
-import { keptOrLatest, latestOf } from '../../domain/workflows/chains.ts';
-import { addressedByName } from '../../domain/workflows/names.ts';
 import { given } from '../../domain/base/fields.ts';
 import type { InstanceHistoryQuery, InstanceHistory } from '../../wire/messages/instance-history.ts';
 import type { StoredOutputPage, StoredOutputQuery } from '../../wire/messages/output.ts';
@@ -56,7 +54,7 @@ import { storedOutputPage } from './views/stored-output.ts';
 import { ColdReader } from '../values/cold-reader.ts';
 import { withMoved, type StoredInstanceRecord } from './instances/instance-records.ts';
 import { keyOfProposal } from './indexes/proposal-list.ts';
-import { shownTask, tasksPage } from './views/task-pages.ts';
+import { archivePage, shownTask, tasksPage, type PageOptions } from './views/task-pages.ts';
 import type { TypeSummary, TypeSummaryQuery } from '../../wire/views/type-summary.ts';
 import { tasksInSteps } from '../heartbeats/progress.ts';
 import { blockedSummary } from './statistics/blocked-actors.ts';
@@ -64,6 +62,8 @@ import { methodSummaries } from './statistics/method-summaries.ts';
 import { stepSummaries } from './statistics/step-summaries.ts';
 import { versionSummaries } from './statistics/version-summaries.ts';
 import { StorageSurvey } from './storage/storage-survey.ts';
+import type { ListedRun } from './archive/archive-page.ts';
+import type { Found } from './paging/page.ts';
 
 /** Compressed tasks that `prepareSome` indexes. */
 export const INDEXED_AT_ONCE = 10_000;
@@ -82,7 +82,7 @@ export class Queries {
 
   constructor(source: QueriesSource) {
     this.#source = source;
-    this.cold = new ColdReader(source.state, source.segments);
+    this.cold = new ColdReader(source.state, source.segments, source.archive);
     this.storage = new StorageSurvey(source);
   }
 
@@ -123,7 +123,7 @@ export class Queries {
   }
 
   task(id: string, preview?: number, { latest = false } = {}): TaskView | null {
-    const task = (latest ? latestOf : keptOrLatest)(this.#stateNow(), id as TaskId);
+    const task = latest ? this.cold.kept.latest(id) : this.cold.kept.orLatest(id);
     return task === undefined
       ? null
       : withAdvice(shownTask(task, this.#source, this.cold, preview), task, this.#stateNow());
@@ -131,7 +131,7 @@ export class Queries {
 
   /** The id of the task that has this name or, if it is free, had it last. */
   namedTask(type: string, name: string): string | null {
-    return addressedByName(this.#stateNow(), type, name)?.spec.id ?? null;
+    return this.cold.kept.named(type, name)?.spec.id ?? null;
   }
 
   /** The message for an id that names no task. It says whether the task was dropped. */
@@ -142,7 +142,7 @@ export class Queries {
   /** Why a task has its current status. */
   explain(id: string): ExplanationView | null {
     const state = this.#stateNow();
-    const task = keptOrLatest(state, id as TaskId);
+    const task = this.cold.kept.orLatest(id);
     if (task === undefined) return null;
     // The text of an ended task counts its attempts.
     return explanationOf(state, task.endedAt === null ? task : this.cold.shown(task).task, this.#source, {
@@ -158,17 +158,17 @@ export class Queries {
 
   /** A snapshot from `InstanceLogs`, with what has moved to the value stream. */
   instance(snapshot: StoredInstanceRecord): StoredInstanceRecord {
-    return withMoved(snapshot, this.#stateNow(), this.cold);
+    return withMoved(snapshot, this.cold);
   }
 
   /** Throws `INVALID` or `NOT_FOUND`. */
   history(query: InstanceHistoryQuery, cut: Cut = itself): InstanceHistory {
-    return historyPage(addressedTask(this.#stateNow(), query), query, this.cold, cut);
+    return historyPage(addressedTask(this.#stateNow(), this.cold.kept, query), query, this.cold, cut);
   }
 
   /** Null if the task is not kept. */
   storedOutput(query: StoredOutputQuery, lengthMax?: number): StoredOutputPage | null {
-    const task = this.#stateNow().tasks.get(query.id as TaskId);
+    const task = this.cold.kept.exact(query.id);
     return task === undefined ? null : storedOutputPage(task, query, this.cold, lengthMax);
   }
 
@@ -187,6 +187,11 @@ export class Queries {
   /** Throws `INVALID` for a `cursor` that is not from this list, or for `skip` combined with a cursor. */
   tasks(query: TasksQuery = {}, cut: Cut = itself): TasksPage {
     return tasksPage(this.#catalogNow(), { source: this.#source, cold: this.cold }, query, cut);
+  }
+
+  /** Shows what `searchArchive` has found. */
+  archivePage(found: Found<ListedRun>, options: PageOptions): TasksPage {
+    return archivePage({ source: this.#source, cold: this.cold }, found, options);
   }
 
   failures(query: FailuresQuery = {}, cut: Cut = itself): FailuresView {

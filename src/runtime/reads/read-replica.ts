@@ -36,6 +36,7 @@ import { NewerFormat } from '../../domain/formats/format.ts';
 import type { SeenEntry } from '../../lib/term-starts.ts';
 import { endOf, proveRestore } from './restore-proof.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
+import { remoteArchive, type AskForRuns } from './archive/remote-archive.ts';
 
 export interface ReadReplicaOptions {
   readonly clock: Clock;
@@ -45,6 +46,8 @@ export interface ReadReplicaOptions {
   readonly subjects: Subjects;
   readonly settings: Settings;
   readonly log: Log;
+  /** Default: queries find only the tasks in memory. */
+  readonly askForRuns?: AskForRuns;
 }
 
 const MEASURE_RETRY_MS = 500;
@@ -117,6 +120,7 @@ export class ReadReplica {
       fleet: options.subjects.fleet,
       state: () => this.state,
       segments: segmentsFrom(this.#values, unreadableNow),
+      archive: options.askForRuns && remoteArchive(this, options.askForRuns),
       memberState: (id) => this.memberState(id),
       suspicionOf: (id) => (this.#isUnresponsive(id) ? 'inbox' : 'beats'),
       roster: this.roster,

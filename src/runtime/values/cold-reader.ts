@@ -1,6 +1,7 @@
 /**
  * Lets a synchronous query use what is in the value stream. The query runs once to name the segments that it lacks, and again when they
- * have been read, so its answer is still of one state. A query that meets no segment runs once.
+ * have been read, so its answer is still of one state. A query that meets no segment runs once. Rows of the archive are read in the same
+ * way, for the lookups of `kept`.
  */
 import { ConclaveError, errorOf, problem, problemOf, type Problem } from '../../domain/base/errors.ts';
 import type { FleetState, Task } from '../../domain/base/state.ts';
@@ -12,6 +13,7 @@ import { segmentsOf, type LogKind, type Segment } from '../../domain/values/segm
 import type { DurableValue } from '../../domain/workflows/workflow-state.ts';
 import { attempt, inLanes, run, type Coroutine } from '../../coroutine.ts';
 import { isReadable, type SegmentContent, type SegmentReader } from './segment-reader.ts';
+import { KeptTasks, UnreadRow, type RowReads, type RunArchive } from './kept-tasks.ts';
 
 export type ColdOutcome<T> = { readonly value: T } | { readonly problem: Problem };
 
@@ -21,6 +23,7 @@ export type SavedItem = readonly [name: string, value: JsonText];
 interface Call {
   readonly read: Map<string, SegmentContent>;
   readonly missed: Map<string, Segment>;
+  rows?: RowReads;
 }
 
 /** What one page of a list should read. */
@@ -29,15 +32,25 @@ export const READ_BYTES_MAX = 16_777_216;
 const ROUNDS_MAX = 256;
 const LANES = 8;
 const keepsMoving = problem('LIMIT_REACHED', 'keeps moving in the value stream; retry later');
+const rowKeepsMoving = problem(
+  'LIMIT_REACHED',
+  'the task keeps moving between memory and the archive; retry later',
+);
 
 export class ColdReader {
+  readonly kept: KeptTasks;
   readonly #state: () => FleetState;
   readonly #segments: SegmentReader | undefined;
   /** Set while a query runs. */
   #call: Call | null = null;
 
   /** Without `segments`, and outside of `complete`, cold tasks are shown as they are in memory. */
-  constructor(state: () => FleetState, segments?: SegmentReader) {
+  constructor(state: () => FleetState, segments?: SegmentReader, archive?: RunArchive) {
+    this.kept = new KeptTasks(
+      state,
+      archive,
+      () => this.#call && (this.#call.rows ??= { found: new Map(), missed: new Map() }),
+    );
     this.#state = state;
     this.#segments = segments;
   }
@@ -146,6 +159,12 @@ export class ColdReader {
     const call: Call = { read: new Map(), missed: new Map() };
     for (let round = 1; ; round += 1) {
       const outcome = this.#run(call, query);
+      if (call.rows !== undefined && call.rows.missed.size > 0) {
+        if (round >= ROUNDS_MAX) return outcome;
+        yield* this.kept.read(call.rows);
+        call.missed.clear();
+        continue;
+      }
       const [segments, missed] = [this.#segments, [...call.missed]];
       if (missed.length === 0 || segments === undefined) return outcome;
       call.missed.clear();
@@ -169,6 +188,7 @@ export class ColdReader {
     try {
       return { value: query() };
     } catch (error) {
+      if (error instanceof UnreadRow) return { problem: rowKeepsMoving };
       if (!(error instanceof ConclaveError)) throw error;
       return { problem: problemOf(error) };
     } finally {

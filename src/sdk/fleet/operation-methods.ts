@@ -13,8 +13,9 @@ type WithoutMethod =
   | 'storedOutput'
   /** `check` uses it. */
   | 'replayInput'
-  /** Only replicas need it. */
+  /** Only replicas need them. */
   | 'barrier'
+  | 'archivedRuns'
   /** Offered as `elect`. */
   | 'trigger'
   /** Offered as `limit` and `schedule` with null. */

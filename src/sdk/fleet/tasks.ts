@@ -1,7 +1,7 @@
 /** Calls on tasks that have been submitted. */
 import { invalidField } from '../../domain/base/errors.ts';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
-import { explainOlderDelete, explainOlderRetry } from '../../compat/older-leader.ts';
+import { explainOlderDelete, explainOlderList, explainOlderRetry } from '../../compat/older-leader.ts';
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import { inSteps, type BulkOptions, type BulkResult, type TaskSelection } from './bulk.ts';
@@ -104,7 +104,14 @@ export function signalIn(options: ResultOptions | undefined): AbortSignal | unde
 
 export async function listTasks(session: FleetSession, filter: TaskFilter): Promise<TaskPage> {
   checkObject(filter, 'filter');
-  return await readFiltered(session, 'tasks', filter);
+  // An older leader rejects the field even if it is false.
+  const { archived, ...others }: TaskFilter = filter;
+  const query = archived === false ? others : filter;
+  try {
+    return await readFiltered(session, 'tasks', query);
+  } catch (error) {
+    throw explainOlderList(error);
+  }
 }
 
 export async function cancelTask(

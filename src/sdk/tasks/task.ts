@@ -55,6 +55,11 @@ export interface TaskFilter extends TaskChoice, PageFilter {
    * time at which they entered it. `order: 'newest'` reverses the list. Default: all tasks, by the time of submission.
    */
   readonly sort?: 'name' | 'state' | 'entered' | undefined;
+  /**
+   * Lists the ended runs that have moved to the archive, in the order in which they did, instead of the tasks in memory. `total` is then
+   * null, and a page may be short or empty: go on until `next` is null. It cannot be combined with `sort`.
+   */
+  readonly archived?: boolean | undefined;
 }
 /** A page of tasks, with overall counts. */
 export type TaskPage = TasksPage;

@@ -127,6 +127,8 @@ export const TasksSchema = Closed({
   /** `open` matches every task that has not ended. */
   status: Type.Optional(Type.Enum([...taskStatuses, 'open'])),
   sort: Type.Optional(Type.Enum([...taskSorts])),
+  /** A leader before release 0.7.0 rejects it. */
+  archived: Type.Optional(Type.Boolean()),
   order,
   preview,
   ...page,

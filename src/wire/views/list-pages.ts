@@ -23,11 +23,14 @@ export const TasksPageSchema = Described('a page of tasks', {
   tasks: Type.Array(TaskViewSchema, described('tasks on this page, in the requested order')),
   total: Nullable(
     Type.Integer({ minimum: 0 }),
-    'number of matching tasks; null if a text search had too many tasks to count',
+    'number of matching tasks; null if a text search had too many tasks to count, and in a list of the archive',
   ),
   next,
-  byStatus: CountsOf(taskStatuses, 'all retained tasks by status, ignoring the filter'),
-  byType: Counts('all retained tasks by type, ignoring the filter'),
+  byStatus: CountsOf(taskStatuses, 'all tasks in memory by status, ignoring the filter'),
+  byType: Counts('all tasks in memory by type, ignoring the filter'),
+  archivedRuns: Type.Optional(
+    Count('all runs in the archive, ignoring the filter; absent if there are none'),
+  ),
 });
 export type TasksPage = Shown<typeof TasksPageSchema>;
 

@@ -27,6 +27,7 @@ test.each([
   ['workflow', { id, history: true }, 'instanceHistory'],
   ['workflow', { id, outputAfter: { attempt: 1, number: 0 } }, 'storedOutput'],
   ['workflow', { id, replayOn: [1, 2] }, 'replayInput'],
+  ['workflow', { archivedRuns: [{ id }] }, 'archivedRuns'],
   ['limit', { name: '*', running: 1 }, 'limit'],
   ['limit', { name: '*', remove: true }, 'removeLimit'],
   ['schedule', { name: 'nightly', everyMs: 60_000 }, 'schedule'],

@@ -8,7 +8,7 @@ import { clock, duration } from '../../parts/wording.ts';
 import { go, route } from '../../state/route.ts';
 import { overview, shownAt, time } from '../../state/shown.ts';
 import { isActor } from '../actor/calls.ts';
-import { orderOf } from './filter.ts';
+import { isArchive, orderOf } from './filter.ts';
 import { isStuck, markOf, reasonOf } from './standing.ts';
 import { versionCell } from '../../../domain/versions/version-text.ts';
 
@@ -194,6 +194,7 @@ export function Age({ at }: { readonly at: number }) {
 /** Sorts by its column, or reverses the order. Without `sort`, the column is the time of submission. */
 function SortHead({ name, sort }: { readonly name: string; readonly sort: string | undefined }) {
   const { filter } = route.value;
+  if (isArchive(filter)) return <>{name}</>;
   const isChosen = filter['sort'] === sort;
   const isOldest = orderOf(filter) === 'oldest';
   const order = !isChosen ? '' : isOldest ? 'newest' : 'oldest';

@@ -22,9 +22,15 @@ export function statusOf(filter: Filter): string {
   return filter['status'] ?? 'open';
 }
 
+/** The archive is chosen like a status, since it holds only completed and cancelled runs. */
+export function isArchive(filter: Filter): boolean {
+  return statusOf(filter) === 'archived';
+}
+
 /** By default, open tasks are listed oldest first, ended tasks newest first, and a sorted list in ascending order. */
 export function orderOf(filter: Filter): string {
   const status = statusOf(filter);
+  if (isArchive(filter)) return filter['order'] ?? 'newest';
   const hasEnded = status === 'all' || ended.some((each) => each === status);
   return filter['order'] ?? (hasEnded && filter['sort'] === undefined ? 'newest' : 'oldest');
 }
@@ -39,6 +45,7 @@ export function queryOf(filter: Filter): Readonly<Record<string, string | null |
     ),
     sort: filter['sort'],
     order: orderOf(filter),
+    ...(isArchive(filter) && { archived: 'true', status: null, sort: null }),
   };
 }
 
@@ -83,11 +90,19 @@ interface Chip {
 
 /**
  * `byStatus` counts all tasks, and `total` those that match the whole filter. Transient statuses get a chip only while
- * selected, to avoid flicker. A fleet without suspended tasks does not spend the width on their chip.
+ * selected, to avoid flicker. A fleet without suspended or archived tasks does not spend the width on their chip.
  */
 export function chipsOf(
   filter: Filter,
-  { byStatus, total }: { readonly byStatus: Readonly<Record<string, number>>; readonly total: number | null },
+  {
+    byStatus,
+    total,
+    archivedRuns = 0,
+  }: {
+    readonly byStatus: Readonly<Record<string, number>>;
+    readonly total: number | null;
+    readonly archivedRuns?: number | undefined;
+  },
 ): readonly Chip[] {
   const chosen = statusOf(filter);
   const sum = (statuses: readonly Status[]): number => sumOf(statuses, (status) => byStatus[status] ?? 0);
@@ -95,9 +110,13 @@ export function chipsOf(
     ['open', 'Open', sum(taskStatuses.filter((status) => !ended.includes(status)))],
     ['all', 'All', sum(taskStatuses)],
     ...taskStatuses.map((status) => [status, capitalised(status.replace('_', ' ')), sum([status])] as const),
+    ['archived', 'Archived', archivedRuns],
   ];
   const isPassing = (status: string): boolean =>
-    status === 'assigned' || status === 'cancelling' || (status === 'suspended' && sum([status]) === 0);
+    status === 'assigned' ||
+    status === 'cancelling' ||
+    (status === 'suspended' && sum([status]) === 0) ||
+    (status === 'archived' && archivedRuns === 0);
   return counts
     .filter(([status]) => !isPassing(status) || status === chosen)
     .map(([status, name, number]) => ({

@@ -15,12 +15,13 @@ import { Chips, Search } from '../../parts/filters.tsx';
 import { useFetched } from '../../state/fetched.ts';
 import { at, hrefOf, route } from '../../state/route.ts';
 import { overview, time } from '../../state/shown.ts';
-import { chipsOf } from './filter.ts';
+import { chipsOf, isArchive } from './filter.ts';
 
 interface Props {
   readonly byStatus: Readonly<Record<string, number>>;
   readonly byType: Readonly<Record<string, number>>;
   readonly total: number | null;
+  readonly archivedRuns: number | undefined;
   /** Suggestions for the group filter. */
   readonly groups: readonly string[];
   /** Suggestions for the tag filter, which a list without tags does not show. */
@@ -33,10 +34,24 @@ interface Props {
   readonly hasUnread: boolean;
 }
 
-export function Filters({ byStatus, byType, total, groups, tags, codes, hasDiverged, hasUnread }: Props) {
+export function Filters({
+  byStatus,
+  byType,
+  total,
+  archivedRuns,
+  groups,
+  tags,
+  codes,
+  hasDiverged,
+  hasUnread,
+}: Props) {
   const { filter } = route.value;
   const crew = useCrew();
   const states = useStates(filter['type']);
+  // The archive may have types of which no task is in memory.
+  const handled = isArchive(filter)
+    ? crew.flatMap(({ handles }) => handles).filter((type) => !/[*:]/.test(type))
+    : [];
   // On a phone, the filters that are not set are folded.
   const [isOpen, setOpen] = useState(false);
   return (
@@ -47,7 +62,11 @@ export function Filters({ byStatus, byType, total, groups, tags, codes, hasDiver
           Filters
         </button>
         <TimeFilter />
-        <SelectFilter name="Type" of="type" values={Object.keys(byType).sort()} />
+        <SelectFilter
+          name="Type"
+          of="type"
+          values={[...new Set([...Object.keys(byType), ...handled])].sort()}
+        />
         {(states.length > 0 || filter['state'] !== undefined) && (
           <SelectFilter name="State" of="state" values={states} />
         )}
@@ -93,7 +112,7 @@ export function Filters({ byStatus, byType, total, groups, tags, codes, hasDiver
           </a>
         )}
       </div>
-      <Chips name="Status" field="status" choices={chipsOf(filter, { byStatus, total })} />
+      <Chips name="Status" field="status" choices={chipsOf(filter, { byStatus, total, archivedRuns })} />
     </>
   );
 }

@@ -8,17 +8,18 @@ import { Nothing } from '../../parts/nothing.tsx';
 import { noTicks, type Ticks } from '../../parts/ticks.ts';
 import { useFetched } from '../../state/fetched.ts';
 import { usePages } from '../../state/pages.ts';
-import { go, hrefOf, route } from '../../state/route.ts';
+import { at, go, hrefOf, route } from '../../state/route.ts';
 import { overview } from '../../state/shown.ts';
 import { RunPage } from '../run/run-page.tsx';
 import { BulkBar } from './bulk-bar.tsx';
 import { knownLimits, useColumns } from './columns.tsx';
-import { isNarrow, queryOf, statusOf } from './filter.ts';
+import { isArchive, isNarrow, queryOf, statusOf } from './filter.ts';
 import { Filters } from './filters.tsx';
 import { NewTask } from './new-task.tsx';
 import { isRun } from './task-link.ts';
 import { TaskPanel } from './task-panel.tsx';
 import { tagsIn } from './tags.tsx';
+import { ArchiveNote } from './archive-note.tsx';
 
 const idOf = ({ task_id: id }: Task): string => id;
 const nothing = {};
@@ -32,9 +33,13 @@ export function Tasks() {
 /** `onRun` is told of a task that has a page instead of a panel. */
 function TaskList({ onRun }: { readonly onRun: (id: string) => void }) {
   const { id, filter } = route.value;
-  const tasks = usePages<Task>('tasks', { ...queryOf(filter), preview: 0 }, idOf);
+  // A view of the past has only the count of the archive, which comes with any list.
+  const isCountOnly = isArchive(filter) && at.value !== null;
+  const query = { ...queryOf(isCountOnly ? {} : filter), preview: 0 };
+  const tasks = usePages<Task>('tasks', query, idOf, { isCostly: isArchive(filter) });
   const [ticks, setTicks] = useTicks(tasks.key);
-  const { rows, total, statistics, problem } = tasks;
+  const { statistics, problem } = tasks;
+  const { rows, total } = isCountOnly ? { rows: [], total: null } : tasks;
   const limits = useFetched<Limits>(rows.some(({ status }) => status === 'pending') ? 'limits' : null).data;
   const columns = useColumns(rows, tasks.key, id === null);
   useEffect(() => {
@@ -48,12 +53,14 @@ function TaskList({ onRun }: { readonly onRun: (id: string) => void }) {
           byStatus={statistics?.by_status ?? nothing}
           byType={statistics?.by_type ?? nothing}
           total={total}
+          archivedRuns={statistics?.archived_runs}
           hasDiverged={rows.some(({ diverged }) => diverged !== undefined)}
           hasUnread={rows.some(({ status, waiting }) => status === 'suspended' && (waiting?.unread ?? 0) > 0)}
           groups={[...new Set(rows.flatMap(({ group }) => group ?? []))]}
           tags={[...new Set(rows.flatMap(tagsIn))]}
           codes={[...new Set(rows.flatMap(({ error }) => (error === undefined ? [] : codesOf(error))))]}
         />
+        {isArchive(filter) && <ArchiveNote onGoOn={tasks.goOn} />}
         {problem !== null && (
           <p class="remark bad" role="alert">
             <Icon of="attention" /> {problem}
@@ -61,7 +68,13 @@ function TaskList({ onRun }: { readonly onRun: (id: string) => void }) {
         )}
         {rows.length === 0 ? (
           problem === null &&
-          (tasks.isEmpty === true ? <NoTasks /> : <Nothing class="none" isKnown={false} />)
+          !isCountOnly &&
+          tasks.goOn === null &&
+          (tasks.isEmpty === true ? (
+            <NoTasks hasArchive={statistics?.archived_runs !== undefined} />
+          ) : (
+            <Nothing class="none" isKnown={false} />
+          ))
         ) : (
           <LongList
             key={tasks.key}
@@ -97,10 +110,11 @@ function useTicks(key: string): readonly [Ticks, (ticks: Ticks) => void] {
   return [held.key === key ? held.ticks : noTicks, (ticks) => hold({ key, ticks })];
 }
 
-function NoTasks() {
+function NoTasks({ hasArchive }: { readonly hasArchive: boolean }) {
   const { filter } = route.value;
   const isAll = statusOf(filter) === 'all';
-  const hasEnded = overview.value?.status.tasks.total !== 0;
+  const mayBeArchived = hasArchive && ['all', 'completed', 'cancelled'].includes(statusOf(filter));
+  const hasEnded = overview.value?.status.tasks.total !== 0 || hasArchive;
   return (
     <div class="remark">
       <p>
@@ -109,7 +123,11 @@ function NoTasks() {
           : 'No tasks are waiting or running.'}
       </p>
       <p class="dim">
-        {filter['search'] !== undefined && !isAll ? (
+        {mayBeArchived ? (
+          <a class="accent" href={hrefOf({ view: 'tasks', filter: { ...filter, status: 'archived' } })}>
+            Search the archive
+          </a>
+        ) : filter['search'] !== undefined && !isAll ? (
           <a class="accent" href={hrefOf({ view: 'tasks', filter: { ...filter, status: 'all' } })}>
             Search tasks of every status
           </a>

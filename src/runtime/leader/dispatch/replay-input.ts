@@ -1,6 +1,6 @@
 /** The assignment that an open task would get now, for a client that checks new code. It changes nothing, so a cold task stays cold. */
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import type { AgentId, Incarnation, TaskId } from '../../../domain/base/ids.ts';
+import type { AgentId, Incarnation } from '../../../domain/base/ids.ts';
 import { currentAttempt, type Attempt, type FleetState, type Task } from '../../../domain/base/state.ts';
 import { endStatuses } from '../../../domain/base/statuses.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
@@ -25,7 +25,7 @@ interface Source {
 /** Throws `NOT_FOUND` or `ALREADY_ENDED`. Run it through `cold.complete`. */
 export function replayInputOf({ id, replayOn, cursor }: ReplayInputQuery, source: Source): ReplayInput {
   const { state, cold, bytesMax } = source;
-  const found = state.tasks.get(id as TaskId);
+  const found = cold.kept.exact(id);
   if (found === undefined) throw new ConclaveError('NOT_FOUND', noTask(id, state));
   if ((endStatuses as readonly string[]).includes(found.status))
     throw new ConclaveError('ALREADY_ENDED', `task ${id} is ${found.status}`);

@@ -57,6 +57,8 @@ import { decidePause, decideUnpause } from '../../../domain/fleet/decide-pauses.
 import { needsDetails } from '../../../domain/tasks/filters.ts';
 import { foundSummary } from '../../../wire/views/type-summary.ts';
 import { runningStepsOf } from '../../heartbeats/progress.ts';
+import { archivedRunsView } from '../../reads/archive/remote-archive.ts';
+import { listArchive } from './archive-list.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
@@ -70,16 +72,22 @@ const CLIENTS_MS_MAX = 800;
 /** A larger request is refused before it is decoded, unless `entryBytesMax` allows it. */
 const REQUEST_BYTES_MAX = 1_048_576;
 
+const listMemory = list<RequestOf<'tasks'>>(({ queries }, filter, limit) => {
+  const page = queries.tasks(filter, fitting(limit));
+  return { ...page, tasks: page.tasks.map((each) => fittingTask(each, limit)) };
+});
+
 const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Handler<RequestOf<V>> } = {
   submit,
   task: one(({ queries }, id, limit, { preview, latest = false }) => {
     const whole = queries.task(id, preview, { latest });
     return whole === null ? null : fittingTask(whole, limit);
   }, noTask),
-  tasks: list(({ queries }, filter, limit) => {
-    const page = queries.tasks(filter, fitting(limit));
-    return { ...page, tasks: page.tasks.map((each) => fittingTask(each, limit)) };
-  }),
+  tasks: (leader, query, message) =>
+    (query.archived === true ? listArchive : listMemory)(leader, query, message),
+  archivedRuns: list(({ state, queries }, query, limit) =>
+    archivedRunsView(state, queries.cold.kept, query, fitting(limit)),
+  ),
   failures: list(({ queries }, query, limit) => queries.failures(query, fitting(limit))),
   types: list(({ queries }, query) => queries.types(query)),
   type: list(({ queries }, query) => foundSummary(queries.type(query), query.type)),

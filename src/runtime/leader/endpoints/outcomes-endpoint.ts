@@ -1,7 +1,7 @@
 /** Answers a client that asks for the outcomes of tasks, at once or when one of them ends. */
-import { errorOf, type Problem } from '../../../domain/base/errors.ts';
+import { ConclaveError, errorOf, problemOf, type Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
-import { isEnded } from '../../../domain/base/state.ts';
+import { isEnded, type Task } from '../../../domain/base/state.ts';
 import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
 import { bytesToRead } from '../../../domain/base/stored-value.ts';
 import { wasDropped } from '../../../domain/tasks/missing-task.ts';
@@ -14,17 +14,47 @@ import { outcomeView } from '../../reads/views/views.ts';
 import type { Leader } from '../leader.ts';
 import { fittingOutcomes, isWhole, readableBy } from '../requests/fitting.ts';
 import { withResult } from '../waits/outcome-waits.ts';
+import type { KeptTasks } from '../../values/kept-tasks.ts';
+
+interface Asked {
+  readonly id: TaskId;
+  /** A problem if the archive cannot tell now. */
+  readonly task: Task | Problem | undefined;
+}
 
 /** With `waitMs`, waits up to that long for one of the tasks to end. Without it, returns their current status. */
 export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming): void {
   const ids = body.ids as TaskId[];
   const { waitMs = null } = body;
+  const { cold } = leader.queries;
+  if (waitMs !== null) leader.retention.awaited.add(message, ids, waitMs);
+  cold.complete(
+    () => cold.kept.together(ids, (id): Asked => ({ id, task: latestOrProblem(cold.kept, id) })),
+    (found) => {
+      if (leader.phase === 'over') return;
+      if ('value' in found) answer(leader, found.value, waitMs, message);
+      else leader.requestQueue.refuse(message, found.problem);
+    },
+  );
+}
+
+function latestOrProblem(kept: KeptTasks, id: TaskId): Asked['task'] {
+  try {
+    return kept.latest(id);
+  } catch (error) {
+    if (!(error instanceof ConclaveError)) throw error;
+    return problemOf(error);
+  }
+}
+
+function answer(leader: Leader, asked: readonly Asked[], waitMs: number | null, message: Incoming): void {
   const { state, waits, requestQueue, retention, queries } = leader;
-  if (waitMs !== null) retention.awaited.add(message, ids, waitMs);
-  const asked = ids.map((id) => ({ id, task: latestOf(state, id) }));
+  const ids = asked.map(({ id }) => id);
   // Reporting a task as unknown requires a consistent read, which confirms that this leader still leads.
   const areAllShown = waitMs === null || asked.some(({ task }) => task === undefined);
-  const shown = areAllShown ? asked : asked.filter(({ task }) => task !== undefined && isEnded(task));
+  const shown = areAllShown
+    ? asked
+    : asked.filter(({ task }) => task !== undefined && ('code' in task || isEnded(task)));
   if (waitMs !== null && shown.length === 0 && ids.length > 0) {
     waits.longPolls.forOutcomes(message, [...new Set(ids)], waitMs);
     return;
@@ -39,7 +69,7 @@ export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: I
       );
     leader.committer.afterCommit(() => retention.awaited.delivered(message, ended));
     if (!sent.includes(null)) return { outcomes: sent };
-    return { outcomes: sent, dropped: ids.slice(0, sent.length).filter((id) => wasDropped(state, id)) };
+    return { outcomes: sent, dropped: ids.filter((id, i) => sent[i] === null && wasDropped(state, id)) };
   };
   const look = (): (OutcomeView | null)[] => {
     const views: (OutcomeView | null)[] = [];
@@ -48,7 +78,7 @@ export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: I
     for (const { id, task } of shown) {
       // The task may have continued while a result was being read.
       const latest = task === undefined ? undefined : (latestOf(state, id) ?? task);
-      const whole = latest === undefined ? undefined : withResult(queries.cold, latest);
+      const whole = latest === undefined || 'code' in latest ? latest : withResult(queries.cold, latest);
       if (whole !== undefined && 'code' in whole) {
         // A long poll may leave out a task whose result cannot be read now, so that the client still gets the other outcomes.
         if (areAllShown) throw errorOf(whole);
@@ -56,7 +86,7 @@ export function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: I
         continue;
       }
       views.push(whole === undefined ? null : Object.assign(outcomeView(whole, format), { id }));
-      room -= bytesToRead(latest?.result);
+      if (latest !== undefined && 'result' in latest) room -= bytesToRead(latest.result);
       if (room < 0) break;
     }
     if (unreadable !== null && views.length === 0) throw errorOf(unreadable);

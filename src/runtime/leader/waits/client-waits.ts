@@ -23,8 +23,9 @@ export class ClientWaits {
   constructor(leader: SessionLeader, state: FleetState, awaited: AwaitedResults) {
     const { requestQueue, options } = leader;
     const { clock, author } = options;
-    const outcomes = new OutcomeWaits(state, (id) => awaited.add({ replyTo: null }, [id], 0));
-    const instances = new InstanceWaits(clock, state, author.term);
+    const { cold } = leader.queries;
+    const outcomes = new OutcomeWaits(state, (id) => awaited.add({ replyTo: null }, [id], 0), cold.kept);
+    const instances = new InstanceWaits(clock, state, author.term, cold.kept);
     this.#outcomes = outcomes;
     this.#awaited = awaited;
     this.instances = instances;
@@ -36,6 +37,7 @@ export class ClientWaits {
     this.answerSessions = new WaitSessions(leader, (wait, waiter) => this.#answers.open(wait, waiter));
     this.longPolls = new LongPolls({
       clock,
+      cold,
       outcomes,
       instances,
       answers: this.#answers,

@@ -38,6 +38,7 @@ import { watchEvents } from './event-waits.ts';
 import { StateWaits } from './state-waits.ts';
 import type { Waiter, WaitResult, Watching } from './waiter.ts';
 import { termText } from '../../../wire/messages/term-change.ts';
+import type { KeptTasks } from '../../values/kept-tasks.ts';
 
 interface OpenInstanceWait extends Subscription {
   /** Ends a wait for snapshots now, with a result that may say that nothing has happened. */
@@ -73,17 +74,17 @@ export class InstanceWaits {
   /** The messages whose senders have begun to wait before they had the receipt. They need no lease. */
   readonly #awaited = new WeakSet<MessageReceipt>();
 
-  constructor(clock: Clock, state: FleetState, term: number) {
+  constructor(clock: Clock, state: FleetState, term: number, kept: KeptTasks) {
     this.#clock = clock;
     this.#state = state;
     this.#term = termText({ term, startedAt: state.leaderSince });
-    this.#logs = new InstanceLogs(clock, () => state);
-    this.#states = new StateWaits(clock, state);
+    this.#logs = new InstanceLogs(clock, () => state, kept);
+    this.#states = new StateWaits(clock, state, kept);
     this.#events = new EventWatches(() => state);
     this.#sweep = new Timeout(clock);
   }
 
-  /** Throws `INVALID`, `NOT_FOUND` or `LIMIT_REACHED`. */
+  /** Throws `INVALID`, `NOT_FOUND` or `LIMIT_REACHED`. Call it in `cold.complete`. */
   open(wait: InstanceWait, waiter: Waiter, limit: Limit): OpenInstanceWait {
     checkFields(wait);
     if (this.#isFull)
@@ -198,6 +199,8 @@ export class InstanceWaits {
       try {
         result = isOpen ? watch.look(isLast) : null;
       } catch (error) {
+        // A lookup in the archive may have interrupted the first look, and the wait is then opened anew.
+        close();
         if (!(error instanceof ConclaveError)) throw error;
         result = { kind: 'refused', problem: problemOf(error) };
       }
@@ -223,7 +226,7 @@ export class InstanceWaits {
         bytes,
       };
     const read = (cold: ColdReader): object =>
-      bodyWith(snapshots.map((each) => encodedSnapshot(format, withMoved(each, this.#state, cold))));
+      bodyWith(snapshots.map((each) => encodedSnapshot(format, withMoved(each, cold))));
     return { kind: 'cold', read, bytes };
   }
 

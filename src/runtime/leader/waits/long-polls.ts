@@ -1,5 +1,5 @@
 /** Waits that last for a single request. The `nats` command, the MCP server and clients before release 0.5.0 wait this way. */
-import { ConclaveError, problemOf } from '../../../domain/base/errors.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Clock, Incoming, Subscription } from '../../../ports.ts';
 import type { InstancePoll } from '../../../wire/messages/instances.ts';
@@ -13,9 +13,11 @@ import type { InstanceWaits } from './instance-waits.ts';
 import { tooManyWait, type OutcomeWaits } from './outcome-waits.ts';
 import type { Waiter } from './waiter.ts';
 import type { AnswerWaits } from './answer-waits.ts';
+import type { ColdReader } from '../../values/cold-reader.ts';
 
 interface LongPollsOptions {
   readonly clock: Clock;
+  readonly cold: ColdReader;
   readonly outcomes: OutcomeWaits;
   readonly instances: InstanceWaits;
   readonly answers: AnswerWaits;
@@ -77,7 +79,7 @@ export class LongPolls {
   }
 
   forInstance(message: Incoming, { waitMs, ...asked }: InstancePoll): void {
-    const { clock, instances, requestQueue } = this.#options;
+    const { clock, cold, instances, requestQueue } = this.#options;
     const timeout = new Timeout(clock);
     const settle: Waiter['settle'] = (result, isCommitted = false) => {
       this.#release(timeout);
@@ -88,17 +90,16 @@ export class LongPolls {
       else requestQueue.refuse(message, result.problem);
     };
     this.#held.set(timeout, null);
-    try {
-      const wait = instances.open(
-        asked,
-        { format: answerFormat(message), settle },
-        requestQueue.limitFor(message),
-      );
-      if (this.#held.has(timeout)) timeout.set(waitMs, () => wait.expire?.());
-    } catch (error) {
-      if (!(error instanceof ConclaveError)) throw error;
-      settle({ kind: 'refused', problem: problemOf(error) });
-    }
+    const waiter = { format: answerFormat(message), settle };
+    cold.complete(
+      // The term may have ended while the archive was read.
+      () => (this.#held.has(timeout) ? instances.open(asked, waiter, requestQueue.limitFor(message)) : null),
+      (opened) => {
+        if (!this.#held.has(timeout)) return;
+        if ('value' in opened) timeout.set(waitMs, () => opened.value?.expire?.());
+        else settle({ kind: 'refused', problem: opened.problem });
+      },
+    );
   }
 
   /** Replies with the committed receipt of a request and its answer, which is null after `waitMs` or at the end of the term. */

@@ -11,7 +11,6 @@ import { isEnded, type FleetState, type Task } from '../../../domain/base/state.
 import { bytesToRead, needsRead } from '../../../domain/base/stored-value.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
-import { latestOf } from '../../../domain/workflows/chains.ts';
 import type { Subscription } from '../../../ports.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { typeMarksFor } from '../../../wire/encoding/json-text.ts';
@@ -20,6 +19,7 @@ import { outcomeView } from '../../reads/views/views.ts';
 import type { ColdReader } from '../../values/cold-reader.ts';
 import { isWhole } from '../requests/fitting.ts';
 import type { Waiter } from './waiter.ts';
+import { KeptTasks } from '../../values/kept-tasks.ts';
 
 const WAITS_MAX = 500_000;
 export const tooManyWait = problem('LIMIT_REACHED', 'too many clients are waiting for outcomes; retry later');
@@ -34,6 +34,7 @@ interface OutcomeWait extends Subscription {
 
 export class OutcomeWaits {
   readonly #state: FleetState;
+  readonly #kept: KeptTasks;
   readonly #onLargeResult: (id: TaskId) => void;
   /** Most tasks have one wait, which needs no set. */
   readonly #byTask = new IdMap<TaskId, OutcomeWait | Set<OutcomeWait>>();
@@ -42,8 +43,9 @@ export class OutcomeWaits {
   #count = 0;
 
   /** `onLargeResult` is called when a wait closes whose client has yet to read the result. */
-  constructor(state: FleetState, onLargeResult: (id: TaskId) => void) {
+  constructor(state: FleetState, onLargeResult: (id: TaskId) => void, kept = new KeptTasks(() => state)) {
     this.#state = state;
+    this.#kept = kept;
     this.#onLargeResult = onLargeResult;
   }
 
@@ -57,7 +59,7 @@ export class OutcomeWaits {
 
   /** Throws `NOT_FOUND` or `LIMIT_REACHED`. Close the wait exactly once. */
   open(asked: TaskId, waiter: Waiter): Subscription {
-    const task = latestOf(this.#state, asked);
+    const task = this.#kept.latest(asked);
     if (task === undefined) throw new ConclaveError('NOT_FOUND', noTask(asked, this.#state));
     if (!isEnded(task) && !this.hasRoomFor(1)) throw errorOf(tooManyWait);
     const wait: OutcomeWait = { asked, id: task.spec.id, waiter, close: () => this.#close(wait) };

@@ -219,6 +219,10 @@ export class WaitSessions<Asked> {
       if (known !== undefined) return;
       const wait = new Wait(session, number, format, this.#settled);
       session.waits.set(number, wait);
+      if (this.#leader.queries.cold.kept.hasArchive) {
+        this.#openAfterReads(wait, waits[i] as Asked, message);
+        return;
+      }
       try {
         wait.source = this.#open(waits[i] as Asked, wait, message);
       } catch (error) {
@@ -226,6 +230,21 @@ export class WaitSessions<Asked> {
         wait.settle({ kind: 'refused', problem: problemOf(error) });
       }
     });
+  }
+
+  /** Opens the wait once the archive has been read for it, which for a task in memory is at once. */
+  #openAfterReads(wait: Wait, asked: Asked, message: Incoming): void {
+    const isWanted = (): boolean => wait.stage !== 'closed' && this.#leader.phase !== 'over';
+    let isLate = false;
+    this.#leader.queries.cold.complete(
+      () => (isWanted() ? this.#open(asked, wait, message) : null),
+      (opened) => {
+        if ('value' in opened) wait.source = opened.value;
+        else wait.settle({ kind: 'refused', problem: opened.problem });
+        if (isLate && isWanted()) this.flush();
+      },
+    );
+    isLate = true;
   }
 
   readonly #settled = (wait: Wait, isCommitted: boolean): void => {

@@ -15,6 +15,7 @@ import type { StateResult } from '../../../wire/messages/waits.ts';
 import { isOutcome } from '../../reads/events/public-events.ts';
 import { stateOf } from '../../reads/instances/instance-records.ts';
 import type { Waiter } from './waiter.ts';
+import type { KeptTasks } from '../../values/kept-tasks.ts';
 
 /** A save is remembered for at least this long, which covers one retry of a lost request. */
 const RECENT_MS = 3_000;
@@ -43,6 +44,7 @@ interface Save {
 export class StateWaits {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #state: FleetState;
+  readonly #kept: KeptTasks;
   readonly #byTask = new Map<TaskId, Set<StateWait>>();
   /** By task, oldest first. The first map replaces the second every `RECENT_MS`. */
   #saves = new Map<TaskId, Save[]>();
@@ -50,7 +52,8 @@ export class StateWaits {
   #replacedAt = -Infinity;
   #size = 0;
 
-  constructor(clock: Pick<Clock, 'now'>, state: FleetState) {
+  constructor(clock: Pick<Clock, 'now'>, state: FleetState, kept: KeptTasks) {
+    this.#kept = kept;
     this.#clock = clock;
     this.#state = state;
   }
@@ -61,7 +64,7 @@ export class StateWaits {
 
   open(id: TaskId, wanted: Wanted, waiter: Waiter): Subscription {
     const wait: StateWait = { wanted, waiter };
-    const task = this.#state.tasks.get(id);
+    const task = this.#kept.exact(id);
     if (task !== undefined && (isReached(task, wanted) || this.#wasReached(task, wanted))) settle(wait, true);
     else if (task === undefined || isEnded(task)) settle(wait, false);
     else {

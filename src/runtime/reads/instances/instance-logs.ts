@@ -4,7 +4,7 @@
  * the log continues with the current snapshot. An event of any other task costs one lookup.
  */
 import type { WorkflowState } from '../../../domain/workflows/workflow-state.ts';
-import { addressedByName, latestNamed, nameKeyOf } from '../../../domain/workflows/names.ts';
+import { latestNamed, nameKeyOf } from '../../../domain/workflows/names.ts';
 import { ConclaveError, invalidField } from '../../../domain/base/errors.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
@@ -26,6 +26,7 @@ import {
   type InstanceChange,
   type StoredInstanceRecord,
 } from './instance-records.ts';
+import { KeptTasks } from '../../values/kept-tasks.ts';
 
 /** How long a snapshot stays in its log. */
 const SNAPSHOTS_KEPT_MS = 30_000;
@@ -83,6 +84,7 @@ interface Log {
 export class InstanceLogs {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #state: () => FleetState;
+  readonly #kept: KeptTasks;
   readonly #byTask = new Map<string, Log>();
   /** By `nameKeyOf`: the logs of names that no task has yet. */
   readonly #byName = new Map<string, Log>();
@@ -92,7 +94,9 @@ export class InstanceLogs {
   #position = 0;
   #bytes = 0;
 
-  constructor(clock: Pick<Clock, 'now'>, state: () => FleetState) {
+  /** A watch of an archived instance must be opened and read in `cold.complete`. */
+  constructor(clock: Pick<Clock, 'now'>, state: () => FleetState, kept = new KeptTasks(state)) {
+    this.#kept = kept;
     this.#clock = clock;
     this.#state = state;
   }
@@ -100,8 +104,7 @@ export class InstanceLogs {
   /** Keeps the instance's log until the watch is closed. A name without a task stands for the next task that gets it. Throws `NOT_FOUND` for an id. */
   watch(address: InstanceAddress, onChange: () => void): InstanceWatch {
     if ('id' in address && !this.#byTask.has(address.id)) this.#taskOf(address.id);
-    const id =
-      'id' in address ? address.id : addressedByName(this.#state(), address.type, address.name)?.spec.id;
+    const id = 'id' in address ? address.id : this.#kept.named(address.type, address.name)?.spec.id;
     const key = 'id' in address ? address.id : (id ?? nameKeyOf(address.type, address.name));
     const hasTask = id !== undefined;
     const log = getOrMake(hasTask ? this.#byTask : this.#byName, key, (): Log => ({
@@ -230,7 +233,7 @@ export class InstanceLogs {
 
   #deliveryOf(log: Log, number: number): StoredDelivery {
     const id = log.address;
-    const kept = this.#state().tasks.get(id as TaskId);
+    const kept = this.#kept.exact(id);
     if (kept?.durable?.mailbox.has(number) === true)
       return isEnded(kept)
         ? { id, number, status: 'unread', snapshot: snapshotOf(kept, this.#state()) }
@@ -250,16 +253,16 @@ export class InstanceLogs {
       throw invalidField('message', `is not the number of a message of task ${id}`);
     const passed = numberInNext(durable, number, log);
     if (passed === null) return { id, number, status: 'read', snapshot: snapshotOf(task, this.#state()) };
-    const next = latestNamed(this.#state(), spec.type, spec.options?.name ?? '');
-    if (next === undefined || next === task)
+    const [type, name] = [spec.type, spec.options?.name ?? ''];
+    const next = latestNamed(this.#state(), type, name) ?? this.#kept.archived({ type, name });
+    if (next === undefined || next.spec.id === id)
       return { id, number, status: 'unread', snapshot: snapshotOf(task, this.#state()) };
     return { id: next.spec.id, number: passed, status: 'waiting' };
   }
 
   #taskOf(id: string): Task {
-    const state = this.#state();
-    const task = state.tasks.get(id as TaskId);
-    if (task === undefined) throw new ConclaveError('NOT_FOUND', noTask(id, state));
+    const task = this.#kept.exact(id);
+    if (task === undefined) throw new ConclaveError('NOT_FOUND', noTask(id, this.#state()));
     return task;
   }
 

@@ -1,7 +1,6 @@
 /** The snapshot of an instance, as its task has it or as an event leaves it. */
 import type { EventOf, LedgerEvent } from '../../../domain/base/events.ts';
 import { given } from '../../../domain/base/fields.ts';
-import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { needsRead, type NoValue, type StoredValue } from '../../../domain/base/stored-value.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
@@ -48,14 +47,10 @@ export function isChange(event: LedgerEvent): event is InstanceChange {
 }
 
 /** The snapshot with its state and result as text, if they are in the value stream. Call it in `cold.complete`. */
-export function withMoved(
-  snapshot: StoredInstanceRecord,
-  { tasks }: FleetState,
-  cold: ColdReader,
-): StoredInstanceRecord {
+export function withMoved(snapshot: StoredInstanceRecord, cold: ColdReader): StoredInstanceRecord {
   if (!needsRead(snapshot.state) && !needsRead(snapshot.result)) return snapshot;
   const { state: stored, result, base, ...rest } = snapshot;
-  const kept = tasks.get(snapshot.id as TaskId);
+  const kept = cold.kept.exact(snapshot.id);
   const isBased = stored !== undefined && base !== undefined;
   const state = isBased ? cold.based(snapshot.id, stored, currentPlaceOf(base, kept)) : stored;
   const needsCore = needsRead(result) || (needsRead(state) && !isBased);

@@ -43,6 +43,15 @@ type Fits = (position: number) => boolean;
 /** The characters that `Fits` reads for an item. */
 type CostOf = (position: number) => number;
 
+/** Whether the position comes later in a list of this order than `other`. Every position follows undefined. */
+export function follows<P extends number | string>(
+  position: P,
+  other: P | undefined,
+  order: Slice['order'],
+): boolean {
+  return other === undefined || (order === 'oldest' ? position > other : position < other);
+}
+
 export function pageOf<T>(source: PageSource<T>, slice: Slice): Found<T> {
   const { skip, take, order, after } = slice;
   // Fetch one extra item to learn whether there is a next page.
@@ -79,9 +88,7 @@ export function* positionsIn(sets: readonly Bitmap[]): Iterable<number> {
 /** `fitting`: every match, in the order of the page. */
 function pageOfAll<T>(source: PageSource<T>, fitting: readonly number[], slice: Slice): Found<T> {
   const { skip, take, order, after } = slice;
-  const isBehind = (position: number): boolean =>
-    after === undefined || (order === 'oldest' ? position > after : position < after);
-  const page = fitting.filter(isBehind).slice(skip, skip + take + 1);
+  const page = fitting.filter((position) => follows(position, after, order)).slice(skip, skip + take + 1);
   return { ...shown(source, page, take), total: fitting.length };
 }
 

@@ -1,6 +1,6 @@
 /** Views and pages of tasks, with what a process knows beyond the ledger, and with what has moved to the value stream. */
 import { errorOf } from '../../../domain/base/errors.ts';
-import type { Task } from '../../../domain/base/state.ts';
+import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { needsRead } from '../../../domain/base/stored-value.ts';
 import { basesOf } from '../../../domain/cold/bases.ts';
 import { withTimes } from '../../../domain/tasks/filters.ts';
@@ -19,6 +19,18 @@ import { keyOfRun, runKeyIn } from '../paging/sorted-page.ts';
 import { taskPreview, taskView } from './views.ts';
 import { recordedStepsOf } from '../../../domain/workflows/current-steps.ts';
 import { failingStepsOf } from '../../../domain/workflows/failing-steps.ts';
+import type { ListedRun } from '../archive/archive-page.ts';
+import { archivedByName, mergedPage } from '../archive/named-runs.ts';
+
+interface PageParts {
+  readonly source: QueriesSource;
+  readonly cold: ColdReader;
+}
+
+export interface PageOptions extends Pick<Slice, 'order'> {
+  readonly preview: number | undefined;
+  readonly cut: Cut;
+}
 
 export function shownTask(stored: Task, source: QueriesSource, cold: ColdReader, preview?: number): TaskView {
   const { task, problem } = cold.shown(stored);
@@ -36,7 +48,7 @@ export function shownTask(stored: Task, source: QueriesSource, cold: ColdReader,
 
 export function tasksPage(
   catalog: Catalog,
-  { source, cold }: { readonly source: QueriesSource; readonly cold: ColdReader },
+  { source, cold }: PageParts,
   query: TasksQuery,
   cut: Cut,
 ): TasksPage {
@@ -48,36 +60,59 @@ export function tasksPage(
   };
   const { preview, sort } = query;
   const filter = withTimes(query, source.ledgerNow());
+  const archived = sort === undefined ? archivedByName(cold.kept, filter) : [];
+  const taskAt = (ordinal: number): Task =>
+    archived.find((each) => each.ordinal === ordinal) ?? catalog.taskAt(ordinal);
   const page = <T extends { readonly ordinal: number }>(
     found: Found<T>,
     { order }: Pick<Slice, 'order'>,
     keyOf: (item: T) => string,
   ): TasksPage => {
-    const view = ({ ordinal }: T): TaskView => shownTask(catalog.taskAt(ordinal), source, cold, preview);
-    const { items, next } = shownPage(withinReach(catalog, found, keyOf), { order, cut, view, keyOf });
-    const { tasks, tasksByType } = catalog.state.counts;
-    const byType = Object.fromEntries(tasksByType);
-    return { tasks: items, total: found.total, next, byStatus: { ...tasks }, byType };
+    const view = ({ ordinal }: T): TaskView => shownTask(taskAt(ordinal), source, cold, preview);
+    const near = catalog.state.packs.size === 0 ? found : withinReach(found, taskAt, keyOf);
+    const { items, next } = shownPage(near, { order, cut, view, keyOf });
+    return { tasks: items, total: found.total, next, ...countsOf(catalog.state) };
   };
   if (sort === undefined) {
     const slice = sliceOf(query, ordinalIn);
-    return page(catalog.tasks(filter, slice, searched), slice, keyOfTask);
+    const found = mergedPage((part) => catalog.tasks(filter, part, searched), archived, slice);
+    return page(found, slice, keyOfTask);
   }
   const slice = sliceOf(query, runKeyIn);
   return page(catalog.sorted(filter, sort, slice, searched), slice, keyOfRun);
 }
 
+export function archivePage(
+  { source, cold }: PageParts,
+  found: Found<ListedRun>,
+  { order, preview, cut }: PageOptions,
+): TasksPage {
+  const view = ({ task }: ListedRun): TaskView => shownTask(task, source, cold, preview);
+  const { items, next } = shownPage(found, { order, cut, view, keyOf: ({ key }) => key });
+  return { tasks: items, total: null, next, ...countsOf(source.state()) };
+}
+
+function countsOf({
+  counts,
+  archivedRuns,
+}: FleetState): Pick<TasksPage, 'byStatus' | 'byType' | 'archivedRuns'> {
+  return {
+    byStatus: { ...counts.tasks },
+    byType: Object.fromEntries(counts.tasksByType),
+    ...(archivedRuns > 0 && { archivedRuns }),
+  };
+}
+
 /** Shortens a page whose cold tasks would need too much of the value stream. */
 function withinReach<T extends { readonly ordinal: number }>(
-  catalog: Catalog,
   found: Found<T>,
+  taskAt: (ordinal: number) => Task,
   keyOf: (item: T) => string,
 ): Found<T> {
-  if (catalog.state.packs.size === 0) return found;
   let bytes = 0;
   const end = found.items.findIndex(({ ordinal }) => {
     const isFull = bytes > READ_BYTES_MAX;
-    bytes += coreBytesOf(catalog.taskAt(ordinal));
+    bytes += coreBytesOf(taskAt(ordinal));
     return isFull;
   });
   const last = found.items[end - 1];

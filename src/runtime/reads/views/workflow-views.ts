@@ -5,7 +5,7 @@ import type {
   DurableValue,
   StoredMessage,
 } from '../../../domain/workflows/workflow-state.ts';
-import { addressedByName, noNamedTask } from '../../../domain/workflows/names.ts';
+import { noNamedTask } from '../../../domain/workflows/names.ts';
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { given } from '../../../domain/base/fields.ts';
 import {
@@ -31,12 +31,12 @@ import type {
 import type { Cut } from '../paging/cursor.ts';
 import { remindersKeyOf } from '../../../domain/tasks/reminders.ts';
 import { previewInPlaceOf, previewOf } from './previews.ts';
-import { keptOrLatest } from '../../../domain/workflows/chains.ts';
 import { READ_BYTES_MAX, type ColdReader } from '../../values/cold-reader.ts';
 import { countPeople } from '../../../domain/votes/people.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { encodedFor } from '../../../wire/encoding/json-text.ts';
 import { kindOf } from '../../../domain/base/task-kind.ts';
+import type { KeptTasks } from '../../values/kept-tasks.ts';
 
 const DETAIL_LENGTH_MAX = 200;
 const AWAITED_MAX = 10;
@@ -83,7 +83,7 @@ export function workflowView(
   cut: Cut,
   cold: ColdReader,
 ): WorkflowView {
-  const addressed = addressedTask(state, query);
+  const addressed = addressedTask(state, cold.kept, query);
   // A task whose data cannot be read must still be found by its name, to be cancelled or awaited.
   const isLookup = query.message === NO_MESSAGE && query.value === undefined;
   const task = isLookup ? addressed : cold.whole(addressed);
@@ -94,16 +94,18 @@ export function workflowView(
   const items = [
     ...saved.map((each) => () => {
       const record = { ...each, value: cold.saved(task, each) };
-      const recipient = query.details === true && recipientOf(state, task, record);
+      const recipient = query.details === true && recipientOf(cold.kept, task, record);
       return { saved: { ...savedView(record, preview), ...recipient } };
     }),
     ...messages.map((each) => () => ({ message: messageView(each, preview) })),
-    ...children.map((each) => () => ({ child: childView(state, each, query.details === true) })),
+    ...children.map((each) => () => ({ child: childView(state, cold.kept, each, query.details === true) })),
   ];
   const from = Number(cursor);
   let bytes = 0;
   const far = saved.slice(from).findIndex(({ value }) => (bytes += bytesToRead(value)) > READ_BYTES_MAX);
-  const page = cut(items.slice(from, from + Math.min(limit, far > 0 ? far : limit)).map((view) => view()));
+  const page = cut(
+    cold.kept.together(items.slice(from, from + Math.min(limit, far > 0 ? far : limit)), (view) => view()),
+  );
   return {
     id: spec.id,
     type: spec.type,
@@ -142,11 +144,11 @@ function remindersView(state: FleetState, { spec }: Task): Pick<WorkflowView, 'r
 }
 
 /** Throws `INVALID` or `NOT_FOUND`. */
-export function addressedTask(state: FleetState, address: Addressed): Task {
+export function addressedTask(state: FleetState, kept: KeptTasks, address: Addressed): Task {
   const fields = wrongAddress(address);
   if (fields.length > 0) throw invalidFields(fields);
   const { id, type = '', name = '' } = address;
-  const task = id === undefined ? addressedByName(state, type, name) : keptOrLatest(state, id as TaskId);
+  const task = id === undefined ? kept.named(type, name) : kept.orLatest(id);
   if (task !== undefined) return task;
   throw new ConclaveError('NOT_FOUND', id === undefined ? noNamedTask(type, name) : noTask(id, state));
 }
@@ -210,7 +212,7 @@ function savedView(
 
 /** An open request is among the children. The record of an answer has the id behind its value, where no preview reaches. */
 function recipientOf(
-  { tasks }: FleetState,
+  kept: KeptTasks,
   { durable }: Task,
   { name, kind, value }: DurableValue,
 ): Pick<SavedView, 'recipient'> {
@@ -218,7 +220,7 @@ function recipientOf(
   const end = typeof value === 'string' ? value.slice(value.lastIndexOf('"id":"')) : '';
   const id = durable?.children.get(name)?.id ?? /^"id":"(\w+)"/.exec(end)?.[1];
   if (id === undefined) return {};
-  const spec = tasks.get(id as TaskId)?.spec;
+  const spec = kept.exact(id)?.spec;
   return { recipient: { id, type: spec?.type ?? null, name: spec?.options?.name ?? null } };
 }
 
@@ -231,12 +233,21 @@ function messageView(message: ShownMessage, preview: number | undefined): Messag
   return { ...view, ...shownValue(message.result, preview), ...(message.error && { error: message.error }) };
 }
 
-function childView({ tasks, proposals }: FleetState, child: ShownChild, hasDetails: boolean): ChildView {
+function childView(
+  { tasks, proposals }: FleetState,
+  kept: KeptTasks,
+  child: ShownChild,
+  hasDetails: boolean,
+): ChildView {
   const { key, kind, id, type } = child;
-  const kept = kind === 'vote' ? proposals.get(id as ProposalId) : tasks.get(id as TaskId);
-  const view = { key, kind, id, type, status: kept?.status ?? child.status };
-  if (!hasDetails || kept === undefined) return view;
-  return { ...view, details: 'ballots' in kept ? voteDetails(kept) : taskDetails(kept) };
+  // The parent's own record has a final status, so the archive is read only for what that record lacks.
+  const isKnown = !hasDetails && (child.status === 'completed' || child.status === 'cancelled');
+  const taskOf = (): Task | undefined =>
+    isKnown || !kept.archivedTypes.has(type) ? tasks.get(id as TaskId) : kept.exact(id);
+  const found = kind === 'vote' ? proposals.get(id as ProposalId) : taskOf();
+  const view = { key, kind, id, type, status: found?.status ?? child.status };
+  if (!hasDetails || found === undefined) return view;
+  return { ...view, details: 'ballots' in found ? voteDetails(found) : taskDetails(found) };
 }
 
 type Details = NonNullable<ChildView['details']>;

@@ -1,0 +1,44 @@
+/** The archived runs as the leader reaches them, through its directory. */
+import { addressOf, isInMemory } from '../../../domain/archive/addresses.ts';
+import type { RunRow } from '../../../domain/archive/rows.ts';
+import { problem } from '../../../domain/base/errors.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
+import { inLanes, type Coroutine } from '../../../coroutine.ts';
+import { archiveUnavailable, type ArchiveReader } from '../../archive/reader.ts';
+import type { Finding, RunArchive, RunLookup } from '../../values/kept-tasks.ts';
+
+/** Lookups of one query, and of all queries together, that may be reading. */
+const LANES = 8;
+const READING_MAX = 1_000;
+const tooMany = problem('LIMIT_REACHED', 'too many queries are reading the archive; retry later');
+
+export function ownArchive(
+  state: () => FleetState,
+  reader: Pick<ArchiveReader, 'peek' | 'find'>,
+): RunArchive {
+  let reading = 0;
+  // Each lookup has a read of its own, so that an unreadable block fails only the lookups that lead to it.
+  function* findOne(lookup: RunLookup): Coroutine<Finding> {
+    if (reading >= READING_MAX) return tooMany;
+    const address = addressOf(lookup);
+    reading += 1;
+    const found = yield* reader.find([address]);
+    reading -= 1;
+    if (isInMemory(state(), lookup)) return 'inMemory';
+    if (found.kind === 'unavailable') return archiveUnavailable(found);
+    return (found.rows.get(address)?.row as RunRow | undefined) ?? 'absent';
+  }
+  return {
+    peek(lookup) {
+      const found = reader.peek(addressOf(lookup));
+      return typeof found === 'string' ? found : (found.row as RunRow);
+    },
+    *find(lookups) {
+      const findings: Finding[] = [];
+      yield* inLanes(lookups.entries(), LANES, function* ([i, lookup]) {
+        findings[i] = yield* findOne(lookup);
+      });
+      return findings;
+    },
+  };
+}
