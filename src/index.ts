@@ -151,6 +151,14 @@ export type { TaskOptionValues } from './domain/tasks/options.ts';
 export { RetryLater, type RetryLaterOptions } from './runtime/agent/attempts/retry-later.ts';
 export type { RetryPlan } from './domain/tasks/decide-retry.ts';
 export type { FailedTask, FailureHandler, HandleOptions } from './sdk/tasks/on-failure.ts';
+export { defineSource } from './sdk/sources/define-source.ts';
+export type {
+  RouteItem,
+  SourceHandleOptions,
+  SourceMessage,
+  SourceOptions,
+  SourceType,
+} from './sdk/sources/types.ts';
 export { ChildFailed } from './values/errors/child-failed.ts';
 export { Cancelled } from './values/errors/cancelled.ts';
 export { Interrupted } from './values/errors/interrupted.ts';

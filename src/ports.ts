@@ -424,6 +424,69 @@ export interface Ledger {
   follow(from: number, follower: LedgerFollower): LedgerReading;
 }
 
+/** A message of a user's stream. */
+export interface StreamMessage {
+  readonly subject: string;
+  readonly sequence: number;
+  /** When the stream stored it, in Unix milliseconds. */
+  readonly time: number;
+  /** The first value of each header. */
+  readonly headers: Headers;
+  readonly data: Uint8Array;
+}
+
+/** It says nothing about the stream's messages. Even `missing` may come from a server that has just started. */
+export interface StreamTrouble {
+  readonly kind: 'trouble';
+  readonly cause: 'missing' | 'forbidden' | 'unavailable';
+  readonly text: string;
+}
+
+export interface StreamDescription {
+  readonly kind: 'stream';
+  /** Differs between two streams of one name. */
+  readonly created: string;
+  /** `last + 1` if the stream is empty. */
+  readonly first: number;
+  readonly last: number;
+  readonly retention: string;
+}
+
+export interface StreamBatch {
+  readonly kind: 'batch';
+  /** All matching messages up to `scanned` that the stream still had, in order. */
+  readonly messages: readonly StreamMessage[];
+  readonly scanned: number;
+  /** How many matching messages follow. */
+  readonly pending: number;
+  /** It is certainly from the same stream as the previous batch, and begins where that ended. */
+  readonly isContinued: boolean;
+}
+
+/** Reads a user's stream for a source, one call at a time. Its caller is a handler, so it uses promises. They never reject. */
+export interface StreamReader {
+  describe(): Promise<StreamDescription | StreamTrouble>;
+  /** The last sequence that was stored more than `ageMs` ago, whatever its subject. */
+  lastBefore(ageMs: number): Promise<number | StreamTrouble>;
+  /** Resolves as soon as there are messages, and otherwise within seconds. It passes silently over those that have been removed. */
+  read(after: number): Promise<StreamBatch | StreamTrouble>;
+  /** How many matching messages follow this sequence. */
+  count(after: number): Promise<number | StreamTrouble>;
+  /** Also ends a `read` that waits. */
+  close(): void;
+}
+
+export interface WantedStream {
+  readonly stream: string;
+  /** Empty for all. */
+  readonly subjects: readonly string[];
+  /** The user's own NATS connection, to use in place of the agent's. */
+  readonly connection?: object | undefined;
+  readonly jetstreamDomain?: string | undefined;
+}
+
+export type OpenStream = (wanted: WantedStream) => Promise<StreamReader>;
+
 /** All of a node's dependencies on its environment. */
 export interface Ports {
   readonly clock: Clock;

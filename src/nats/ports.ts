@@ -2,7 +2,7 @@
 import type { Fsync } from '../domain/health/durability.ts';
 import type { ConclaveError } from '../domain/base/errors.ts';
 import { given } from '../domain/base/fields.ts';
-import type { Ports } from '../ports.ts';
+import type { OpenStream, Ports } from '../ports.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { NatsBus } from './bus/bus.ts';
 import type { ServerInfo } from './connection/client.ts';
@@ -51,6 +51,7 @@ export interface NatsPortsOptions extends NatsAddress {
 
 export interface NatsPorts extends Ports {
   readonly bus: NatsBus;
+  readonly openStream: OpenStream;
   /** The server that the bus connected to first. */
   readonly serverInfo: ServerInfo | undefined;
   /** The error that rejects an electable agent configured for a different JetStream domain than the ledger's, or null. */
@@ -116,6 +117,10 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
     random: realRandom,
     bus,
     ledger,
+    openStream: async (wanted) => {
+      const { openStreamReader } = await import('./sources/stream-reader.ts');
+      return openStreamReader({ bus, log, inboxPrefix, jetstreamDomain: address.jetstreamDomain }, wanted);
+    },
     serverInfo: nc.info,
     checkLedgerDomain: () => {
       const { jetstreamDomain } = address;

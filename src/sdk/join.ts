@@ -76,6 +76,7 @@ async function join(options: JoinOptions, takeover: Takeover, isLocal: boolean):
   try {
     return await startAgent(options, {
       ports,
+      openStream: ports.openStream,
       profile,
       settings,
       log,

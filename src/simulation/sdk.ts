@@ -40,6 +40,9 @@ import { trackedHandlers, trackedVote, trackedWhileLeading } from './tracked.ts'
 import { trouble, type TroubleOptions } from './trouble.ts';
 import { SimulatedWorld, type WorldOptions } from './world.ts';
 import { CheckedHistory } from './checked-history.ts';
+import { UserStreams, type SimulatedUserStream } from './user-streams.ts';
+import { simulatedReader } from './stream-reader.ts';
+import type { OpenStream } from '../ports.ts';
 
 export interface SimulationOptions extends WorldOptions {
   /** A call fails if it is not answered within this much virtual time. Default: no limit, but a deadlock fails. */
@@ -93,8 +96,14 @@ const names: NamesOf<SimulationOptions> = {
   skipsIdleTime: true,
 };
 
+/** What `simulateFleet` returns. Later releases may add members. */
+export interface StreamSimulation extends Simulation {
+  /** The stream of this name, from which sources read. It is created unless it exists. */
+  readonly stream: (name: string) => SimulatedUserStream;
+}
+
 /** Creates a new, empty simulated world. */
-export function simulateFleet(given: SimulationOptions): Simulation {
+export function simulateFleet(given: SimulationOptions): StreamSimulation {
   checkNames(given, names);
   const { patienceMs = Infinity, crashes: rate = 0, skipsIdleTime = true, ...options } = given;
   if (typeof rate !== 'number' || !(rate >= 0 && rate <= 1))
@@ -102,6 +111,7 @@ export function simulateFleet(given: SimulationOptions): Simulation {
   const world = new SimulatedWorld(options);
   const wait: Awaiter = (promise) => world.settle(promise, { withinMs: patienceMs });
   const hosts = new SimulatedHosts(world);
+  const streams = new UserStreams(world);
   const idle = new FleetIdlePolicy(world, hosts, skipsIdleTime);
   world.idlePolicy = idle;
   const pendingJoins = new Set<JoinOptions>();
@@ -122,7 +132,9 @@ export function simulateFleet(given: SimulationOptions): Simulation {
     historyOf(joining.fleet ?? DEFAULT_FLEET);
     idle.fleets.add(joining.fleet ?? DEFAULT_FLEET);
     pendingJoins.add(joining);
-    return joinOn({ world, hosts, wait: waiting }, joining).finally(() => pendingJoins.delete(joining));
+    return joinOn({ world, hosts, streams, wait: waiting }, joining).finally(() =>
+      pendingJoins.delete(joining),
+    );
   };
   let clients = 0;
   return {
@@ -133,6 +145,7 @@ export function simulateFleet(given: SimulationOptions): Simulation {
       idle.fleets.add(connecting.fleet ?? DEFAULT_FLEET);
       return connectOn(world.host(`client-${clients}`), connecting, wait);
     },
+    stream: (name) => streams.open(name),
     hostOf: (id) => hosts.of(id),
     agentOf: (id) => hosts.agentOf(id),
     pass: (ms) => world.advance(ms),
@@ -171,10 +184,11 @@ async function connectOn(host: SimulatedHost, options: ConnectOptions, wait: Awa
 interface Site {
   readonly world: SimulatedWorld;
   readonly hosts: SimulatedHosts;
+  readonly streams: UserStreams;
   readonly wait: Awaiter;
 }
 
-async function joinOn({ world, hosts, wait }: Site, options: JoinOptions): Promise<Agent> {
+async function joinOn({ world, hosts, streams, wait }: Site, options: JoinOptions): Promise<Agent> {
   checkJoin(options);
   const profile = profileFrom(options);
   const settings = settingsOf(options.settings);
@@ -193,5 +207,6 @@ async function joinOn({ world, hosts, wait }: Site, options: JoinOptions): Promi
     whileLeading: whileLeading && trackedWhileLeading(world, host, whileLeading),
   };
   const onMade = (agent: Agent, node: FleetNode): void => hosts.made(host, agent, node);
-  return startAgent(tracked, { ports, profile, settings, log, wait, release, onMade });
+  const openStream: OpenStream = (wanted) => Promise.resolve(simulatedReader(streams, host, ports, wanted));
+  return startAgent(tracked, { ports, openStream, profile, settings, log, wait, release, onMade });
 }

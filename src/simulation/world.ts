@@ -111,6 +111,11 @@ export class SimulatedWorld {
     return this.#laws.scheduler.elapsed;
   }
 
+  /** @internal The broker's wall clock, in Unix milliseconds. */
+  get wallNow(): number {
+    return this.#laws.constants.wallStartMs + this.now;
+  }
+
   /** Events run so far. */
   get steps(): number {
     return this.#steps;

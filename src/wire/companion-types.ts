@@ -1,6 +1,7 @@
-/** The names of the task types that accompany another: `TYPE:actor` and `TYPE:failed`. */
+/** The names of the task types that accompany another: `TYPE:actor`, `TYPE:failed` and `TYPE:refused`. */
 import { hash } from 'node:crypto';
 import { HOOK_SUFFIX, type FailureHook } from '../domain/base/failure-hook.ts';
+import { REFUSED_SUFFIX, type AnnouncedSource } from '../domain/base/source.ts';
 
 const TYPE_LENGTH_MAX = 63;
 
@@ -10,6 +11,10 @@ export function companionTypeOf(type: string, suffix: string): string {
   if (type.length <= room) return type + suffix;
   const digest = hash('sha256', type, 'hex').slice(0, 8);
   return type.slice(0, room - digest.length) + digest + suffix;
+}
+
+export function announcedSourceOf(name: string, stream: string): AnnouncedSource {
+  return { name, stream, refusedType: companionTypeOf(name, REFUSED_SUFFIX) };
 }
 
 export function failureHookOf(type: string): FailureHook {

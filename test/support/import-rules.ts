@@ -101,6 +101,7 @@ const domainOrder = [
   'reports',
   'placement',
   'members',
+  'sources',
   'schedules',
   'messages',
   'tasks',

@@ -27,6 +27,7 @@ export function taskBytes(task: Task): number {
   for (const attempt of attempts) bytes += attemptBytes(attempt);
   if (output !== undefined) bytes += outputBytes(output);
   if (spec.parent !== undefined) bytes += valueBytes(spec.parent);
+  if (spec.source !== undefined) bytes += valueBytes({ source: spec.source });
   if (spec.failure !== undefined) bytes += valueBytes(spec.failure);
   if (durable !== undefined) bytes += workflowBytes(durable);
   if (task.versions !== undefined) bytes += bytesInSnapshot.versions;

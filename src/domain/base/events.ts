@@ -25,6 +25,7 @@ export type {
   Weighting,
 } from './proposal.ts';
 import type { OutputChunk, OutputRecord } from '../output/records.ts';
+import type { AnnouncedSource } from './source.ts';
 
 /**
  * The encoding that an agent wants for its inbox. `json` suits agents in any language. This SDK uses `columns`: MessagePack with
@@ -47,6 +48,8 @@ export interface Profile {
   readonly encoding?: Encoding;
   /** Its handlers with `onFailure`. Both types of each are in `handles`. Never empty. Format 7. */
   readonly failureHooks?: readonly FailureHook[];
+  /** Likewise, its sources. */
+  readonly sources?: readonly AnnouncedSource[];
   /** How long it may be silent before it is declared dead. It is stored, because a silent agent cannot tell a new leader. Format 7. */
   readonly maxSilenceMs?: number;
   /** It gets only the tasks that need its code: see `placement/retirement.ts`. Format 7. */

@@ -161,6 +161,7 @@ export const formatTable = [
       cleanupWaits: 'the types of messages that a cleanup waits for',
       payloadVersions: 'payloads that a handler converts with `migrate`',
       archive: 'ended runs and keys that leave the state, in blocks of the value stream',
+      sources: 'the positions of sources in their streams, their tasks, and their refused messages',
       holds: 'a restored fleet that is held until it is resumed',
       renumberedEvents: 'ids of events that differ from those which a restore has discarded',
       optionalMarks: 'marks that earlier readers skip: the fields of an array, and any text in a state',

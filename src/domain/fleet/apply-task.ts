@@ -70,6 +70,8 @@ import { keepStart, startAfresh } from '../workflows/start-time.ts';
 import { endStatuses, isOneOf } from '../base/statuses.ts';
 import { dropNewSeeds } from '../step-keys/choice.ts';
 import { restartArchivedWindowsOf } from '../keys/key-recipients.ts';
+import { isSourceTask } from '../base/source.ts';
+import { noteSourceStarted, noteSourceStatus } from '../sources/sources-feature.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
 export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
@@ -129,6 +131,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   if (!isContinued) restartArchivedWindowsOf(state, task);
   if (event.type === 'task.failed') listFailure(state, task, event);
   if (task.spec.failure !== undefined) noteHookStatus(state, task, task.spec.failure);
+  if (isSourceTask(task.spec)) noteSourceStatus(state, task);
   if (status === 'completed' || status === 'cancelled') forgetReminders(state, task);
   if (event.type !== 'task.retried') settleUnanswered(state, task);
   if (task.spec.tick !== undefined && !isContinued) noteScheduledTask(state, task);
@@ -173,6 +176,7 @@ function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Char
   state.counts.tasks[status] += 1;
   state.counts.tasksByType.set(spec.type, (state.counts.tasksByType.get(spec.type) ?? 0) + 1);
   if (spec.failure !== undefined) noteHookSubmitted(state, task, spec.failure);
+  if (isSourceTask(spec)) noteSourceStarted(state, task);
   if (event.predecessor !== undefined) takeOver(state, task, event.predecessor);
   else if (hasRelations(task)) relateNew(state, task, event, moveMessageKey);
 }

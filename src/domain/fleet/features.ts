@@ -31,6 +31,7 @@ import { requestOutcome, settleAnswered } from '../workflows/apply-requests.ts';
 import { failedActorsFeature } from '../retention/failed-actors.ts';
 import { checkIdleTime, idleEndProblem } from '../tasks/idle-actors.ts';
 import { noteEndedMessages } from '../keys/key-lifetimes.ts';
+import { sourcesFeature } from '../sources/sources-feature.ts';
 import { roomsFeature } from '../rooms/series.ts';
 import { recipientsFeature } from '../keys/key-recipients.ts';
 import { keysFeature } from '../keys/keys-feature.ts';
@@ -97,6 +98,7 @@ const features = Object.values({
   restores: restoresFeature,
   hold: holdFeature,
   rooms: roomsFeature,
+  sources: sourcesFeature,
   divergence: divergenceFeature,
   failureHooks: failureHooksFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });

@@ -25,6 +25,7 @@ import { tagsModel } from '../tags/tags-model.ts';
 import { answersModel } from '../answers/answers-model.ts';
 import { failedActorsModel } from '../retention/failed-actors-model.ts';
 import { restoresModel } from '../restores/restores-model.ts';
+import { sourcesModel } from '../sources/sources-model.ts';
 import { roomsModel } from '../rooms/rooms-model.ts';
 import { recipientsModel } from '../keys/recipients-model.ts';
 import { keysModel } from '../keys/keys-model.ts';
@@ -56,6 +57,7 @@ const models = {
   restores: restoresModel,
   hold: holdModel,
   rooms: roomsModel,
+  sources: sourcesModel,
   divergence: divergenceModel,
   failureHooks: failureHooksModel,
 };

@@ -23,6 +23,7 @@ import { column, rowOf, storedValueField } from '../base/rows.ts';
 import type { Tick, MessageReceipt } from '../base/request-fields.ts';
 import { outputRow } from '../output/records.ts';
 import { workflowRow, parentRow } from '../workflows/workflow-rows.ts';
+import type { AnnouncedSource } from '../base/source.ts';
 
 export type Row = readonly unknown[];
 
@@ -98,6 +99,7 @@ function addedOf(task: Task): object | undefined {
   let added: Record<string, unknown> | undefined;
   for (const name of addedFields) if (task[name] !== undefined) (added ??= {})[name] = task[name];
   if (task.spec.failure !== undefined) (added ??= {})['failure'] = task.spec.failure;
+  if (task.spec.source !== undefined) (added ??= {})['source'] = task.spec.source;
   return added;
 }
 
@@ -160,9 +162,10 @@ export function taskIn(row: unknown, format: number): Task {
     if (durable !== null) task.durable = durable;
   }
   if (hasAdded) {
-    const { failure, ...added } = fields.entries((value) => value);
+    const { failure, source, ...added } = fields.entries((value) => value);
     Object.assign(task, added);
     if (failure !== undefined) Object.assign(task.spec, { failure });
+    if (source !== undefined) Object.assign(task.spec, { source });
   }
   task.valueBytes = valuesIn(task);
   return task;
@@ -249,7 +252,7 @@ export function memberIn(row: unknown): Member {
 
 function profileIn(value: unknown): Profile {
   const field = Fields.named(value, 'a profile');
-  const { encoding, failureHooks, maxSilenceMs, retired } = value as Profile;
+  const { encoding, failureHooks, sources, maxSilenceMs, retired } = value as Profile;
   return {
     capabilities: field('capabilities').texts(),
     priority: field('priority').number(),
@@ -262,8 +265,18 @@ function profileIn(value: unknown): Profile {
     handles: field('handles').texts(),
     ...(encoding === undefined ? {} : { encoding: field('encoding').oneOf(encodings) }),
     ...(failureHooks !== undefined && { failureHooks: field('failureHooks').list(failureHookIn) }),
+    ...(sources !== undefined && { sources: field('sources').list(announcedSourceIn) }),
     ...(maxSilenceMs !== undefined && { maxSilenceMs: field('maxSilenceMs').count() }),
     ...(retired === true && { retired }),
+  };
+}
+
+function announcedSourceIn(value: unknown): AnnouncedSource {
+  const field = Fields.named(value, 'a source');
+  return {
+    name: field('name').text(),
+    stream: field('stream').text(),
+    refusedType: field('refusedType').text(),
   };
 }
 

@@ -63,6 +63,11 @@ export function requireFormatOfProfile(
 ): Refusal | null {
   if (profile.retired === true)
     return requireFormatToJoin(context, id, formatFor.retiredAgents, 'a retired agent');
+  if (profile.sources !== undefined) {
+    const refusal = requireFormatToJoin(context, id, formatFor.sources, 'a source');
+    // If the format cannot be raised, the agent joins without its sources.
+    if (refusal?.problem.code !== 'CONFLICT') return refusal;
+  }
   if (profile.failureHooks !== undefined) {
     const refusal = requireFormatToJoin(context, id, formatFor.failureHooks, 'onFailure');
     // If the format cannot be raised, the agent joins without its hooks.
@@ -78,7 +83,7 @@ export function requireFormatOfProfile(
 
 /** The profile as a ledger in this format can store it. */
 export function storableProfile(profile: Profile, format: number): Profile {
-  const { failureHooks: _, ...withoutHooks } = profile;
+  const { failureHooks: _, sources: __, ...withoutHooks } = profile;
   return format >= formatFor.failureHooks ? profile : withoutHooks;
 }
 

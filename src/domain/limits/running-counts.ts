@@ -7,6 +7,7 @@ import type { AgentId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Member, type Task } from '../base/state.ts';
 import { lingeringTasksOf } from './lingering.ts';
 import { groupOf, sharedScopesOf, type Scoped } from './scopes.ts';
+import { isListening } from '../base/source.ts';
 
 export class RunningCounts {
   readonly #state: FleetState;
@@ -48,7 +49,7 @@ export class RunningCounts {
   }
 
   #recountTask(task: Task | undefined): void {
-    if (task === undefined || task.spec.parent?.actor === 'listener') return;
+    if (task === undefined || isListening(task.spec)) return;
     const isHeld = currentAttempt(task)?.end === null;
     if (isHeld === this.#held.has(task)) return;
     if (isHeld) this.#held.add(task);

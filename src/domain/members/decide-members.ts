@@ -10,6 +10,7 @@ import { isPresent, presentMember, type Member } from '../base/state.ts';
 import { requireFormatOfProfile, storableProfile } from '../formats/wide-input.ts';
 import { formatFor } from '../base/format-table.ts';
 import { requireFormat } from '../formats/format.ts';
+import { startSources, takeSourcesFrom } from '../sources/decide-sources.ts';
 
 export interface JoinRequest {
   readonly id: AgentId;
@@ -54,6 +55,7 @@ export function decideJoin(
       if (refusal !== null) return refusal;
       const stored = storableProfile(profile, state.format);
       if (!sameProfile(member.profile, stored)) context.emit({ type: 'member.updated', id, profile: stored });
+      if (known?.sources === undefined) startSources(context, stored.sources);
       return accepted(null);
     }
     const verdict = holder?.incarnation === member.incarnation ? holder.verdict : 'silent';
@@ -84,6 +86,7 @@ export function decideJoin(
     profile: storableProfile(profile, state.format),
   } as const;
   context.emit(survived.length === 0 ? joined : { ...joined, survived });
+  if (known?.sources === undefined) startSources(context, joined.profile.sources);
   for (const attempt of resumed) {
     context.mayBreak?.();
     context.emit({ type: 'task.attemptResumed', ...attempt });
@@ -121,6 +124,7 @@ export function decideDrain(context: DecisionContext, id: AgentId): Verdict<null
   const member = context.state.members.get(id);
   if (member === undefined || !isPresent(member)) return refused('NOT_FOUND', noAgent(id));
   if (member.status === 'alive') context.emit({ type: 'member.draining', id, ...context.asked });
+  takeSourcesFrom(context, member);
   return accepted(null);
 }
 
@@ -129,8 +133,10 @@ export function decideRetire(context: DecisionContext, id: AgentId): Verdict<nul
   const member = context.state.members.get(id);
   if (member === undefined || !isPresent(member)) return refused('NOT_FOUND', noAgent(id));
   const refusal = requireFormat(context, formatFor.retiredAgents, 'a retired agent');
-  if (refusal === null) setRetired(context, member, true);
-  return refusal ?? accepted(null);
+  if (refusal !== null) return refusal;
+  setRetired(context, member, true);
+  takeSourcesFrom(context, member);
+  return accepted(null);
 }
 
 function setRetired(context: DecisionContext, { id, profile }: Member, isRetired: boolean): void {

@@ -111,7 +111,8 @@ export function routeMessage(context: DecisionContext, sender: Task, outgoing: A
     backlog !== undefined &&
     route.kind === 'store' &&
     isAwaited(route.task, outgoing.type) &&
-    backlog.messages.every(({ id }) => id !== message.id);
+    backlog.messages.every(({ id }) => id !== message.id) &&
+    !mayHaveSameSource(state, sender, backlog.messages);
   const isBehind = backlog !== undefined && !mayPass;
   if (route.kind === 'drop') drop(context, message, route.cause);
   else if (route.kind === 'holder') {
@@ -122,6 +123,16 @@ export function routeMessage(context: DecisionContext, sender: Task, outgoing: A
   else if (route.kind !== 'start' && isEnded(route.task) && !canDelay(context))
     drop(context, message, 'ended');
   else store(context, started(context, message, route));
+}
+
+/** A source keeps its order across its tasks, of which an earlier one may have been dropped. */
+function mayHaveSameSource(
+  { tasks }: FleetState,
+  { spec }: Task,
+  delayed: readonly DelayedMessage[],
+): boolean {
+  if (spec.source === undefined) return false;
+  return delayed.some(({ id }) => !tasks.has(id) || tasks.peek(id)?.spec.source === spec.source);
 }
 
 /** Stores or drops the next message of a backlog, unless it must wait on. */

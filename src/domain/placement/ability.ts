@@ -20,6 +20,8 @@ export interface Ability {
   readonly handles: ReadonlySet<string>;
   /** The types of the failure hooks that it has announced, if any. */
   readonly hookTypes?: readonly string[] | undefined;
+  /** The names of the sources that it has announced, if any. */
+  readonly sources?: readonly string[] | undefined;
   readonly capabilities: ReadonlySet<string>;
   readonly isRetired?: boolean;
   /** The `max_payload` of its NATS server. Absent if there is no known limit. */
@@ -35,15 +37,23 @@ export interface Ability {
 }
 
 /** Equal for profiles that have the same handlers and capabilities, and are both retired or both not. */
-export function abilityKeyOf({ handles, capabilities, retired, failureHooks = [] }: Profile): string {
+export function abilityKeyOf({
+  handles,
+  capabilities,
+  retired,
+  failureHooks = [],
+  sources = [],
+}: Profile): string {
   const hooks = failureHooks.map(({ type }) => `>${type}`).join('');
-  return `${handles.join(' ')}${hooks}|${capabilities.join(' ')}${retired === true ? '|retired' : ''}`;
+  const sourceNames = sources.map(({ name }) => `<${name}`).join('');
+  return `${handles.join(' ')}${hooks}${sourceNames}|${capabilities.join(' ')}${retired === true ? '|retired' : ''}`;
 }
 
-export function abilityOf({ handles, capabilities, retired, failureHooks }: Profile): Ability {
+export function abilityOf({ handles, capabilities, retired, failureHooks, sources }: Profile): Ability {
   return {
     handles: new Set(handles),
     hookTypes: failureHooks?.map(({ hookType }) => hookType),
+    sources: sources?.map(({ name }) => name),
     capabilities: new Set(capabilities),
     isRetired: retired === true,
   };
@@ -102,7 +112,8 @@ export function presentAbilities(
   return [...abilities.values()];
 }
 
-export function canHandle(ability: Ability, { type, isHook }: Requirement): boolean {
+export function canHandle(ability: Ability, { type, isHook, source }: Requirement): boolean {
+  if (source !== undefined) return ability.sources?.includes(source) === true;
   if (isHook === true) return ability.hookTypes?.includes(type) === true;
   return ability.handles.has(type) || ability.handles.has('*');
 }

@@ -63,6 +63,8 @@ export interface Requirement {
   readonly isCold?: true;
   /** The task is a failure hook, which the agent must have announced as one. */
   readonly isHook?: true;
+  /** The task belongs to this source, which the agent must have announced. */
+  readonly source?: string;
   /** The task runs such an actor of a statechart. */
   readonly role?: RunningRole;
 }
@@ -106,6 +108,7 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
     ...(forSeeds === 'heartbeat' && { needsHeartbeat: true as const }),
     ...(role !== undefined && { role }),
     ...(spec.failure !== undefined && { isHook: true as const }),
+    ...(spec.source !== undefined && { source: spec.source }),
     ...(decliners.length > 0 && { decliners }),
     ...(needsStream(task) && { isCold: true as const }),
   };
@@ -150,7 +153,8 @@ export function signatureOf(
   const maxPayload = maxPayloadFor(spec, task.addedTags);
   const feature = featureForValue(spec.payload);
   const size = feature === 'largeValues' ? 'large' : maxPayload;
-  const handler = spec.failure === undefined ? spec.type : `${spec.type}>hook`;
+  const own = spec.source === undefined ? spec.type : `${spec.type}>source`;
+  const handler = spec.failure === undefined ? own : `${spec.type}>hook`;
   const sized = size === 0 ? handler : `${handler}>${size}`;
   const keyed = feature === 'anyKeys' ? `${sized}>anyKeys` : sized;
   const agent = spec.options?.agent;

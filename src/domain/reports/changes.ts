@@ -57,6 +57,9 @@ import { refusalOfAwait, refusalOfCancel, type AwaitedTask } from './other-tasks
 import { isTypeMarksRecord, isValuesRecord, onceStateOf } from '../workflows/step-kinds.ts';
 import { hasMarksInText } from '../tasks/decide-send.ts';
 import { refusalOfCarried, type Effect } from './carried-changes.ts';
+import { refusalOfAdvance, refusalOfIntake, refusalOfRouted } from '../sources/commits.ts';
+import type { SourceAdvance } from '../sources/sources-model.ts';
+import type { TaskError } from '../base/task-error.ts';
 
 export interface ChildRequest extends Effect {
   readonly key: string;
@@ -69,6 +72,8 @@ export interface ChildRequest extends Effect {
   readonly settled?: true;
   /** Names the step that starts it. No other child or start of the task, or of its call, has the same. */
   readonly cause?: string;
+  /** Only in a start of a source: the task keeps a message that was refused with this error. */
+  readonly refusal?: TaskError;
 }
 
 export interface ReportedMessage extends OutgoingMessage, Effect {
@@ -95,6 +100,8 @@ export interface TaskChanges {
   /** Tasks without a parent. */
   readonly starts?: readonly ChildRequest[];
   readonly sends: readonly ReportedMessage[];
+  /** Only in a commit of a source's task. */
+  readonly source?: SourceAdvance;
   readonly cancelReminders?: readonly { readonly to: Address; readonly reminder: string }[];
   /** Both only if the attempt continues. */
   readonly awaits?: AwaitedTask;
@@ -160,6 +167,7 @@ export function removalsOf({ durable = empty }: Task, changes: TaskChanges): Rem
 export function refusalOfChanges(context: DecisionContext, task: Task, changes: TaskChanges): Refusal | null {
   const removals = removalsOf(task, changes);
   return (
+    refusalOfAdvance(context, task, changes) ??
     refusalOfEdits(context.state, task, changes.edits) ??
     refusalOfCall(task, changes) ??
     refusalOfUploads(context.state, valuesOf(changes)) ??
@@ -170,6 +178,7 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
     refusalOfSends(context, task, changes, true) ??
     (changes.awaits && refusalOfAwait(context.state, task, changes.awaits)) ??
     (changes.cancelTask && refusalOfCancel(context.state, task, changes.cancelTask)) ??
+    (changes.source && refusalOfIntake(context, changes.starts, messagesOf(task, changes))) ??
     refusalOfGrowth(context, task, changes, removals) ??
     requireFormatOf(context, changes)
   );
@@ -428,6 +437,7 @@ function refusalOfSends(
 ): Refusal | null {
   if (changes.sends.length === 0) return null;
   const sends = messagesOf(task, changes);
+  if (task.spec.source !== undefined) return refusalOfRouted(context, changes.starts, sends, hasLimits);
   if (isRouted(changes)) {
     const submitted = changes.children.map((child) => child.task);
     return reasonToWait(context, { sender: task, sends, submitted, hasLimits });

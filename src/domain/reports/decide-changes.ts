@@ -48,6 +48,7 @@ import { cancelOther, loggedAwait } from './other-tasks.ts';
 import { withSeeds } from './seeded-changes.ts';
 import { startedByTask } from '../tasks/create-task.ts';
 import { withCarried } from './carried-changes.ts';
+import { emitIntake } from '../sources/commits.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
@@ -123,7 +124,9 @@ export function emitChanges(
     if (conflict === undefined) createReplacing(context, request);
     else createRefused(context, request, conflict);
   }
-  if (changes.starts !== undefined) {
+  const { source } = task.spec;
+  if (source !== undefined) emitIntake(context, source, changes);
+  else if (changes.starts !== undefined) {
     const started = changes.starts.map((each) => ({
       key: each.key,
       id: submitOne(context, startedByTask(requestOf(task, each))),
@@ -132,7 +135,7 @@ export function emitChanges(
   }
   for (const { to, reminder } of changes.cancelReminders ?? [])
     cancelReminder(context, taskAt(context.state, { to }), reminder);
-  const routes = isRouted(changes);
+  const routes = isRouted(changes) || source !== undefined;
   for (const outgoing of messagesOf(task, changes)) {
     if (routes || mayBeDelayed(context.state, task, outgoing)) routeMessage(context, task, outgoing);
     else store(context, outgoing, { from: id });

@@ -303,7 +303,7 @@ function endContinued(
     successor: id,
   });
   // A failure has one hook, also if an agent in another language lets that continue.
-  const { failure: _, ...inherited } = successorSpec(task);
+  const { failure: _, source: __, ...inherited } = successorSpec(task);
   context.emit({
     type: 'task.submitted',
     task: { ...inherited, id, payload, notBefore: null, proposal: null },

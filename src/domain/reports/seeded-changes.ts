@@ -20,6 +20,7 @@ type SeedFor = (cause: string | undefined, input: readonly unknown[]) => string;
 export function withSeeds(context: DecisionContext, task: Task, changes: TaskChanges): SeededChanges {
   const { children, starts, sends } = changes;
   if (children.length + sends.length + (starts?.length ?? 0) === 0 || !canSeed(context)) return changes;
+  if (task.spec.source !== undefined) return withSourceSeeds(context, task.spec.source, changes);
   const run = runOf(task, changes);
   if (run === null) return changes;
   let counts = task.durable?.effectCounts ?? noEffects;
@@ -39,6 +40,27 @@ export function withSeeds(context: DecisionContext, task: Task, changes: TaskCha
     sends: sends.map((each) => seededMessage(context, each, seedFor)),
   };
   return counted === '' ? seeded : { ...seeded, counted };
+}
+
+/** The cause names a message of the stream and an item of its route. Neither the source's task nor its batches have a part in the seed. */
+function withSourceSeeds(context: SeedingContext, source: string, changes: TaskChanges): TaskChanges {
+  const { starts = [], sends } = changes;
+  const seedFor = (cause: string): string => seedOf(context, ['source', source, cause]);
+  return {
+    ...changes,
+    starts: starts.map((each) =>
+      each.cause === undefined ? each : { ...each, task: { keySeed: seedFor(each.cause), ...each.task } },
+    ),
+    sends: sends.map((each) => {
+      const { cause, start } = each;
+      if (cause === undefined) return each;
+      return {
+        keySeed: seedFor(cause),
+        ...each,
+        start: start && { keySeed: seedFor(`${cause} start`), ...start },
+      };
+    }),
+  };
 }
 
 /**

@@ -57,6 +57,7 @@ export function createTask(
   if (request.tick !== undefined) spec.tick = request.tick;
   if (request.parent !== undefined) spec.parent = request.parent;
   if (request.failure !== undefined) spec.failure = request.failure;
+  if (request.source !== undefined) spec.source = request.source;
   const by = context.asked?.by;
   const type = 'task.submitted';
   const event: EventOf<typeof type> = by === undefined ? { type, task: spec } : { type, task: spec, by };

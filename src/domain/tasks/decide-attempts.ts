@@ -11,6 +11,7 @@ import { isItsOwn, LOST_UNSTARTED_MAX } from './running-alone.ts';
 import { endCancelled } from './end-task.ts';
 import { endFailed } from './cleanup.ts';
 import { requireFormat } from '../formats/format.ts';
+import { isSourceTask } from '../base/source.ts';
 
 /** Records that the latest attempt started at `begunAt` (ledger time), but no earlier than it was sent. */
 export function start(context: DecisionContext, task: Task, begunAt: number): void {
@@ -98,7 +99,8 @@ export function lose(
   const { id } = task.spec;
   const { reason } = lost;
   // An actor has no retries by default, and an offer uses none. Both are still bounded by their interruptions.
-  const loss = runningRoleOf(task.spec) === undefined && !isDiverged(task) ? lost.loss : 'excused';
+  const isExcused = runningRoleOf(task.spec) !== undefined || isDiverged(task) || isSourceTask(task.spec);
+  const loss = isExcused ? 'excused' : lost.loss;
   if (task.status === 'cancelling') {
     endCancelled(context, task);
     return;

@@ -5,6 +5,7 @@
  * The counters are part of the state from format 3 on. In format 2 they stay 0, so neither bound is reached.
  */
 import type { Task } from '../base/state.ts';
+import { isSourceTask } from '../base/source.ts';
 
 /** Interruptions beyond `maxRetries` at which a task fails. Above the 22 that `running-alone.ts` may need to isolate a task. */
 export const INTERRUPTIONS_MAX = 25;
@@ -14,6 +15,8 @@ export const REFUNDS_MAX = 2;
 
 /** The suffix for the final error if one more interruption would exceed the limit, or null. */
 export function interruptionLimitOf({ interruptions, spec }: Task): string | null {
+  // A source has no outcome, and outlives any number of agents.
+  if (isSourceTask(spec)) return null;
   const count = interruptions + 1;
   if (count < spec.maxRetries + INTERRUPTIONS_MAX) return null;
   return `; the task was interrupted ${count} times without an outcome`;

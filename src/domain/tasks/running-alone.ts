@@ -12,6 +12,7 @@ import {
   type Member,
   type Task,
 } from '../base/state.ts';
+import { isListening } from '../base/source.ts';
 
 /** Losses beside others after which a task runs alone. */
 export const LOST_BESIDE_MAX = 2;
@@ -60,9 +61,7 @@ export function countsAsFailure({ loss, startedAt }: Lost): boolean {
  */
 export function lossAtDeathOf({ tasks }: Pick<FleetState, 'tasks'>, member: Member): Loss {
   // Listeners do not count: they are always there, so no task could ever be found to be the cause.
-  const others = [...member.held]
-    .map((id) => tasks.get(id))
-    .filter((each) => each?.spec.parent?.actor !== 'listener');
+  const others = [...member.held].map((id) => tasks.get(id)).filter((each) => !isListening(each?.spec));
   if (others.length + member.lingering.size + member.lost.size > 1) return 'beside';
   const [task] = others;
   const startedAt = task === undefined ? null : (currentAttempt(task)?.startedAt ?? null);

@@ -32,6 +32,8 @@ export interface TaskSpec<Payload = StoredValue | null> {
   readonly parent?: Parent;
   /** Set if it runs the `onFailure` of another task. Format 7. */
   readonly failure?: HookedFailure;
+  /** The source whose stream it reads, or whose refused message it keeps. Format 7. */
+  readonly source?: string;
 }
 
 export interface Parent {

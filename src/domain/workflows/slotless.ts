@@ -3,11 +3,12 @@ import { present } from '../../lib/assert.ts';
 import { runningRoleOf, type SlotlessCounts } from '../base/actor-tasks.ts';
 import { formatFor } from '../base/format-table.ts';
 import { currentAttempt, type FleetState, type Member, type Task } from '../base/state.ts';
+import { isListening } from '../base/source.ts';
 
 /** Call with 1 when the member gets an attempt of the task, and with -1 when that ends. */
 export function countSlotless({ format }: FleetState, member: Member, task: Task, change: 1 | -1): void {
   const role = runningRoleOf(task.spec);
-  if (role === 'listener') add(member, 'listeners', change);
+  if (isListening(task.spec)) add(member, 'listeners', change);
   else if (role === 'promise') add(member, format >= formatFor.slotlessWaits ? 'waits' : 'promises', change);
   else if (task.durable?.hasFreedSlot === true) {
     delete task.durable.hasFreedSlot;

@@ -43,6 +43,7 @@ import {
 } from './pull-batches.ts';
 import { ReplayPacer } from './replay-pacer.ts';
 import { boundsOf } from '../streams/stream-bounds.ts';
+import { positionOf, type Position } from '../streams/delivery.ts';
 
 const heartbeatMs = 1_000;
 const silenceMs = 2_500;
@@ -84,13 +85,6 @@ interface Consumer {
   isHurried?: boolean;
   /** Only for a pull consumer: `heard` at the latest request, and the number of empty answers in a row. */
   pull?: { readonly heard: number; readonly empty: number };
-}
-
-interface Position {
-  readonly sequence: number;
-  readonly delivery: number;
-  /** Number of entries that followed it in the stream when it was sent. */
-  readonly backlog: number;
 }
 
 export class Follower {
@@ -373,19 +367,4 @@ function pushConfig(inbox: string): object {
 /** Reply only to flow control subjects: a forged message could otherwise make the follower publish with its own permissions. */
 function isFlowControl(subject: string): boolean {
   return subject.startsWith('$JS.FC.');
-}
-
-/**
- * Parses a delivery's position from its reply subject, or returns null if the subject is not of the form
- * `$JS.ACK.<stream>.<consumer>.<deliveries>.<stream sequence>.<consumer sequence>.<time>.<pending>`. The longer form has a
- * domain and an account hash after `ACK`, and possibly one more token at the end.
- */
-function positionOf(reply: string | null): Position | null {
-  if (reply?.startsWith('$JS.ACK.') !== true) return null;
-  const tokens = reply.split('.');
-  const at = tokens.length === 9 ? 5 : 7;
-  const sequence = Number(tokens[at]);
-  const delivery = Number(tokens[at + 1]);
-  const isValid = Number.isSafeInteger(sequence) && Number.isSafeInteger(delivery);
-  return isValid ? { sequence, delivery, backlog: Number(tokens[at + 3]) } : null;
 }

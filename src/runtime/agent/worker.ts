@@ -367,6 +367,7 @@ export class Worker {
       lagMs,
       state: this.state,
       steps: this.attempts.listSteps(),
+      sources: this.attempts.actors.readings(),
       ...this.listAttempts(),
       holding: this.#work.holding,
     });

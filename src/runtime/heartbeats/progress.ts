@@ -10,6 +10,7 @@ import type { ProgressView, TaskView } from '../../wire/views/views.ts';
 import type { ReceivedHeartbeat, Roster } from './roster.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
 import { failureName, isStepKind } from '../../domain/workflows/step-kinds.ts';
+import type { SourceReading } from '../../wire/messages/source-work.ts';
 
 export interface Progress {
   /** 0–1. */
@@ -75,6 +76,12 @@ export function progressOf(task: Task, roster: Pick<Roster, 'get'>, now: number)
   if (heard === undefined || reported?.progress === undefined) return null;
   const { share, note = null, agoMs } = reported.progress;
   return { share, note, agoMs: Math.round(agoMs + now - heard.heardAt) };
+}
+
+/** The lag of the source that this task runs, and why it waits. Null unless an agent has reported on the current attempt. */
+export function readingOf(task: Task, roster: Pick<Roster, 'get'>): SourceReading | null {
+  const readings = heartbeatAbout(task, roster)?.sources;
+  return readings?.find(({ id, attempt }) => id === task.spec.id && attempt === task.attempt) ?? null;
 }
 
 /** The steps that the task's current attempt is running. */

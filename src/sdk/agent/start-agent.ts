@@ -5,7 +5,7 @@ import { errorOf, problem as problemWith, type Problem } from '../../domain/base
 import type { Profile } from '../../domain/base/events.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
-import type { Clock, Ports } from '../../ports.ts';
+import type { Clock, OpenStream, Ports } from '../../ports.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import { FleetNode } from '../../runtime/node.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
@@ -19,9 +19,11 @@ import { plainAwait, type Awaiter } from '../requests/awaiter.ts';
 import { loweredLimitText } from '../../domain/capacity/ledger-size.ts';
 import { Agent } from './agent.ts';
 import { surroundOf } from '../hooks/surround.ts';
+import { withSources } from '../sources/with-sources.ts';
 
 export interface AgentParts {
   readonly ports: Ports;
+  readonly openStream: OpenStream;
   /** Already validated. */
   readonly profile: Profile;
   readonly settings: Settings;
@@ -59,7 +61,13 @@ export async function startAgent(options: JoinOptions, parts: AgentParts): Promi
     else ended.reject(errorOf(problem));
   };
   const plainHandlers = handlersOf(options.tasks);
-  const handlers = withSteps(handlerTableOf(plainHandlers));
+  const sourceHost = {
+    openStream: parts.openStream,
+    fleet: subjects.fleet,
+    hasBaggage: options.baggage === true,
+    log,
+  };
+  const handlers = withSteps(withSources(handlerTableOf(plainHandlers), sourceHost));
   const node = new FleetNode({
     ports,
     subjects,

@@ -5,6 +5,7 @@ import { invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { HANDLERS_MAX } from '../../domain/versions/versions.ts';
 import {
+  codeOf,
   listedHandler,
   migratesState,
   versionOf,
@@ -67,6 +68,8 @@ function conflictOf(added: TaskHandler, others: readonly TaskHandler[]): string 
   if (type === '*') return `${second}, which has no versions`;
   if ([added, ...others].some(({ handler }) => migratesState(type, handler)))
     return `${second}: list only the newest version of an actor or a machine, which migrates the stored state`;
+  if ([added, ...others].some((each) => codeOf(listedHandler(each))?.source !== undefined))
+    return `${second}: a source has one handler, and a name that no other type has`;
   const version = versionOf(listedHandler(added));
   if (others.some((each) => versionOf(listedHandler(each)) === version))
     return `${second} with version ${version}: give the newer code a higher version`;

@@ -45,6 +45,7 @@ import type { TaskHandler } from '../tasks/task-type.ts';
 import { isIdName, nameProblem } from '../../lib/parse/name.ts';
 import type { CarriedInput } from '../../domain/base/carried.ts';
 import type { AroundHook, LogHook } from '../hooks/types.ts';
+import { announcedSourcesOf } from './source-handlers.ts';
 
 export interface ConnectOptions extends NatsAuth, BroughtConnections {
   /**
@@ -260,12 +261,14 @@ export function profileFrom(options: JoinOptions): Profile {
     }));
     fields.push(...renamed);
   }
+  const sources = announcedSourcesOf(handlers, fields);
   if (fields.length > 0) throw invalidFields(fields);
   return {
     ...profile,
     capabilities: sorted(profile.capabilities),
     handles: sorted(profile.handles),
     ...announcedHooksOf(handlers),
+    ...(sources.length > 0 && { sources }),
     ...given({ maxSilenceMs: options.maxSilenceMs }),
   };
 }

@@ -9,6 +9,7 @@ import {
 import type { AnyHandler } from './handler.ts';
 import { processWide } from '../../lib/process-wide.ts';
 import type { InputRules } from './stored-input.ts';
+import type { AnnouncedSource } from '../../domain/base/source.ts';
 
 /** A `MachineCheck`. Its parameters belong to the client, which imports this file. */
 type InstanceCheck = (session: never, options: never) => unknown;
@@ -25,6 +26,8 @@ interface Code extends Omit<TypeVersion, 'type' | 'higher'> {
   readonly onFailure?: AnyHandler;
   /** It is such a handler. */
   readonly isHook?: true;
+  /** For the handler of a source, and for that of its refused messages. */
+  readonly source?: AnnouncedSource;
   /** The handlers, by type, that an agent with this one needs too. */
   readonly companions?: Readonly<Record<string, AnyHandler>>;
 }

@@ -25,6 +25,8 @@ export const JoinReplySchema = Type.Object({
   ledgerAt: Type.Number({ minimum: 0 }),
   /** The ledger has stored the failure hooks that the agent announced. */
   hasFailureHooks: Type.Optional(Type.Boolean()),
+  /** Likewise, its sources. */
+  hasSources: Type.Optional(Type.Boolean()),
 });
 export type JoinReply = Shown<typeof JoinReplySchema>;
 

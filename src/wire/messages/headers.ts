@@ -12,5 +12,7 @@ export const GENERATED_KEY_HEADER = 'Conclave-Generated-Key';
 export const CLIENT_FORMAT_HEADER = 'Conclave-Client-Format';
 /** Header of a join: the types for which the agent has `onFailure`, separated by commas. An older leader would refuse a field. */
 export const FAILURE_HOOKS_HEADER = 'Conclave-Failure-Hooks';
+/** Likewise, its sources and their streams, in the form of a URL's query: `readings=DEVICES&orders=SHOP`. */
+export const SOURCES_HEADER = 'Conclave-Sources';
 /** On a join: the `maxSilenceMs` of the agent's heartbeats. It is a header because earlier leaders refuse an unknown field of a profile. */
 export const MAX_SILENCE_HEADER = 'Conclave-Max-Silence';

@@ -22,6 +22,7 @@ import {
   Version,
   TermStarts,
 } from './fields.ts';
+import { SourceReadingSchema } from './source-work.ts';
 
 /** Maximum length of a progress note. */
 export const NOTE_LENGTH_MAX = 255;
@@ -78,6 +79,8 @@ export const HeartbeatSchema = Type.Object({
   running: Type.Array(RunningSchema, { maxItems: 10_000 + 2 * SLOTLESS_MAX }),
   /** The steps that its attempts are running. */
   steps: Type.Optional(Type.Array(RunningStepsSchema, { maxItems: 10_000 })),
+  /** How the sources among its attempts are doing. */
+  sources: Type.Optional(Type.Array(SourceReadingSchema, { maxItems: 256 })),
   /** Unanswered reports. While there are any, an attempt missing from `running` is not considered lost. */
   reportsPending: Count,
   health: Type.Optional(Type.Number({ minimum: 0, maximum: 1, default: heartbeatDefaults.health })),

@@ -17,6 +17,7 @@ import { YEAR_MS } from '../../lib/duration.ts';
 import { ChunkReportSchema, ReportedOutputSchema } from './output.ts';
 import { typeMarks, UploadId, LargeSchema } from './values.ts';
 import type { JsonText } from '../../domain/base/stored-value.ts';
+import { AssignedSourceSchema } from './source-work.ts';
 
 /** Limits of one error: the number of causes, and the length of the stack. */
 export const CAUSES_MAX = 8;
@@ -201,6 +202,8 @@ export const AssignmentSchema = Type.Object({
   parent: Type.Optional(Id),
   /** Only for a failure hook: the task that has failed, whose payload this one has. */
   failure: Type.Optional(FailureSchema),
+  /** Only for the task of a source, which uses no slot, or of a message that it has refused. */
+  source: Type.Optional(AssignedSourceSchema),
   /** It runs such an actor of a statechart, and may use no slot. */
   actor: Type.Optional(Type.Enum(['promise', 'listener'])),
   /** Only for a task that has saved, suspended or been sent a message, and only to an agent with the feature `durable`. */

@@ -28,6 +28,7 @@ import { PREVIEW_LENGTH } from '../../domain/values/references.ts';
 import { Hash, LargeSchema, typeMarks, UploadId } from './values.ts';
 import { ProposeSchema } from './votes.ts';
 import { answerStatuses } from '../../domain/answers/answers-model.ts';
+import { SourceAdvanceSchema } from './source-work.ts';
 
 /** The name of a task or a saved value, or the key of a child. */
 export const Label = Type.String({ minLength: 1, maxLength: NAME_LENGTH_MAX });
@@ -185,6 +186,9 @@ const EndedCallSchema = Closed({
   isUnknown: Type.Optional(Type.Literal(true)),
 });
 
+/** From a source: the task keeps a refused message, and fails at once with this error. */
+const refusal = EndedCallSchema.properties.error;
+
 /** Applied in one entry, all or nothing. Counts that exceed a limit are refused for this report alone, not by the schema. */
 export const ChangesSchema = Closed({
   /** A value replaces the one of the same name. `kind` and `tookMs` are for display. */
@@ -236,7 +240,9 @@ export const ChangesSchema = Closed({
   stop: Type.Optional(Type.Array(Label)),
   votes: Type.Optional(Type.Array(Closed({ key: Label, proposal: ProposeSchema, cancellable }))),
   /** Tasks without a parent. For each, the task gets a `started` message with the same key. Format 4. */
-  starts: Type.Optional(Type.Array(Closed({ key: Label, task: SubmittedTaskSchema, cause }))),
+  starts: Type.Optional(Type.Array(Closed({ key: Label, task: SubmittedTaskSchema, cause, refusal }))),
+  /** Only in a commit of a source: its new position. The task gets no `started` messages. Format 7. */
+  source: Type.Optional(SourceAdvanceSchema),
   /** A message to a child that has ended is dropped. */
   sends: Type.Optional(
     Type.Array(
@@ -248,6 +254,8 @@ export const ChangesSchema = Closed({
         ...reminderFields,
         cause,
         carriedOf,
+        /** From a source: the trace of the stream's message. */
+        propagated: carriedFields.propagated,
         /** With `orStart`: a name whose task has ended and is still kept gives `ALREADY_ENDED`. */
         once: Type.Optional(Type.Literal(true)),
         /** It is between a statechart and an actor, and so may have the reserved type `xstate.actor`. */

@@ -1,9 +1,10 @@
-/** The attempts on this agent that run promises and listeners of statecharts. */
+/** The attempts on this agent that run promises and listeners of statecharts. A source counts as a listener. */
 import { slotlessOf } from '../../../domain/base/actor-tasks.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { keyOf, type RunningAttempt } from './running-attempt.ts';
 import type { Listener } from '../workflows/workflow-attempt.ts';
 import { FORMAT_UNKNOWN, formatFor } from '../../../domain/base/format-table.ts';
+import type { SourceReading } from '../../../wire/messages/source-work.ts';
 
 export class ActorAttempts {
   readonly #listeners = new Map<string, RunningAttempt>();
@@ -24,8 +25,8 @@ export class ActorAttempts {
 
   started(key: string, running: RunningAttempt): void {
     this.#format = running.formats.format ?? FORMAT_UNKNOWN;
-    const { actor, parent } = running.assignment;
-    if (actor === 'listener') this.#listeners.set(key, running);
+    const { actor, parent, source, type } = running.assignment;
+    if (actor === 'listener' || source?.name === type) this.#listeners.set(key, running);
     else if (actor === 'promise') this.#waits.add(key);
     if (actor !== undefined && parent !== undefined) this.#instances.set(key, parent as TaskId);
   }
@@ -33,6 +34,13 @@ export class ActorAttempts {
   /** Undefined unless the attempt runs a promise or listener. */
   instanceOf({ id, attempt }: { readonly id: TaskId; readonly attempt: number }): TaskId | undefined {
     return this.#instances.size === 0 ? undefined : this.#instances.get(keyOf(id, attempt));
+  }
+
+  /** What the sources report in a heartbeat. */
+  readings(): (SourceReading & { id: string; attempt: number })[] {
+    return [...this.#listeners.values()].flatMap(({ id, attempt, listener }) =>
+      listener?.reading === undefined ? [] : { id, attempt, ...listener.reading() },
+    );
   }
 
   freedSlot(key: string): void {

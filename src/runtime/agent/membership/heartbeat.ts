@@ -63,7 +63,7 @@ type Present = Required<
     Heartbeat,
     'number' | 'load' | 'intervalMs' | 'lagMs' | 'state' | 'running' | 'steps' | 'reportsPending'
   >
-> & { readonly holding?: Holding | null };
+> & { readonly holding?: Holding | null } & Pick<Heartbeat, 'sources'>;
 
 /** Maximum number of unresponsive members listed in one heartbeat. */
 const UNRESPONSIVE_REPORTED_MAX = 256;
@@ -105,6 +105,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ...(lacksDirectory === true && { lacksDirectory }),
     ...(maxSilenceMs === undefined ? {} : { maxSilenceMs }),
     ...(now.steps.length === 0 ? {} : { steps: now.steps }),
+    ...(now.sources !== undefined && now.sources.length > 0 && { sources: now.sources }),
     ...(now.holding && { holding: { ...now.holding, types: [...now.holding.types] } }),
     ...(serverId === null ? {} : { server: serverId }),
     ...(fault === null ? {} : { trouble: firstCharacters(fault, FAULT_CHARS_MAX) }),

@@ -1,10 +1,10 @@
-/** Announces an agent's failure hooks with its joins, and has the join repeated until the fleet can store them. */
+/** Announces an agent's failure hooks and sources with its joins, and has the join repeated until the fleet can store them. */
 import type { Profile } from '../../../domain/base/events.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { supportedFormat } from '../../../domain/formats/format.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import type { JoinReply } from '../../../wire/messages/answers.ts';
-import { FAILURE_HOOKS_HEADER } from '../../../wire/messages/headers.ts';
+import { FAILURE_HOOKS_HEADER, SOURCES_HEADER } from '../../../wire/messages/headers.ts';
 import type { AgentDependencies } from '../../messaging/dependencies.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 
@@ -26,20 +26,34 @@ export class HookAnnouncement {
   }
 
   get headers(): Readonly<Record<string, string>> {
-    return this.#isAnnouncing ? { [FAILURE_HOOKS_HEADER]: this.#types.join() } : {};
+    if (!this.#isAnnouncing) return {};
+    const streams = this.#options
+      .profile()
+      .sources?.map(({ name, stream }): [string, string] => [name, stream]);
+    return {
+      ...(this.#types.length > 0 && { [FAILURE_HOOKS_HEADER]: this.#types.join() }),
+      ...(streams && { [SOURCES_HEADER]: new URLSearchParams(streams).toString() }),
+    };
   }
 
   /** Call when a join has been accepted. */
-  answered({ hasFailureHooks }: JoinReply, joinAgain: () => void): void {
-    const types = this.#types;
-    if (types.length === 0 || hasFailureHooks === true) return;
+  answered({ hasFailureHooks, hasSources }: JoinReply, joinAgain: () => void): void {
+    const types = hasFailureHooks === true ? [] : this.#types;
+    const { sources = [] } = hasSources === true ? {} : this.#options.profile();
+    if (types.length + sources.length === 0) return;
     if (this.#isAnnouncing) this.#repeat.set(REPEAT_MS, joinAgain);
     if (this.#hasWarned) return;
     this.#hasWarned = true;
-    this.#options.log.warn(
-      { types },
-      `onFailure needs ledger format ${formatFor.failureHooks}, and does not run until then: upgrade every electable agent, and raise any formatMax`,
-    );
+    for (const { name } of sources)
+      this.#options.log.warn(
+        { source: name },
+        `source ${name} needs ledger format ${formatFor.sources}, and waits until then: upgrade every electable agent, and raise any formatMax`,
+      );
+    if (types.length > 0)
+      this.#options.log.warn(
+        { types },
+        `onFailure needs ledger format ${formatFor.failureHooks}, and does not run until then: upgrade every electable agent, and raise any formatMax`,
+      );
   }
 
   close(): void {
@@ -52,6 +66,6 @@ export class HookAnnouncement {
 
   /** An announcement raises the fleet's format, which this agent's own `formatMax` may forbid. */
   get #isAnnouncing(): boolean {
-    return this.#types.length > 0 && supportedFormat(this.#options.settings) >= formatFor.failureHooks;
+    return supportedFormat(this.#options.settings) >= formatFor.failureHooks;
   }
 }

@@ -56,7 +56,7 @@ export class MemberRequests {
     const { incarnation, profile, inbox } = this.#options;
     this.#isUpdateDue = false;
     if (!this.#isHeld) inbox.listen();
-    const { failureHooks: _, maxSilenceMs: __, ...sent } = profile();
+    const { failureHooks: _, maxSilenceMs: __, sources: ___, ...sent } = profile();
     this.#request({ kind: 'join', incarnation, profile: { ...sent, encoding: 'columns' } }, (answer) => {
       if (answer.kind === 'answer') this.#hooks.answered(answer.value, () => this.update());
       done(verdictOf(answer));

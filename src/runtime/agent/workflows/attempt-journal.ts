@@ -213,6 +213,10 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
     return this.#running.assignment.instance;
   }
 
+  get source(): WorkflowAttempt['source'] {
+    return this.#running.assignment.source;
+  }
+
   freeSlot(): void {
     if (this.reachableFormat < formatFor.slotlessWaits || this.isEnding) return;
     // After a refusal the attempt keeps its slot, and its own commits find out whether it may go on.

@@ -104,7 +104,9 @@ export class CommitQueue {
     const sent = this.#inFlight;
     if (sent.length === 0) return;
     const { shortage } = this.#options;
-    const isTemporary = refusal !== null && errorKinds[refusal.code].isRetryable;
+    // A source has no slot to give up, and repeats its commits at its own pace.
+    const isTemporary =
+      refusal !== null && errorKinds[refusal.code].isRetryable && sent[0]?.changes.source === undefined;
     if (isTemporary && !isStreamRefusal(refusal) && !shortage.isOngoing && ++this.#refusals < REFUSALS_MAX) {
       this.#options.retry(() => this.#send());
       return;

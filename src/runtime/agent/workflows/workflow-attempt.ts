@@ -14,6 +14,7 @@ import {
 } from '../../../wire/messages/workflows.ts';
 import type { TryEnd, TryToken } from '../../output/agent-output.ts';
 import type { AttemptHooks } from '../attempts/attempt-hooks.ts';
+import type { AssignedSource, SourceReading } from '../../../wire/messages/source-work.ts';
 
 export interface SavedValue {
   /** The attempt's own copy. */
@@ -67,6 +68,8 @@ export interface Listener {
   onMessage(): void;
   /** For a statechart's callback or observable: its agent is leaving, and waits for it to hand the task back. */
   onLeave?(): void;
+  /** Only of a source. Called for each heartbeat. */
+  reading?(): SourceReading;
 }
 
 /** `saved`, `messages` and `open` describe the task at the assignment. The attempt's own commits do not change them. */
@@ -126,6 +129,8 @@ export interface WorkflowAttempt {
   readonly charts: readonly string[];
   /** Only for an instance of a statechart, and not from a leader before 0.5.0. */
   readonly instance: InstanceInput | undefined;
+  /** Only for the task of a source, or of a message that it has refused. */
+  readonly source?: AssignedSource | undefined;
   /** Lets the agent take other work while this attempt only waits. A fleet below format 5 cannot. */
   freeSlot(): void;
   /** Stores the tags before every later commit and before the attempt's end. Throws `INVALID`. */

@@ -19,6 +19,7 @@ import { instanceInputOf } from './instance-input.ts';
 import { ownTagsOf } from '../../../domain/tags/tags.ts';
 import { lateStartOf } from '../../../domain/workflows/start-time.ts';
 import { carriedBytes } from '../../../domain/base/carried.ts';
+import type { AssignedSource } from '../../../wire/messages/source-work.ts';
 
 /** One work message while it is being composed. */
 export interface Draft {
@@ -94,6 +95,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (task.freshGeneration !== undefined) assignment.freshGeneration = task.freshGeneration;
   if (task.keySeed !== undefined) assignment.keySeed = task.keySeed;
   if (spec.failure !== undefined) Object.assign(assignment, { failure: spec.failure });
+  if (spec.source !== undefined) assignment.source = assignedSourceOf(draft.state, id, spec.source);
   const charts = knownDigests(draft.state, type, now);
   if (charts !== undefined) assignment.charts = charts;
   const instance = instanceInputOf(task, draft);
@@ -131,6 +133,13 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
     }),
   };
   return Object.assign(assignment, { durable: late === undefined ? input : { ...input, late: late.name } });
+}
+
+function assignedSourceOf({ sources }: FleetState, id: string, name: string): AssignedSource {
+  const source = sources.get(name);
+  if (source?.task !== id) return { name };
+  const { stream, created, position, since, refusedInRow } = source;
+  return { name, stored: { stream, created, position, since, refusedInRow } };
 }
 
 function failedAt({ failures, attempts }: Task): { step?: string } | undefined {

@@ -4,8 +4,8 @@
  */
 import { accepted, refused } from '../../../domain/base/decision.ts';
 import type { FailureHook } from '../../../domain/base/failure-hook.ts';
-import { FAILURE_HOOKS_HEADER, MAX_SILENCE_HEADER } from '../../../wire/messages/headers.ts';
-import { failureHookOf } from '../../../wire/companion-types.ts';
+import { FAILURE_HOOKS_HEADER, MAX_SILENCE_HEADER, SOURCES_HEADER } from '../../../wire/messages/headers.ts';
+import { announcedSourceOf, failureHookOf } from '../../../wire/companion-types.ts';
 import { decideBallot } from '../../../domain/votes/decide-proposals.ts';
 import {
   decideDrain,
@@ -43,6 +43,9 @@ import { FetchSchema } from '../../../wire/messages/workflows.ts';
 import { fetchPage, report } from './report-endpoint.ts';
 import { startsOf } from '../../../lib/term-starts.ts';
 import { given } from '../../../domain/base/fields.ts';
+import { isStreamName, type AnnouncedSource } from '../../../domain/base/source.ts';
+import { bytesInEntry } from '../../../domain/base/sizes.ts';
+import { sumOf } from '../../../lib/sum.ts';
 
 const joinValidator = validatorFor(JoinSchema);
 const reportValidator = validatorForEither('fetch', validatorFor(FetchSchema), validatorFor(ReportSchema));
@@ -54,6 +57,12 @@ const unhandledHook = invalid([
   {
     field: FAILURE_HOOKS_HEADER,
     message: 'must list only types for which `handles` has both TYPE and TYPE:failed',
+  },
+]);
+const unhandledSource = invalid([
+  {
+    field: SOURCES_HEADER,
+    message: 'must give a valid stream for each source, and `handles` must have both NAME and NAME:refused',
   },
 ]);
 
@@ -103,10 +112,19 @@ function admit<T>(
 function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming): void {
   const incarnation = body.incarnation as Incarnation;
   const failureHooks = failureHooksIn(message);
+  const sources = sourcesIn(message);
+  // Each source is in the profile, and may get a task.
+  const sourceBytes = sumOf(
+    sources ?? [],
+    (each) => bytesInEntry.event + bytesInEntry.task + 2 * valueBytes(each),
+  );
   // The agent acts on these replies, so `isRefusal` makes the leader confirm that it still leads before sending them.
   const answer = (decide: Request<unknown>['decide']): void => {
     const bytes =
-      message.data.length + valueBytes(failureHooks) + bytesOfSurvivors(leader.state.members.get(id));
+      message.data.length +
+      valueBytes(failureHooks) +
+      sourceBytes +
+      bytesOfSurvivors(leader.state.members.get(id));
     leader.requestQueue.decide(message, {
       bytes,
       decide,
@@ -120,11 +138,15 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
         leader.requestQueue.reject(message, unhandledHook);
         break;
       }
+      if (!handlesSources(body.profile, sources)) {
+        leader.requestQueue.reject(message, unhandledSource);
+        break;
+      }
       const silenceMs = Number(message.headers[MAX_SILENCE_HEADER]);
       const request: JoinRequest = {
         id,
         incarnation,
-        profile: normal({ ...body.profile, ...given({ failureHooks }) }),
+        profile: normal({ ...body.profile, ...given({ failureHooks, sources }) }),
         maxSilenceMs: isAllowedSilence(silenceMs) ? silenceMs : undefined,
       };
       if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);
@@ -153,6 +175,20 @@ function handlesHooks({ handles }: Profile, hooks: readonly FailureHook[] = []):
   return hooks.every(({ type, hookType }) => handles.includes(type) && handles.includes(hookType));
 }
 
+function sourcesIn({ headers }: Incoming): AnnouncedSource[] | undefined {
+  const streams = new Map(new URLSearchParams(headers[SOURCES_HEADER]));
+  return streams.size === 0
+    ? undefined
+    : [...streams].map(([name, stream]) => announcedSourceOf(name, stream));
+}
+
+function handlesSources({ handles }: Profile, sources: readonly AnnouncedSource[] = []): boolean {
+  return sources.every(
+    ({ name, stream, refusedType }) =>
+      handles.includes(name) && handles.includes(refusedType) && isStreamName(stream),
+  );
+}
+
 function joined(leader: Leader, id: AgentId): JoinReply {
   const { author, ledgerNow } = leader.options;
   const { heartbeatIntervalMs } = leader.directives;
@@ -166,6 +202,7 @@ function joined(leader: Leader, id: AgentId): JoinReply {
     heartbeatIntervalMs,
     ledgerAt: ledgerNow(),
     ...(leader.state.members.get(id)?.profile.failureHooks !== undefined && { hasFailureHooks: true }),
+    ...(leader.state.members.get(id)?.profile.sources !== undefined && { hasSources: true }),
   };
 }
 
@@ -210,9 +247,16 @@ function hearsayOf(leader: Leader, id: AgentId, incarnation: Incarnation): Holde
 /** Sorts and deduplicates the lists, so that equal profiles compare equal. */
 function normal(profile: Profile): Profile {
   const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort();
-  const { priority, slots, electable, labels, encoding, failureHooks, retired } = profile;
+  const { priority, slots, electable, labels, encoding, failureHooks, sources, retired } = profile;
   const lists = { capabilities: sorted(profile.capabilities), handles: sorted(profile.handles) };
-  return { ...lists, priority, slots, electable, labels, ...given({ encoding, failureHooks, retired }) };
+  return {
+    ...lists,
+    priority,
+    slots,
+    electable,
+    labels,
+    ...given({ encoding, failureHooks, sources, retired }),
+  };
 }
 
 function ballot(leader: Leader, voter: AgentId, body: BallotMessage, message: Incoming): void {

@@ -191,6 +191,8 @@ function withChanges(
       throw invalidField('changes.successor', 'goes only with a report of the kind completed');
     if ((sent.awaits ?? sent.cancelTask) !== undefined && each.kind !== 'saved')
       throw invalidField('changes', 'may have awaits or cancelTask only in a report of the kind saved');
+    if (sent.source !== undefined && each.kind !== 'saved')
+      throw invalidField('changes.source', 'goes only with a report of the kind saved');
     const { message, agent } = from;
     const upload = (id: string): UploadedValue => uploadOf(leader, agent, id);
     const format = formatOf(message.data, message.headers);

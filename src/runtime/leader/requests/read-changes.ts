@@ -158,6 +158,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       chart: changes.chart,
       shown: changes.shown,
       stop: changes.stop,
+      source: changes.source,
       awaits: changes.awaits as TaskChanges['awaits'],
       cancelTask: changes.cancelTask as TaskChanges['cancelTask'],
       cancelReminders: changes.cancelReminders as TaskChanges['cancelReminders'],
@@ -308,6 +309,9 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   for (const { key } of [...children, ...votes])
     bytes += bytesInEntry.event + bytesInEntry.item + valueBytes(key);
   for (const { settled } of changes.children) if (settled === true) bytes += bytesInEntry.refusedChild;
+  if (changes.source !== undefined) bytes += bytesInEntry.event + valueBytes(changes.source);
+  for (const { refusal } of starts)
+    if (refusal !== undefined) bytes += bytesInEntry.event + Buffer.byteLength(JSON.stringify(refusal));
   // The event of a delayed message has its address.
   for (const send of sends)
     bytes += bytesOfOutgoing(send, state) + ('name' in send.to ? valueBytes(send.to) : 0);

@@ -2,6 +2,7 @@
 import type { AgentId } from '../../../domain/base/ids.ts';
 import { isPresent, usedSlots, type FleetState, type Member } from '../../../domain/base/state.ts';
 import { nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
+import { isListening } from '../../../domain/base/source.ts';
 
 /** A handler gets this long to react to its abort signal. */
 const ABORT_GRACE_MS = 5_000;
@@ -44,7 +45,7 @@ export class HungHandlers {
 function blockingHandler({ tasks }: FleetState, member: Member): string | undefined {
   if (!isPresent(member) || usedSlots(member) < member.profile.slots) return undefined;
   // A listener never ends by itself, so it frees no slot.
-  const held = [...member.held].filter((id) => tasks.get(id)?.spec.parent?.actor !== 'listener');
+  const held = [...member.held].filter((id) => !isListening(tasks.get(id)?.spec));
   if (held.some((id) => tasks.get(id)?.status !== 'cancelling')) return undefined;
   const [lingering] = member.lingering;
   const [cancelling] = held;

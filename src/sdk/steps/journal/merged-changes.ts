@@ -17,6 +17,7 @@ const rules: Rules = {
   votes: joined,
   starts: joined,
   sends: joined,
+  source: latest,
   cancelReminders: joined,
   awaits: latest,
   cancelTask: latest,

@@ -1,0 +1,35 @@
+/** What tasks and profiles know of sources, which turn the messages of a JetStream stream into tasks and messages. Format 7. */
+import type { ActorRole } from './actor-tasks.ts';
+
+/** The type of the tasks that keep a source's refused messages is its name with this ending. */
+export const REFUSED_SUFFIX = ':refused';
+/** After this many refused messages in a row, a source stops. */
+export const REFUSED_IN_ROW_MAX = 100;
+
+export interface AnnouncedSource {
+  /** Also the type of its task. */
+  readonly name: string;
+  readonly stream: string;
+  readonly refusedType: string;
+}
+
+/** The name becomes one token of a subject. */
+export function isStreamName(name: unknown): boolean {
+  return typeof name === 'string' && /^[^\s\p{C}.*>/\\]{1,255}$/u.test(name);
+}
+
+interface Spec {
+  readonly type: string;
+  readonly source?: string;
+  readonly parent?: { readonly actor?: ActorRole };
+}
+
+/** Whether the task reads a source's stream. The task of a refused message names its source too, but has another type. */
+export function isSourceTask({ type, source }: Spec): boolean {
+  return source === type;
+}
+
+/** Whether the task runs until it is stopped, and so takes neither a slot nor a place in a limit. */
+export function isListening(spec: Spec | undefined): boolean {
+  return spec !== undefined && (spec.parent?.actor === 'listener' || isSourceTask(spec));
+}

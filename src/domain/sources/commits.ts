@@ -1,0 +1,124 @@
+/**
+ * What is special about the reports of a source. A commit has the ordinary starts and sends of a report, and the position up to which
+ * they account for the stream. All of it goes into one entry, and only if it continues the stored position, so no message needs a key.
+ */
+import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import { isSourceTask } from '../base/source.ts';
+import type { Task } from '../base/state.ts';
+import type { TaskError } from '../base/task-error.ts';
+import { freeBytesOf, shortfallText, usedTasksOf } from '../capacity/capacity.ts';
+import { fullBacklogOf } from '../messages/decide-messages.ts';
+import { takesMessages } from '../messages/routes.ts';
+import { pauseOfTask } from '../pauses/pauses.ts';
+import { createTask } from '../tasks/create-task.ts';
+import type { AddressedMessage } from '../tasks/decide-send.ts';
+import { recipientOf, taskAt } from '../tasks/recipients.ts';
+import { planOf, submitOne } from '../tasks/submit-task.ts';
+import type { TaskRequest } from '../tasks/task-spec.ts';
+import { nameKeyOf } from '../workflows/names.ts';
+import { refusalFields } from './source-problems.ts';
+import { committedPosition, type SourceAdvance } from './sources-model.ts';
+
+type Starts = readonly { readonly task: TaskRequest; readonly refusal?: TaskError }[] | undefined;
+
+interface Intake {
+  readonly source?: SourceAdvance;
+  readonly starts?: Starts;
+  readonly sends: readonly unknown[];
+}
+
+/** Why this task may not move the position in this way, or null. */
+export function refusalOfAdvance({ state }: DecisionContext, { spec }: Task, intake: Intake): Refusal | null {
+  const advance = intake.source;
+  if (advance === undefined) {
+    const lacksPosition = isSourceTask(spec) && intake.sends.length + (intake.starts?.length ?? 0) > 0;
+    return lacksPosition ? refused('INVALID', 'a source starts and sends only with changes.source') : null;
+  }
+  const source = state.sources.get(spec.type);
+  const continues =
+    source?.task === spec.id &&
+    advance.after === committedPosition(source) &&
+    advance.position > (advance.after ?? -1) &&
+    advance.stream === (source.stream ?? advance.stream) &&
+    advance.created === (source.created ?? advance.created);
+  if (!continues)
+    return refused('CONFLICT', `the commit does not continue the position of source ${spec.type}`, [
+      { field: refusalFields.moved, message: 'is not the stored position' },
+    ]);
+  const pause = pauseOfTask(state, spec);
+  if (pause === undefined) return null;
+  return refused('LIMIT_REACHED', `${pause.name} is paused`, [
+    { field: refusalFields.paused, message: 'applies' },
+  ]);
+}
+
+/** A source's messages are delayed as a machine's are. Where a machine's would be dropped, they are refused, so that the source keeps them. */
+export function refusalOfRouted(
+  context: DecisionContext,
+  starts: Starts,
+  sends: readonly AddressedMessage[],
+  hasLimits: boolean,
+): Refusal | null {
+  const { state } = context;
+  const started = new Set(
+    createdBy(context, starts).map(({ type, options }) => nameKeyOf(type, options?.name ?? '')),
+  );
+  for (const outgoing of sends) {
+    const recipient = taskAt(state, outgoing);
+    if (recipient !== undefined && takesMessages(state, recipient)) continue;
+    const name = nameIn(outgoing);
+    if (started.has(name)) continue;
+    const found = recipientOf(state, outgoing);
+    if (found.kind === 'refused') return found;
+    if (found.value === null) started.add(name);
+  }
+  const full = hasLimits ? fullBacklogOf(state, sends) : null;
+  return full === null ? null : refused('LIMIT_REACHED', full);
+}
+
+/** What a source brings is new work, which is safe in its stream. So it gets no part of the reserve with which open tasks finish. */
+export function refusalOfIntake(
+  context: DecisionContext,
+  starts: Starts,
+  sends: readonly AddressedMessage[],
+): Refusal | null {
+  if (sends.length + (starts?.length ?? 0) === 0) return null;
+  const { state, settings, roomQueue } = context;
+  if (freeBytesOf(context) <= 0 || roomQueue?.hasQueueForBytes === true)
+    return refused('LIMIT_REACHED', shortfallText(context, 'bytes'));
+  const unheld = new Set(
+    sends.filter((each) => each.start !== null && taskAt(state, each) === undefined).map(nameIn),
+  );
+  const added = createdBy(context, starts).length + unheld.size;
+  if (added > 0 && usedTasksOf(state) + added > settings.tasksMax)
+    return refused('LIMIT_REACHED', shortfallText(context, 'tasks'));
+  const reason = context.refusalOfNew?.() ?? null;
+  return reason === null ? null : refused('LIMIT_REACHED', reason);
+}
+
+/** Emits the position and the starts. Like a client's tasks, those inherit nothing. */
+export function emitIntake(context: DecisionContext, name: string, { source, starts = [] }: Intake): void {
+  const count = starts.filter(({ refusal }) => refusal !== undefined).length;
+  if (source !== undefined) context.emit({ type: 'source.advanced', id: name, ...source, refused: count });
+  for (const { task, refusal } of starts) {
+    if (refusal === undefined) submitOne(context, task);
+    else keepRefused(context, { ...task, source: name }, refusal);
+  }
+}
+
+function keepRefused(context: DecisionContext, { options: _, ...task }: TaskRequest, error: TaskError): void {
+  const id = createTask(context, { ...task, idempotencyKey: null, approval: null });
+  context.emit({ type: 'task.failed', id, end: null, error, lingers: false });
+}
+
+function createdBy(context: DecisionContext, starts: Starts = []): readonly TaskRequest[] {
+  const plan = planOf(
+    context,
+    starts.map(({ task }) => task),
+  );
+  return plan.kind === 'accepted' ? plan.value.created : [];
+}
+
+function nameIn({ to }: AddressedMessage): string {
+  return 'id' in to ? to.id : nameKeyOf(to.type, to.name);
+}

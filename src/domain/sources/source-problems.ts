@@ -1,0 +1,56 @@
+/** Why a source waits or has stopped, and what an operator can do about it. */
+import type { TaskError } from '../base/task-error.ts';
+import { commandText } from '../base/work-problems.ts';
+
+/** The source continues by itself once such a cause is gone. */
+export type WaitCause = 'missing' | 'forbidden' | 'retention' | 'unavailable' | 'full' | 'paused';
+
+/** The causes for which a source's task fails, with the codes of its error. */
+export const stopCodes = {
+  replaced: 'STREAM_REPLACED',
+  trimmed: 'STREAM_TRIMMED',
+  rewound: 'STREAM_REWOUND',
+  otherStream: 'OTHER_STREAM',
+  refusals: 'TOO_MANY_REFUSED',
+  failed: 'SOURCE_FAILED',
+} as const;
+export type StopCause = keyof typeof stopCodes;
+
+/** The field that the refusal of a commit names if the cause is a pause, or a position that is not the stored one. */
+export const refusalFields = { paused: 'source.pause', moved: 'source.after' } as const;
+
+export interface SourceProblem<Cause> {
+  readonly cause: Cause;
+  readonly text: string;
+}
+
+export function stopOf({ code, message }: TaskError): SourceProblem<StopCause> {
+  const causes = Object.keys(stopCodes) as StopCause[];
+  return { cause: causes.find((each) => stopCodes[each] === code) ?? 'failed', text: message };
+}
+
+/** `cause` may come from the heartbeat of a later release. */
+export function sourceRemedy(
+  fleet: string,
+  { name, task }: { readonly name: string; readonly task: string },
+  cause: string,
+): string {
+  const seek = (to: string): string => commandText(fleet, `source seek ${name} ${to}`);
+  const retry = commandText(fleet, `retry ${task}`);
+  const remedies: Readonly<Record<WaitCause | StopCause, string>> = {
+    missing: 'create the stream, or correct `stream` in defineSource',
+    forbidden: "give the connection's NATS user the role `source` for this stream",
+    retention:
+      'use a stream with `limits` retention, or the recipe for work queues in the guide "With your NATS streams"',
+    unavailable: 'check the stream with `nats stream info`, and the connection to its servers',
+    full: 'let the recipient or the open tasks catch up, and retry a recipient that has failed; the messages stay in the stream',
+    paused: `end the pause with ${commandText(fleet, 'resume NAME')}`,
+    replaced: `run ${seek('first')} to read the new stream from its start, or seek to a sequence`,
+    trimmed: `run ${seek('first')} to accept the loss, and let the stream keep its messages longer`,
+    rewound: `run ${seek('SEQUENCE')} with the next sequence to read`,
+    otherStream: `once every agent names the new stream, run ${seek('first')}; or deploy the former stream again and run ${retry}`,
+    refusals: `correct \`route\` or the recipients, run ${retry}, and retry the refused messages`,
+    failed: `remove the cause and run ${retry}, or skip messages with ${seek('SEQUENCE')}`,
+  };
+  return new Map(Object.entries(remedies)).get(cause) ?? "see the log of the source's agent";
+}

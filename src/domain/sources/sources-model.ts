@@ -1,0 +1,100 @@
+/** The position of each source. It is stored by name and not in a task, so that it survives whatever happens to the task. */
+import { defineModel } from '../base/feature-model.ts';
+import { formatFor } from '../base/format-table.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { Asked } from '../base/request-fields.ts';
+import { column, rowOf } from '../base/rows.ts';
+import { recordMap } from '../base/state-parts.ts';
+import type { SourceProblem, StopCause } from './source-problems.ts';
+
+/** The last sequence that is done. Only agents may read the stream, so the next attempt turns `first` and `new` into a sequence. */
+export type SourcePosition = number | 'first' | 'new';
+
+export interface Source {
+  readonly name: string;
+  /** The only task that may advance it. It may have ended, or have been dropped. */
+  readonly task: TaskId;
+  /** Null until the first commit or seek. */
+  readonly stream: string | null;
+  /** When the stream was created, as its server says. Null until the first commit, and again after a seek. */
+  readonly created: string | null;
+  /** Null until the first commit or seek: the option `from` applies. */
+  readonly position: SourcePosition | null;
+  /** Ledger time of its first announcement or its latest seek, which is the moment that `new` means. */
+  readonly since: number;
+  /** How many of the latest messages were refused, since its task was started or retried. */
+  readonly refusedInRow: number;
+  /** How many messages it has ever refused. */
+  readonly refused: number;
+  /** Why its task has failed, or null. */
+  readonly stop: SourceProblem<StopCause> | null;
+}
+
+/** What one commit does to the position. */
+export interface SourceAdvance {
+  /** The position from which the agent has read, or null if this commit sets the first position in this stream. */
+  readonly after: number | null;
+  readonly position: number;
+  readonly stream: string;
+  readonly created: string;
+  readonly refusedInRow: number;
+}
+
+/** `id` is the source's name. The submission of its first task creates a source. */
+export interface SourceEvents {
+  /** `refused` counts the messages of this commit. */
+  'source.advanced': { readonly id: string; readonly refused: number } & SourceAdvance;
+  'source.moved': {
+    readonly id: string;
+    readonly stream: string | null;
+    readonly position: SourcePosition;
+  } & Asked;
+  'source.removed': { readonly id: string } & Asked;
+}
+
+export interface SourcesState {
+  /** By name. A record outlasts the agents that announced it. */
+  readonly sources: Map<string, Source>;
+}
+
+export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
+  format: formatFor.sources,
+  events: {
+    'source.advanced': {
+      about: 'source',
+      kind: null,
+      describe: ({ id, position }) => ({
+        tone: 'plain',
+        text: `source ${id} has read up to ${position}`,
+        detail: null,
+      }),
+    },
+    'source.moved': { about: 'source', kind: 'source.moved', says: 'was moved to another position' },
+    'source.removed': { about: 'source', kind: 'source.removed', says: 'was removed' },
+  },
+  state: {
+    sources: recordMap({
+      keyOf: ({ name }) => name,
+      row: rowOf<Source>('a source', {
+        name: column.text(),
+        task: column.text(),
+        stream: column.textOrNull(),
+        created: column.textOrNull(),
+        position: column.opaque(),
+        since: column.number,
+        refusedInRow: column.count,
+        refused: column.count,
+        stop: column.opaque(),
+      }),
+      copy: 'shared',
+    }),
+  },
+});
+
+/** The `after` that the source's next commit must have. */
+export function committedPosition({
+  created,
+  position,
+}: Pick<Source, 'created' | 'position'>): number | null {
+  return created !== null && typeof position === 'number' ? position : null;
+}

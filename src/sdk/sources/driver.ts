@@ -1,0 +1,179 @@
+/**
+ * One attempt of a source: reads messages, routes them, and commits their effects together with the position.
+ *
+ * The leader takes or refuses a commit whole. After a refusal the next commit has half as many messages, and after a success twice as
+ * many. That finds the one message which is refused for good, and fills whatever room a nearly full fleet has.
+ */
+import { ConclaveError, errorKinds, type ErrorCode } from '../../domain/base/errors.ts';
+import { REFUSED_IN_ROW_MAX } from '../../domain/base/source.ts';
+import { refusalFields } from '../../domain/sources/source-problems.ts';
+import { committedPosition } from '../../domain/sources/sources-model.ts';
+import { present } from '../../lib/assert.ts';
+import type { StreamMessage } from '../../ports.ts';
+import { BATCH_MESSAGES_MAX, batchOf, type Batch, type Routed } from './batches.ts';
+import { SourceCondition, type SourceRun } from './condition.ts';
+import { StreamCursor } from './cursor.ts';
+import { refusalOf } from './refused.ts';
+import { effectsOf } from './route.ts';
+
+/** Messages that do not match advance the stored position at most this often. */
+const UNMATCHED_MS = 60_000;
+/** The refusals that a message can cause. No other error makes it a refused one. */
+const messageFaults: readonly ErrorCode[] = [
+  'INVALID',
+  'TOO_LARGE',
+  'NOT_FOUND',
+  'CONFLICT',
+  'ALREADY_ENDED',
+];
+
+/** Resolves only after the attempt has been handed back. */
+export async function runSource(run: SourceRun): Promise<void> {
+  const { definition, host, attempt, signal, stored } = run;
+  const condition = new SourceCondition(run);
+  if (stored.stream !== null && stored.stream !== definition.stream)
+    throw condition.stop(
+      'otherStream',
+      `the position belongs to stream ${stored.stream}, but the code names ${definition.stream}`,
+    );
+  const reader = await host.openStream(definition);
+  const leave = (): void => {
+    condition.handBack();
+    reader.close();
+  };
+  attempt.listen({ onMessage: () => undefined, onLeave: leave, reading: () => condition.reading });
+  signal.addEventListener('abort', leave);
+  if (signal.aborted) leave();
+  try {
+    await new SourceDriver(run, new StreamCursor(run, reader, condition), condition).run();
+  } catch (error) {
+    if (!condition.isOver) throw error;
+  } finally {
+    reader.close();
+  }
+}
+
+class SourceDriver {
+  readonly #run: SourceRun;
+  readonly #cursor: StreamCursor;
+  readonly #condition: SourceCondition;
+  /** Read and not yet committed, oldest first. */
+  readonly #routed: Routed[] = [];
+  #position: number | null;
+  #committedAt: number;
+  #refusedInRow: number;
+  #batchSize = BATCH_MESSAGES_MAX;
+
+  constructor(run: SourceRun, cursor: StreamCursor, condition: SourceCondition) {
+    this.#run = run;
+    this.#cursor = cursor;
+    this.#condition = condition;
+    this.#position = committedPosition(run.stored);
+    this.#committedAt = run.attempt.now();
+    this.#refusedInRow = run.stored.refusedInRow;
+  }
+
+  async run(): Promise<never> {
+    const { attempt, definition } = this.#run;
+    await this.#cursor.open();
+    for (;;) {
+      this.#condition.throwIfOver();
+      if (this.#refusedInRow >= REFUSED_IN_ROW_MAX)
+        throw this.#condition.stop(
+          'refusals',
+          `${this.#refusedInRow} messages in a row were refused, and are kept as failed tasks of type ${definition.refusedType}`,
+        );
+      const isPositionDue =
+        this.#position === null ||
+        (this.#cursor.scanned > this.#position && attempt.now() - this.#committedAt >= UNMATCHED_MS);
+      if (this.#routed.length > 0)
+        await this.#commit(
+          batchOf(this.#routed.slice(0, this.#batchSize), this.#refusedInRow, attempt.changesBytesMax),
+        );
+      else if (isPositionDue)
+        await this.#commit({
+          starts: [],
+          sends: [],
+          count: 0,
+          position: this.#cursor.scanned,
+          refusedInRow: this.#refusedInRow,
+        });
+      else for (const message of await this.#cursor.next()) this.#routed.push(await this.#route(message));
+    }
+  }
+
+  async #route(message: StreamMessage): Promise<Routed> {
+    const { definition, host } = this.#run;
+    try {
+      return {
+        message,
+        effects: await effectsOf(definition, host, this.#cursor.created, message),
+        isRefused: false,
+      };
+    } catch (thrown) {
+      return this.#refuse(message, thrown);
+    }
+  }
+
+  #refuse(message: StreamMessage, thrown: unknown): Routed {
+    return {
+      message,
+      effects: refusalOf(this.#run.definition, this.#cursor.created, message, thrown),
+      isRefused: true,
+    };
+  }
+
+  async #commit({ starts, sends, count, position, refusedInRow }: Batch): Promise<void> {
+    const { attempt, definition } = this.#run;
+    const source = {
+      after: this.#position,
+      position,
+      stream: definition.stream,
+      created: this.#cursor.created,
+      refusedInRow,
+    };
+    try {
+      await attempt.commit({ source, starts, sends });
+    } catch (error) {
+      // A commit that waits for the value stream gives `RetryLater`. The agent holds it, and the attempt must end.
+      if (this.#condition.isOver || !(error instanceof ConclaveError)) throw error;
+      await this.#notStored(error, count);
+      return;
+    }
+    this.#routed.splice(0, count);
+    this.#position = position;
+    this.#committedAt = attempt.now();
+    this.#refusedInRow = refusedInRow;
+    this.#batchSize = Math.min(2 * this.#batchSize, BATCH_MESSAGES_MAX);
+    if (count > 0) this.#noteLag();
+    this.#condition.progressed();
+  }
+
+  async #notStored(error: ConclaveError, count: number): Promise<void> {
+    const field = error.fields?.[0]?.field;
+    this.#batchSize = Math.max(1, count >> 1);
+    // A delayed copy of an earlier commit may have been stored after its refusal. The next attempt is told the position.
+    if (field === refusalFields.moved) this.#condition.handBack();
+    else if (errorKinds[error.code].isRetryable) {
+      await this.#condition.wait({
+        cause: field === refusalFields.paused ? 'paused' : 'full',
+        text: error.message,
+      });
+      await this.#cursor.recount();
+      this.#noteLag();
+    } else if (count === 0 || !messageFaults.includes(error.code)) throw error;
+    else if (count === 1) {
+      const { message, isRefused } = present(this.#routed[0], 'the message of the commit');
+      if (isRefused)
+        throw this.#condition.stop(
+          'failed',
+          `message ${message.sequence} was refused, and cannot be kept: ${error.message}`,
+        );
+      this.#routed[0] = this.#refuse(message, error);
+    }
+  }
+
+  #noteLag(): void {
+    this.#condition.lag = this.#routed.length + this.#cursor.pending;
+  }
+}
