@@ -56,6 +56,8 @@ function storedKey(
 ): { key: string; digest: string } | null {
   const { keys } = context.state;
   const key = keys.has(given) ? given : withoutToken(context, given);
+  // Such a key is never archived.
+  if (!keys.has(key)) return null;
   const digest = liveKey(context.state, key, context.at)?.digest;
   return digest?.startsWith(MARK) === true && digest === markedDigest(digestOfValue(body()))
     ? { key, digest }

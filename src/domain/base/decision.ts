@@ -13,6 +13,7 @@ import type { Settings } from '../settings/settings.ts';
 import type { FleetState, Member, Task } from './state.ts';
 import type { DroppedMessage } from '../messages/messages-model.ts';
 import type { Calendar, ClockReading } from '../schedules/calendar.ts';
+import type { Lookup } from '../archive/addresses.ts';
 
 /** A cleanup that has thrown or was cut off, or an actor's call that has ended without reaching its recorded effects. */
 export type UnfinishedKind = 'cleanup' | 'call';
@@ -47,6 +48,8 @@ export interface DecisionContext {
   readonly coldPayloadOf?: (id: TaskId) => JsonText | null | undefined;
   /** Default: nothing is archived. */
   readonly archive?: ArchiveRoom;
+  /** A temporary refusal if one of these records may be in the archive. The leader then recalls them for the repeat. Default: null. */
+  readonly refusalOfArchived?: (lookups: () => readonly Lookup[]) => Refusal | null;
   /** Gives tasks turns at the reserve of a full fleet. Default: no task gets one. */
   readonly roomQueue?: RoomKeeper;
   /** Default: no cycle of waits for room in mailboxes is seen. */

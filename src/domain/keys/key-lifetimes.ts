@@ -29,6 +29,7 @@ import { arrivalTime } from '../restores/hold.ts';
 import { present } from '../../lib/assert.ts';
 import { deleteKey, firstKey } from '../../lib/map-queue.ts';
 import { expireKeyRecipients } from './key-recipients.ts';
+import { noteMissed } from '../base/missed-lookups.ts';
 
 /** The overdue keys that the start of one entry renews or removes. Replay depends on it, so only a new format can change it. */
 export const KEY_VISITS_MAX = 1_000;
@@ -39,6 +40,7 @@ type KeyState = Omit<FleetState, 'bytes'>;
 /** The key, unless it has expired by `at`. Expired keys are removed only by later entries, and an idle fleet writes none. */
 export function liveKey(state: FleetState, key: string, at: number): Remembered | undefined {
   const known = state.keys.get(key);
+  if (known === undefined) noteMissed({ key });
   if (known === undefined || state.format < formatFor.keyLifetimes) return known;
   return known.expiresAt > arrivalTime(state, at) || isOpen(state, known) ? known : undefined;
 }

@@ -6,7 +6,7 @@ import { requireFormat, reachableFormat } from '../formats/format.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import type { TaskId } from '../base/ids.ts';
 import { LARGE_VALUE_HINT, valueBytes } from '../base/value-bytes.ts';
-import type { Task } from '../base/state.ts';
+import type { FleetState, Task } from '../base/state.ts';
 import type { ReportedChart } from '../statecharts/statecharts-model.ts';
 import type { TaskRequest } from '../tasks/task-spec.ts';
 import { refusalOf } from '../votes/decide-proposals.ts';
@@ -60,6 +60,8 @@ import { refusalOfCarried, type Effect } from './carried-changes.ts';
 import { refusalOfAdvance, refusalOfIntake, refusalOfRouted } from '../sources/commits.ts';
 import type { SourceAdvance } from '../sources/sources-model.ts';
 import type { TaskError } from '../base/task-error.ts';
+import type { Lookup } from '../archive/addresses.ts';
+import { lookupsOfMessages, lookupsOfTasks } from '../tasks/request-lookups.ts';
 
 export interface ChildRequest extends Effect {
   readonly key: string;
@@ -168,6 +170,7 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
   const removals = removalsOf(task, changes);
   return (
     refusalOfAdvance(context, task, changes) ??
+    refusalOfArchived(context, task, changes) ??
     refusalOfEdits(context.state, task, changes.edits) ??
     refusalOfCall(task, changes) ??
     refusalOfUploads(context.state, valuesOf(changes)) ??
@@ -182,6 +185,29 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
     refusalOfGrowth(context, task, changes, removals) ??
     requireFormatOf(context, changes)
   );
+}
+
+/** The records that the decision about these changes looks up, and that may be in the archive. */
+export function lookupsOfChanges(state: FleetState, task: Task, changes: TaskChanges): Lookup[] {
+  const { children, starts = [], cancelReminders = [], awaits, cancelTask } = changes;
+  const lookups = [
+    ...lookupsOfTasks([...children, ...starts].map((each) => each.task)),
+    ...lookupsOfMessages(messagesOf(task, changes)),
+    ...cancelReminders.map(({ to }) => to),
+  ];
+  if (awaits !== undefined) lookups.push(awaits.to);
+  if (cancelTask !== undefined) lookups.push(cancelTask);
+  // A child may take the key of its own earlier run, so `duplicate-children.ts` looks at the task that has the key.
+  for (const { task: child } of children) {
+    const id = child.idempotencyKey === null ? undefined : state.keys.get(child.idempotencyKey)?.tasks[0];
+    if (typeof id === 'string') lookups.push({ id });
+  }
+  return lookups;
+}
+
+/** It must not meet the repeat of a recorded commit: after a refusal, the agent sends the same changes under a new number. */
+function refusalOfArchived(context: DecisionContext, task: Task, changes: TaskChanges): Refusal | null {
+  return context.refusalOfArchived?.(() => lookupsOfChanges(context.state, task, changes)) ?? null;
 }
 
 /** Every value that may be an upload. */
@@ -271,6 +297,7 @@ export function finalChangesOf(context: DecisionContext, task: Task, changes: Ta
 /** Like `refusalOfChanges`, for what `finalChangesOf` returned. */
 export function refusalOfFinal(context: DecisionContext, task: Task, changes: TaskChanges): Refusal | null {
   return (
+    refusalOfArchived(context, task, changes) ??
     refusalOfUploads(context.state, valuesOf(changes)) ??
     refusalOfCall(task, changes) ??
     refusalOfChildren(context, task, changes, removalsOf(task, changes)) ??

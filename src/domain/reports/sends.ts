@@ -14,6 +14,7 @@ import { taskAt } from '../tasks/recipients.ts';
 import { refusalOfReminders } from '../tasks/reminders.ts';
 import { cycleThrough, isInCall } from '../workflows/call-cycles.ts';
 import { refusalOfCycles } from './actor-calls.ts';
+import { watchingMisses } from '../base/missed-lookups.ts';
 
 /** Whether the message joins its recipient's backlog if it does not fit into the mailbox: a one-way message from or to an actor does. */
 export function mayBeDelayed(state: FleetState, sender: Task, outgoing: AddressedMessage): boolean {
@@ -52,7 +53,9 @@ function waitForRoom(
     // The call that waits may be dropped.
     blockers: () => (sender.durable?.call === call ? recipientsBlocking(state, sender, sends) : []),
   };
-  const blockersOf = ({ spec }: Task): readonly Task[] => mailboxWaits?.get(spec.id)?.blockers() ?? [];
+  // The recipients of another task's messages may have been archived since. They have ended then, and block nothing.
+  const blockersOf = ({ spec }: Task): readonly Task[] =>
+    watchingMisses(null, () => mailboxWaits?.get(spec.id)?.blockers() ?? []);
   for (const recipient of wait.blockers()) {
     const cycle = cycleThrough(state, sender, recipient, blockersOf);
     if (cycle === null) continue;

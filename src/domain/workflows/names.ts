@@ -4,6 +4,7 @@ import type { FleetState, Task } from '../base/state.ts';
 import { isStopping } from './workflow-state.ts';
 import type { NameRecord } from './workflows-model.ts';
 import { kindOf } from '../base/task-kind.ts';
+import { noteMissed } from '../base/missed-lookups.ts';
 
 type Named = Pick<TaskSpec, 'type' | 'options'>;
 type NameState = Pick<FleetState, 'names' | 'tasks'>;
@@ -20,6 +21,7 @@ export function nameRecordOf({ names }: NameState, { type, options }: Named): Na
 /** The task that holds the name or, if none does, the last that held it and is still kept. */
 export function latestNamed({ names, tasks }: NameState, type: string, name: string): Task | undefined {
   const record = names.get(nameKeyOf(type, name));
+  if (record === undefined) noteMissed({ type, name });
   return record === undefined ? undefined : tasks.get(record.latest);
 }
 

@@ -46,6 +46,7 @@ import { decideRestore } from '../../domain/fleet/decide-restore.ts';
 import { LeaderRoom } from './watches/room.ts';
 import { LeaderValues } from './values/leader-values.ts';
 import { seedingOf } from './seeding.ts';
+import { Gate } from './gate/gate.ts';
 
 export class Leader {
   readonly options: LeaderOptions;
@@ -55,6 +56,7 @@ export class Leader {
   readonly directives: Directives;
   readonly placement: Placement;
   readonly requestQueue: RequestQueue;
+  readonly gate: Gate;
   readonly retention: LeaderRetention;
   readonly archiver: Archiver;
   readonly room: LeaderRoom;
@@ -90,6 +92,7 @@ export class Leader {
     });
     this.requestQueue = new RequestQueue(this);
     this.archiver = new Archiver(this, () => this.#alarm.set());
+    this.gate = new Gate(this);
     this.room = new LeaderRoom(this);
     this.#mailboxWaits = new MailboxWaits(this.state);
     this.directives = new Directives({
@@ -199,7 +202,8 @@ export class Leader {
       announcedFormat: (member) => roster.formatOf(member),
       featuresOf: announcedFeatures(roster),
       versionsOf: announcedVersions(roster),
-      emit: (event) => this.committer.emit(event),
+      emit: this.gate.check.emit,
+      refusalOfArchived: this.gate.refusalOf,
       isAccepted: (agent, task) => this.dispatch.isDelivered(agent, task),
       isAwaited: this.waits.isAwaited,
       coldPayloadOf: this.values.payloads.take,
@@ -277,6 +281,7 @@ export class Leader {
     this.committer.stop();
     this.dispatch.stop();
     this.waits.stop();
+    this.gate.close();
     this.#members.close();
     this.directives.close();
     this.#ledgerWatch.close();
@@ -372,7 +377,8 @@ export class Leader {
       const context = this.context();
       this.values.trimLogs(context);
       this.retention.trimKeys();
-      if (hasFollowUps(this.state)) decideFollowUps(context, () => this.committer.room);
+      if (hasFollowUps(this.state))
+        this.gate.check.ofOwn(() => decideFollowUps(context, () => this.committer.room));
       if (this.state.hold !== null) return;
       if (this.retention.isFull) return;
       this.room.call();
@@ -390,7 +396,7 @@ export class Leader {
         if (timer === null) break;
         if (timer.kind === 'feature' && this.state.schedules.has(timer.id)) this.retention.makeRoom(1);
         this.committer.admit(0);
-        decideTimer(this.context(), timer);
+        this.gate.check.ofOwn(() => decideTimer(this.context(), timer));
       }
       this.#alarm.set();
     });

@@ -84,3 +84,8 @@ export function answerFormat(message: Incoming): Format {
 function headerText(text: string): string {
   return text.replaceAll(/[^\x20-\x7e]/g, '?').slice(0, 200);
 }
+
+/** Identifies a client by the prefix that its reply subjects share: `_INBOX.x` for `_INBOX.x.1` and `_INBOX.x.2`. */
+export function askerOf({ replyTo }: Incoming): string | null {
+  return replyTo === null ? null : replyTo.slice(0, replyTo.lastIndexOf('.'));
+}

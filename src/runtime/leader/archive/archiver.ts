@@ -156,7 +156,8 @@ export class Archiver implements ArchiveRoom {
     if (this.#leader.phase !== 'leading') throw new Abandoned();
     let hasFreed = false;
     for (const source of this.#sources) {
-      const leaving = source.isDue() ? yield* source.take() : [];
+      const taken = source.isDue() ? yield* source.take() : [];
+      const leaving = taken.filter(({ row }) => !this.#leader.gate.isWanted(row));
       if (leaving.length === 0) continue;
       const refusal = yield* answerTo<Problem | null>((done) => keeper.open(done));
       this.#isRefused = refusal?.code === 'TOO_LARGE';

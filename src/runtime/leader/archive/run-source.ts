@@ -31,9 +31,11 @@ import type { LeaderValues } from '../values/leader-values.ts';
 import type { ValuesLeader } from '../values/stream-keeper.ts';
 import type { Leaving, RowSource } from './row-source.ts';
 import { readWhole } from './whole-runs.ts';
+import type { Gate } from '../gate/gate.ts';
 
 export interface ArchivingLeader extends ValuesLeader {
   readonly values: Pick<LeaderValues, 'keeper' | 'archive'>;
+  readonly gate: Pick<Gate, 'isWanted'>;
   guard(what: string, run: () => void): void;
 }
 

@@ -7,7 +7,7 @@ import type { AgentId } from '../../../domain/base/ids.ts';
 import type { Incoming } from '../../../ports.ts';
 import { RateLimiter, type RateLimits } from '../../messaging/rate-limiter.ts';
 import type { Leader } from '../leader.ts';
-import { mayAnswer } from '../../messaging/respond.ts';
+import { askerOf, mayAnswer } from '../../messaging/respond.ts';
 
 /** `from` is the requesting agent, or null for a client or an unknown sender. */
 export type Admission = (
@@ -29,9 +29,4 @@ export function openAdmission(leader: Leader, limits: RateLimits): Admission {
     if (hearing === 'hear') rateLimiter.charge(sender, operation, look);
     else leader.requestQueue.refuse(message, tooMuch);
   };
-}
-
-/** Identifies a client by the prefix that its reply subjects share: `_INBOX.x` for `_INBOX.x.1` and `_INBOX.x.2`. */
-function askerOf({ replyTo }: Incoming): string | null {
-  return replyTo === null ? null : replyTo.slice(0, replyTo.lastIndexOf('.'));
 }

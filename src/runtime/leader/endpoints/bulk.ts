@@ -10,6 +10,7 @@ import type { BulkMessage } from '../../../wire/messages/tasks.ts';
 import type { Leader } from '../leader.ts';
 import { wrongSelection, type Selection } from '../../reads/indexes/selection.ts';
 import { nameOf } from '../requests/submission.ts';
+import { lookupsOfRequest } from '../../../domain/tasks/request-lookups.ts';
 
 export function changeMany(leader: Leader, body: BulkMessage, message: Incoming, change: BulkChange): void {
   const { requestQueue, queries, options } = leader;
@@ -39,7 +40,10 @@ export function changeMany(leader: Leader, body: BulkMessage, message: Incoming,
     return;
   }
   const name = nameOf(body, message.data, () => options.random.id());
+  // No other change applies to a run that has completed or was cancelled.
+  const deleted = change === 'delete' ? (body.ids ?? []) : [];
   requestQueue.decide<BulkAnswer>(message, {
+    addresses: () => [...lookupsOfRequest(name), ...deleted.map((id) => ({ id }))],
     bytes: BULK_STEP_MAX * bytesInEntry.bulkTask,
     decide: (context) => {
       const verdict = decideBulk(context, name, { change, find: selected.next });

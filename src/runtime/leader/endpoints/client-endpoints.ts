@@ -59,6 +59,9 @@ import { foundSummary } from '../../../wire/views/type-summary.ts';
 import { runningStepsOf } from '../../heartbeats/progress.ts';
 import { archivedRunsView } from '../../reads/archive/remote-archive.ts';
 import { listArchive } from './archive-list.ts';
+import { noAddresses } from '../requests/request-queue.ts';
+import { lookupsOfRequest } from '../../../domain/tasks/request-lookups.ts';
+import type { Lookup } from '../../../domain/archive/addresses.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
@@ -256,13 +259,15 @@ function order(leader: Leader, operation: AdminCommandName, body: AdminMessage, 
   const decide = (context: DecisionContext): Verdict<null> =>
     adminDecisions[operation]({ ...context, asked: { ...context.asked, ...why } }, id as AgentId);
   // Without a key a retry is decided again. Most admin commands are idempotent.
-  if (body.key === undefined) leader.requestQueue.decide(message, { decide, view: () => ({ id }) });
-  else change(leader, message, body, { tasks: [], decide, again: () => null });
+  if (body.key === undefined)
+    leader.requestQueue.decide(message, { addresses: noAddresses, decide, view: () => ({ id }) });
+  else change(leader, message, body, { addresses: [], tasks: [], decide, again: () => null });
 }
 
 function cancel(leader: Leader, body: RequestOf<'cancel'>, message: Incoming): void {
   const id = body.id as TaskId;
   change(leader, message, body, {
+    addresses: [{ id }],
     tasks: [id],
     decide: (context) => decideCancel(context, id, body),
     again: () => ({
@@ -277,7 +282,12 @@ function deleteTask(leader: Leader, body: RequestOf<'delete'>, message: Incoming
     if (task === undefined) return refused('NOT_FOUND', noTask(body.id, context.state));
     return decideDelete(context, task) ?? accepted({ isDeleted: true });
   };
-  change(leader, message, body, { tasks: [], decide, again: () => ({ isDeleted: true }) });
+  change(leader, message, body, {
+    addresses: [{ id: body.id }],
+    tasks: [],
+    decide,
+    again: () => ({ isDeleted: true }),
+  });
 }
 
 function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): void {
@@ -294,6 +304,7 @@ function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): voi
       if (refusal !== null) leader.requestQueue.refuseAsLeader(message, refusal);
       else if (body.dryRun === true)
         leader.requestQueue.decide(message, {
+          addresses: () => [{ id }],
           decide: (context) =>
             planOfRetry(
               context,
@@ -303,7 +314,7 @@ function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): voi
             ),
           view: (plan) => ({ id, plan }),
         });
-      else change(leader, message, body, { tasks: [id], decide, again: () => null });
+      else change(leader, message, body, { addresses: [{ id }], tasks: [id], decide, again: () => null });
     },
   );
 }
@@ -314,6 +325,7 @@ function change<T extends object | null>(
   message: Incoming,
   body: ChangeMessage,
   of: {
+    readonly addresses: readonly Lookup[];
     readonly tasks: readonly TaskId[];
     readonly decide: (context: DecisionContext) => Verdict<T>;
     readonly again: () => T;
@@ -321,6 +333,7 @@ function change<T extends object | null>(
 ): void {
   const name = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide<T>(message, {
+    addresses: () => [...lookupsOfRequest(name), ...of.addresses],
     decide: (context) => decideOnce(context, name, { ...of, decide: () => of.decide(context) }),
     view: (value) => ({ id: body.id, ...value }),
   });
@@ -349,6 +362,7 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
   const name = nameOf(body, message.data, () => leader.options.random.id());
   leader.retention.makeRoom(0);
   leader.requestQueue.decide(message, {
+    addresses: () => lookupsOfRequest(name),
     bytes: bytesOfProposals([request], leader.state),
     decide: (context) => decidePropose(context, request, withFormat1ProposalKey(context, name, body)),
     view: (id) => ({ id }),
@@ -364,6 +378,7 @@ function vote(
   const { proposal, decision, reason = null } = ballot;
   const voter = normalizePerson(ballot.voter);
   leader.requestQueue.decide(message, {
+    addresses: noAddresses,
     decide: (context) =>
       decideBallot(context, { ...ballot, proposal: proposal as ProposalId, voter, reason }),
     view: () => ({ proposal, voter, decision }),

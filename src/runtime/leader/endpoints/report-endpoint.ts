@@ -3,7 +3,7 @@ import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { ranVersion } from '../../../domain/versions/task-versions.ts';
 import { versionIn } from '../../../domain/versions/versions.ts';
-import type { TaskChanges } from '../../../domain/reports/changes.ts';
+import { lookupsOfChanges, type TaskChanges } from '../../../domain/reports/changes.ts';
 import { accepted, refused, type Refusal, type Verdict } from '../../../domain/base/decision.ts';
 import {
   ConclaveError,
@@ -15,7 +15,7 @@ import {
 } from '../../../domain/base/errors.ts';
 import type { AgentId, Incarnation, TaskId } from '../../../domain/base/ids.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
-import { currentAttempt, presentMember } from '../../../domain/base/state.ts';
+import { currentAttempt, isEnded, presentMember } from '../../../domain/base/state.ts';
 import { uploadedValue, type UploadedValue } from '../../../domain/base/stored-value.ts';
 import {
   decideReport,
@@ -48,6 +48,7 @@ import { bytesOfValue } from '../requests/request-bytes.ts';
 import { CHUNK_EVENT_BYTES, decideChunk, type ChunkReport } from '../../../domain/output/stored-output.ts';
 import { announcedFeatures, announcedVersions } from '../../heartbeats/announcements.ts';
 import type { ColdReader } from '../../values/cold-reader.ts';
+import type { Lookup } from '../../../domain/archive/addresses.ts';
 
 type WireReport = ReportMessage['reports'][number];
 
@@ -80,6 +81,8 @@ export function report(leader: Leader, agent: AgentId, body: ReportMessage, mess
     return;
   }
   leader.requestQueue.decide(message, {
+    addresses: () => (hasChanges ? reports.flatMap((each) => lookupsOf(leader, each)) : []),
+    hasParts: true,
     // Changes can take much more space than in the message, so each report is then admitted on its own.
     bytes: hasChanges ? 0 : bytes,
     events: hasChanges ? 0 : reports.length,
@@ -99,9 +102,9 @@ export function report(leader: Leader, agent: AgentId, body: ReportMessage, mess
         }
         if (mayBreak) context.mayBreak?.(size);
         // Record the results of a former member now: by the time it has rejoined, their tasks may have other attempts.
-        const answer = isMember
-          ? decideReport(context, from, each)
-          : (recordLateEnd(context, from, each) ?? 'stale');
+        const answer = leader.gate.decideReport(each, () =>
+          isMember ? decideReport(context, from, each) : (recordLateEnd(context, from, each) ?? 'stale'),
+        );
         if (answer === 'recorded') recordOutput(context, each);
         return answer;
       });
@@ -110,6 +113,13 @@ export function report(leader: Leader, agent: AgentId, body: ReportMessage, mess
     view: (answers) => replyOf(leader.options.author.term, answers),
     isRefusal: (answers) => answers.some((each) => each !== 'recorded'),
   });
+}
+
+/** The reporting task itself is not recalled: once it has ended, a report on it changes nothing. */
+function lookupsOf({ state }: Leader, { report: each }: Read): Lookup[] {
+  if (!('changes' in each)) return [];
+  const task = state.tasks.get(each.id);
+  return task === undefined || isEnded(task) ? [] : lookupsOfChanges(state, task, each.changes);
 }
 
 function replyOf(term: number, answers: readonly ReportAnswer[]): ReportReply {

@@ -36,6 +36,7 @@ import type { MessageReceipt, Address } from '../../../domain/base/request-field
 import { isUploaded, type JsonText } from '../../../domain/base/stored-value.ts';
 import { decideDelivered } from '../../../domain/answers/decide-answers.ts';
 import { hashForKey } from '../requests/uploaded-texts.ts';
+import { lookupsOfMessages, lookupsOfRequest } from '../../../domain/tasks/request-lookups.ts';
 
 export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming): void {
   const { settings, bus, random } = leader.options;
@@ -85,11 +86,14 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
     ({ start }) => start !== null && holderOf(leader.state, start) === undefined,
   );
   if (starts.length > 0) leader.retention.makeRoom(starts.length);
+  const current = (): AddressedMessage[] =>
+    messages.map((each, i) => withCurrentKey(leader.state, each, sent[i]?.idempotencyKey, message));
   leader.requestQueue.decide<readonly MessageReceipt[]>(message, {
+    addresses: () => [...lookupsOfRequest(request), ...lookupsOfMessages(current())],
     bytes,
     decide: (context) => {
       const verdict =
-        requireTypeMarks(context, sent.some(bringsTypeMarks)) ?? decideSend(context, request, messages);
+        requireTypeMarks(context, sent.some(bringsTypeMarks)) ?? decideSend(context, request, current());
       if (body.delivered !== undefined) decideDelivered(context, body.delivered);
       return verdict;
     },
@@ -121,6 +125,7 @@ export function cancelReminder(leader: Leader, body: RequestOf<'cancelReminder'>
   }
   const request = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide<boolean>(message, {
+    addresses: () => [...lookupsOfRequest(request), addressIn(body, '')],
     bytes: message.data.length,
     decide: (context) => decideCancelReminder(context, request, addressIn(body, ''), body.cancelReminder),
     view: (isCancelled) => ({ isCancelled }),
@@ -149,6 +154,20 @@ function keyedAddress(state: FleetState, to: Address): Address {
 /** An idempotency key belongs to its address, so one event can be sent to many tasks under one key. */
 function keyAt(to: Address, idempotencyKey: string): string {
   return `${idempotencyKey} to ${'id' in to ? to.id : `${to.type} ${to.name}`}`;
+}
+
+/** The key of a message to an id names the first task of the chain. If that is archived, only its recall tells which one it is. */
+function withCurrentKey(
+  state: FleetState,
+  outgoing: AddressedMessage,
+  idempotencyKey: string | undefined,
+  message: Incoming,
+): AddressedMessage {
+  const { to, request } = outgoing;
+  if (idempotencyKey === undefined || !('id' in to)) return outgoing;
+  if (keyAt(keyedAddress(state, to), idempotencyKey) === outgoing.key?.key) return outgoing;
+  const key = keyOf(state, idempotencyKey, outgoing, message);
+  return { ...outgoing, key, ...(request && { request: { ...request, key: key.key } }) };
 }
 
 function bytesOfKey({ key }: AddressedMessage): number {

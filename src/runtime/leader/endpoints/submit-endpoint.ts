@@ -10,6 +10,7 @@ import type { Leader } from '../leader.ts';
 import { bytesOfTasks } from '../requests/request-bytes.ts';
 import { limitsOf, readSubmission } from '../requests/submission.ts';
 import { requireTypeMarks } from '../requests/type-marks.ts';
+import { lookupsOfRequest, lookupsOfTasks } from '../../../domain/tasks/request-lookups.ts';
 
 export function submit(leader: Leader, _: unknown, message: Incoming): void {
   const { settings, random, subjects, log } = leader.options;
@@ -33,6 +34,7 @@ export function submit(leader: Leader, _: unknown, message: Incoming): void {
   }
   leader.retention.makeRoom(tasks.length);
   leader.requestQueue.decide(message, {
+    addresses: () => [...lookupsOfRequest(request), ...lookupsOfTasks(tasks)],
     bytes: bytesOfTasks(tasks, leader.state),
     events: tasks.length,
     decide: (context) => {

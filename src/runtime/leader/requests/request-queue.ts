@@ -11,13 +11,22 @@ import type { Encoded } from '../../../wire/encoding/codec.ts';
 import { MAX_PAYLOAD_HEADER } from '../../../wire/messages/headers.ts';
 import { VALUE_HEADER } from '../../../wire/messages/values.ts';
 import type { Committer } from '../committer.ts';
-import { answerTo, refuse, send, type ReplyPosition } from '../../messaging/respond.ts';
+import { answerTo, askerOf, refuse, send, type ReplyPosition } from '../../messaging/respond.ts';
 import type { Dependencies } from '../../messaging/dependencies.ts';
 import { isOlderClient, withoutSuspended } from '../../../compat/older-client.ts';
 import type { ColdReader } from '../../values/cold-reader.ts';
 import { groupsFor } from '../../../compat/older-groups.ts';
+import type { Lookup } from '../../../domain/archive/addresses.ts';
+import type { Gate } from '../gate/gate.ts';
 
 export interface Request<T> {
+  /** The ids, names and keys that the decision looks up. It waits until none of them is in the archive. */
+  readonly addresses: () => readonly Lookup[];
+  /**
+   * The request has independent parts, each of which asks `refusalOfArchived` itself. It waits only briefly, and is then decided even if
+   * some of its records are still in the archive.
+   */
+  readonly hasParts?: true;
   readonly decide: (context: DecisionContext) => Verdict<T>;
   readonly view: (value: T) => unknown;
   /** Called after the commit, before the reply. */
@@ -32,6 +41,9 @@ export interface Request<T> {
   readonly isRefusal?: (value: T) => boolean;
 }
 
+/** For a decision that looks up no task, name or idempotency key of its caller's choice. */
+export const noAddresses = (): readonly Lookup[] => [];
+
 /** `resigning`: nothing new is decided, and no further append can confirm leadership. `over`: nothing is answered. */
 export type Phase = 'leading' | 'resigning' | 'over';
 
@@ -39,6 +51,7 @@ export type Phase = 'leading' | 'resigning' | 'over';
 export interface AnsweringLeader {
   readonly options: Pick<Dependencies, 'bus' | 'rejections'>;
   readonly committer: Committer;
+  readonly gate: Gate;
   readonly queries: { readonly cold: ColdReader };
   readonly phase: Phase;
   readonly position: ReplyPosition;
@@ -54,6 +67,10 @@ const HELD_MAX = 10_000;
 const WAITING_MAX = 20_000;
 /** Maximum size of the waiting requests and their replies. Requests held during `settle` have the same limit. */
 const WAITING_BYTES_MAX = 67_108_864;
+/** How long a request waits for the archive. A client repeats it after two seconds. */
+const GATE_WAIT_MS = 1_000;
+/** The same with `hasParts`. It covers a healthy read, which costs far less than a refusal: that may end an attempt. */
+const PARTS_WAIT_MS = 250;
 const tooMuchWaits = problem('LIMIT_REACHED', 'too many requests are waiting for the ledger; retry later');
 
 /** The most that the events of one decision may take. */
@@ -97,10 +114,30 @@ export class RequestQueue {
 
   /** Decides a request, and replies once its entry is committed. */
   decide<T>(message: Incoming, request: Request<T>): void {
-    const { committer, phase, options } = this.#leader;
+    const { gate, phase } = this.#leader;
     const { length: bytes } = message.data;
     const again = (): void => this.decide(message, request);
     if (phase !== 'leading' || this.#hold(bytes, again)) return;
+    if (gate.isUnused) {
+      this.#decideNow(message, request, []);
+      return;
+    }
+    const { addresses, hasParts = false } = request;
+    this.#leader.guard('the gate', () =>
+      gate.enter({
+        addresses,
+        sender: hasParts ? null : (askerOf(message) ?? ''),
+        bytes,
+        waitMs: hasParts ? PARTS_WAIT_MS : GATE_WAIT_MS,
+        pass: (declared) => this.#decideNow(message, request, declared),
+        refuse: (why) => (hasParts ? this.#decideNow(message, request, []) : this.refuse(message, why)),
+      }),
+    );
+  }
+
+  #decideNow<T>(message: Incoming, request: Request<T>, declared: readonly Lookup[]): void {
+    const { committer, gate, options } = this.#leader;
+    const { length: bytes } = message.data;
     if (committer.isFull || this.#isFull) {
       this.refuse(message, tooMuchWaits);
       return;
@@ -110,7 +147,8 @@ export class RequestQueue {
       committer.admit(stored, events);
       const excessBytes =
         bytesInEntry.entry + stored + events * bytesInEntry.event - options.bus.payloadBytesMax;
-      const verdict = request.decide(this.#leader.context(message, excessBytes));
+      const context = this.#leader.context(message, excessBytes);
+      const verdict = gate.check.ofRequest(declared, () => request.decide(context));
       if (verdict.kind === 'refused') {
         this.refuseLater(message, verdict.problem);
         return;
@@ -214,6 +252,7 @@ export class RequestQueue {
         const held = this.#held ?? [];
         this.#held = null;
         this.#heldBytes = 0;
+        this.#leader.gate.resume();
         for (const each of held) each();
         committer.poke();
       }
