@@ -1,5 +1,6 @@
 /** `conclave status`: prints a one-page summary of the fleet. */
 import { namesAndRest } from '../../lib/name-list.ts';
+import { byteSize } from '../../lib/byte-size.ts';
 import { counted } from '../../lib/counted.ts';
 import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
@@ -76,6 +77,7 @@ function factsAbout(view: StatusView): Fact[] {
           ] as const,
         ]),
     ...(view.history === undefined ? [] : [['history', historyText(view.history)] as const]),
+    ...(view.archive === undefined ? [] : [['archive', archiveText(view.archive)] as const]),
     ['types', countsOf(tasks.byType)],
     ...(paused.length === 0 ? [] : [['paused', paused] as const]),
     ...(view.hold === undefined ? [] : [['hold', holdText(view.hold)] as const]),
@@ -93,6 +95,10 @@ function factsAbout(view: StatusView): Fact[] {
 
 function historyText({ since, reachMs }: NonNullable<StatusView['history']>): string {
   return `ended runs reach back ${duration(reachMs)}, to ${new Date(since).toISOString()}`;
+}
+
+function archiveText({ runs, keys, bytes }: NonNullable<StatusView['archive']>): string {
+  return `${counted(runs, 'run')} and ${counted(keys, 'key')} in ${byteSize(bytes)}`;
 }
 
 function holdText({ since, datedAt }: NonNullable<StatusView['hold']>): string {

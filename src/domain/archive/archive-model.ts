@@ -66,9 +66,13 @@ export interface ArchiveEvents {
   'archive.written': Stored & { readonly ids: readonly TaskId[]; readonly keys: readonly string[] };
   /** Row number `index` of the block is dead, and its record is in the state again. */
   'archive.recalled': { readonly block: number; readonly index: number; readonly row: ArchiveRow };
-  /** These live rows are dropped for good. Without `rows`, the whole block is. */
+  /** These live rows are dropped for good. Without `rows`, the whole block is. `rest`: the least times of the rows that stay. */
   'archive.dropped': {
-    readonly blocks: readonly { readonly id: number; readonly rows?: readonly number[] }[];
+    readonly blocks: readonly {
+      readonly id: number;
+      readonly rows?: readonly number[];
+      readonly rest?: Pick<Block, 'endedFrom' | 'keptFrom'>;
+    }[];
   };
   /** Replaces the block with the same id. The live rows that the new one lacks count as dropped. */
   'archive.rewritten': Stored;

@@ -44,7 +44,7 @@ export function liveRowsOf(block: Block): number[] {
   return Array.from({ length: block.rows }, (_, index) => index).filter((index) => isLiveRow(block, index));
 }
 
-function bitmapOf(rows: number, isLive: (index: number) => boolean): string {
+export function bitmapOf(rows: number, isLive: (index: number) => boolean): string {
   const digits: string[] = [];
   for (let first = 0; first < rows; first += ROWS_PER_DIGIT) {
     let digit = 0;

@@ -28,7 +28,7 @@ export const archiveFeature: Feature<'archive'> = {
       else recallKey(state, row);
     },
     'archive.dropped': (state, { blocks }) => {
-      for (const { id, rows } of blocks) dropRows(state, blockOf(state, id), rows);
+      for (const { id, rows, rest } of blocks) dropRows(state, { ...blockOf(state, id), ...rest }, rows);
     },
     'archive.rewritten': (state, { block }) => rewriteBlock(state, block),
     'archive.indexed': addIndexRecord,

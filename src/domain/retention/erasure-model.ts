@@ -21,8 +21,8 @@ export interface Erasure {
 }
 
 export interface ErasureEvents {
-  /** Follows the `tasks.dropped` of a deletion. */
-  'erasure.requested': Asked & { readonly id: string };
+  /** Follows the `tasks.dropped` of a deletion, or its `archive.dropped`. Only then does it have the task's type. */
+  'erasure.requested': Asked & { readonly id: string; readonly archivedType?: string };
   'erasure.advanced': { readonly isLast: boolean };
 }
 

@@ -1,5 +1,6 @@
 /** How far history reaches. Every decision that drops runs for a limit of count or bytes, and not for their age, reports them here. */
 import { present } from '../../lib/assert.ts';
+import type { Block } from '../archive/archive-model.ts';
 import type { DecisionContext, DroppedRuns } from '../base/decision.ts';
 import type { Feature } from '../base/feature.ts';
 import { formatFor } from '../base/format-table.ts';
@@ -24,6 +25,18 @@ export function noteLimitDrops(
     context.onceNames?.dropped(dropped, limit, context.at);
   }
   cutHistory(context, latest, limit);
+}
+
+/** Like `noteLimitDrops`, for a block of the archive. */
+export function noteEviction(context: DecisionContext, block: Block, limit: keyof Settings): void {
+  const { kind, type, endedTo, onceEndedTo } = block;
+  if (kind !== 'run') return;
+  context.onceNames?.dropped(
+    { type, endedAt: onceEndedTo ?? endedTo, hasOnce: onceEndedTo !== null },
+    limit,
+    context.at,
+  );
+  cutHistory(context, endedTo, limit);
 }
 
 function cutHistory(context: DecisionContext, endedAt: number, limit: keyof Settings): void {

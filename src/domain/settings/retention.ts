@@ -39,7 +39,7 @@ export function slackBytesOf(bytesMax: number): number {
   return Math.ceil(bytesMax / DROP_SLACK_PARTS);
 }
 
-function slackMsOf(ms: number): number {
+export function slackMsOf(ms: number): number {
   return Math.min(DROP_SLACK_MS_MAX, ms / DROP_SLACK_PARTS);
 }
 

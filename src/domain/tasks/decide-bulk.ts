@@ -82,25 +82,35 @@ export function canBeChanged(state: FleetState, task: Task, change: BulkChange):
   }
 }
 
-/** `find` returns at most `BULK_STEP_MAX` eligible tasks. Returns the number changed; a retry gets the same answer. */
+/** Its functions are not called for a retry. Together they give at most `BULK_STEP_MAX` tasks. */
+interface BulkStep {
+  readonly change: BulkChange;
+  /** The next eligible tasks in memory. */
+  readonly find: () => readonly TaskId[];
+  /** Deletes the next selected runs of the archive, and returns their ids. */
+  readonly deleteArchived?: () => readonly TaskId[];
+}
+
+/** Returns the number changed; a retry gets the same answer. */
 export function decideBulk(
   context: DecisionContext,
   request: NamedRequest,
-  { change, find }: { readonly change: BulkChange; readonly find: () => readonly TaskId[] },
+  { change, find, deleteArchived }: BulkStep,
 ): Verdict<number> {
   const repeat = repeatOf(context, request);
   if (repeat !== undefined) return 'kind' in repeat ? repeat : accepted(idsIn(repeat.tasks).length);
   const limit = keyLimitOf(context, request);
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   const tasks = find();
-  if (tasks.length === 0) return accepted(0);
-  if (change === 'delete') {
+  if (change === 'delete' && tasks.length > 0) {
     const refusal = decideDeletions(
       context,
       tasks.flatMap((id) => context.state.tasks.get(id) ?? []),
     );
     if (refusal !== null) return refusal;
   } else for (const id of tasks) (change === 'cancel' ? decideCancel : decideRetry)(context, id);
-  context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: runsOf(tasks) });
-  return accepted(tasks.length);
+  const changed = [...(deleteArchived?.() ?? []), ...tasks];
+  if (changed.length === 0) return accepted(0);
+  context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: runsOf(changed) });
+  return accepted(changed.length);
 }

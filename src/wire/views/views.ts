@@ -508,6 +508,17 @@ export const StatusViewSchema = Described('fleet status', {
       },
     ),
   ),
+  archive: Type.Optional(
+    Described(
+      'what has left memory for the archive, and does not count among the tasks; absent if it is empty',
+      {
+        runs: Count('ended runs'),
+        keys: Count('idempotency keys'),
+        blocks: Count('the blocks that hold them'),
+        bytes: Count('the size of those blocks in the value stream'),
+      },
+    ),
+  ),
   recovery: Described('recovery counts', {
     deaths: Count('agents found dead'),
     reassigned: Count('tasks whose attempt was lost and that went to another agent'),

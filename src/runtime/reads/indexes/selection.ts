@@ -63,8 +63,8 @@ interface TypeCounts {
 export interface SelectedTasks {
   /** Refuses a text search that would keep the leader busy for too long. Returns null otherwise. */
   readonly oversizedSearch: () => Problem | null;
-  /** The tasks that the change would affect. */
-  readonly counts: () => SelectedCounts;
+  /** The tasks that the change would affect. `archived`: how many more of each type are in the archive. */
+  readonly counts: (archived?: ReadonlyMap<string, number>) => SelectedCounts;
   /** The matching tasks that it leaves out. */
   readonly leftOut: () => LeftOutCounts;
   /** The tasks for the next batch. */
@@ -78,7 +78,7 @@ export function selectedTasks(
 ): SelectedTasks {
   return {
     oversizedSearch: () => oversizedSearch(catalog(), selection, change),
-    counts: () => countSelected(catalog(), selection, change),
+    counts: (archived = new Map()) => countSelected(catalog(), selection, change, archived),
     leftOut: () => countLeftOut(catalog(), selection, change),
     next: () => nextSelected(catalog(), selection, change),
   };
@@ -103,8 +103,14 @@ function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkCha
   return null;
 }
 
-function countSelected(catalog: Catalog, selection: Selection, change: BulkChange): SelectedCounts {
+function countSelected(
+  catalog: Catalog,
+  selection: Selection,
+  change: BulkChange,
+  archived: ReadonlyMap<string, number>,
+): SelectedCounts {
   const byType = new Map<string, TypeCounts>();
+  for (const [type, count] of archived) byType.set(type, { type, count, actors: 0 });
   const add = (stored: StoredTask): void => {
     const type = typeOf(stored);
     const counts = getOrMake(byType, type, (): TypeCounts => ({ type, count: 0, actors: 0 }));

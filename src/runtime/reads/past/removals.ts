@@ -4,6 +4,8 @@
  * a name thus leaves the ledger together with its task.
  */
 import { taskOf, type Asked, type Entry, type LedgerEvent } from '../../../domain/base/events.ts';
+import { taskOfRow } from '../../../domain/fleet/archived-runs.ts';
+import type { RunRow } from '../../../domain/archive/rows.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
@@ -47,10 +49,16 @@ export type TasksBefore = ReadonlyMap<TaskId, RemovedTask>;
 /** Call before the entry is applied. */
 export function tasksBefore({ events }: Entry, state: FleetState): TasksBefore {
   const found = new Map<TaskId, RemovedTask>();
+  const recalled = new Map<TaskId, RunRow>();
   for (const event of events) {
+    if (event.type === 'archive.recalled' && event.row.kind === 'run') recalled.set(event.row.id, event.row);
     const id = removedBy(event);
-    const task = id === null ? undefined : state.tasks.peek(id);
-    if (task !== undefined) found.set(task.spec.id, factsOf(state, task));
+    if (id === null) continue;
+    const row = recalled.get(id);
+    const task = row === undefined ? state.tasks.peek(id) : taskOfRow(row);
+    if (task !== undefined) found.set(id, factsOf(state, task));
+    else if (event.type === 'erasure.requested' && event.archivedType !== undefined)
+      found.set(id, { ...unknownTask, type: event.archivedType, title: event.archivedType });
   }
   return found;
 }
