@@ -3,6 +3,7 @@ import type { Block } from '../archive/archive-model.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { FleetState } from '../base/state.ts';
 import { streamShares } from '../values/stream-room.ts';
+import { noteEviction } from './reach.ts';
 
 /** Blocks that one event evicts, and the size of each in an entry. */
 const BATCH_BLOCKS_MAX = 128;
@@ -24,6 +25,7 @@ export function decideEvictions(context: DecisionContext, bytesMax: number): voi
   const { state } = context;
   while (state.archiveBytes > bytesMax && state.archivedRunBytes > 0) {
     const evicted = oldestRuns(state, state.archiveBytes - bytesMax);
+    noteEviction(context, evicted, 'valueStreamBytesMax');
     context.mayBreak?.(evicted.length * EVICTED_BYTES);
     context.emit({ type: 'archive.dropped', blocks: evicted.map(({ id }) => ({ id })) });
   }

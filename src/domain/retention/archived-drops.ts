@@ -1,7 +1,7 @@
 /** Drops archived runs for their age, and deletes them. A live row counts as kept, so nothing else judges its age. */
 import type { Block } from '../archive/archive-model.ts';
 import { describeBlock } from '../archive/blocks.ts';
-import type { RunRow } from '../archive/rows.ts';
+import type { ArchiveRow, RunRow } from '../archive/rows.ts';
 import { dropAnswersOf } from '../answers/decide-answers.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import { bytesInEntry } from '../base/sizes.ts';
@@ -22,6 +22,12 @@ type TaskOf = (row: RunRow) => Task;
 
 /** An upper bound of the size of a row's number in an entry. */
 const ROW_NUMBER_BYTES = 4;
+
+export function runsAmong(
+  rows: readonly (Omit<ArchivedRun, 'row'> & { readonly row: ArchiveRow })[],
+): ArchivedRun[] {
+  return rows.filter((each): each is ArchivedRun => each.row.kind === 'run');
+}
 
 /** The ledger time at which the block's first run is due. As in memory, `endedRunsMs` has a slack, and `keepMs` has none. */
 export function agesAt({ kind, endedFrom, keptFrom }: Block, { endedRunsMs }: Settings): number {

@@ -27,16 +27,20 @@ export function noteLimitDrops(
   cutHistory(context, latest, limit);
 }
 
-/** Like `noteLimitDrops`, for a block of the archive. */
-export function noteEviction(context: DecisionContext, block: Block, limit: keyof Settings): void {
-  const { kind, type, endedTo, onceEndedTo } = block;
-  if (kind !== 'run') return;
-  context.onceNames?.dropped(
-    { type, endedAt: onceEndedTo ?? endedTo, hasOnce: onceEndedTo !== null },
-    limit,
-    context.at,
-  );
-  cutHistory(context, endedTo, limit);
+/** Like `noteLimitDrops`, for blocks of the archive. */
+export function noteEviction(
+  context: DecisionContext,
+  blocks: readonly Block[],
+  limit: keyof Settings,
+): void {
+  let latest = -Infinity;
+  for (const { kind, type, endedTo, onceEndedTo } of blocks) {
+    if (kind !== 'run') continue;
+    latest = Math.max(latest, endedTo);
+    const dropped: DroppedRuns = { type, endedAt: onceEndedTo ?? endedTo, hasOnce: onceEndedTo !== null };
+    context.onceNames?.dropped(dropped, limit, context.at);
+  }
+  cutHistory(context, latest, limit);
 }
 
 function cutHistory(context: DecisionContext, endedAt: number, limit: keyof Settings): void {

@@ -12,12 +12,12 @@ import { answersToId, type RunRow } from '../../../domain/archive/rows.ts';
 import { parseTaskId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { taskOfRow } from '../../../domain/fleet/archived-runs.ts';
-import type { ArchivedRun } from '../../../domain/retention/archived-drops.ts';
+import { runsAmong, type ArchivedRun } from '../../../domain/retention/archived-drops.ts';
 import { BULK_STEP_MAX } from '../../../domain/tasks/decide-bulk.ts';
 import { matcherOf, taskFilterNames } from '../../../domain/tasks/filters.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { Clock, Unavailable } from '../../../ports.ts';
-import type { ArchiveReader, LiveRow } from '../../archive/reader.ts';
+import type { ArchiveReader } from '../../archive/reader.ts';
 import { mayHoldMatch } from '../../reads/archive/block-filter.ts';
 import type { Selection } from '../../reads/indexes/selection.ts';
 
@@ -130,10 +130,6 @@ export class DeletionScan {
     const selected = bitmapOf(block.rows, (index) => numbers.has(index));
     this.#found.set(id, { block, selected, count: runs.length, runs: this.#isDryRun ? [] : runs });
   }
-}
-
-export function runsAmong(rows: readonly LiveRow[]): ArchivedRun[] {
-  return rows.filter((each): each is ArchivedRun => each.row.kind === 'run');
 }
 
 function testsOf(

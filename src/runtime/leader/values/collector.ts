@@ -29,6 +29,7 @@ import type { PartMove } from '../../../domain/cold/cold-model.ts';
 import { decidePartMoves } from '../../../domain/cold/departures.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { ArchiveIndexer } from './archive-indexer.ts';
+import { hasDeadRows, type BlockRewriter } from './block-rewriter.ts';
 import type { LogTrimmer } from './log-trimmer.ts';
 import type { EarlyDrops } from './early-drops.ts';
 import type { DropNotice } from './drop-notice.ts';
@@ -51,6 +52,7 @@ export interface CollectorParts {
   readonly drops: EarlyDrops;
   readonly trimmer: LogTrimmer;
   readonly indexer: ArchiveIndexer;
+  readonly rewriter: BlockRewriter;
   /** The lowest message that is written and may yet be referred to. */
   readonly lowestUnrecorded: () => number;
 }
@@ -99,7 +101,8 @@ export class Collector {
     keeper.usage.update(options.clock.now(), { first, liveBytes: state.liveValueBytes, graceMs });
     yield* this.#dropKeptData(bytesMax);
     yield* this.#purge();
-    // An index record that has no room must not keep compaction from making some.
+    // A block or an index record that has no room must not keep compaction from making some.
+    yield* attempt(this.#parts.rewriter.pass());
     yield* attempt(this.#parts.indexer.pass());
     for (let round = 0; round < ROUNDS_MAX; round += 1) if (!(yield* this.#compact())) return;
   }
@@ -220,14 +223,18 @@ export class Collector {
   }
 
   /**
-   * An index record is dropped instead, and later rebuilt, if it is unreadable or has the summary of a block that is gone. So it never
+   * An index record is dropped instead, and later rebuilt, if it is unreadable or has the hashes of rows that are gone. So it never
    * stops compaction, and the hashes of deleted names leave the stream.
    */
   *#copyArchived({ table, id, record }: ArchiveRecord, moves: Moves): Coroutine<void> {
     const { state } = this.#leader;
     if (state[table].get(id)?.record.sequence !== record.sequence) return;
+    if (table === 'blocks' && (yield* this.#parts.rewriter.rewrite(id))) return;
     const index = table === 'indexRecords' ? state.indexRecords.get(id) : undefined;
-    const isStale = index !== undefined && index.liveBlocks < index.summaries;
+    const isStale =
+      index !== undefined &&
+      (index.liveBlocks < index.summaries ||
+        [...state.blocks.values()].some((block) => block.indexedIn === id && hasDeadRows(block)));
     const data = isStale ? null : yield* this.#keeper.read(record);
     if (data instanceof Uint8Array)
       moves.archive.push({ table, id, from: record.sequence, to: yield* this.#keeper.write(data) });

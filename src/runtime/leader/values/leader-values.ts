@@ -36,6 +36,8 @@ import type { BaseTexts } from '../../../domain/cold/bases.ts';
 import { ArchiveStore } from './archive-store.ts';
 import { AttemptBases } from './attempt-bases.ts';
 import { partBytesWithin, unreadableValue } from '../../values/transfer.ts';
+import { Ageing } from './archive-ageing.ts';
+import { BlockRewriter } from './block-rewriter.ts';
 import { Collector } from './collector.ts';
 import { DropNotice } from './drop-notice.ts';
 import { EarlyDrops } from './early-drops.ts';
@@ -90,6 +92,7 @@ export class LeaderValues {
   /** These are null until the term has begun, and the mover also if it is turned off. */
   #mover: Mover | null = null;
   #merger: EditMerger | null = null;
+  #ageing: Ageing | null = null;
   recaller: Recaller | null = null;
   /** What placement and dispatch ask about tasks that need the stream. */
   readonly recalls = {
@@ -118,6 +121,7 @@ export class LeaderValues {
       drops: this.#drops,
       trimmer: this.#trimmer,
       indexer: this.archive.indexer,
+      rewriter: new BlockRewriter(leader, this.keeper, this.archive),
       lowestUnrecorded: () =>
         Math.min(
           this.uploads.lowestSequence,
@@ -164,6 +168,7 @@ export class LeaderValues {
     this.recaller = new Recaller(leader, this.keeper, this.bases);
     if (leader.state.valueStream !== null) this.#collector.start();
     this.#merger = new EditMerger(leader, this.keeper);
+    this.#ageing = new Ageing(leader, this.keeper, this.archive.reader);
     this.committed();
   }
 
@@ -197,6 +202,7 @@ export class LeaderValues {
     this.#mover?.observe(event);
     this.#trimmer.observe(event, this.#leader.state);
     this.#merger?.observe(event);
+    this.#ageing?.observe(event);
     this.#drops.observe(event);
     this.bases.observe(event);
     this.recaller?.observe(event);
@@ -213,6 +219,7 @@ export class LeaderValues {
     this.#mover?.close();
     this.recaller?.close();
     this.#merger?.close();
+    this.#ageing?.close();
     this.payloads.close();
     this.#collector.close();
     this.keeper.close();

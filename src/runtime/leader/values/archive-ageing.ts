@@ -3,11 +3,15 @@ import type { Coroutine } from '../../../coroutine.ts';
 import type { Block } from '../../../domain/archive/archive-model.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { taskOfRow } from '../../../domain/fleet/archived-runs.ts';
-import { agesAt, decideAgedBlock, decideAgedRuns } from '../../../domain/retention/archived-drops.ts';
+import {
+  agesAt,
+  decideAgedBlock,
+  decideAgedRuns,
+  runsAmong,
+} from '../../../domain/retention/archived-drops.ts';
 import type { ArchiveReader } from '../../archive/reader.ts';
 import { Timeout } from '../../messaging/timeout.ts';
-import type { StreamKeeper, ValuesLeader } from '../values/stream-keeper.ts';
-import { runsAmong } from './deletion-scan.ts';
+import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
 
 /** The least time between two passes, since each goes through all descriptors. */
 const PAUSE_MS = 100;
