@@ -1,0 +1,88 @@
+/** What was deleted from the archive leaves all three streams within two days. */
+import { expect, test } from 'vitest';
+import { defineActor } from '../../src/index.ts';
+import { smallSettings } from '../simulation/support/value-fleet.ts';
+import { DAY, HOUR, stage } from '../simulation/support/workflow-stage.ts';
+import { eager } from './support/fleet.ts';
+import { streamsWith } from './support/stored-bytes.ts';
+
+const settings = { ...smallSettings, ...eager, snapshotLookMs: 500, valueGraceMs: HOUR, snapshotEntries: 4 };
+const handlers = {
+  order: async ({ payload }, { step, receive }) => {
+    await step('note', () => payload);
+    await receive('never');
+  },
+};
+const times = (length, make) => Array.from({ length }, (_, i) => make(i));
+
+async function start(more = {}) {
+  const staged = await stage(handlers, { settings: { ...settings, ...more } });
+  const ledger = staged.world.ledger('default');
+  const passEach = async (count, ms) => {
+    for (let i = 0; i < count; i += 1) await staged.pass(ms);
+  };
+  /** Their runs share one block, of which too little is deleted for a rewrite to pay. */
+  const archive = async (secrets) => {
+    const texts = [...secrets, ...times(12, (i) => `innocent-${i}`)];
+    const tasks = await staged.fleet.submitMany(
+      texts.map((text) => ({ type: 'order', name: text, payload: text, tags: [text] })),
+    );
+    await passEach(3, 1_000);
+    await staged.fleet.cancelMany({ type: 'order' });
+    await passEach(3, 1_000);
+    expect((await staged.fleet.status()).archive).toMatchObject({ runs: texts.length, blocks: 1 });
+    return tasks.map(({ id }) => id);
+  };
+  return { ...staged, ledger, passEach, archive, holders: (text) => streamsWith(ledger, text) };
+}
+
+test('a run, with the dead copies of its recalls', async () => {
+  const { fleet, archive, holders, passEach, report } = await start();
+  const ids = await archive(['secret-by-id', 'secret-by-tag', 'secret-recalled']);
+  await fleet.submit({ type: 'order', name: 'secret-recalled', once: true });
+  await passEach(5, 1_000);
+  expect(holders('secret')).toEqual(['ledger', 'snapshots', 'values']);
+  await fleet.delete(ids[0]);
+  for (const tag of ['secret-by-tag', 'secret-recalled']) await fleet.deleteMany({ tag });
+  await passEach(48, HOUR);
+  expect([holders('secret'), holders('innocent')]).toEqual([[], ['values']]);
+  expect((await fleet.task(ids[3])).payload).toBe('innocent-0');
+  expect(report().problems).toEqual([]);
+});
+
+test('a run whose block could not be read at first', async () => {
+  const { fleet, archive, holders, passEach, ledger, joinFleet, hostOf } = await start();
+  const ids = await archive(['secret']);
+  await fleet.deleteMany({ tag: 'secret' });
+  await joinFleet({ id: 'standby', settings });
+  await passEach(3, 1_000);
+  ledger.failReads(['values']);
+  hostOf('leader').crash();
+  await passEach(3, DAY);
+  expect(holders('secret')).toEqual(['values']);
+  ledger.recoverReads();
+  await passEach(3, HOUR);
+  expect([holders('secret'), (await fleet.task(ids[1])).payload]).toEqual([[], 'innocent-0']);
+});
+
+test('an archived answer, although its key lives on and is repeated', async () => {
+  const { fleet, holders, passEach, worker, report } = await start({ idempotencyWindowMs: 7 * DAY });
+  const vault = defineActor('vault', { state: () => ({}), methods: { open: (_, text) => `answer-${text}` } });
+  await worker('bob', [vault.handle()]);
+  const open = (name, idempotencyKey) => fleet.actor(vault, name).call('open', name, { idempotencyKey });
+  await Promise.all(['ann', 'bob', 'cas'].flatMap((name) => [open(name, 'one'), open(name, 'two')]));
+  await passEach(10, 60_000);
+  expect((await fleet.status()).archive.keys).toBe(6);
+  expect(holders('answer-ann')).toContain('values');
+  const [{ id }] = (await fleet.tasks({ name: 'ann' })).tasks;
+  await fleet.cancel(id, { force: true });
+  await fleet.delete(id);
+  await passEach(5, HOUR);
+  await expect(open('ann', 'one')).rejects.toMatchObject({ code: 'NOT_FOUND' });
+  await passEach(43, HOUR);
+  expect([holders('answer-ann'), await open('bob', 'one'), report().problems]).toEqual([
+    [],
+    'answer-bob',
+    [],
+  ]);
+});
