@@ -81,12 +81,13 @@ test('an unreadable block holds up no other, and is tried again', async () => {
 });
 
 test('nothing ages during the hold after a restore', async () => {
-  const { fleet, outcome, pass, world } = await stage(handlers, { settings: eager });
+  const { fleet, outcome, pass, world, hostOf, joinFleet } = await stage(handlers, { settings: eager });
   const { id } = await outcome('order', { keepMs: HOUR });
   await pass(MINUTE);
   const backup = world.ledger('default').backUp();
-  await outcome('order');
+  for (const agent of ['leader', 'ada']) hostOf(agent).crash();
   backup.restore({ hold: true });
+  await joinFleet({ id: 'next', settings: eager });
   await pass(2 * HOUR);
   expect(await fleet.status()).toMatchObject({ hold: {}, archive: { runs: 1 } });
   await fleet.resume('*');

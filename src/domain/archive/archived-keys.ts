@@ -89,6 +89,12 @@ export function keptKey(state: FleetState, row: KeyRow, at: number): KeyRow | nu
   return answer !== undefined && keyRecipientOf(state, answer.id)?.isDeleted === true ? withoutAnswer : row;
 }
 
+/** The row for the event of its recall. An answer that is no longer kept may have been deleted, and must not enter the ledger again. */
+export function rowToRecall(state: FleetState, row: KeyRow): KeyRow {
+  const { answer: _, ...withoutAnswer } = row;
+  return keptKey(state, row, state.at) ?? withoutAnswer;
+}
+
 /** The end of the key's window, with the restarts that it has missed in the archive. */
 function expiryOf(state: FleetState, row: KeyRow, at: number): number {
   const { expiresAt, windowMs = 0, isGenerated } = row.remembered;

@@ -3,11 +3,12 @@
  * `endedRunsMax` limits how many are kept.
  */
 import type { ArchiveEvents } from '../archive/archive-model.ts';
-import { liveRowsOf } from '../archive/blocks.ts';
+import { blockOf, liveRowsOf } from '../archive/blocks.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { FleetState } from '../base/state.ts';
 import { slackBytesOf, slackOf } from '../settings/retention.ts';
 import type { Settings } from '../settings/settings.ts';
+import { noteEviction } from './reach.ts';
 import { keptIn, keptRunsMaxOf } from './task-retention.ts';
 
 /** By how much memory exceeds a limit. A number is negative while there is room. */
@@ -61,6 +62,11 @@ export function decideArchivedDrop(context: DecisionContext): void {
     excess -= liveRows;
   }
   if (blocks.length === 0) return;
+  noteEviction(
+    context,
+    blocks.map(({ id }) => blockOf(state, id)),
+    'endedRunsMax',
+  );
   context.mayBreak?.(JSON.stringify(blocks).length);
   context.emit({ type: 'archive.dropped', blocks });
 }

@@ -27,7 +27,7 @@ export function noteLimitDrops(
   cutHistory(context, latest, limit);
 }
 
-/** Like `noteLimitDrops`, for blocks of the archive. */
+/** Like `noteLimitDrops`, for blocks of the archive. Only a read would tell the ends of single rows, so a part counts as the whole block. */
 export function noteEviction(
   context: DecisionContext,
   blocks: readonly Block[],

@@ -6,6 +6,7 @@
  * I12  A broken invariant ends the term: the speculative state is dropped and the node replays.
  */
 import type { MemberEvent } from '../../domain/members/apply-member.ts';
+import { DeletionScans } from './archive/deletion-scans.ts';
 import { FailureLog } from './failure-log.ts';
 import { decidePlacement } from '../../domain/placement/decide-placement.ts';
 import { MailboxWaits } from '../../domain/messages/mailbox-waits.ts';
@@ -69,6 +70,7 @@ export class Leader {
   readonly #alarm: Alarm;
   readonly #mailboxWaits: MailboxWaits;
   readonly listIndex = new ListIndex(this);
+  readonly deletionScans = new DeletionScans();
   readonly #ledgerWatch: LedgerWatch;
   readonly #serverClock = new ServerClockWatch(this);
   #seeding: Seeding | undefined;

@@ -1,56 +1,126 @@
-/** The leader's side of a bulk change: counts the matching tasks, or changes the next batch and reports whether more remain. */
+/**
+ * The leader's side of a bulk change: counts the matching tasks, or changes the next batch and reports whether more remain. A deletion first
+ * goes through the archive, over as many requests as that takes, and comes to memory when its scan is at the end.
+ */
+import { run } from '../../../coroutine.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { BULK_STEP_MAX, decideBulk, type BulkChange } from '../../../domain/tasks/decide-bulk.ts';
-import { accepted } from '../../../domain/base/decision.ts';
-import { ConclaveError, problemOf } from '../../../domain/base/errors.ts';
+import { accepted, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
+import { ConclaveError, problem, problemOf } from '../../../domain/base/errors.ts';
+import { taskOfRow } from '../../../domain/fleet/archived-runs.ts';
+import { repeatOf, type NamedRequest } from '../../../domain/keys/request-keys.ts';
+import { decideArchivedDeletions } from '../../../domain/retention/archived-drops.ts';
 import { withTimes } from '../../../domain/tasks/filters.ts';
+import { lookupsOfRequest } from '../../../domain/tasks/request-lookups.ts';
 import type { Incoming } from '../../../ports.ts';
 import type { BulkAnswer } from '../../../wire/operations.ts';
 import type { BulkMessage } from '../../../wire/messages/tasks.ts';
+import { archiveUnavailable } from '../../archive/reader.ts';
+import { DeletionScan } from '../archive/deletion-scan.ts';
 import type { Leader } from '../leader.ts';
-import { wrongSelection, type Selection } from '../../reads/indexes/selection.ts';
+import { wrongSelection, type SelectedTasks, type Selection } from '../../reads/indexes/selection.ts';
 import { nameOf } from '../requests/submission.ts';
-import { lookupsOfRequest } from '../../../domain/tasks/request-lookups.ts';
+
+interface Step {
+  /** As the later steps of the same call will have it. */
+  readonly request: BulkMessage & { readonly before: number };
+  readonly change: BulkChange;
+  readonly selected: SelectedTasks;
+  /** Only of a deletion. No other change applies to a run that has completed or was cancelled. */
+  readonly scan?: DeletionScan;
+}
+
+interface Progress {
+  readonly count: number;
+  readonly isDone: boolean;
+}
+
+const tooManyScans = problem('LIMIT_REACHED', 'too many deletions are searching the archive; retry later');
 
 export function changeMany(leader: Leader, body: BulkMessage, message: Incoming, change: BulkChange): void {
-  const { requestQueue, queries, options } = leader;
-  const { before = leader.state.sequence } = body;
+  const { requestQueue, queries, options, state, deletionScans } = leader;
+  const request = { ...body, before: body.before ?? state.sequence };
+  const now = options.ledgerNow();
+  const begun = change === 'delete' ? deletionScans.get(body, now) : undefined;
   let selection: Selection;
   try {
-    selection = withTimes({ ...body, before }, options.ledgerNow());
+    selection = begun?.selection ?? withTimes(request, now);
   } catch (error) {
     if (!(error instanceof ConclaveError)) throw error;
     requestQueue.reject(message, problemOf(error));
     return;
   }
   const selected = queries.selected(selection, change);
-  const wrong = wrongSelection(body, change) ?? selected.oversizedSearch();
+  const wrong = begun === undefined ? (wrongSelection(body, change) ?? selected.oversizedSearch()) : null;
   if (wrong !== null) {
     requestQueue.reject(message, wrong);
     return;
   }
-  const answer = (counts: Pick<BulkAnswer, 'count'>, isDone: boolean): BulkAnswer => ({
-    ...counts,
-    before,
-    isDone,
-    ...(isDone && selected.leftOut()),
-  });
-  if (body.dryRun === true) {
-    requestQueue.read(message, () => answer(selected.counts(), true), false);
+  // The gate recalls the runs that a deletion names by their ids.
+  if (change !== 'delete' || (body.ids !== undefined && body.dryRun !== true)) {
+    takeStep(leader, message, { request, change, selected });
     return;
   }
-  const name = nameOf(body, message.data, () => options.random.id());
-  // No other change applies to a run that has completed or was cancelled.
-  const deleted = change === 'delete' ? (body.ids ?? []) : [];
+  const scan =
+    begun ?? new DeletionScan(state, leader.values.archive.reader, selection, body.dryRun === true);
+  run(scan.advance(options.clock), (failure) => {
+    if (leader.phase === 'over') return;
+    // A refused first request comes again with a later `before`, so nothing would continue its scan.
+    const mayGoOn = !scan.isAtEnd && (failure === null || begun !== undefined);
+    if (mayGoOn && !deletionScans.keep(request, scan, options.ledgerNow()))
+      requestQueue.refuse(message, tooManyScans);
+    else if (failure !== null) requestQueue.refuse(message, archiveUnavailable(failure));
+    else takeStep(leader, message, { request, change, selected, scan });
+  });
+}
+
+function takeStep(leader: Leader, message: Incoming, step: Step): void {
+  const { requestQueue, options, deletionScans } = leader;
+  const { request, change, selected, scan } = step;
+  const answer = ({ isDone, ...counts }: Progress): BulkAnswer => {
+    if (isDone && scan !== undefined) deletionScans.end(request);
+    return { ...counts, before: request.before, isDone, ...(isDone && selected.leftOut()) };
+  };
+  if (request.dryRun === true) {
+    requestQueue.read(message, () => answer(countedBy(step)), false);
+    return;
+  }
+  const name = nameOf(request, message.data, () => options.random.id());
+  const deleted = change === 'delete' ? (request.ids ?? []) : [];
   requestQueue.decide<BulkAnswer>(message, {
     addresses: () => [...lookupsOfRequest(name), ...deleted.map((id) => ({ id }))],
     bytes: BULK_STEP_MAX * bytesInEntry.bulkTask,
     decide: (context) => {
-      const verdict = decideBulk(context, name, { change, find: selected.next });
-      return verdict.kind === 'refused'
-        ? verdict
-        : accepted(answer({ count: verdict.value }, verdict.value < BULK_STEP_MAX));
+      const verdict = decideStep(context, name, step);
+      return verdict.kind === 'refused' ? verdict : accepted(answer(verdict.value));
     },
     view: (value) => value,
   });
+}
+
+/** Clients add up the counts of all steps, and a scan may begin again. So only the last step of a dry run has a count. */
+function countedBy({ selected, scan }: Step): Progress {
+  if (scan?.isAtEnd === false) return { count: 0, isDone: false };
+  return { ...selected.counts(scan?.counts()), isDone: true };
+}
+
+function decideStep(
+  context: DecisionContext,
+  name: NamedRequest,
+  { change, selected, scan }: Step,
+): Verdict<Progress> {
+  const [archived, isAtEnd] = [scan?.batch() ?? [], scan?.isAtEnd ?? true];
+  // A repeat changes nothing, and its count does not say whether the original had reached the end of the archive.
+  const isInDoubt =
+    scan !== undefined && context.state.blocksCreated > 0 && repeatOf(context, name) !== undefined;
+  const verdict = decideBulk(context, name, {
+    change,
+    find: () => (isAtEnd ? selected.next().slice(0, BULK_STEP_MAX - archived.length) : []),
+    deleteArchived: () => {
+      decideArchivedDeletions(context, archived, taskOfRow);
+      return archived.map(({ row }) => row.id);
+    },
+  });
+  if (verdict.kind === 'refused') return verdict;
+  return accepted({ count: verdict.value, isDone: isAtEnd && !isInDoubt && verdict.value < BULK_STEP_MAX });
 }

@@ -1,5 +1,6 @@
 /** Brings archived records back into the state, through the ledger and no faster than it commits them. */
 import { answerTo, attempt, available, inLanes, run, type Coroutine } from '../../../coroutine.ts';
+import { rowToRecall } from '../../../domain/archive/archived-keys.ts';
 import { addressOf, isInMemory, type Address, type Lookup } from '../../../domain/archive/addresses.ts';
 import { problem, type Problem } from '../../../domain/base/errors.ts';
 import { parseTaskId } from '../../../domain/base/ids.ts';
@@ -103,8 +104,9 @@ export class Recalls {
     }
   }
 
-  #emit({ block, index, row }: LiveRow): void {
-    const { committer } = this.#leader;
+  #emit({ block, index, row: stored }: LiveRow): void {
+    const { committer, state } = this.#leader;
+    const row = stored.kind === 'key' ? rowToRecall(state, stored) : stored;
     const bytes = bytesInEntry.event + encode(row, 'msgpack').length;
     committer.admit(bytes);
     committer.emit({ type: 'archive.recalled', block, index, row });
