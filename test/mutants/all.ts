@@ -10,6 +10,7 @@ import { caches } from './caches.ts';
 import { callKeys } from './call-keys.ts';
 import { failureHooks } from './failure-hooks.ts';
 import { hooks } from './hooks.ts';
+import { archiveDeletion } from './archive-deletion.ts';
 import { hold } from './hold.ts';
 import { overdueKeys } from './overdue-keys.ts';
 import { divergence } from './divergence.ts';
@@ -103,6 +104,7 @@ export const mutants: readonly Mutant[] = [
   ...callKeys,
   ...overdueKeys,
   ...failureHooks,
+  ...archiveDeletion,
   ...hold,
   ...hooks,
   ...rooms,

@@ -55,7 +55,8 @@ export class ShortLivedNames implements OnceNames {
       text: `ended runs of \`${type}\` with \`once\` are kept for only ${duration(keptMs)}${also}, because of ${isOfStream ? 'the size of the value stream' : limit}; a later repeat of a name runs again`,
       remedy: isOfStream
         ? `${keepLess}, or enlarge the value stream with \`nats stream edit\``
-        : orRaise(keepLess, limit, limits),
+        : orRaise(keepLess, limit, limits) +
+          (limit === 'endedRunsMax' ? ', which also counts archived runs if it is set' : ''),
     };
   }
 }

@@ -62,7 +62,6 @@ export const metricList = {
     'How far the completed and cancelled runs reach back; absent if none is kept',
   ),
   conclave_archive_records: gauge('fleet', 'Records in the archive, by kind: run, key', 'kind'),
-  conclave_archive_bytes: gauge('fleet', "Size of the archive's blocks in the value stream"),
   conclave_large_values: gauge('fleet', 'Large values that the fleet holds in the value stream'),
   conclave_large_value_bytes: gauge(
     'fleet',

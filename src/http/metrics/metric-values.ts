@@ -145,9 +145,8 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
     'conclave_history_reach_seconds',
     view.history === undefined ? null : view.history.reachMs / 1_000,
   );
-  const { runs = 0, keys = 0, bytes = 0 } = view.archive ?? {};
+  const { runs = 0, keys = 0 } = view.archive ?? {};
   fleet.set('conclave_archive_records', 'kind', Object.entries({ run: runs, key: keys }));
-  fleet.setOne('conclave_archive_bytes', bytes);
   const backlogs = [...readReplica.state.backlogs.values()].filter((each) => !isOfReminders(each));
   fleet.setOne(
     'conclave_task_messages_delayed',

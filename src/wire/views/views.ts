@@ -515,7 +515,7 @@ export const StatusViewSchema = Described('fleet status', {
         runs: Count('ended runs'),
         keys: Count('idempotency keys'),
         blocks: Count('the blocks that hold them'),
-        bytes: Count('the size of those blocks in the value stream'),
+        bytes: Count('its size in the value stream'),
       },
     ),
   ),
