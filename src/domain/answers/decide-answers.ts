@@ -9,7 +9,10 @@ import { largeBytesOf, recordBytes, type GivenAnswer } from './answers-model.ts'
 import { problem } from '../base/errors.ts';
 
 /** The share of `keptBytesMax`, and of the value stream, that answers may take which are kept only for their idempotency keys. */
-const KEYED_SHARE = 0.1;
+export const KEYED_SHARE = 0.1;
+/** Answers that fit into a row of the archive wait for it instead of being dropped, while all take no more than this share. */
+const ARCHIVING_SHARE = 0.25;
+const ARCHIVABLE_BYTES = 31_000;
 /** Dropping goes on to this part of that share, so that it is not due again with the next answer. */
 const TRIMMED_PART = 0.9;
 /** Tickets in one event, and an upper bound of the size of each there. */
@@ -72,11 +75,13 @@ function trimKeyedAnswers(context: DecisionContext): void {
   const { byTicket, bytes, largeBytes } = context.state.keyedAnswers;
   let [excess, largeExcess] = [excessOf(bytes, keptBytesMax), excessOf(largeBytes, valueStreamBytesMax)];
   if (excess + largeExcess === 0) return;
+  const isArchiving = context.archive?.isUsable === true && bytes <= ARCHIVING_SHARE * keptBytesMax;
   const tickets: string[] = [];
   for (const answer of byTicket.values()) {
     if (excess <= 0 && largeExcess <= 0) break;
     if (excess <= 0 && largeBytesOf(answer) === 0) continue;
-    tickets.push(answer.ticket);
+    const mayWait = isArchiving && largeBytesOf(answer) === 0 && recordBytes(answer) <= ARCHIVABLE_BYTES;
+    if (!mayWait) tickets.push(answer.ticket);
     excess -= recordBytes(answer);
     largeExcess -= largeBytesOf(answer);
   }

@@ -3,6 +3,7 @@ import type { Feature } from '../base/feature.ts';
 import { peekLatestOf } from '../workflows/chains.ts';
 import { isStillNeeded, messageOf, removeKey } from './key-lifetimes.ts';
 import { KEY_LIFE_WANTED_MS } from './keys-model.ts';
+import type { FleetState } from '../base/state.ts';
 
 export const keysFeature: Feature<'keys'> = {
   apply: {
@@ -14,8 +15,12 @@ export const keysFeature: Feature<'keys'> = {
         const { type, at: endedAt } = remembered.ended;
         if (remembered.isGenerated !== true) state.keyLosses.set(type, { type, endedAt });
       }
-      for (const { type, endedAt } of state.keyLosses.values())
-        if (endedAt + KEY_LIFE_WANTED_MS <= state.at) state.keyLosses.delete(type);
+      forgetOldLosses(state);
+    },
+    'keys.evicted': (state, { taskType: type, endedAt }) => {
+      const latest = Math.max(endedAt, state.keyLosses.get(type)?.endedAt ?? 0);
+      state.keyLosses.set(type, { type, endedAt: latest, isArchived: true });
+      forgetOldLosses(state);
     },
   },
   checkState: (state, check) => {
@@ -38,3 +43,8 @@ export const keysFeature: Feature<'keys'> = {
       keysFeature.checkState(state, check);
   },
 };
+
+function forgetOldLosses({ keyLosses, at }: FleetState): void {
+  for (const { type, endedAt } of keyLosses.values())
+    if (endedAt + KEY_LIFE_WANTED_MS <= at) keyLosses.delete(type);
+}

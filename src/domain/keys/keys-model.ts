@@ -11,11 +11,15 @@ export interface KeyLoss {
   readonly type: string;
   /** Ledger time at which the message of the latest lost key had ended. The keys of later messages are still kept. */
   readonly endedAt: number;
+  /** The key was evicted from the archive. Format 7. */
+  readonly isArchived?: true;
 }
 
 export interface KeysEvents {
   /** Removes these keys, with their answers. One that has expired in this entry is skipped. */
   'keys.dropped': { readonly keys: readonly string[] };
+  /** The archive has dropped keys of messages to this type before they expired. `endedAt` is as in `KeyLoss`. */
+  'keys.evicted': { readonly taskType: string; readonly endedAt: number };
 }
 
 export interface KeysState {
@@ -32,11 +36,25 @@ export const keysModel = defineModel<KeysEvents, KeysState>()({
       kind: null,
       describe: () => ({ tone: 'plain', text: 'old idempotency keys were dropped', detail: null }),
     },
+    'keys.evicted': {
+      about: 'keys',
+      kind: null,
+      format: formatFor.archive,
+      describe: () => ({
+        tone: 'plain',
+        text: 'old idempotency keys were evicted from the archive',
+        detail: null,
+      }),
+    },
   },
   state: {
     keyLosses: recordMap({
       keyOf: ({ type }: KeyLoss) => type,
-      row: rowOf<KeyLoss>('a loss of keys', { type: column.text(), endedAt: column.number }),
+      row: rowOf<KeyLoss>('a loss of keys', {
+        type: column.text(),
+        endedAt: column.number,
+        isArchived: column.added(),
+      }),
       copy: 'shared',
     }),
   },

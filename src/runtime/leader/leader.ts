@@ -121,7 +121,7 @@ export class Leader {
     });
     this.#formatWatch = new FormatWatch(this);
     this.retention = new LeaderRetention(this);
-    this.waits = new ClientWaits(this, state, this.retention.awaited);
+    this.waits = new ClientWaits(this, state, this.retention.awaited, this.values.archive.reader);
     this.#alarm = new Alarm({
       ...options,
       state,

@@ -23,6 +23,8 @@ import { Timeout } from '../../messaging/timeout.ts';
 import type { WrittenBlock } from '../values/archive-store.ts';
 import type { Leaving, RowSource } from './row-source.ts';
 import { RunSource, type ArchivingLeader } from './run-source.ts';
+import { KeyAgeing } from './key-ageing.ts';
+import { KeySource } from './key-source.ts';
 
 /** Records can become due without a commit, so a fleet that archives looks this often. */
 const LOOK_MS = 1_000;
@@ -41,6 +43,7 @@ export class Archiver implements ArchiveRoom {
   readonly #onUnusable: () => void;
   readonly #runs: RunSource;
   readonly #sources: readonly RowSource[];
+  readonly #keyAgeing: KeyAgeing;
   readonly #timer: Timeout;
   /** `paused`: after a failure, or a pass that found nothing. `unusable`: the same, and retention meanwhile drops what exceeds memory. */
   #phase: 'free' | 'busy' | 'paused' | 'unusable' = 'free';
@@ -55,7 +58,8 @@ export class Archiver implements ArchiveRoom {
     this.#onUnusable = onUnusable;
     this.#timer = new Timeout(leader.options.clock);
     this.#runs = new RunSource(leader);
-    this.#sources = [this.#runs];
+    this.#sources = [this.#runs, new KeySource(leader)];
+    this.#keyAgeing = new KeyAgeing(leader);
   }
 
   get isEager(): boolean {
@@ -97,6 +101,7 @@ export class Archiver implements ArchiveRoom {
     if (leader.phase === 'over') return;
     if (hasTooManyArchived(state, options.settings) && !leader.requestQueue.isSettling)
       leader.whileLeading('retention', () => decideArchivedDrop(leader.context()));
+    this.#keyAgeing.schedule();
     if (this.#phase !== 'free' || !this.isUsable) return;
     if (this.#sources.some((source) => source.isDue())) {
       this.#phase = 'busy';
@@ -114,6 +119,7 @@ export class Archiver implements ArchiveRoom {
   }
 
   close(): void {
+    this.#keyAgeing.close();
     this.#timer.clear();
   }
 

@@ -2,7 +2,7 @@
  * Waits for the answers to requests. Each is filed under the task that has its request, and looked at when an entry that concerns that
  * task is sealed. Only then is it certain whether the end of a task has passed the request on.
  */
-import { answerOf } from '../../../domain/answers/answer-tables.ts';
+import { answerOf, isTicketUsed } from '../../../domain/answers/answer-tables.ts';
 import type { StoredAnswer } from '../../../domain/answers/answers-model.ts';
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
@@ -16,6 +16,7 @@ import type { AnswerView, AnswerWait } from '../../../wire/messages/waits.ts';
 import { isOutcome } from '../../reads/events/public-events.ts';
 import type { Waiter } from './waiter.ts';
 import { answerGone } from '../../../domain/answers/decide-answers.ts';
+import type { ArchivedAnswers } from './archived-answers.ts';
 
 const WAITS_MAX = 500_000;
 /** A result without its value. */
@@ -29,11 +30,13 @@ interface FiledWait extends AnswerWait {
 
 export class AnswerWaits {
   readonly #state: FleetState;
+  readonly #archived: ArchivedAnswers;
   readonly #byTask = new Map<TaskId, Set<FiledWait>>();
   readonly #changed = new Set<TaskId>();
   #count = 0;
 
-  constructor(state: FleetState) {
+  constructor(state: FleetState, archived: ArchivedAnswers) {
+    this.#archived = archived;
     this.#state = state;
   }
 
@@ -42,8 +45,21 @@ export class AnswerWaits {
     if (this.#count >= WAITS_MAX)
       throw new ConclaveError('LIMIT_REACHED', 'too many clients are waiting for answers; retry later');
     const wait: FiledWait = { waiter, id: null, ...asked };
+    const { ticket, isEarly = false } = asked;
+    if (!isEarly && !isTicketUsed(this.#state, ticket) && this.#archived.mayHave(ticket))
+      return this.#openArchived(wait);
     this.#check(wait);
     return { close: () => this.#file(wait, null) };
+  }
+
+  #openArchived(wait: FiledWait): Subscription {
+    const reading = this.#archived.read(wait.ticket, (answer) => this.#check(wait, answer));
+    return {
+      close: () => {
+        reading.close();
+        this.#file(wait, null);
+      },
+    };
   }
 
   /** An applied event. Call `flush` when its entry is sealed. */
@@ -64,7 +80,7 @@ export class AnswerWaits {
     this.#changed.clear();
   }
 
-  #check(wait: FiledWait): void {
+  #check(wait: FiledWait, archived?: StoredAnswer): void {
     const { ticket, waiter, isEarly = false } = wait;
     const { openRequests, tasks } = this.#state;
     const id = openRequests.byTicket.get(ticket)?.id;
@@ -75,7 +91,9 @@ export class AnswerWaits {
     this.#file(wait, null);
     // The task's error stays out, because whoever may send need not be allowed to read.
     const answer =
-      id === undefined ? answerOf(this.#state, ticket) : ({ id, status: 'failed', value: 'null' } as const);
+      id === undefined
+        ? (answerOf(this.#state, ticket) ?? archived)
+        : ({ id, status: 'failed', value: 'null' } as const);
     // An early wait needs no proof of leadership, since its client asks again when it has the receipt.
     if (answer === undefined) waiter.settle({ kind: 'refused', problem: answerGone }, isEarly);
     else

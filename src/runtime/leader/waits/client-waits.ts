@@ -9,6 +9,8 @@ import { LongPolls } from './long-polls.ts';
 import { OutcomeWaits } from './outcome-waits.ts';
 import { WaitSessions, type SessionLeader } from './sessions.ts';
 import { AnswerWaits } from './answer-waits.ts';
+import { ArchivedAnswers } from './archived-answers.ts';
+import type { ArchiveReader } from '../../archive/reader.ts';
 
 export class ClientWaits {
   readonly instances: InstanceWaits;
@@ -20,7 +22,7 @@ export class ClientWaits {
   readonly #answers: AnswerWaits;
   readonly #awaited: AwaitedResults;
 
-  constructor(leader: SessionLeader, state: FleetState, awaited: AwaitedResults) {
+  constructor(leader: SessionLeader, state: FleetState, awaited: AwaitedResults, reader: ArchiveReader) {
     const { requestQueue, options } = leader;
     const { clock, author } = options;
     const { cold } = leader.queries;
@@ -33,7 +35,14 @@ export class ClientWaits {
     this.instanceSessions = new WaitSessions(leader, (wait, waiter, message) =>
       instances.open(wait, waiter, requestQueue.limitFor(message)),
     );
-    this.#answers = new AnswerWaits(state);
+    const archived = new ArchivedAnswers({
+      state,
+      clock,
+      reader,
+      isOver: () => leader.phase === 'over',
+      flush: () => this.answerSessions.flush(),
+    });
+    this.#answers = new AnswerWaits(state, archived);
     this.answerSessions = new WaitSessions(leader, (wait, waiter) => this.#answers.open(wait, waiter));
     this.longPolls = new LongPolls({
       clock,

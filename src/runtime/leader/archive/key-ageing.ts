@@ -1,0 +1,125 @@
+/** Drops archived keys that have expired, and evicts lasting ones for room. As in memory, nothing goes during the hold after a restore. */
+import type { Coroutine } from '../../../coroutine.ts';
+import type { Block } from '../../../domain/archive/archive-model.ts';
+import { hasFixedExpiry, hasLastingKeys } from '../../../domain/archive/archived-keys.ts';
+import { keyBlocksToEvict } from '../../../domain/capacity/key-archiving.ts';
+import {
+  decideExpiredKeyBlock,
+  decideKeyRowDrops,
+  keyBlockDueAt,
+  lackedArchiveBytes,
+  lastingExcess,
+} from '../../../domain/retention/archived-key-drops.ts';
+import { Timeout } from '../../messaging/timeout.ts';
+import type { ArchivingLeader } from './run-source.ts';
+
+/** The least time between two passes, since each goes through all descriptors. */
+const PAUSE_MS = 1_000;
+/** Blocks that one pass drops unread, and that it reads for each of its two purposes. */
+const DROPS_MAX = 1_024;
+const READS_MAX = 128;
+
+interface Review {
+  /** Ledger time. */
+  readonly at: number;
+  /** The block has outlasted an eviction, so others go in its place until its next review. */
+  readonly isSpared: boolean;
+}
+
+export class KeyAgeing {
+  readonly #leader: ArchivingLeader;
+  /** In ledger time. */
+  readonly #alarm: Timeout;
+  #ringsAt = Infinity;
+  #isBusy = false;
+  /** The blocks with lower ids have been through a pass. */
+  #seenBlocks = 0;
+  /** The latest of each block that this term has read. */
+  readonly #reviews = new Map<number, Review>();
+
+  constructor(leader: ArchivingLeader) {
+    const { clock } = leader.options;
+    this.#leader = leader;
+    this.#alarm = new Timeout(clock.ledgerClock ?? clock);
+  }
+
+  /** Call when the term begins, and after each commit. */
+  schedule(): void {
+    const { state, options, values } = this.#leader;
+    if (state.archivedKeys === 0 || state.hold !== null) return;
+    const { facts } = values.keeper;
+    const lacksRoom = facts !== null && lackedArchiveBytes(state, options.settings, facts.bytesMax) > 0;
+    if (lacksRoom || state.blocksCreated > this.#seenBlocks) this.#ringAt(0);
+  }
+
+  close(): void {
+    this.#alarm.clear();
+  }
+
+  #ringAt(at: number): void {
+    const { phase, options, values } = this.#leader;
+    if (this.#isBusy || phase === 'over') return;
+    const now = options.ledgerNow();
+    const ringsAt = Math.max(at, now + PAUSE_MS);
+    if (ringsAt >= this.#ringsAt) return;
+    this.#ringsAt = ringsAt;
+    this.#alarm.set(ringsAt - now, () => {
+      this.#ringsAt = Infinity;
+      this.#isBusy = true;
+      values.keeper.run(this.#pass(), () => {
+        this.#isBusy = false;
+        this.#ringAt(this.#blocks().reduce((first, block) => Math.min(first, this.#dueAt(block)), Infinity));
+      });
+    });
+  }
+
+  #blocks(): Block[] {
+    const { blocks, hold } = this.#leader.state;
+    return hold === null ? [...blocks.values()].filter(({ kind }) => kind === 'key') : [];
+  }
+
+  #dueAt(block: Block): number {
+    return keyBlockDueAt(block, this.#reviews.get(block.id)?.at ?? this.#leader.state.leaderSince);
+  }
+
+  *#pass(): Coroutine<void> {
+    const { state, options, values } = this.#leader;
+    if (state.hold === null) this.#seenBlocks = state.blocksCreated;
+    for (const id of this.#reviews.keys()) if (!state.blocks.has(id)) this.#reviews.delete(id);
+    const now = options.ledgerNow();
+    const due = this.#blocks().filter((block) => this.#dueAt(block) <= now);
+    yield* values.keeper.commit((context) => {
+      for (const block of due.filter(hasFixedExpiry).slice(0, DROPS_MAX))
+        decideExpiredKeyBlock(context, block);
+    });
+    for (const block of due.filter((each) => !hasFixedExpiry(each)).slice(0, READS_MAX))
+      yield* this.#review(block, false);
+    for (const block of this.#evictions(now).slice(0, READS_MAX)) yield* this.#review(block, true);
+  }
+
+  #evictions(at: number): Block[] {
+    const { state, options, values } = this.#leader;
+    const streamBytes = values.keeper.facts?.bytesMax;
+    if (streamBytes === undefined) return [];
+    const lasting = this.#blocks().filter(hasLastingKeys);
+    const bytes = Math.max(
+      lackedArchiveBytes(state, options.settings, streamBytes),
+      lastingExcess(lasting, options.settings, streamBytes),
+    );
+    if (bytes <= 0) return [];
+    return keyBlocksToEvict(
+      lasting.filter(({ id }) => this.#reviews.get(id)?.isSpared !== true),
+      bytes,
+      at,
+    );
+  }
+
+  /** A block that cannot be read keeps its keys until its next review. */
+  *#review(block: Block, isEvicted: boolean): Coroutine<void> {
+    const { options, values } = this.#leader;
+    const read = yield* values.archive.reader.rowsOf(block.id);
+    this.#reviews.set(block.id, { at: options.ledgerNow(), isSpared: isEvicted && read.kind === 'rows' });
+    if (read.kind === 'rows')
+      yield* values.keeper.commit((context) => decideKeyRowDrops(context, block, read.rows, isEvicted));
+  }
+}
