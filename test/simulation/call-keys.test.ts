@@ -20,6 +20,9 @@ const quiet = {
   snapshotLookMs: MINUTE,
 };
 
+/** Keys run short only if they cannot move to the archive. `test/archive/keys.test.ts` has those that can. */
+const withoutArchive = { coldAfterMs: 0 };
+
 async function keyFleet(settings = {}, ids = ['ada']) {
   const code = { isBroken: true };
   const counter = counterWith({
@@ -35,7 +38,7 @@ async function keyFleet(settings = {}, ids = ['ada']) {
   const all = await valueFleet({
     ids,
     machines: [counter.handle(), wallet.handle()],
-    settings: { idempotencyWindowMs: WINDOW, requestWindowMs: WINDOW, ...settings },
+    settings: { idempotencyWindowMs: WINDOW, requestWindowMs: WINDOW, ...withoutArchive, ...settings },
   });
   const [one, two] = ['one', 'two'].map((name) => all.fleet.actor(counter, name));
   const purse = all.fleet.actor(wallet, 'purse');
@@ -214,7 +217,7 @@ describe('when keys run short', () => {
   });
 
   test('the keys of format 5 give way after the upgrade, and not before', async () => {
-    const settings = { requestKeysMax: 20, formatDelayMs: 1, idempotencyWindowMs: WINDOW };
+    const settings = { ...withoutArchive, requestKeysMax: 20, formatDelayMs: 1, idempotencyWindowMs: WINDOW };
     const all = await keyFleet({ ...settings, formatMax: 5 });
     const { steadily, keyed, fromPage, join, agentOf, settled, state, one } = all;
     await fromPage('page');

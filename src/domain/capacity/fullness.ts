@@ -5,6 +5,7 @@ import type { FleetState } from '../base/state.ts';
 import { orRaise } from './remedies.ts';
 import type { Settings } from '../settings/settings.ts';
 import { usedBytesOf, usedTasksOf } from './capacity.ts';
+import { ROOM_FOR_KEYS } from './key-archiving.ts';
 
 /** The fleet is degraded when it uses this share of a limit. */
 const WARNING_SHARE = 0.9;
@@ -46,19 +47,25 @@ export function fullFleet(
   fleet: string,
   { limits, waiting }: Capacity,
   ledgerBytesMax: number | undefined,
+  isArchiveFullOfKeys = false,
 ): WorkFinding | null {
   const near = limits.filter(({ used, max }) => used >= WARNING_SHARE * max);
   const worst = fullestOf({ limits: near });
   if (worst === undefined) return null;
   const { setting, used, max } = worst;
   const isFull = waiting > 0 || used >= max;
+  const isOfKeys = isArchiveFullOfKeys && (setting === 'requestKeysMax' || setting === 'keptBytesMax');
   const waiters =
     waiting === 0 ? '' : `, and ${counted(waiting, 'task')} cannot continue until there is room`;
   return {
     subject: setting,
     count: near.length,
     text: `the fleet is ${isFull ? 'full' : 'nearly full'}: it uses ${near.map(useText).join(' and ')}${waiters}`,
-    remedy: orRaiseLimit(howToUseLess(fleet, setting), worst, ledgerBytesMax),
+    remedy: orRaiseLimit(
+      `${isOfKeys ? `${ROOM_FOR_KEYS}; or ` : ''}${howToUseLess(fleet, setting)}`,
+      worst,
+      ledgerBytesMax,
+    ),
   };
 }
 

@@ -2,6 +2,7 @@
  * A caller's own key lives as long as its recipient, which may be for ever. So when keys run short, the type that holds most loses
  * its oldest. Only `state.keysByType` gives way, which has no key of a stored message or of a failed recipient, and no key goes
  * within its window. The shares are below those at which a fleet holds timers back or counts as nearly full.
+ * A fleet with an archive reaches them only if its keys cannot move there: see `key-archiving.ts`.
  */
 import { present } from '../../lib/assert.ts';
 import { orRaise, type LimitsInForce } from './remedies.ts';
@@ -17,6 +18,7 @@ import type { WorkFinding } from '../base/work-problems.ts';
 import type { Settings } from '../settings/settings.ts';
 import { KEY_LIFE_WANTED_MS } from '../keys/keys-model.ts';
 import { usedBytesOf } from './capacity.ts';
+import { ROOM_FOR_KEYS } from './key-archiving.ts';
 
 /** Keys are short in number above this share of `requestKeysMax`. */
 const COUNT_SHARE = 0.85;
@@ -120,20 +122,28 @@ function emitDrops(context: DecisionContext, all: readonly string[]): void {
 }
 
 /** The problem of types whose callers' own keys last less than they should. It ends with time, or when the fleet has room again. */
-export function shortLivedKeys(fleet: Fleet & LimitsInForce, at: number): WorkFinding | null {
-  const losses = [...fleet.state.keyLosses.values()].filter(
-    ({ endedAt }) => at - endedAt < KEY_LIFE_WANTED_MS,
-  );
+export function shortLivedKeys(
+  fleet: Fleet & LimitsInForce,
+  at: number,
+  streamBytes = 0,
+): WorkFinding | null {
+  const shortage = fleet.state.keyLosses.size === 0 ? null : shortageOf(fleet, RELIEVED_PART);
+  const losses = [...fleet.state.keyLosses.values()]
+    .filter(({ endedAt }) => at - endedAt < KEY_LIFE_WANTED_MS)
+    .filter((loss) => (loss.streamBytes === undefined ? shortage !== null : streamBytes <= loss.streamBytes));
   const [worst] = losses.sort((a, b) => b.endedAt - a.endedAt);
-  const shortage = worst === undefined ? null : shortageOf(fleet, RELIEVED_PART);
-  if (worst === undefined || shortage === null) return null;
+  if (worst === undefined) return null;
+  const fewer = 'give a key only to messages that may be sent again';
   const others =
     losses.length === 1 ? '' : `, and those of ${counted(losses.length - 1, 'other type')} less than 3 days`;
   return {
     subject: worst.type,
     count: losses.length,
     text: `the idempotency keys of messages to \`${worst.type}\` last only ${fullDuration(roughly(at - worst.endedAt))}${others}, because the fleet is short of keys; a later repeat is taken as a new message`,
-    remedy: orRaise('give a key only to messages that may be sent again', shortage.setting, fleet),
+    remedy:
+      shortage === null || worst.streamBytes !== undefined
+        ? `${fewer}, or ${ROOM_FOR_KEYS}`
+        : orRaise(fewer, shortage.setting, fleet),
   };
 }
 

@@ -17,9 +17,9 @@ export const keysFeature: Feature<'keys'> = {
       }
       forgetOldLosses(state);
     },
-    'keys.evicted': (state, { taskType: type, endedAt }) => {
+    'keys.evicted': (state, { taskType: type, endedAt, streamBytes }) => {
       const latest = Math.max(endedAt, state.keyLosses.get(type)?.endedAt ?? 0);
-      state.keyLosses.set(type, { type, endedAt: latest, isArchived: true });
+      state.keyLosses.set(type, { type, endedAt: latest, streamBytes });
       forgetOldLosses(state);
     },
   },

@@ -11,15 +11,15 @@ export interface KeyLoss {
   readonly type: string;
   /** Ledger time at which the message of the latest lost key had ended. The keys of later messages are still kept. */
   readonly endedAt: number;
-  /** The key was evicted from the archive. Format 7. */
-  readonly isArchived?: true;
+  /** Only if the key was evicted from the archive: the size that the value stream had. Format 7. */
+  readonly streamBytes?: number;
 }
 
 export interface KeysEvents {
   /** Removes these keys, with their answers. One that has expired in this entry is skipped. */
   'keys.dropped': { readonly keys: readonly string[] };
-  /** The archive has dropped keys of messages to this type before they expired. `endedAt` is as in `KeyLoss`. */
-  'keys.evicted': { readonly taskType: string; readonly endedAt: number };
+  /** The archive has dropped keys of messages to this type before they expired. The other fields are as in `KeyLoss`. */
+  'keys.evicted': { readonly taskType: string; readonly endedAt: number; readonly streamBytes: number };
 }
 
 export interface KeysState {
@@ -53,7 +53,7 @@ export const keysModel = defineModel<KeysEvents, KeysState>()({
       row: rowOf<KeyLoss>('a loss of keys', {
         type: column.text(),
         endedAt: column.number,
-        isArchived: column.added(),
+        streamBytes: column.added(),
       }),
       copy: 'shared',
     }),

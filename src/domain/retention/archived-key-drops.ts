@@ -58,12 +58,16 @@ export function decideExpiredKeyBlock(context: DecisionContext, { id }: Block): 
   context.emit({ type: 'archive.dropped', blocks: [{ id }] });
 }
 
-/** Drops those of a block's live rows that have expired and, if the block `isEvicted`, those that are past their window. */
+export interface KeyEviction {
+  readonly streamBytes: number;
+}
+
+/** Drops those of a block's live rows that have expired and, in an `eviction`, those that are past their window. */
 export function decideKeyRowDrops(
   context: DecisionContext,
   { id, type }: Block,
   live: readonly { readonly index: number; readonly row: ArchiveRow }[],
-  isEvicted: boolean,
+  eviction: KeyEviction | null,
 ): void {
   const { state, at } = context;
   const rows: number[] = [];
@@ -71,15 +75,15 @@ export function decideKeyRowDrops(
   for (const { index, row } of live) {
     if (row.kind !== 'key') continue;
     const isAlive = keptKey(state, row, at) !== null;
-    if (isAlive && (!isEvicted || hasNewWindow(state, row, at))) continue;
+    if (isAlive && (eviction === null || hasNewWindow(state, row, at))) continue;
     rows.push(index);
     if (isAlive) lostEnds.push(row.endedAt);
   }
   if (rows.length === 0) return;
   context.mayBreak?.(EVENTS_BYTES);
   context.emit({ type: 'archive.dropped', blocks: [{ id, rows }] });
-  if (lostEnds.length > 0)
-    context.emit({ type: 'keys.evicted', taskType: type, endedAt: Math.max(...lostEnds) });
+  if (eviction !== null && lostEnds.length > 0)
+    context.emit({ type: 'keys.evicted', taskType: type, endedAt: Math.max(...lostEnds), ...eviction });
 }
 
 /** Whether the key's recipient is failed, or has lately ended or been retried. The block's descriptor cannot show that. */

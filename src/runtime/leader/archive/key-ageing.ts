@@ -9,6 +9,7 @@ import {
   keyBlockDueAt,
   lackedArchiveBytes,
   lastingExcess,
+  type KeyEviction,
 } from '../../../domain/retention/archived-key-drops.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { ArchivingLeader } from './run-source.ts';
@@ -93,14 +94,15 @@ export class KeyAgeing {
         decideExpiredKeyBlock(context, block);
     });
     for (const block of due.filter((each) => !hasFixedExpiry(each)).slice(0, READS_MAX))
-      yield* this.#review(block, false);
-    for (const block of this.#evictions(now).slice(0, READS_MAX)) yield* this.#review(block, true);
+      yield* this.#review(block, null);
+    const streamBytes = values.keeper.facts?.bytesMax;
+    if (streamBytes === undefined) return;
+    for (const block of this.#evictions(now, streamBytes).slice(0, READS_MAX))
+      yield* this.#review(block, { streamBytes });
   }
 
-  #evictions(at: number): Block[] {
-    const { state, options, values } = this.#leader;
-    const streamBytes = values.keeper.facts?.bytesMax;
-    if (streamBytes === undefined) return [];
+  #evictions(at: number, streamBytes: number): Block[] {
+    const { state, options } = this.#leader;
     const lasting = this.#blocks().filter(hasLastingKeys);
     const bytes = Math.max(
       lackedArchiveBytes(state, options.settings, streamBytes),
@@ -115,11 +117,14 @@ export class KeyAgeing {
   }
 
   /** A block that cannot be read keeps its keys until its next review. */
-  *#review(block: Block, isEvicted: boolean): Coroutine<void> {
+  *#review(block: Block, eviction: KeyEviction | null): Coroutine<void> {
     const { options, values } = this.#leader;
     const read = yield* values.archive.reader.rowsOf(block.id);
-    this.#reviews.set(block.id, { at: options.ledgerNow(), isSpared: isEvicted && read.kind === 'rows' });
+    this.#reviews.set(block.id, {
+      at: options.ledgerNow(),
+      isSpared: eviction !== null && read.kind === 'rows',
+    });
     if (read.kind === 'rows')
-      yield* values.keeper.commit((context) => decideKeyRowDrops(context, block, read.rows, isEvicted));
+      yield* values.keeper.commit((context) => decideKeyRowDrops(context, block, read.rows, eviction));
   }
 }

@@ -50,6 +50,7 @@ export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly capacity: () => Capacity;
   readonly ledgerBytesMax: number | undefined;
   readonly stream?: Pick<StreamHealth, 'observe' | 'check'>;
+  readonly archive?: () => { readonly streamBytes: number | undefined; readonly isFullOfKeys: boolean };
   readonly inspected?: () => InspectedStreams;
 }
 
@@ -110,6 +111,7 @@ export class WorkHealth {
     const schedules = troubledSchedules(fleet, state, at, cronCalendar);
     const stream = this.#options.stream?.check();
     const inspected = this.#options.inspected?.();
+    const archive = this.#options.archive?.();
     const findings: Record<LeaderCause, WorkFinding | null> = {
       fleet_held: holdProblem(fleet, state),
       hung_handlers: this.#hung.check(state, now),
@@ -119,8 +121,11 @@ export class WorkHealth {
       unfinished_calls: this.#unfinished.check('call', at),
       failed_actors: failedActorsProblem(fleet, state),
       diverged_tasks: divergedProblem(fleet, state, at),
-      fleet_full: this.#mailboxes.named(fullFleet(fleet, this.#options.capacity(), ledgerBytesMax), now),
-      short_lived_keys: shortLivedKeys(this.#options, at),
+      fleet_full: this.#mailboxes.named(
+        fullFleet(fleet, this.#options.capacity(), ledgerBytesMax, archive?.isFullOfKeys),
+        now,
+      ),
+      short_lived_keys: shortLivedKeys(this.#options, at, archive?.streamBytes),
       short_lived_names: this.onceNames.check(this.#options, at),
       snapshots_failing: failingSnapshots(fleet, state, roster),
       overdue_schedules: overdueSchedules(state, at),
@@ -182,6 +187,10 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
     capacity: () => leader.room.capacity,
     ledgerBytesMax: leader.options.ledger.broker?.bytesMax,
     inspected: () => leader.inspectedStreams,
+    archive: () => ({
+      streamBytes: leader.values.keeper.facts?.bytesMax,
+      isFullOfKeys: leader.state.archivedKeys > 0 && leader.values.archive.isFull,
+    }),
     stream: new StreamHealth(leader),
     queueHeads: () => leader.placement.queueHeads(),
     memberState: (id) => leader.liveness.stateOf(id),
