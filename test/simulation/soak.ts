@@ -2,7 +2,7 @@
  * `make soak` runs each steady load for a simulated week or year, or for DAYS days, and prints what it took. It fails if a call was
  * refused, or if a load of a year has not levelled off.
  */
-import { lastingLoads, soakLoads } from './support/soak-loads.ts';
+import { lastingLoads, soakLoads, soakSettings } from './support/soak-loads.ts';
 import { DIVISOR, growthIn, soak } from './support/soak-run.ts';
 
 const daysOf = (name: string): number => Number(process.env['DAYS'] || (lastingLoads.has(name) ? 365 : 7));
@@ -26,6 +26,7 @@ print([
   'peak keys',
   'peak stream',
   'peak live',
+  'peak blocks',
   'ledger/call',
   'stream/call',
   'written/byte',
@@ -36,6 +37,7 @@ for (const name of names as (keyof typeof soakLoads)[]) {
     soakLoads[name],
     24 * daysOf(name),
     isLasting,
+    soakSettings[name],
   );
   print([
     name,
@@ -43,11 +45,12 @@ for (const name of names as (keyof typeof soakLoads)[]) {
     String(calls),
     String([...refusals.values()].reduce((sum, count) => sum + count, 0)),
     ...[peaks.memory, peaks.keys, peaks.stream, peaks.live].map(percent),
+    String(peaks.blocks),
     ...[bytes.ledger, bytes.stream].map((each) => (each / calls).toFixed(0)),
     ((bytes.ledger + bytes.stream) / bytes.changed).toFixed(1),
   ]);
-  for (const [i, { memory, keys, stream, live }] of isLasting ? quarters.entries() : [])
-    print([`  quarter ${i + 1}`, '', '', '', ...[memory, keys, stream, live].map(percent)]);
+  for (const [i, { memory, keys, stream, live, blocks }] of isLasting ? quarters.entries() : [])
+    print([`  quarter ${i + 1}`, '', '', '', ...[memory, keys, stream, live].map(percent), String(blocks)]);
   const wrong = [...problems, ...(isLasting && daysOf(name) >= 365 ? growthIn(quarters) : [])];
   for (const [text, count] of refusals) print([`  ${count} times: ${text}`]);
   for (const text of wrong.slice(0, 10)) print([`  ${text}`]);

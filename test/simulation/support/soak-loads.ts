@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { assign, createMachine } from 'xstate';
-import { defineActor, defineTask, type Fleet } from '../../../src/index.ts';
+import { defineActor, defineTask, type Fleet, type JoinOptions } from '../../../src/index.ts';
 import { sumOf } from '../../../src/lib/sum.ts';
 import { defineMachine } from '../../../src/machines/index.ts';
 import type { Outbound } from '../../../src/sdk/requests/sends.ts';
@@ -32,6 +32,7 @@ export interface Traffic {
   check?(hours: number): Promise<void>;
 }
 
+const ORDER_BYTES = 110;
 const STATE_BYTES = 10_000;
 const [PROFILE_BYTES, CALL_BYTES] = [1_000, 15];
 const [QUESTION_BYTES, ANSWER_BYTES, TURNS] = [200, 1_000, 20];
@@ -72,7 +73,10 @@ const account = defineActor('account', {
   },
 });
 
+const order = defineTask('order');
+
 export const soakHandlers = [
+  order.handle(({ payload }, { step }) => step('charge', () => String(payload).length)),
   account.handle(),
   cart.handle(),
   recordedCart.handle(),
@@ -196,6 +200,32 @@ function accounts(
   return [keyed, pages];
 }
 
+/**
+ * Orders with `once` and a key, more than the archive holds for 30 days. Every tenth repeats the name of one that was placed five days
+ * before, and every thousandth then deletes that one.
+ */
+function orders({ fleet, random, divisor }: Stage, perSecond: number): Traffic {
+  const ids: string[] = [];
+  const inFiveDays = Math.floor((5 * 86_400 * perSecond) / divisor);
+  const place = (number: number, options = {}) =>
+    fleet.submit(order, textOf(ORDER_BYTES, random), { name: `order-${number}`, once: true, ...options });
+  let placed = 0;
+  return {
+    prepare: () => Promise.resolve(),
+    callsPerSecond: perSecond / divisor,
+    call: async () => {
+      const number = (placed += 1);
+      ids[number] = (await place(number, { idempotencyKey: `webhook-${number}` })).id;
+      const earlier = number - inFiveDays;
+      if (number % 10 !== 0 || earlier < 1) return ORDER_BYTES;
+      const { id } = await place(earlier);
+      if (id !== ids[earlier]) throw new TypeError(`order-${earlier} has run twice`);
+      if (number % 1_000 === 0) await fleet.delete(id);
+      return ORDER_BYTES;
+    },
+  };
+}
+
 export const soakLoads = {
   even: (stage) => [actors(stage, 64_000, 200)],
   skewed: (stage) => [actors(stage, 64_000, 200, { skew: 4 })],
@@ -209,9 +239,16 @@ export const soakLoads = {
     uploads(stage, 0.1, 0.01),
   ],
   accounts: (stage) => accounts(stage, 8_000, 0.25, 0.5),
+  archive: (stage) => [orders(stage, 2), ...accounts(stage, 8_000, 1, 0.1)],
 } satisfies Record<string, (stage: Stage) => Traffic[]>;
 
 /** The loads that run for a year by default, and must level off. The others run for a week. */
-export const lastingLoads: ReadonlySet<string> = new Set(['accounts']);
+export const lastingLoads: ReadonlySet<string> = new Set(['accounts', 'archive']);
+
+/** What a load changes in the scaled settings. */
+export const soakSettings: { readonly [Name in keyof typeof soakLoads]?: JoinOptions['settings'] } = {
+  // Either limit, if given, would also bound the archive.
+  archive: { endedRunsMax: undefined, endedTasksMax: undefined },
+};
 
 export type SoakLoad = (stage: Stage) => Traffic[];

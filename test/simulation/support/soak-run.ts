@@ -5,15 +5,15 @@ import { usedBytesOf } from '../../../src/domain/capacity/capacity.ts';
 import { violations } from '../../../src/domain/checks/invariants.ts';
 import { applyEntry } from '../../../src/domain/fleet/apply.ts';
 import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
-import { ConclaveError, defaultSettings } from '../../../src/index.ts';
+import { ConclaveError, defaultSettings, type JoinOptions } from '../../../src/index.ts';
 import { FleetSession } from '../../../src/sdk/fleet/session.ts';
 import { GENERATED_KEY_HEADER } from '../../../src/wire/messages/headers.ts';
 import { SeededRandom, simulateFleet, type Simulation } from '../../../src/simulation/index.ts';
 import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
 import { soakHandlers, type SoakLoad, type Stage, type Traffic } from './soak-loads.ts';
 
-/** The highest shares: of `keptBytesMax`, of `requestKeysMax`, and of the stream with and without garbage. */
-type Peaks = Record<'memory' | 'keys' | 'stream' | 'live', number>;
+/** The highest shares: of `keptBytesMax`, of `requestKeysMax`, and of the stream with and without garbage. And the most blocks. */
+type Peaks = Record<'memory' | 'keys' | 'stream' | 'live' | 'blocks', number>;
 
 export interface SoakReport {
   readonly calls: number;
@@ -64,12 +64,17 @@ function scaledSettings() {
 }
 
 /** `skipsIdleTime` leaves out the heartbeats between calls, which take most of the time of a long and thin load. */
-export async function soak(load: SoakLoad, hours: number, skipsIdleTime = false): Promise<SoakReport> {
+export async function soak(
+  load: SoakLoad,
+  hours: number,
+  skipsIdleTime = false,
+  changed: JoinOptions['settings'] = {},
+): Promise<SoakReport> {
   const settings = scaledSettings();
   const simulation = simulateFleet({ seed: SEED, payloadBytesMax: 65_536, skipsIdleTime });
   const { stream, values } = simulation.world.ledger('default');
   const state = emptyState();
-  const noPeaks = (): Peaks => ({ memory: 0, keys: 0, stream: 0, live: 0 });
+  const noPeaks = (): Peaks => ({ memory: 0, keys: 0, stream: 0, live: 0, blocks: 0 });
   let peaks = noPeaks();
   const quarters = [peaks];
   const bytes = { ledger: 0, stream: 0, changed: 0 };
@@ -80,6 +85,7 @@ export async function soak(load: SoakLoad, hours: number, skipsIdleTime = false)
       bytes.ledger += data.length;
       peaks.memory = Math.max(peaks.memory, usedBytesOf(state) / settings.keptBytesMax);
       peaks.keys = Math.max(peaks.keys, state.keys.size / settings.requestKeysMax);
+      peaks.blocks = Math.max(peaks.blocks, state.blocks.size);
       peaks.live = Math.max(peaks.live, state.liveValueBytes / settings.valueStreamBytesMax);
       const { last = 0, messages } = values.contents ?? {};
       if (last > counted) peaks.stream = Math.max(peaks.stream, values.bytes / settings.valueStreamBytesMax);
@@ -87,7 +93,12 @@ export async function soak(load: SoakLoad, hours: number, skipsIdleTime = false)
     },
     gone: () => undefined,
   });
-  await simulation.joinFleet({ id: 'ada', slots: 16, tasks: soakHandlers, settings });
+  await simulation.joinFleet({
+    id: 'ada',
+    slots: 16,
+    tasks: soakHandlers,
+    settings: { ...settings, ...changed },
+  });
   const fleet = await simulation.connectFleet({ timeoutMs: CALL_MS });
   const random = new SeededRandom(SEED);
   const fromPage = pageServerOn(simulation);
@@ -145,7 +156,7 @@ export async function soak(load: SoakLoad, hours: number, skipsIdleTime = false)
 
 /** What has not levelled off: its peak in the last quarter is more than a tenth above that of the two quarters before. */
 export function growthIn([, second, third, last]: readonly Peaks[]): string[] {
-  return (['memory', 'keys', 'stream', 'live'] as const)
+  return (['memory', 'keys', 'stream', 'live', 'blocks'] as const)
     .filter((name) => (last?.[name] ?? 0) > 1.1 * Math.max(second?.[name] ?? 0, third?.[name] ?? 0))
     .map((name) => `${name} is still growing`);
 }
