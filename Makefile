@@ -28,6 +28,7 @@ MINUTES ?= 5
 # For `bench` and `bench-short`, ROWS selects rows, as in ROWS=batches,single. WITH selects contestants: 0.6.0, 0.3.0, bullmq,
 # graphile-worker, jetstream, etcd, restate, dbos, temporal and limit. Both default to all.
 # For `bench-backup`, ROWS selects payloads. For `bench-memory`, it selects payloads, `machines` or `conversations`.
+# For `bench-archive`, it selects from bytes, keys, keys-paced, kept, rates, fail-over, leader, deletion and backup.
 # ROUNDS is the number of turns of each contestant. Its default is 5 for `bench`, 1 for `bench-short`, 3 for `bench-backup`,
 # and 7 for `bench-python`.
 
@@ -197,6 +198,9 @@ bench-memory: build ## measure the peak memory of a full fleet (minutes; ROWS, S
 bench-backup: build ## compare the time and memory of a backup and a restore of 1 GiB with the nats command (minutes; Linux; ROWS, ROUNDS)
 	infra/scripts/setup-nats-command.sh
 	ROUNDS='$(ROUNDS)' node dist/bench/backup.js $(subst $(comma), ,$(ROWS))
+
+bench-archive: build ## measure ten million archived runs and keyed submits (long; ROWS, SCALE)
+	SCALE='$(SCALE)' node dist/bench/archive.js $(subst $(comma), ,$(ROWS))
 
 bench-python: build $(venv)/.conclave-stamp ## compare the steps a second of the Python package with DBOS for Python (minutes; ROUNDS, SECONDS_PER_TURN)
 	@infra/scripts/setup-rivals.sh
