@@ -15,8 +15,7 @@ const ACCOUNTS = 200;
 const settings = { tasksMax: 6_000, requestKeysMax: 4_096 };
 
 async function archivedKeys({ fleet }: Site): Promise<number> {
-  const { capacity } = await fleet.status();
-  return COUNT - (capacity?.limits.find(({ setting }) => setting === 'requestKeysMax')?.used ?? NaN);
+  return (await fleet.status()).archive?.keys ?? 0;
 }
 
 const kinds: Readonly<Record<string, Kind>> = {

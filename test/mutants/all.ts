@@ -7,6 +7,7 @@ import { ai } from './ai.ts';
 import { answers } from './answers.ts';
 import { callCounts } from './call-counts.ts';
 import { caches } from './caches.ts';
+import { archivedKeys } from './archived-keys.ts';
 import { callKeys } from './call-keys.ts';
 import { failureHooks } from './failure-hooks.ts';
 import { hooks } from './hooks.ts';
@@ -101,6 +102,7 @@ export const mutants: readonly Mutant[] = [
   ...ai,
   ...caches,
   ...callCosts,
+  ...archivedKeys,
   ...callKeys,
   ...overdueKeys,
   ...failureHooks,

@@ -159,7 +159,7 @@ describe('an idempotency key', () => {
     ['memory', 7_000],
     ['the value stream', 15_000],
   ])('whose answer has given way in %s gets an error, and no second call', async (_, bytes) => {
-    const { one, events } = await requestFleet({ settings: { keptBytesMax: 1_000_000 } });
+    const { one, events } = await requestFleet({ settings: { keptBytesMax: 1_000_000, coldAfterMs: 0 } });
     const make = (i: number) => one.request({ type: 'make', bytes }, keyed(i));
     for (const i of times(20)) await make(i);
     await expect(make(0)).rejects.toMatchObject(gone);

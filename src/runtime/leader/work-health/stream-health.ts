@@ -15,7 +15,11 @@ export interface StreamLeader {
   readonly options: LeaderOptions;
   readonly state: FleetState;
   readonly room: { readonly queue: { readonly streamSize: number } };
-  readonly values: { readonly keeper: StreamKeeper; readonly notice: DropNotice };
+  readonly values: {
+    readonly keeper: StreamKeeper;
+    readonly notice: DropNotice;
+    readonly archive: { readonly isFull: boolean };
+  };
 }
 
 export interface StreamFindings {
