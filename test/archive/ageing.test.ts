@@ -58,10 +58,10 @@ test("a machine's actors are dropped with it after its keepMs", async () => {
     'machine',
     createMachine({ initial: 'calling', states: { calling, done: { type: 'final' } } }),
   );
-  const { fleet, archived, pass, state } = await archiveFleet({ machines: [machine.handle()] });
-  const { id } = await (await fleet.submit({ type: 'machine', keepMs: 30_000 })).outcome();
-  await archived(id);
-  expect(state.tasks.size).toBe(1);
+  const { fleet, pass, state } = await archiveFleet({ machines: [machine.handle()] });
+  await (await fleet.submit({ type: 'machine', keepMs: 30_000 })).outcome();
+  await pass(5_000);
+  expect(state.tasks.size + state.archivedRuns).toBe(2);
   await pass(30_000);
   expect([state.tasks.size, state.archivedRuns]).toEqual([0, 0]);
 });

@@ -4,6 +4,7 @@ import { createMachine, fromPromise } from 'xstate';
 import { BULK_STEP_MAX } from '../../src/domain/tasks/decide-bulk.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { STEP_BLOCKS_MAX } from '../../src/runtime/leader/archive/deletion-scan.ts';
+import { STREAM_BYTES, textOf } from '../simulation/support/value-fleet.ts';
 import { archiveFleet, eager } from './support/fleet.ts';
 
 const notFound = { code: 'NOT_FOUND' };
@@ -82,6 +83,21 @@ describe.each([
     await placeAll(0, 3);
     expect(charges).toEqual([0, 1, 2, 0, 1]);
   });
+});
+
+test('a chain that has lost a task from its middle is still deleted whole', async () => {
+  const chain = ({ payload }, { continueAsNew }) =>
+    payload === 'last' ? 'end' : continueAsNew(payload === 'first' ? textOf(250_000) : 'last');
+  const { fleet, state, pass, shelf, events } = await archiveFleet({ tasks: { chain } });
+  const first = await fleet.submit({ type: 'chain', payload: 'first' });
+  await first.result();
+  shelf.contents.bytesMax = 300_000;
+  await pass(60_000);
+  shelf.contents.bytesMax = STREAM_BYTES;
+  await pass(90_000);
+  expect(events('tasks.dropped')).toMatchObject([{ ids: [expect.any(String)], isEarly: true }]);
+  await fleet.delete(first.id);
+  expect(state.tasks.size + state.archivedRuns).toBe(0);
 });
 
 test('a deletion takes more runs than fit into one step', async () => {

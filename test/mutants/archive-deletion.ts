@@ -38,6 +38,13 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     ),
   },
   {
+    breaks: 'the end of a chain with a gap is archived, and escapes its deletion',
+    file: 'src/domain/archive/obstacles.ts',
+    find: 'if (chainOf(id) === chain) return true;',
+    replace: '',
+    tests: of('archive/deletion', 'a chain that has lost a task from its middle is still deleted whole'),
+  },
+  {
     breaks: 'a repeated step ends a deletion',
     file: BULK,
     find: ' && !isInDoubt',

@@ -3,6 +3,7 @@
  * `apply`. So a run stays while either of them would act differently without it.
  */
 import { requestsTo } from '../answers/answer-tables.ts';
+import { chainOf } from '../base/ids.ts';
 import { ACTOR_SUFFIX } from '../base/actor-tasks.ts';
 import { attemptKey, isEnded, type FleetState, type Task } from '../base/state.ts';
 import { kindOf } from '../base/task-kind.ts';
@@ -40,9 +41,8 @@ function isUnfit(state: FleetState, task: Task): boolean {
 
 function isNeeded(state: FleetState, task: Task): boolean {
   const { id, type, options: { name } = {} } = task.spec;
-  const { predecessor } = task.durable ?? {};
   return (
-    (predecessor !== undefined && state.tasks.has(predecessor)) ||
+    hasEarlierTask(state, task) ||
     state.backlogs.has(name === undefined ? firstIdOf(state, id) : nameKeyOf(type, name)) ||
     state.dueHooks.has(id) ||
     stopOf(state, id) !== undefined ||
@@ -51,6 +51,21 @@ function isNeeded(state: FleetState, task: Task): boolean {
     isNeededByCompanion(state, task) ||
     hasLingeringHandler(state, task)
   );
+}
+
+/**
+ * A chain is deleted whole, through any of its tasks. A large one may have been dropped from its middle, which breaks the links. The earlier
+ * ones had ended before this task was submitted, and few other runs that old outlast its predecessor.
+ */
+function hasEarlierTask({ tasks, runs }: FleetState, { spec, durable, submittedAt }: Task): boolean {
+  if (durable?.predecessor === undefined) return false;
+  if (tasks.has(durable.predecessor)) return true;
+  const chain = chainOf(spec.id);
+  for (const id of runs) {
+    if (id === spec.id || (tasks.head(id)?.endedAt ?? Infinity) > submittedAt) break;
+    if (chainOf(id) === chain) return true;
+  }
+  return false;
 }
 
 /** A parent has a copy of its child's result. For any other unread outcome, a retry looks at the child itself. */

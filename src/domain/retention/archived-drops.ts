@@ -18,8 +18,6 @@ export interface ArchivedRun {
   readonly row: RunRow;
 }
 
-type TaskOf = (row: RunRow) => Task;
-
 /** An upper bound of the size of a row's number in an entry. */
 const ROW_NUMBER_BYTES = 4;
 
@@ -47,15 +45,12 @@ export function decideAgedRuns(
   context: DecisionContext,
   { id, record }: Block,
   runs: readonly ArchivedRun[],
-  taskOf: TaskOf,
 ): void {
-  const { state, settings, at } = context;
+  const { settings, at } = context;
   const rows: number[] = [];
   const staying: RunRow[] = [];
   for (const { index, row } of runs) {
-    const isPastKeepMs = (row.keptUntil ?? Infinity) <= at;
-    if (isPastKeepMs) dropTasks(context, endedCompanionsOf(state, taskOf(row)));
-    if (isPastKeepMs || row.endedAt + settings.endedRunsMs <= at) rows.push(index);
+    if (Math.min(row.keptUntil ?? Infinity, row.endedAt + settings.endedRunsMs) <= at) rows.push(index);
     else staying.push(row);
   }
   context.mayBreak?.(rows.length * ROW_NUMBER_BYTES);
@@ -70,7 +65,7 @@ export function decideAgedRuns(
 export function decideArchivedDeletions(
   context: DecisionContext,
   runs: readonly ArchivedRun[],
-  taskOf: TaskOf,
+  taskOf: (row: RunRow) => Task,
 ): void {
   if (runs.length === 0) return;
   dropAnswersOf(

@@ -2,7 +2,6 @@
 import type { Coroutine } from '../../../coroutine.ts';
 import type { Block } from '../../../domain/archive/archive-model.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
-import { taskOfRow } from '../../../domain/fleet/archived-runs.ts';
 import {
   agesAt,
   decideAgedBlock,
@@ -98,7 +97,7 @@ export class Ageing {
     yield* this.#keeper.commit((context) => {
       const block = context.state.blocks.get(id);
       if (block === undefined) return;
-      if (read.kind === 'rows') decideAgedRuns(context, block, runsAmong(read.rows), taskOfRow);
+      if (read.kind === 'rows') decideAgedRuns(context, block, runsAmong(read.rows));
       else this.#putOff(id);
     });
   }
