@@ -41,10 +41,15 @@ const ORDERS_A_DAY = 10 * 86_400;
 /** So many orders have the tag that is deleted. They are spread over the blocks of the real runs that come last. */
 const TAGGED = scaled(1_000);
 const TAG = 'customer:42';
-/** A given `endedRunsMax` would limit the archive too, so a smaller memory comes from `tasksMax`, of which runs take half. */
+/** A small `endedRunsMax` would limit the archive too, so a smaller memory comes from `tasksMax`, of which runs take half. */
 const settings: Settings =
   SCALE < 1
-    ? { tasksMax: 2 * IN_MEMORY, valueStreamBytesMax: scaled(defaultSettings.valueStreamBytesMax) }
+    ? {
+        tasksMax: 2 * IN_MEMORY,
+        endedTasksMax: scaled(defaultSettings.endedTasksMax),
+        endedRunsMax: 2 * ALL_RUNS,
+        valueStreamBytesMax: scaled(defaultSettings.valueStreamBytesMax),
+      }
     : {};
 
 /** Several values for each measure. */

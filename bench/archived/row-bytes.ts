@@ -12,7 +12,7 @@ interface Kind {
 
 const COUNT = Math.max(8_000, scaled(40_000));
 const ACCOUNTS = 200;
-const settings = { tasksMax: 6_000, requestKeysMax: 4_096 };
+const settings = { tasksMax: 6_000, endedTasksMax: 1_000, endedRunsMax: 10 * COUNT, requestKeysMax: 4_096 };
 
 async function archivedKeys({ fleet }: Site): Promise<number> {
   return (await fleet.status()).archive?.keys ?? 0;

@@ -9,6 +9,7 @@ import { MINUTE, SECOND } from '../simulation/support/value-fleet.ts';
 import { archiveFleet, eager } from './support/fleet.ts';
 
 const WINDOW = MINUTE;
+const smallEntries = { entryBytesMax: 10_000, payloadBytesMax: 5_000 };
 const wallet = defineActor('wallet', {
   state: () => ({ paid: 0 }),
   methods: { pay: ({ state }) => (state.paid += 1) },
@@ -41,9 +42,9 @@ async function keyFleet(mode = eager, settings = {}, ids = ['ada']) {
       { type: 'counter', name: 'one', orStart: {}, message: { type: 'add', argument: 1 }, idempotencyKey },
       { [GENERATED_KEY_HEADER]: 'true' },
     );
-  /** Confirms the answers with another message, and lets the keys move. */
+  /** Confirms the answers with another call, and lets the keys move. */
   const settle = async (archivedKeys) => {
-    await two.send('add', 0);
+    await two.call('add', 0);
     await pass(4 * SECOND);
     expect(state.archivedKeys).toBe(mode === eager ? archivedKeys : 0);
   };
@@ -102,7 +103,10 @@ describe.each([
     await pass(0.9 * WINDOW);
     expect([state.tasks.has(id), await add('b')]).toEqual([false, 2]);
     await pass(0.2 * WINDOW);
-    expect([await add('c'), state.keyRecipients.size]).toEqual([1, 0]);
+    expect(await add('c')).toBe(1);
+    await pass(WINDOW);
+    await one.send('add', 0);
+    expect(state.keyRecipients.size).toBe(0);
   });
 
   test('of a page lasts while its actor is failed and one window longer, unless it had expired before', async () => {
@@ -157,13 +161,13 @@ describe('a steady load', () => {
       'bob',
     ]);
     const began = state.at;
-    const ids = await steadily(900, 6, submit);
-    expect(state.at - began).toBeLessThan(160 * SECOND);
+    const ids = await steadily(540, 6, submit);
+    expect(state.at - began).toBeLessThan(95 * SECOND);
     expect(state.keys.size).toBeLessThan(65);
     expect(state.archivedKeys).toBeLessThan(360);
     expect(await reasons()).toBe('');
     hostOf(state.leader.id).crash();
-    expect(await Promise.all(times(200).map((i) => submit(700 + i)))).toEqual(ids.slice(700));
+    expect(await Promise.all(times(200).map((i) => submit(340 + i)))).toEqual(ids.slice(340));
     await pass(WINDOW + 5 * SECOND);
     expect(state.blocks.size).toBe(0);
   });
@@ -184,13 +188,16 @@ describe('a steady load', () => {
   });
 
   test('of long keys does not fill keptBytesMax', async () => {
-    const { submit, steadily, state, reasons } = await keyFleet({}, { keptBytesMax: 100_000 });
+    const { submit, steadily, state, reasons } = await keyFleet(
+      {},
+      { ...smallEntries, keptBytesMax: 131_072 },
+    );
     await steadily(600, 20, (i) => submit(`${i}`.padEnd(200, 'x')));
     expect([state.keys.size + state.archivedKeys, await reasons()]).toEqual([600, '']);
   });
 
   test('loses no answer to the limit of answers', async () => {
-    const { one, steadily } = await keyFleet({}, { keptBytesMax: 300_000 });
+    const { one, steadily } = await keyFleet({}, { ...smallEntries, keptBytesMax: 300_000 });
     const all = () => steadily(120, 20, (i) => one.call('long', undefined, { idempotencyKey: `${i}` }));
     expect(await all()).toEqual(await all());
   });

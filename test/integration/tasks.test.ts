@@ -70,7 +70,7 @@ test('a batch that does not fit into one entry is stored whole, or refused as a 
 });
 
 test('a full key store refuses new keys, evicts none, and still resolves existing keys', async () => {
-  const caller = await fleetOf({ tasks: { echo: () => 1 }, settings: { requestKeysMax: 4, coldAfterMs: 0 } });
+  const caller = await fleetOf({ tasks: { echo: () => 1 }, settings: { requestKeysMax: 4 } });
   // Bypass the client, which would retry a temporary refusal.
   const connection = await fleets.stranger();
   const submit = async (

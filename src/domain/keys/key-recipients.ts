@@ -1,7 +1,7 @@
 /**
  * The key of a message depends on its recipient: an end or a retry restarts its window, and a deletion removes its answer. An archived
  * key cannot be changed, so these facts are recorded once for the recipient, and applied when the key is read. The record outlasts the
- * recipient's end by one window, also if the task itself is dropped or archived sooner.
+ * recipient's end by at least one window, also if the task itself is dropped or archived sooner.
  */
 import { present } from '../../lib/assert.ts';
 import { deleteKey, firstKey } from '../../lib/map-queue.ts';

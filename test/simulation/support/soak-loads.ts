@@ -247,8 +247,8 @@ export const lastingLoads: ReadonlySet<string> = new Set(['accounts', 'archive']
 
 /** What a load changes in the scaled settings. */
 export const soakSettings: { readonly [Name in keyof typeof soakLoads]?: JoinOptions['settings'] } = {
-  // Either limit, if given, would also bound the archive.
-  archive: { endedRunsMax: undefined, endedTasksMax: undefined },
+  // The scaled limit would also bound the archive.
+  archive: { endedRunsMax: 1_000_000 },
 };
 
 export type SoakLoad = (stage: Stage) => Traffic[];
