@@ -5,11 +5,11 @@
 import { afterAll, expect, test } from 'vitest';
 import { createMachine } from 'xstate';
 import { z } from 'zod';
-import { ConclaveError, defineActor, defineTask, defineWorkflow } from 'conclave';
+import { ConclaveError, defineActor, defineSource, defineTask, defineWorkflow } from 'conclave';
 import { defineMachine } from 'conclave/machines';
 import { simulateFleet } from 'conclave/testing';
 
-const { joinFleet, connectFleet, settled } = simulateFleet({ seed: 1 });
+const { joinFleet, connectFleet, settled, stream } = simulateFleet({ seed: 1 });
 
 // What all examples go on from.
 const scan = defineTask('scan', {
@@ -334,6 +334,20 @@ test('fleet.lowerVersion', async () => {
   const task = await fleet.submit(scan, { path: '/etc' }, { minVersion: 2 });
   expect(await fleet.lowerVersion(scan, 1, { reason: 'rolled back' })).toEqual({ count: 1 });
   await task.result();
+});
+
+test('fleet.seekSource', async () => {
+  stream('FILES').publish('files.added', { path: '/etc' });
+  const files = defineSource('files', { stream: 'FILES', from: 'new', route: () => [] });
+  const reader = await joinFleet({ id: 'reader', tasks: [files.handle()] });
+  await fleet.seekSource(files, 2, { reason: 'skip the first file' });
+  expect((await fleet.status()).sources).toMatchObject([{ name: 'files', position: 1 }]);
+  await reader.leave();
+});
+
+test('fleet.removeSource', async () => {
+  await fleet.removeSource('files');
+  expect((await fleet.status()).sources).toBeUndefined();
 });
 
 test('fleet.remove', async () => {

@@ -33,6 +33,7 @@ export type {
   AttemptView,
   OutcomeView,
   ProposalView,
+  SourceView,
   StatusView,
   TaskView,
 } from './wire/views/views.ts';

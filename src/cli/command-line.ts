@@ -52,6 +52,7 @@ import { withFlags } from './output/flag-names.ts';
 import { addProgramOptions, addSharedOptions, configure, sharedOptionsOf } from './input/shared-options.ts';
 import { addStatecharts } from './commands/statecharts.ts';
 import { addRunSchedule, addSchedule, addSchedules, addUnschedule } from './commands/schedules.ts';
+import { addSource } from './commands/source.ts';
 import { addAcceptLoss } from './commands/accept-loss.ts';
 import { addCall, addRequest, addState } from './commands/call.ts';
 
@@ -107,6 +108,8 @@ const operationCommands: Surface<Listing> & { readonly adminCommands: Listing } 
   adminCommands: ['Fleet:', addAdminCommands],
   replayInput: ['Fleet:', addCheck],
   lowerVersion: ['Fleet:', addLowerVersion],
+  seekSource: ['Fleet:', addSource],
+  removeSource: { omitted: '`source remove` sends it' },
   acceptLoss: ['Fleet:', addAcceptLoss],
 };
 

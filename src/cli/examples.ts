@@ -78,6 +78,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     'conclave lower-version order 1 --dry-run',
     "conclave lower-version order 1 --reason 'rolled back'",
   ],
+  source: [
+    'conclave source seek readings first',
+    "conclave source seek readings 1201 --reason 'skip a faulty batch'",
+    'conclave source remove readings',
+  ],
   'accept-loss': ['conclave accept-loss --dry-run', 'conclave accept-loss'],
   elect: ['conclave elect'],
   backup: ['conclave backup backups/monday'],

@@ -91,6 +91,11 @@ export function explainOlderList(error: unknown): unknown {
   return rejects(error, 'archived') ? needsUpgrade('listing the archive', error) : error;
 }
 
+/** Likewise for `source` in `remove`. */
+export function explainOlderSources(error: unknown): unknown {
+  return rejects(error, 'source') ? needsUpgrade('a source', error) : error;
+}
+
 function rejects(error: unknown, name: string): boolean {
   const fields = error instanceof ConclaveError ? error.fields : [];
   return fields.some(({ field, message }) => field === name && message.startsWith('is unknown'));

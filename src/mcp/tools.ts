@@ -70,6 +70,8 @@ const tools: Surface<(grants: Grants) => Tool | Tool[] | null, OperationName> = 
   resume: forOperators,
   remove: forOperators,
   lowerVersion: forOperators,
+  seekSource: forOperators,
+  removeSource: forOperators,
   acceptLoss: forOperators,
 };
 

@@ -2,6 +2,7 @@
  * The public client: signatures and documentation. Anything longer than a single request is implemented in `fleet/`, one file per
  * feature. It depends only on ports, so it also runs in the simulation.
  */
+import { removeSource, seekSource } from './fleet/sources.ts';
 import { lowerVersion, type LowerVersionOptions } from './fleet/lower-version.ts';
 import type { CheckedPattern } from '../compat/types.ts';
 import { invalidField, problem } from '../domain/base/errors.ts';
@@ -438,6 +439,26 @@ export class Fleet {
     options: LowerVersionOptions = {},
   ): Promise<{ readonly count: number; readonly warnings?: readonly string[] }> {
     return await lowerVersion(this.#session, type, version, options);
+  }
+
+  /**
+   * Makes a source continue with its stream's first message, with new messages, or with this sequence, even if it has stopped. Seeking
+   * back repeats messages. Throws `NOT_FOUND`, or `CONFLICT` while its agents name different streams.
+   */
+  seekSource(
+    source: string | { readonly name: string },
+    to: 'first' | 'new' | number,
+    options: OrderOptions = {},
+  ): Promise<void> {
+    return seekSource(this.#session, source, to, options);
+  }
+
+  /** Stops a source and forgets its position. The next agent that joins with it starts it anew, of which `warnings` tells. Throws `NOT_FOUND`. */
+  removeSource(
+    source: string | { readonly name: string },
+    options: OrderOptions = {},
+  ): Promise<{ readonly warnings?: readonly string[] }> {
+    return removeSource(this.#session, source, options);
   }
 
   /**

@@ -32,7 +32,16 @@ import {
   TasksSchema,
 } from './messages/tasks.ts';
 import { ByIdSchema, Count, Id, NothingSchema, Ticket } from './messages/fields.ts';
-import { AdminSchema, LoweredSchema, LowerSchema, StatusSchema, RetireSchema } from './messages/admin.ts';
+import {
+  AdminSchema,
+  LoweredSchema,
+  LowerSchema,
+  StatusSchema,
+  RetireSchema,
+  RemoveSourceSchema,
+  SeekSourceSchema,
+  SourceReplySchema,
+} from './messages/admin.ts';
 import {
   MessageDeliverySchema,
   EventBatchSchema,
@@ -320,6 +329,16 @@ const withSharedSubject = {
     via: { subject: 'resume', field: 'version', is: 'present' },
     asks: LowerSchema,
     answers: LoweredSchema,
+  },
+  seekSource: {
+    via: { subject: 'remove', field: 'source', is: 'present' },
+    asks: SeekSourceSchema,
+    answers: SourceReplySchema,
+  },
+  removeSource: {
+    via: { subject: 'remove', field: 'forget', is: 'present' },
+    asks: RemoveSourceSchema,
+    answers: SourceReplySchema,
   },
   acceptLoss: {
     via: { subject: 'remove', field: 'lostValues', is: 'present' },

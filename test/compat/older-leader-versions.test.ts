@@ -53,6 +53,8 @@ test.skipIf(release === null)(
 
     const upgrade = { code: 'CONFLICT', message: expect.stringContaining('upgrade') as string };
     await expect(fleet.submit(work)).rejects.toMatchObject(upgrade);
+    await expect(fleet.seekSource('readings', 1)).rejects.toMatchObject(upgrade);
+    await expect(fleet.removeSource('readings')).rejects.toMatchObject(upgrade);
     await expect(fleet.lowerVersion(work, 1)).rejects.toMatchObject(upgrade);
     expect(await (await fleet.submit({ type: 'work' })).result()).toBe(1);
   },

@@ -2,6 +2,7 @@
 import { namesAndRest } from '../../lib/name-list.ts';
 import { byteSize } from '../../lib/byte-size.ts';
 import { counted } from '../../lib/counted.ts';
+import { sourceText } from '../../lib/source-text.ts';
 import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
 import type { StatusView, TermView } from '../../index.ts';
@@ -81,6 +82,7 @@ function factsAbout(view: StatusView): Fact[] {
     ['types', countsOf(tasks.byType)],
     ...(paused.length === 0 ? [] : [['paused', paused] as const]),
     ...(view.hold === undefined ? [] : [['hold', holdText(view.hold)] as const]),
+    ...sourceFacts(view),
     ['throughput', paceText(tasks)],
     ['proposals', countsOf(proposals.byStatus)],
     [
@@ -99,6 +101,12 @@ function historyText({ since, reachMs }: NonNullable<StatusView['history']>): st
 
 function archiveText({ runs, keys, bytes }: NonNullable<StatusView['archive']>): string {
   return `${counted(runs, 'run')} and ${counted(keys, 'key')} in ${byteSize(bytes)}`;
+}
+
+function sourceFacts({ sources }: StatusView): Fact[] {
+  return sources === undefined
+    ? []
+    : [['sources', sources.map((each) => `${each.name}: ${sourceText(each)}`)]];
 }
 
 function holdText({ since, datedAt }: NonNullable<StatusView['hold']>): string {

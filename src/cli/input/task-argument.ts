@@ -65,7 +65,8 @@ export async function lookUpId(command: Command, given: string): Promise<string>
 }
 
 /**
- * A name means the task that holds it, or held it last. Anything else is taken for an id, so that the fleet says why it has no such task.
+ * A name means the task that holds it, or held it last, or else the task of that source. Anything else is taken for an id, so that
+ * the fleet says why it has no such task.
  * Throws `CONFLICT` with the candidates if several types have the name, unless `type` chooses among them.
  */
 export async function idOf({ fleet }: Connected, given: string, type?: string): Promise<string> {
@@ -73,7 +74,7 @@ export async function idOf({ fleet }: Connected, given: string, type?: string): 
   const candidates = await latestOfEachType(fleet, given, type);
   const [first, second] = candidates;
   if (first === undefined) {
-    if (given.length <= ID_LENGTH_MAX) return given;
+    if (given.length <= ID_LENGTH_MAX) return (await taskOfSource(fleet, given)) ?? given;
     throw new ConclaveError('NOT_FOUND', `no task is named ${given}`);
   }
   // The latest task may still be waiting for the name, or may have been cancelled while it waited.
@@ -84,6 +85,11 @@ export async function idOf({ fleet }: Connected, given: string, type?: string): 
     'CONFLICT',
     `tasks of several types are named ${given}; pass one of their ids: ${namesAndRest(listed, listed.length, CANDIDATES_NAMED_MAX)}`,
   );
+}
+
+async function taskOfSource(fleet: Connected['fleet'], name: string): Promise<string | undefined> {
+  const status = await fleet.status().catch(() => null);
+  return status?.sources?.find((each) => each.name === name)?.task;
 }
 
 async function holderOr(fleet: Connected['fleet'], { id, type, name = '' }: TaskView): Promise<string> {

@@ -21,6 +21,8 @@ export function pauseText({ since, until, by, reason }: Pause, now: number): str
 
 const pathOf = (name: string): string => `pauses/${encodeURIComponent(name)}`;
 const isSchedule = (name: string): boolean => name.startsWith('schedule:');
+const isSource = (name: string): boolean =>
+  overview.value?.status.sources?.some((each) => name === `type:${each.name}`) === true;
 const endsHold = (name: string): boolean => name === '*' && overview.value?.status.hold !== undefined;
 
 /** Returns the server's warnings, such as for a type that it does not know. */
@@ -29,12 +31,18 @@ export async function pauseWork(name: string, reason = ''): Promise<readonly str
   return (await change<{ readonly warnings?: readonly string[] }>('PUT', pathOf(name), body)).warnings ?? [];
 }
 
+function pauseDetail(name: string): string {
+  if (isSchedule(name))
+    return 'It will not tick until it is resumed. Tasks that it has already submitted continue.';
+  return isSource(name)
+    ? 'The source keeps its position until it is resumed. New messages wait in the stream, for as long as that keeps them.'
+    : 'Matching tasks will wait until it is resumed. Running tasks continue.';
+}
+
 export function confirmPause(name: string, act: () => Promise<unknown> = () => pauseWork(name)): void {
   ask({
     title: `Pause ${scopeText(name)}?`,
-    detail: isSchedule(name)
-      ? 'It will not tick until it is resumed. Tasks that it has already submitted continue.'
-      : 'Matching tasks will wait until it is resumed. Running tasks continue.',
+    detail: pauseDetail(name),
     yes: 'Confirm pause',
     no: 'Go back',
     isGrave: name === '*',
@@ -45,6 +53,7 @@ export function confirmPause(name: string, act: () => Promise<unknown> = () => p
 
 function resumeDetail(name: string): string {
   if (isSchedule(name)) return 'It continues with its next tick. Ticks during the pause are not run.';
+  if (isSource(name)) return 'The source continues from its position, unless all work is paused.';
   return endsHold(name)
     ? 'This ends the hold after the restore, and overdue timers fire at once. Send the lost messages again first.'
     : 'Waiting tasks will start, unless another pause or a limit holds them.';

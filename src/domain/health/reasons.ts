@@ -154,6 +154,7 @@ export const reasonTable = {
     page: 'tasks',
     link: ({ subject }) => ({ filter: { status: 'open', type: subject, diverged: 'true' } }),
   },
+  stalled_sources: { ...byLeader, page: null },
   fleet_full: { ...byLeader, page: null },
   short_lived_keys: { ...byLeader, page: null },
   short_lived_names: { ...byLeader, page: null },

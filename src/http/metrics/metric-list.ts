@@ -100,6 +100,16 @@ export const metricList = {
     '1 while the runs of a schedule keep failing or its ticks keep being skipped',
     'schedule',
   ),
+  conclave_source_position: gauge(
+    'fleet',
+    'The last sequence of its stream that a source has done',
+    'source',
+  ),
+  conclave_source_lag_messages: gauge(
+    'fleet',
+    'Matching messages that a source has yet to read; absent while no agent can measure it',
+    'source',
+  ),
   conclave_agents: gauge('fleet', 'Agents by state: alive, suspect, draining, dead, left', 'state'),
   conclave_agent_health_average: gauge('fleet', 'Mean health of the agents that are present, 0 to 1'),
   conclave_agent_load_average: gauge('fleet', 'Mean load of the agents that are present, 0 to 1'),

@@ -162,6 +162,7 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   fleet.setOne('conclave_archive_bytes', readReplica.state.archiveBytes);
   fleet.setOne('conclave_cold_tasks', readReplica.state.tasks.compressedSize);
   fillSchedules(fleet, readReplica);
+  fillSources(fleet, view);
   fillReady(fleet, readReplica);
   fillStates(fleet, readReplica);
   fleet.set('conclave_agents', 'state', Object.entries(states));
@@ -250,6 +251,12 @@ function fillSchedules(fleet: Meter, readReplica: FigureSources['readReplica']):
   set('conclave_schedule_failed_runs', ({ failedRuns }) => failedRuns);
   set('conclave_schedule_skipped_ticks', ({ skippedTicks }) => skippedTicks);
   set('conclave_schedule_degraded', ({ isReported }) => Number(isReported));
+}
+
+function fillSources(fleet: Meter, { sources = [] }: StatusView): void {
+  const set = gaugesOver(fleet, 'source', sources, ({ name }) => name);
+  set('conclave_source_position', ({ position }) => position);
+  set('conclave_source_lag_messages', ({ lag }) => lag);
 }
 
 /** The types with the most ready tasks keep their series, because an autoscaler reads them. */

@@ -68,6 +68,8 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   barrier: { omitted: 'the server sends it itself before a consistent read' },
   trigger: [addTrigger],
   lowerVersion: [addLowerVersion],
+  seekSource: { omitted: 'it repeats or skips messages, so only the command and the SDK offer it' },
+  removeSource: { omitted: 'it repeats or skips messages, so only the command and the SDK offer it' },
   acceptLoss: { omitted: 'it cannot be undone, so only the command offers it' },
 };
 

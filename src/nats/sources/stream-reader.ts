@@ -51,13 +51,20 @@ export function openStreamReader(agent: Link, wanted: WantedStream): StreamReade
   const bus = new NatsBus(connection, {
     log,
     isBrought: true,
-    refused: () => 'handled',
+    refused: ({ operation, subject }) => {
+      if (operation === 'subscription' && subject.startsWith(`${inboxPrefix ?? '_INBOX'}.`))
+        reader.isInboxRefused = true;
+      return 'handled';
+    },
     ...given({ inboxPrefix }),
   });
-  return new NatsStreamReader({ bus, log, inboxPrefix, jetstreamDomain }, wanted);
+  const reader = new NatsStreamReader({ bus, log, inboxPrefix, jetstreamDomain }, wanted);
+  return reader;
 }
 
 class NatsStreamReader implements StreamReader {
+  /** The server has refused a subscription to replies, and no reply has come since. */
+  isInboxRefused = false;
   readonly #link: Link;
   readonly #wanted: WantedStream;
   #consumer: PullConsumer | null = null;
@@ -217,6 +224,11 @@ class NatsStreamReader implements StreamReader {
     const reply = await new Promise<RequestOutcome>((resolve) => this.#request(verb, body, resolve));
     if (reply.kind === 'timeout' && reply.why !== undefined)
       return { ...this.#trouble(reply.why.replace(/\.conclave-\w+;/, '.*;')), cause: 'forbidden' };
+    if (reply.kind === 'reply') this.isInboxRefused = false;
+    if (this.isInboxRefused) {
+      const reason = `its connection may not subscribe to ${this.#link.inboxPrefix ?? '_INBOX'}.>; connect with the inboxPrefix that its user may use`;
+      return { ...this.#trouble(reason), cause: 'forbidden' };
+    }
     const outcome = readOutcome(reply);
     if (outcome.kind === 'answer') return outcome;
     if (isFault(outcome, 'streamMissing'))

@@ -34,6 +34,7 @@ import { TypeStatistics } from './statistics/type-statistics.ts';
 import { Flows } from './overview/flows.ts';
 import { isSmall, overviewOf } from './overview/overview.ts';
 import { selectedTasks, type SelectedTasks, type Selection } from './indexes/selection.ts';
+import { sourceViews } from './views/source-views.ts';
 import { statechartViews } from './views/statechart-views.ts';
 import type { Lane } from './indexes/run-index.ts';
 import { Statistics } from './statistics/statistics.ts';
@@ -314,7 +315,8 @@ export class Queries {
       problems,
       broker: broker(),
     });
-    const status = { ...view, ...given({ capacity: this.#source.capacity?.() }) };
+    const sources = state.sources.size === 0 ? undefined : sourceViews(state, this.#source);
+    const status = { ...view, ...given({ capacity: this.#source.capacity?.(), sources }) };
     return { status, causes: health.causes, facts };
   }
 

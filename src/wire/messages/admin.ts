@@ -27,3 +27,18 @@ export const LoweredSchema = Type.Object({
   ranAbove: Type.Optional(Count),
   isDone: Type.Boolean(),
 });
+
+/** A number in `to` is the next sequence to read. */
+export const SeekSourceSchema = Closed({
+  source: TypeName,
+  to: Type.Union([
+    Type.Enum(['first', 'new']),
+    Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }),
+  ]),
+  reason,
+  key,
+});
+/** It has a flag, so that a seek which lacks its `to` removes nothing. */
+export const RemoveSourceSchema = Closed({ source: TypeName, forget: Type.Literal(true), reason, key });
+/** `isAnnounced`: some agent has the source. */
+export const SourceReplySchema = Type.Object({ source: Type.String(), isAnnounced: Type.Boolean() });

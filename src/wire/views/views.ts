@@ -439,6 +439,29 @@ const FormatViewSchema = Described('the ledger format; absent in responses from 
 });
 export type FormatView = Shown<typeof FormatViewSchema>;
 
+const SourceViewSchema = Closed({
+  name: Text('name of the source, and type of its task'),
+  stream: Nullable(Type.String(), 'the stream in which it has its position; null: it has none yet'),
+  state: words(
+    ['reading', 'paused', 'unassigned', 'waiting', 'stopped'],
+    'a waiting source continues by itself, and a stopped one does not',
+  ),
+  position: Nullable(
+    Type.Integer(),
+    'the last sequence that is done; null until an agent has resolved first or new',
+  ),
+  lag: Nullable(
+    Type.Integer(),
+    "matching messages after the position, as of its agent's last heartbeat; null: not known",
+  ),
+  refused: Count('messages that it has ever refused, including those retried since'),
+  task: Text('id of its latest task'),
+  agent: Nullable(Type.String(), 'the agent that runs it'),
+  reason: Type.Optional(Text('why it is waiting or has stopped')),
+  remedy: Type.Optional(Text('how to let it continue')),
+});
+export type SourceView = Shown<typeof SourceViewSchema>;
+
 export const StatusViewSchema = Described('fleet status', {
   fleet: Text('fleet name'),
   health: words(healthWords, 'overall health'),
@@ -469,6 +492,9 @@ export const StatusViewSchema = Described('fleet status', {
       reason: Nullable(Type.String(), 'the reason given'),
     }),
     described('active pauses, oldest first'),
+  ),
+  sources: Type.Optional(
+    Type.Array(SourceViewSchema, described('sources by name; absent if there are none')),
   ),
   hold: Type.Optional(
     Described('present while the fleet is held after a restore, which lasts until * is resumed', {

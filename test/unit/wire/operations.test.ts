@@ -35,6 +35,8 @@ test.each([
   ['resume', { id: 'ada' }, 'resume'],
   ['resume', { type: 'order', version: 1 }, 'lowerVersion'],
   ['remove', { id: 'ada' }, 'remove'],
+  ['remove', { source: 'readings' }, 'seekSource'],
+  ['remove', { source: 'readings', forget: true }, 'removeSource'],
   ['remove', { lostValues: true }, 'acceptLoss'],
 ])('on api.%s, %j asks for %s', (subject, request, operation) => {
   expect(requestValidator(subject).check(request)).toMatchObject({ kind: 'ok' });

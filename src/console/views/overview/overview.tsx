@@ -2,6 +2,7 @@
 import { overview } from '../../state/shown.ts';
 import { Attention } from './attention.tsx';
 import { Sheet } from './sheet.tsx';
+import { SourceTable } from './source-table.tsx';
 import { useTypeRows } from './type-rows.ts';
 import { TypeTable } from './type-table.tsx';
 import { Verdict } from './verdict.tsx';
@@ -15,6 +16,7 @@ export function OverviewPage() {
         <>
           <Verdict fleet={fleet} />
           <Attention fleet={fleet} />
+          <SourceTable status={fleet.status} />
           <TypeTable {...types} />
         </>
       )}

@@ -49,6 +49,7 @@ import { normalizePerson } from '../../../lib/parse/name.ts';
 import { listLimits, removeLimit, setLimit } from './limit-requests.ts';
 import { submit } from './submit-endpoint.ts';
 import { runSchedule, setSchedule, unschedule } from './schedule-requests.ts';
+import { removeSource, seekSource } from './source-requests.ts';
 import { cancelReminder, send } from './send-endpoint.ts';
 import { keptOrLatest, latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
 import { replayInputOf } from '../dispatch/replay-input.ts';
@@ -167,6 +168,8 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
     leader.resign('trigger', message);
   },
   lowerVersion,
+  seekSource,
+  removeSource,
   acceptLoss: (leader, body, message) => leader.values.losses.answer(body, message),
 };
 

@@ -19,6 +19,8 @@ import type { Log } from '../../messaging/log.ts';
 import { FailingTypes } from './failing-types.ts';
 import { FullMailboxes } from './full-mailboxes.ts';
 import { HungHandlers } from './hung-handlers.ts';
+import { stalledSources } from './stalled-sources.ts';
+import { sourceViews } from '../../reads/views/source-views.ts';
 import { StarvedTasks, type StarvedTasksOptions } from './starved-tasks.ts';
 import { StreamHealth, type StreamLeader } from './stream-health.ts';
 import { announcementsIn } from '../../heartbeats/announcements.ts';
@@ -121,6 +123,7 @@ export class WorkHealth {
       unfinished_calls: this.#unfinished.check('call', at),
       failed_actors: failedActorsProblem(fleet, state),
       diverged_tasks: divergedProblem(fleet, state, at),
+      stalled_sources: stalledSources(sourceViews(state, { fleet, roster })),
       fleet_full: this.#mailboxes.named(
         fullFleet(fleet, this.#options.capacity(), ledgerBytesMax, archive?.isFullOfKeys),
         now,

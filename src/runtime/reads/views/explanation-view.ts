@@ -14,6 +14,8 @@ import { announcementsIn } from '../../heartbeats/announcements.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import type { QueriesSource } from '../queries-source.ts';
 import { blockingCallView } from '../statistics/blocked-actors.ts';
+import { sourceText } from '../../../lib/source-text.ts';
+import { sourceView } from './source-views.ts';
 import { currentCallOf } from '../../../domain/workflows/current-call.ts';
 
 /** The pending tasks that one explanation examines. */
@@ -52,7 +54,7 @@ export function explanationOf(
     });
     return explanationIn(source.fleet, view, isDiverged(each) || currentCallOf(each) !== null);
   };
-  if (task.status !== 'suspended') return explained(task);
+  if (task.status !== 'suspended') return withSource(explained(task), state, task, source);
   const abilities = presentAbilities(state, announcements);
   const isUnplaceable = (each: Task): boolean => lackOf(requirementOf(each), abilities) !== null;
   const blockers = blockersOf(state, task, isUnplaceable).map(({ task: each, key }) => {
@@ -63,6 +65,24 @@ export function explanationOf(
     return { id, type, name: options?.name ?? null, key, status, text, ...call };
   });
   return { ...explained(task), ...(blockers.length > 0 && { blockers }) };
+}
+
+/** The task of a source runs even while the source is paused or waits, so its status explains only why it has no agent. */
+function withSource(
+  view: ExplanationView,
+  state: FleetState,
+  { spec }: Task,
+  viewer: QueriesSource,
+): ExplanationView {
+  const source = state.sources.get(spec.type);
+  if (source?.task !== spec.id) return view;
+  const shown = sourceView(state, source, viewer);
+  const { name, agent, reason, remedy } = shown;
+  const parts = [`is the source \`${name}\`${agent === null ? '' : ` on ${agent}`}: ${sourceText(shown)}`];
+  if (shown.state === 'unassigned') parts.push(`It ${view.text}`);
+  if (reason !== undefined) parts.push(`The reason: ${reason}`);
+  if (remedy !== undefined) parts.push(`To continue: ${remedy}`);
+  return { ...view, text: parts.join('. ') };
 }
 
 /** Names the fleet in the commands that an explanation suggests, which the core cannot do. */

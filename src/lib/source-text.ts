@@ -1,0 +1,21 @@
+/** Words the progress of a source, for the status and for explanations. */
+import { counted } from './counted.ts';
+
+interface Progress {
+  readonly state: string;
+  readonly stream: string | null;
+  readonly position: number | null;
+  readonly lag: number | null;
+  readonly refused: number;
+}
+
+/** `reading, at sequence 1200 of DEVICES, 3 messages behind, 1 refused` */
+export function sourceText({ state, stream, position, lag, refused }: Progress): string {
+  const parts = [
+    state,
+    position === null ? 'no position yet' : `at sequence ${position} of ${stream ?? 'its stream'}`,
+  ];
+  if (lag !== null) parts.push(lag === 0 ? 'caught up' : `${counted(lag, 'message')} behind`);
+  if (refused > 0) parts.push(`${refused} refused`);
+  return parts.join(', ');
+}

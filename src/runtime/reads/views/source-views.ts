@@ -1,0 +1,69 @@
+/** What readers see of sources. The position is in the state; the lag and a wait come from the heartbeat of the source's agent. */
+import { currentAttempt, isEnded, type FleetState } from '../../../domain/base/state.ts';
+import { commandText, PROBLEM_TEXT_MAX } from '../../../domain/base/work-problems.ts';
+import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
+import { sourceRemedy } from '../../../domain/sources/source-problems.ts';
+import type { Source } from '../../../domain/sources/sources-model.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import { shellQuoted } from '../../../lib/suggestions.ts';
+import type { SourceView } from '../../../wire/views/views.ts';
+import { readingOf } from '../../heartbeats/progress.ts';
+import type { Roster } from '../../heartbeats/roster.ts';
+
+/** A burst or an election in JetStream causes such a wait. Until it has lasted this long, the source counts as reading. */
+const BRIEF_WAIT_MS = 15_000;
+
+interface Viewer {
+  readonly fleet: string;
+  readonly roster: Pick<Roster, 'get'>;
+}
+
+/** Ordered by name. */
+export function sourceViews(state: FleetState, viewer: Viewer): SourceView[] {
+  return [...state.sources.values()]
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .map((source) => sourceView(state, source, viewer));
+}
+
+export function sourceView(state: FleetState, source: Source, viewer: Viewer): SourceView {
+  const { name, stream, position, refused } = source;
+  const task = state.tasks.peek(source.task);
+  const attempt = task && currentAttempt(task);
+  return {
+    name,
+    stream,
+    position: typeof position === 'number' ? position : null,
+    lag: (task && readingOf(task, viewer.roster)?.lag) ?? null,
+    refused,
+    task: source.task,
+    agent: attempt?.end === null ? attempt.agent : null,
+    ...conditionOf(state, source, viewer),
+  };
+}
+
+function conditionOf(
+  state: FleetState,
+  source: Source,
+  { fleet, roster }: Viewer,
+): Pick<SourceView, 'state' | 'reason' | 'remedy'> {
+  const because = ({ cause, text }: { readonly cause: string; readonly text: string }) => ({
+    reason: firstCharacters(text, PROBLEM_TEXT_MAX),
+    remedy: sourceRemedy(fleet, source, cause),
+  });
+  if (source.stop !== null) return { state: 'stopped', ...because(source.stop) };
+  const task = state.tasks.peek(source.task);
+  if (task === undefined || isEnded(task) || task.status === 'cancelling') {
+    const remove = commandText(fleet, `source remove ${source.name}`);
+    const remedy = `restart an agent that has the source to continue from its position, or forget it with ${remove}`;
+    return { state: 'stopped', reason: 'its task was cancelled', remedy };
+  }
+  const pause = pauseOfTask(state, task.spec);
+  if (pause !== undefined)
+    return { state: 'paused', remedy: `run ${commandText(fleet, `resume ${shellQuoted(pause.name)}`)}` };
+  if (currentAttempt(task)?.end !== null) return { state: 'unassigned' };
+  const wait = readingOf(task, roster)?.wait;
+  // The heartbeat may still tell of a pause that has ended.
+  if (wait === undefined || wait.cause === 'paused') return { state: 'reading' };
+  const isBrief = (wait.cause === 'full' || wait.cause === 'unavailable') && wait.forMs < BRIEF_WAIT_MS;
+  return isBrief ? { state: 'reading' } : { state: 'waiting', ...because(wait) };
+}
