@@ -33,6 +33,7 @@ import { output } from './output.ts';
 import { permissions } from './permissions.ts';
 import { reading } from './reading.ts';
 import { repairs } from './repairs.ts';
+import { sourceOperations } from './source-operations.ts';
 import { schedules } from './schedules.ts';
 import { steps } from './steps.ts';
 import { exactValues } from './exact-values.ts';
@@ -83,6 +84,7 @@ export const mutants: readonly Mutant[] = [
   ...tasks,
   ...taskOptions,
   ...schedules,
+  ...sourceOperations,
   ...waiting,
   ...repairs,
   ...lifetime,

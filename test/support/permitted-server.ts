@@ -15,6 +15,8 @@ export type Role =
   | 'viewer'
   | 'http-server'
   | 'operator'
+  /** Its names are `NAME:STREAM`. */
+  | 'source'
   | 'storage-admin';
 
 export interface PermittedServer {
@@ -68,7 +70,7 @@ async function configurationOf(
   users: readonly { readonly role: string; readonly name: string }[],
   folder: string,
 ): Promise<string> {
-  const names = [...users.map(({ name }) => name), everything];
+  const names = [...new Set(users.map(({ name }) => name.replace(/:.*/, ''))), everything];
   const passwords = names.map((name) => `${passwordVariable(name)}: "${passwordOf(name)}"`);
   const words = users.map(({ role, name }) => `${role}:${name}`);
   const { stdout } = await execa(join(folder, 'users.sh'), [fleet, ...words]);

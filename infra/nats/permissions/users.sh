@@ -8,6 +8,8 @@
 # from the server's environment, as NATS_PASSWORD_ADA (for `web-1`: NATS_PASSWORD_WEB_1). With --nkeys ada logs in with the
 # nkey whose public part is in keys/ada.pub, which nkeys.mjs makes.
 #
+# The role `source` also names a stream. `agent:cas source:cas:DEVICES` is one user with both roles; repeat it for further streams.
+#
 # A person or program may have a name like alice@example.com, in Unicode form NFC. In subjects it is percent-encoded
 # (alice%40example%2Ecom), and in the variable every other byte becomes `_` (NATS_PASSWORD_ALICE_EXAMPLE_COM).
 set -eu
@@ -51,6 +53,40 @@ login_of() {
   printf '  # %s\n  nkey: %s\n' "$1" "$key"
 }
 
+# Moves each source's NAME:STREAM from the arguments to $streams. A name that has no other role stays, once, as source:NAME.
+streams=
+for user in "$@"; do
+  shift
+  case $user in
+    source:*:*) streams="$streams ${user#source:}" ;;
+    source:*) fail "$user: name the stream, as in $user:ORDERS" ;;
+    *) set -- "$@" "$user"; continue ;;
+  esac
+  pair=${user#source:}
+  is_name "${pair%%:*}" && is_name "${pair#*:}" || fail "$user: the name and the stream must be of A-Z a-z 0-9 _ -"
+done
+for pair in $streams; do
+  name=${pair%%:*}
+  for user in "$@"; do
+    case $user in
+      *agent:"$name" | source:"$name") continue 2 ;;
+      *:"$name") fail "$user: only an agent can also have the role source" ;;
+    esac
+  done
+  set -- "$@" "source:$name"
+done
+
+# Prints the file of a role, with the subjects of the user's streams at the start of what it may publish.
+permissions_of() {
+  grep -v -e '^#' -e '<stream>' "$here/$1.conf" | while IFS= read -r line; do
+    printf '%s\n' "$line"
+    [ "$line" = '  publish { allow: [' ] || continue
+    for pair in $streams; do
+      [ "${pair%%:*}" != "$2" ] || sed -n "s/<stream>/${pair#*:}/p" "$here/source.conf"
+    done
+  done
+}
+
 users=
 for user in "$@"; do
   role=${user%%:*}
@@ -67,7 +103,7 @@ for user in "$@"; do
       fail "$name and $other would share the password in $(variable_of "$name"): use --nkeys"
   done
   login=$(login_of "$name") || exit 2
-  permissions=$(grep -v '^#' "$here/$role.conf" | sed "s/<fleet>/$fleet/g; s/<name>/$(token_of "$name")/g; s/^/  /")
+  permissions=$(permissions_of "$role" "$name" | sed "s/<fleet>/$fleet/g; s/<name>/$(token_of "$name")/g; s/^/  /")
   users="$users{
 $login
 $permissions
