@@ -46,13 +46,15 @@ export interface AgentOptions extends JoinOptions {
   readonly library?: string | undefined;
   /** Runs the workflows and statecharts of the benchmark, instead of plain tasks. Default false. */
   readonly isDurable?: boolean | undefined;
+  /** Runs only the source of the benchmark and its actors. Default false. */
+  readonly hasSource?: boolean | undefined;
   /** It has no handlers. Default false. */
   readonly isIdle?: boolean;
 }
 
 export interface AgentPoolOptions extends Pick<
   AgentOptions,
-  'settings' | 'replicas' | 'library' | 'isDurable'
+  'settings' | 'replicas' | 'library' | 'isDurable' | 'hasSource'
 > {
   readonly servers: string | readonly string[];
   readonly fleet: string;

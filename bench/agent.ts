@@ -8,12 +8,9 @@ import { moduleOf } from './library.ts';
 import { startProfile, type Profile } from './report/profile.ts';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 
-const { library, isDurable, isIdle, ...given } = JSON.parse(process.argv[2] ?? '') as AgentOptions;
+const { library, isDurable, hasSource, isIdle, ...given } = JSON.parse(process.argv[2] ?? '') as AgentOptions;
 const { joinFleet } = moduleOf('conclave', library);
-const tasks: JoinOptions['tasks'] =
-  isDurable === true
-    ? (await import('./contestants/durable-types.ts')).durableTypesOf(library).handlers
-    : { work: ({ payload }) => resultFor(payload) };
+const tasks = await handlers();
 const agent = await joinFleet({ slots: 200, ...(isIdle !== true && { tasks }), ...given });
 let profile: Profile | undefined;
 
@@ -35,6 +32,13 @@ const answers: Readonly<Record<Question, () => unknown>> = {
   },
   profiled: () => profile?.end(),
 };
+
+async function handlers(): Promise<JoinOptions['tasks']> {
+  if (hasSource === true) return (await import('./contestants/source-types.ts')).handlers;
+  if (isDurable === true)
+    return (await import('./contestants/durable-types.ts')).durableTypesOf(library).handlers;
+  return { work: ({ payload }) => resultFor(payload) };
+}
 
 function usage(): Usage {
   const { user, system } = process.cpuUsage();

@@ -27,6 +27,7 @@ import { leaderCpuOf, MANY_AGENTS, MANY_CLIENTS, manyClientsOf } from './measure
 import { manyActorsOf } from './measures/many-actors.ts';
 import { crossingsOf, delayedOf, roundTripOf } from './measures/network.ts';
 import { roomOf } from './measures/room.ts';
+import { sourceOf } from './measures/source.ts';
 import { openInstancesOf, suspendedOf } from './measures/suspended.ts';
 import { workflowDefaultsOf } from './measures/workflow-defaults.ts';
 import { eventsOf, replicatedOf, workflowsOf } from './measures/workflows.ts';
@@ -209,6 +210,9 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
   chat: (run, request) => run.withSides({}, ({ ours }) => chatOf(ours, request)),
   room: async (run, request) => {
     run.results.findings.push(...(await roomOf(run.server.url, request)));
+  },
+  source: async (run, request) => {
+    run.results.findings.push(...(await sourceOf({ servers: run.server.url, fleet: 'source' }, request)));
   },
   suspended: async (run, request) => {
     const { release, suspended } = request;

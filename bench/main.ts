@@ -284,7 +284,7 @@ function writeResults(file: string, found: readonly Finding[], kept: readonly Re
 function publish(
   rows: readonly Row[],
   page: string,
-  section: 'actors' | 'ceilings',
+  section: 'actors' | 'source' | 'ceilings',
   tableOf: (report: Report) => string,
 ): void {
   const found = rows.flatMap((row) => byRow.get(row) ?? []);
@@ -338,6 +338,7 @@ const document = 'docs/internals/performance.md';
 mkdirSync(folder, { recursive: true });
 writeResults(join(folder, 'results.json'), findings);
 if (selection.hasActors) publish(['actors'], document, 'actors', actorTableOf);
+if (selection.hasSource) publish(['source'], document, 'source', actorTableOf);
 if (selection.hasCeilings) publish(ceilingRows, 'docs/guides/scaling.md', 'ceilings', ceilingsOf);
 writeFileSync(join(folder, 'results.svg'), `${plotOf(findings)}\n`);
 const withSummary = withSection(readFileSync(document, 'utf8'), 'summary', summaryOf(report));

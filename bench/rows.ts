@@ -33,6 +33,7 @@ export const rows = [
   'conversation',
   'chat',
   'room',
+  'source',
   'suspended',
 ] as const;
 export type Row = (typeof rows)[number];

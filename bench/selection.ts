@@ -34,6 +34,8 @@ export interface Selection {
   readonly hasSummary: boolean;
   /** The same for the row `actors`, which has a table of its own. */
   readonly hasActors: boolean;
+  /** The same for the row `source`. */
+  readonly hasSource: boolean;
   /** The same for the rows of the table in the guide to scaling. */
   readonly hasCeilings: boolean;
 }
@@ -61,6 +63,7 @@ export function selectionOf(args: readonly string[]): Selection {
     isComplete: isFullLength && values.rows === '',
     hasSummary: isFullLength && named.has('summary'),
     hasActors: isFullLength && named.has('actors'),
+    hasSource: isFullLength && named.has('source'),
     hasCeilings: isFullLength && ceilingRows.every((row) => named.has(row)),
   };
 }

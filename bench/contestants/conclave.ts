@@ -56,6 +56,8 @@ export interface ConclaveOptions {
   readonly settings?: GivenSettings;
   /** Its agents run workflows and statecharts. Default false. */
   readonly isDurable?: boolean;
+  /** Its agents run only a source and its actors. Default false. */
+  readonly hasSource?: boolean;
   /** Spreads the tasks over this many groups, each limited to two at once. Default: plain tasks. */
   readonly groups?: number;
   /** An earlier release, for agents and client alike. Default: the working tree. */
@@ -73,6 +75,7 @@ export async function startConclave(options: ConclaveOptions): Promise<Conclave>
     settings: { formatDelayMs: 1, ...settings },
     library: release?.library,
     isDurable: options.isDurable,
+    hasSource: options.hasSource,
     hasIdleLeader: options.hasIdleLeader,
   });
   const { connectFleet } = moduleOf('conclave', release?.library);

@@ -74,7 +74,7 @@ export function outputOf(report: Report): string {
 /** Replaces the section between the markers of this name in `text`. */
 export function withSection(
   text: string,
-  name: 'summary' | 'actors' | 'ceilings' | 'results',
+  name: 'summary' | 'actors' | 'source' | 'ceilings' | 'results',
   section: string,
 ): string {
   const [begin, end] = [`<!-- make bench: begin ${name} -->`, `<!-- make bench: end ${name} -->`];
