@@ -41,6 +41,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/integration/mcp.test.ts',
       'test/integration/signals.test.ts',
       'test/integration/try-agent.test.ts',
+      'test/sources/example.test.ts',
     ],
   },
   browsers: {
@@ -60,6 +61,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/integration/old-server.test.ts',
       'test/integration/python-agent.test.ts',
       'test/integration/releases.test.ts',
+      'test/sources/outbox.test.ts',
       'test/values/libraries.test.ts',
     ],
   },
@@ -120,6 +122,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/hooks/failure-causes.test.ts',
       'test/integration/faults.test.ts',
       'test/restores/survivors.test.ts',
+      'test/sources/cluster.test.ts',
       // It removes each transition of the protocol's charts in turn.
       'test/simulation/chart-edges.test.ts',
     ],

@@ -1,6 +1,7 @@
 /** Reads the documents, for the tests that hold them to the code. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
+import { compileFunction } from 'node:vm';
 
 export const root = join(import.meta.dirname, '..', '..');
 
@@ -41,6 +42,20 @@ export function blocksByHeading(text: string, language: string): Map<string, str
     );
   }
   return found;
+}
+
+/**
+ * Returns a function that runs the first JavaScript block below a heading of the page. `scope` has what the block imports or takes for
+ * granted. It resolves with the value of the expression `result` after the last line.
+ */
+export function recipesOf(path: string): (heading: string, scope: object, result?: string) => unknown {
+  const blocks = blocksByHeading(textOf(path), 'js');
+  return (heading, scope, result = 'null') => {
+    const code = blocks.get(heading)?.[0]?.replaceAll(/^import .*$/gm, '');
+    if (code === undefined) throw new Error(`${path} has no JavaScript below "${heading}"`);
+    const body = `return (async () => { ${code}; return ${result}; })()`;
+    return Reflect.apply(compileFunction(body, Object.keys(scope)), null, Object.values(scope)) as unknown;
+  };
 }
 
 /** Paths of all documents for people, from the root. */

@@ -1,19 +1,9 @@
 /** Runs a recipe of docs/guides/hooks.md as it is printed, and has the shop that the recipes serve. */
 import { defineActor, defineWorkflow } from '../../../src/index.ts';
-import { blocksByHeading, textOf } from '../../support/docs.ts';
-import { compileFunction } from 'node:vm';
+import { recipesOf } from '../../support/docs.ts';
 import { silentLog } from '../../../src/runtime/messaging/log.ts';
 
-const blocks = blocksByHeading(textOf('docs/guides/hooks.md'), 'js');
-
-/** `scope` has what the recipe imports or takes for granted. Resolves with the value of the expression `result` after its last line. */
-export function runRecipe(heading, scope, result = 'null') {
-  const code = blocks.get(heading)[0].replaceAll(/^import .*$/gm, '');
-  return compileFunction(
-    `return (async () => { ${code}; return ${result}; })()`,
-    Object.keys(scope),
-  )(...Object.values(scope));
-}
+export const runRecipe = recipesOf('docs/guides/hooks.md');
 
 /** An order's result is what `look` has returned in a step, a child and a call. */
 export function shop(look) {
