@@ -106,6 +106,10 @@ async function store(rows: readonly RunRow[]): Promise<void> {
 }
 
 async function generate({ firstNumber, keptRuns }: Generation): Promise<number> {
+  // A write of a term that has ended never returns.
+  const watch = setInterval(() => {
+    if (leader.phase === 'over') throw new Error('the generator has lost the lead');
+  }, PAUSE_MS);
   const templates = await newestRuns();
   const [oldest = 0] = state.blocks.keys();
   const lacking = (): number => keptRuns - state.runs.size - state.archivedRuns;
@@ -118,12 +122,10 @@ async function generate({ firstNumber, keptRuns }: Generation): Promise<number> 
       rows.push(copyOf(present(templates[number % templates.length], 'an archived run'), `order-${number}`));
     await store(rows);
   }
+  clearInterval(watch);
   return number;
 }
 
-setInterval(() => {
-  if (leader.phase === 'over') throw new Error('the generator has lost the lead');
-}, PAUSE_MS);
 process.on('message', (asked: Generation) => void generate(asked).then((next) => process.send?.(next)));
 process.on('disconnect', () => process.exit(0));
 process.send?.('joined');

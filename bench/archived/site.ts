@@ -1,10 +1,11 @@
 /** A server with the shipped configuration, a leader without handlers, a worker and a client; and how figures are printed. */
 import { connectFleet, startPrivateServer, type Fleet, type JoinOptions } from 'conclave';
 import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { startAgent, type Usage } from '../agent-pool.ts';
-import { ask, endProcess, startProcess } from '../processes.ts';
+import { ask, startProcess } from '../processes.ts';
 import type { Share } from '../report/profile.ts';
 
 export const SCALE = Number(process.env['SCALE'] || 1);
@@ -46,8 +47,9 @@ export class Site {
     return leader;
   }
 
+  /** The agents leave, since a next leader that found them all dead would hand over. */
   async stop(): Promise<void> {
-    for (const child of this.#children.toReversed()) if (child.connected) await endProcess(child);
+    for (const child of this.#children.toReversed()) if (child.kill('SIGTERM')) await once(child, 'exit');
   }
 
   /** Blocks and index records. */
