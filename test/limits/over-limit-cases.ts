@@ -395,6 +395,12 @@ const ofFields: readonly Excess[] = [
     names: /tags/,
     exceed: submit((times) => ({ tags: [text(times * 128)] })),
   },
+  {
+    limit: '[`carried`]',
+    ...invalid,
+    names: /carried/,
+    exceed: submit((times) => ({ carried: { tenant: text(times * 2 * KIB) } })),
+  },
   { limit: '`cost`', ...invalid, names: /cost/, exceed: submit((times) => ({ cost: times * 1e12 })) },
   {
     limit: 'task priority',
