@@ -13,6 +13,7 @@ import { failureHooks } from './failure-hooks.ts';
 import { hooks } from './hooks.ts';
 import { archiveDeletion } from './archive-deletion.ts';
 import { hold } from './hold.ts';
+import { archivedRuns } from './archived-runs.ts';
 import { overdueKeys } from './overdue-keys.ts';
 import { divergence } from './divergence.ts';
 import { failures } from './failures.ts';
@@ -110,6 +111,7 @@ export const mutants: readonly Mutant[] = [
   ...failureHooks,
   ...archiveDeletion,
   ...hold,
+  ...archivedRuns,
   ...hooks,
   ...rooms,
   ...pages,

@@ -130,7 +130,7 @@ export const limits: readonly Mutant[] = [
     rule: '7, limits',
     breaks: 'a fleet keeps any number of tasks',
     file: 'src/domain/tasks/create-task.ts',
-    find: 'if (state.tasks.size + count <= settings.tasksMax)',
+    find: 'if (stayingIn(context).tasks + count <= settings.tasksMax)',
     replace: 'if (count > 0)',
     tests: of('unit/decide-tasks'),
   },
