@@ -38,9 +38,10 @@ test.each([
   [
     'keptBytesMax',
     {
-      keptBytesMax: 14_000,
-      decidedProposalsBytesMax: 8_000,
-      entryBytesMax: 8_000,
+      keptBytesMax: 7_000,
+      payloadBytesMax: 4_000,
+      decidedProposalsBytesMax: 4_000,
+      entryBytesMax: 4_000,
       requestWindowMs: 5 * SECOND,
     },
   ],

@@ -97,9 +97,10 @@ export class ArchiveStore {
     yield* answerTo(keeper.open.bind(keeper));
     const { load, losses } = keeper;
     if (load === null) throw new Abandoned('the value stream cannot be used');
+    // Submits wait for blocks, so the garbage of payloads and segments must leave room for them.
     const room = isRewrite
       ? { share: Infinity, fill: roundBytesOf(load, keeper.recordBytes) }
-      : { share: archiveRoom(state, load.bytesMax), fill: roomOf('segments', load).fill };
+      : { share: archiveRoom(state, load.bytesMax), fill: roomOf('result', load).fill };
     const pending = { from: (state.valueStream?.last ?? 0) + 1 };
     this.#writes.add(pending);
     try {
