@@ -48,7 +48,7 @@ import { LargeBodies } from './requests/large-bodies.ts';
 export async function serve(options: HttpOptions): Promise<RunningHttpServer> {
   checkHttp(options);
   const log = options.log ?? defaultLog('http');
-  const observer = await openObserver({ ...options, log }, 'http');
+  const observer = await openObserver({ ...options, log }, 'http', options.timeoutMs ?? WRITE_PATIENCE_MS);
   const { close: closeParts, ...parts } = partsOn(observer, options, log);
   const tokens = options.tokens === undefined ? null : new KnownTokens(checkTokens(options.tokens));
   const taskTokens = new TaskTokens(

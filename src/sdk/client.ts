@@ -70,9 +70,6 @@ export interface Observer {
   close(): Promise<void>;
 }
 
-/** How long a replica's query waits for a leader that can read the archive. */
-const ARCHIVE_PATIENCE_MS = 5_000;
-
 /** Connects a client whose calls retry for `timeoutMs`. Throws `NO_NATS` or `FORBIDDEN`. */
 export async function openClient(options: ClientOptions, timeoutMs: number): Promise<Client> {
   const { ports, subjects } = await connectAs('client', options);
@@ -92,8 +89,15 @@ export async function openClient(options: ClientOptions, timeoutMs: number): Pro
   };
 }
 
-/** Connects without creating any stream. `role` names the connection and its reply subjects. Throws as `openClient` does. */
-export async function openObserver(options: ClientOptions, role: string): Promise<Observer> {
+/**
+ * Connects without creating any stream. `role` names the connection and its reply subjects. With `archiveTimeoutMs`, the replica's queries
+ * ask the leader for archived runs, and retry for that long. Throws as `openClient` does.
+ */
+export async function openObserver(
+  options: ClientOptions,
+  role: string,
+  archiveTimeoutMs?: number,
+): Promise<Observer> {
   const settings = effectiveSettings(options.settings);
   // The other clients of this file keep no replica, which needs the whole core.
   const { ReadReplica } = await import('../runtime/reads/read-replica.ts');
@@ -113,7 +117,9 @@ export async function openObserver(options: ClientOptions, role: string): Promis
     subjects,
     settings,
     log: options.log,
-    askForRuns: (query) => (archiveCaller ??= newCaller(ARCHIVE_PATIENCE_MS)).ask('archivedRuns', query),
+    ...(archiveTimeoutMs !== undefined && {
+      askForRuns: (query) => (archiveCaller ??= newCaller(archiveTimeoutMs)).ask('archivedRuns', query),
+    }),
   });
   return {
     ports,
