@@ -69,8 +69,11 @@ describe('a lookup', () => {
     const first = await fleet.submit({ type: 'lap', payload: 1, name: 'race' });
     await first.result();
     const { successor } = await fleet.task(first.id);
-    const [id] = await placeAll(0, 60);
-    await archived(id);
+    // A chain is archived once its earlier tasks have been dropped.
+    for (let i = 0; i < 40; i += 1) await (await fleet.submit({ type: 'lap', payload: 1 })).result();
+    const [id] = await placeAll(0, 40);
+    await archived(id, successor);
+    expect((await fleet.task(first.id)).id).toBe(successor);
     expect(await fleet.handle(first.id).result()).toBe('last lap');
     expect((await fleet.named('lap', 'race').current()).id).toBe(successor);
     await expect(fleet.task(`0000000000${id.slice(10)}`)).rejects.toMatchObject({ code: 'NOT_FOUND' });

@@ -26,9 +26,15 @@ describe.skipIf(hasNoBrowser)('the archive in the console', () => {
       runs.push(await purchased(agent.fleet, `order-${number}`));
     await until(async () => (await agent.fleet.tasks()).archivedRuns === 8);
     const port = await freePort();
-    await startConclave(['serve', '--servers', nats().url, '--port', String(port), ...patientWords()]).line(
-      /http:/,
-    );
+    await startConclave([
+      'serve',
+      '--json',
+      '--servers',
+      nats().url,
+      '--port',
+      String(port),
+      ...patientWords(),
+    ]).line(/"kind":"serving"/);
 
     const page = await open(`http://127.0.0.1:${port}/#/tasks?status=all`);
     await page.getByRole('link', { name: 'Archived 8' }).waitFor();

@@ -5,6 +5,7 @@
 import { accounts } from './accounts.ts';
 import { ai } from './ai.ts';
 import { answers } from './answers.ts';
+import { archiveReads } from './archive-reads.ts';
 import { callCounts } from './call-counts.ts';
 import { caches } from './caches.ts';
 import { archivedKeys } from './archived-keys.ts';
@@ -114,6 +115,7 @@ export const mutants: readonly Mutant[] = [
   ...archivedRuns,
   ...hooks,
   ...rooms,
+  ...archiveReads,
   ...pages,
   ...stepKeys,
   ...plainActors,

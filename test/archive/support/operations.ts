@@ -43,11 +43,13 @@ const wire = {
       ask('workflow', { id: instance.id, message: 1, waitMs: 60_000 }),
     ),
     instanceHistory: read('add', (ask, { instance }) => ask('workflow', { id: instance.id, history: true })),
-    storedOutput: read('charging', (ask, { id }) => ask('workflow', { id, outputAfter: '0-0' })),
+    storedOutput: read('charging', (ask, { id }) =>
+      ask('workflow', { id, outputAfter: { attempt: 1, number: 0 } }),
+    ),
     replayInput: read('ALREADY_ENDED', (ask, { id }) => ask('workflow', { id, replayOn: [1] })),
     send: write(ENDED, (ask, { id }) => ask('send', { id, message: confirm })),
   },
-  // The rows of the SDK send the first group as it is, and those of HTTP send `archivedRuns`.
+  // The rows of the other surfaces send the operations of the first two lines.
   others: words(`
     submit cancel cancelMany delete deleteMany retry retryMany cancelReminder propose lowerVersion outcomeWaits instanceWaits answerWaits
     archivedRuns
@@ -248,6 +250,9 @@ const http = {
     'createTask with a key': keyed(ENDED, (call, { key }) =>
       call('tasks', { key, json: { task_type: 'parcel' } }),
     ),
+    propose: keyed(ID, (call, { key }) =>
+      call('consensus/propose?wait=true', { key, json: { proposal_type: 'plan' } }),
+    ),
     cancelTask: write('ALREADY_ENDED', (call, { id }) => call(`tasks/${id}`, { method: 'DELETE' })),
     retryTask: write(ENDED, (call, { id }) => call(`tasks/${id}/retry`, { json: {} })),
     cancelTasks: write('count', (call, { id }) => call('tasks/cancel', { json: { ids: [id] } })),
@@ -288,9 +293,9 @@ const http = {
   },
   others: words(`
     followEvents followRecent followOverview listStatecharts getStatechart listLimits setLimit removeLimit getElection triggerElection
-    getHistory listEntries searchHistory whoAmI logIn logOut propose listProposals getProposal castBallot listSchedules getSchedule
+    getHistory listEntries searchHistory whoAmI logIn logOut listProposals getProposal castBallot listSchedules getSchedule
     setSchedule removeSchedule runSchedule getType getStorage isAlive isReady getMetrics getStatus getOverview listFailures listTypes
-    listAgents getAgent`),
+    listAgents getAgent pauseWork resumeWork drainAgent retireAgent resumeAgent removeAgent`),
 };
 
 const mcp = {
@@ -304,6 +309,7 @@ const mcp = {
       call('read_state', { type: 'tally', name: instance.name }),
     ),
     submit_task: keyed(ID, (call, { key }) => call('submit_task', { key, type: 'parcel' })),
+    propose: keyed(ID, (call, { key }) => call('propose', { key, type: 'plan' })),
     call_actor: keyed('ring 1', (call, { key }) =>
       call('call_actor', { key, type: 'till', name: key, method: 'ring' }),
     ),
@@ -312,7 +318,7 @@ const mcp = {
     cancel_reminder: write('false', (call, { id }) => call('cancel_reminder', { id, reminder: 'due' })),
     cancel_task: write(ENDED, (call, { id }) => call('cancel_task', { id })),
   },
-  others: words('fleet_status list_agents list_failures list_proposals propose vote'),
+  others: words('fleet_status list_agents list_failures list_proposals vote'),
 };
 
 export const surfaces = { wire, sdk, python, command, http, mcp };
