@@ -25,6 +25,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
   'spawned commands and examples': {
     inCi: 'test/integration/surfaces.test.ts',
     files: [
+      'test/archive/operations.test.ts',
       'test/http/command.test.ts',
       'test/integration/cli-agent.test.ts',
       'test/integration/cli-config.test.ts',

@@ -25,7 +25,7 @@ import { startPermittedServer } from '../support/permitted-server.ts';
 import { tally } from '../support/tally-machine.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 import { eager } from './support/fleet.ts';
-import { surfaces } from './support/operations.ts';
+import { surfaces, unlisted } from './support/operations.ts';
 import { handlers, purchased, tallied } from './support/records.ts';
 
 const FLEET = 'shop';
@@ -182,15 +182,14 @@ test(
     const tasks = () => [...readReplica.state.tasks.values()];
 
     const rows = Object.entries(clients).flatMap(([surface, { client, names }]) => {
-      const { rows: own, others } = surfaces[surface];
-      const covered = new Set([...Object.keys(own).map((name) => name.split(' ')[0]), ...others]);
       expect
-        .soft(
-          names.filter((name) => !covered.has(name)),
-          `operations of ${surface} that support/operations.ts lacks`,
-        )
+        .soft(unlisted(surface, names), `operations of ${surface} that support/operations.ts lacks`)
         .toEqual([]);
-      return Object.entries(own).map(([name, row]) => ({ ...row, client, name: `${surface}: ${name}` }));
+      return Object.entries(surfaces[surface].rows).map(([name, row]) => ({
+        ...row,
+        client,
+        name: `${surface}: ${name}`,
+      }));
     });
     const shared = { ...(await purchased(fleet, 'shared')), instance: await tallied(fleet, 'count') };
     await purchased(fleet, 'twin');

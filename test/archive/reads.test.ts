@@ -7,6 +7,8 @@ import { ColdReader } from '../../src/runtime/values/cold-reader.ts';
 import { tally } from '../support/tally-machine.ts';
 import { archiveFleet, tight } from './support/fleet.ts';
 import { handlers, piecesOf, purchased, tallied } from './support/records.ts';
+import { operationNames } from '../../src/wire/operations.ts';
+import { unlisted } from './support/operations.ts';
 
 const idsOf = ({ tasks }) => tasks.map(({ id }) => id);
 
@@ -16,6 +18,10 @@ async function pagesOf(fleet, { skip, ...filter }) {
   return pages;
 }
 const listed = async (fleet, filter) => (await pagesOf(fleet, filter)).flatMap(idsOf);
+
+test('the table in support/operations.ts has every operation of the leader', () => {
+  expect(unlisted('wire', operationNames)).toEqual([]);
+});
 
 describe('a lookup', () => {
   test('gets a retryable error while its block is unreadable, and a wait outlasts that', async () => {
@@ -80,12 +86,13 @@ describe('a lookup', () => {
   });
 
   test('finds every run while they are archived, recalled and taken over by another leader', async () => {
-    const { fleet, placeAll, place, pass, events } = await archiveFleet({ ids: ['ada', 'bob'] });
+    const { fleet, placeAll, place, pass, events, archived } = await archiveFleet({ ids: ['ada', 'bob'] });
     const ids = await placeAll(0, 8);
+    await archived(...ids);
     for (let round = 0; round < 24; round += 1) {
       const change = round === 12 ? fleet.elect() : place(round % 8);
       const found = ids.map(async (id, i) => [
-        await fleet.handle(id).result(),
+        (await fleet.task(id)).result,
         idsOf(await fleet.tasks({ name: `order-${i}` })),
       ]);
       expect(await Promise.all(found)).toEqual(ids.map((id, i) => [{ charged: i }, [id]]));
@@ -207,7 +214,7 @@ test('a list by name pages through memory and the archive together', async () =>
 test('archiving and recalling a run publishes no event, and counts it once', async () => {
   const { fleet, place, archived, pass } = await archiveFleet();
   const kinds = [];
-  fleet.onEvent('>', ({ kind }) => kinds.push(kind));
+  fleet.onEvent('>', (_, kind) => kinds.push(kind));
   const counts = async () => [
     (await fleet.status()).tasks.completedPerMinute,
     (await fleet.types({ type: 'order' })).types[0]?.completed,

@@ -41,7 +41,6 @@ describe.skipIf(hasNoBrowser)('the archive in the console', () => {
     await page.getByRole('link', { name: 'Search the archive' }).click();
     await page.getByText('order-1044').waitFor();
     expect(await faultsOn(page)).toEqual([]);
-    // SHOT list
     for (const [text, { name }] of [
       [runs[0].name, runs[0]],
       [runs[1].id, runs[1]],
@@ -53,13 +52,11 @@ describe.skipIf(hasNoBrowser)('the archive in the console', () => {
       await page.getByText('charge', { exact: true }).first().waitFor();
       await page.getByText('ship', { exact: true }).first().waitFor();
     }
-    // SHOT run
 
     await page.goto(
       `http://127.0.0.1:${port}/?at=${(await agent.fleet.status()).sequence}#/tasks?status=archived`,
     );
     await page.getByRole('link', { name: 'Archived 8' }).waitFor();
     await page.getByText('A view of the past only counts the archived runs.').waitFor();
-    // SHOT past
   });
 });

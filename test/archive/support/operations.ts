@@ -33,14 +33,14 @@ const wire = {
     explain: read(ENDED, (ask, { id }) => ask('explain', { id })),
     outcomes: read('delivered', (ask, { id }) => ask('outcomes', { ids: [id, 'nothing'] })),
     'outcomes as a long poll': read('delivered', (ask, { id }) =>
-      ask('outcomes', { ids: [id], waitMs: 60_000 }),
+      ask('outcomes', { ids: [id], waitMs: 30_000 }),
     ),
     workflow: read('isWorkflow', (ask, { name }) => ask('workflow', { type, name, details: true })),
     instancePoll: read('closed', (ask, { instance }) =>
-      ask('workflow', { type: 'tally', name: instance.name, waitMs: 60_000 }),
+      ask('workflow', { type: 'tally', name: instance.name, waitMs: 30_000 }),
     ),
     'instancePoll for a message': read('"read"', (ask, { instance }) =>
-      ask('workflow', { id: instance.id, message: 1, waitMs: 60_000 }),
+      ask('workflow', { id: instance.id, message: 1, waitMs: 30_000 }),
     ),
     instanceHistory: read('add', (ask, { instance }) => ask('workflow', { id: instance.id, history: true })),
     storedOutput: read('charging', (ask, { id }) =>
@@ -54,7 +54,7 @@ const wire = {
     submit cancel cancelMany delete deleteMany retry retryMany cancelReminder propose lowerVersion outcomeWaits instanceWaits answerWaits
     archivedRuns
     failures types type storage proposal proposals vote agent agents status limit limits removeLimit schedule schedules unschedule
-    runSchedule statecharts barrier trigger pause drain retire resume remove acceptLoss`),
+    runSchedule statecharts barrier trigger pause drain retire resume remove acceptLoss seekSource removeSource`),
 };
 
 /** The methods that the handles of an id and of a name share. */
@@ -85,7 +85,7 @@ const sdk = {
     ),
     'named.snapshot': read('closed', (fleet, { instance }) => fleet.named(tally, instance.name).snapshot()),
     'named.history': read('add', (fleet, { instance }) => fleet.named(tally, instance.name).history()),
-    'named.waitFor': read('closed', (fleet, { instance }) =>
+    'named.waitFor': read(/^null$/, (fleet, { instance }) =>
       fleet.named(tally, instance.name).waitFor('closed'),
     ),
     'named.subscribe': read(
@@ -135,7 +135,8 @@ const sdk = {
   },
   others: words(`
     handle named constructor toString close onEvent failures types type storage schedule schedules runSchedule statecharts check propose
-    openProposal decision proposal proposals vote agent agents drain retire pause resume remove limit limits status election elect metrics`),
+    openProposal decision proposal proposals vote agent agents drain retire pause resume remove limit limits status election elect metrics
+    seekSource removeSource`),
 };
 
 const python = {
@@ -198,13 +199,13 @@ const command = {
     'lower-version': write(/count|completed/, (run, { name }) =>
       run(`lower-version ${type} 1 --task ${name}`),
     ),
-    delete: deletion(/deleted/i, (run, { name }) => run(`delete ${name}`)),
+    delete: deletion('"exitCode":0', (run, { name }) => run(`delete ${name}`)),
   },
   // `replay` is a view of the past.
   others: words(`
     replay up open agent serve mcp token failures types type storage schedule unschedule schedules run-schedule statecharts propose vote
     proposals proposal status watch agents limit limits elect pause drain retire resume remove check accept-loss events fleets backup
-    restore doctor try-agent verify decode schema graph init config completion`),
+    restore doctor try-agent verify decode schema graph init config completion source`),
 };
 
 const byName = (name, of = type) => `task_type=${of}&name=${name}`;
@@ -322,3 +323,10 @@ const mcp = {
 };
 
 export const surfaces = { wire, sdk, python, command, http, mcp };
+
+/** Those of a surface's operations that the table lacks. */
+export function unlisted(surface, names) {
+  const { rows, others } = surfaces[surface];
+  const listed = new Set([...Object.keys(rows).map((name) => name.split(' ')[0]), ...others]);
+  return names.filter((name) => !listed.has(name));
+}

@@ -14,7 +14,7 @@ export const handlers = [
       log('charging');
       return 'receipt';
     });
-    await call('ship', parcel, null, { keepOutput: true });
+    await call('ship', parcel.task(null, { keepOutput: true }));
     await (await accept('confirm', { type: 'confirm' })).reply('confirmed');
     return 'delivered';
   }),
