@@ -3,9 +3,10 @@ import { chainOf, type Brand, type TaskId } from '../base/ids.ts';
 import type { FleetState } from '../base/state.ts';
 import { keptSuccessorOf } from '../workflows/chains.ts';
 import { nameKeyOf } from '../workflows/names.ts';
+import type { ArchiveRow, RunRow } from './rows.ts';
 
 /** Index records hold hashes of these texts, so changing one needs a new ledger format. */
-export type Address = Brand<string, 'Address'>;
+export type ArchiveAddress = Brand<string, 'ArchiveAddress'>;
 
 /** What a request looks up: a task by its id or by its type and name, or a key of `FleetState.keys`. */
 export type Lookup =
@@ -14,24 +15,24 @@ export type Lookup =
   | { readonly key: string };
 
 /** Every id of a chain leads to its latest task, which is the only one to be archived. So all of them have the same address. */
-export function addressOfId(id: string): Address {
-  return `id ${chainOf(id)}` as Address;
+export function addressOfId(id: string): ArchiveAddress {
+  return `id ${chainOf(id)}` as ArchiveAddress;
 }
 
-export function addressOfName(type: string, name: string): Address {
-  return `name ${nameKeyOf(type, name)}` as Address;
+export function addressOfName(type: string, name: string): ArchiveAddress {
+  return `name ${nameKeyOf(type, name)}` as ArchiveAddress;
 }
 
-export function addressOfKey(key: string): Address {
-  return `key ${key}` as Address;
+export function addressOfKey(key: string): ArchiveAddress {
+  return `key ${key}` as ArchiveAddress;
 }
 
 /** A repeated request asks for its answer by the ticket alone, and its key may have been archived since it got that ticket. */
-export function addressOfTicket(ticket: string): Address {
-  return `ticket ${ticket}` as Address;
+export function addressOfTicket(ticket: string): ArchiveAddress {
+  return `ticket ${ticket}` as ArchiveAddress;
 }
 
-export function addressOf(lookup: Lookup): Address {
+export function addressOf(lookup: Lookup): ArchiveAddress {
   if ('id' in lookup) return addressOfId(lookup.id);
   return 'key' in lookup ? addressOfKey(lookup.key) : addressOfName(lookup.type, lookup.name);
 }
@@ -39,7 +40,7 @@ export function addressOf(lookup: Lookup): Address {
 /** Whether a block of this kind and type could have a row with the address. */
 export function mayBeIn(
   { kind, type }: { readonly kind: string; readonly type: string },
-  address: Address,
+  address: ArchiveAddress,
 ): boolean {
   if (address.startsWith('name ')) return kind === 'run' && address.startsWith(addressOfName(type, ''));
   return address.startsWith('id ') === (kind === 'run');
@@ -50,4 +51,16 @@ export function isInMemory(state: FleetState, lookup: Lookup): boolean {
   if ('id' in lookup)
     return state.tasks.has(lookup.id as TaskId) || keptSuccessorOf(state, lookup.id as TaskId) !== undefined;
   return 'key' in lookup ? state.keys.has(lookup.key) : state.names.has(nameKeyOf(lookup.type, lookup.name));
+}
+
+export function addressesOf(row: ArchiveRow): ArchiveAddress[] {
+  if (row.kind === 'key')
+    return [addressOfKey(row.key), ...(row.answer === undefined ? [] : [addressOfTicket(row.answer.ticket)])];
+  const { id, type, named } = row;
+  return named === undefined ? [addressOfId(id)] : [addressOfId(id), addressOfName(type, named.name)];
+}
+
+/** Whether the id is that of the run, or of an earlier task of its chain. An id that was never given out may have the same address. */
+export function answersToId({ id: latest, first = latest }: RunRow, id: string): boolean {
+  return addressOfId(id) === addressOfId(latest) && first <= id && id <= latest;
 }

@@ -13,7 +13,7 @@ import { nameKeyOf, nameRecordOf } from '../workflows/names.ts';
 import { stopOf } from '../workflows/stops.ts';
 
 /** `unfit`: no row can stand for the run. `needed`: other records in memory still depend on it. */
-export type Obstacle = 'unfit' | 'needed';
+type Obstacle = 'unfit' | 'needed';
 
 /** The size of the row is judged when it is made. */
 export function obstacleToArchiving(state: FleetState, task: Task): Obstacle | null {

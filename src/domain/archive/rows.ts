@@ -1,8 +1,7 @@
 /** The rows of the archive. Each is plain, immutable data, which has the same form in a block and in the event of its recall. */
 import type { StoredAnswer } from '../answers/answers-model.ts';
 import type { TaskId } from '../base/ids.ts';
-import { addressOfId, addressOfKey, addressOfName, addressOfTicket, type Address } from './addresses.ts';
-import type { Remembered } from '../base/state.ts';
+import type { Remembered } from '../base/request-fields.ts';
 
 interface RowFields {
   /** The task type. All rows of a block have the same type and kind. */
@@ -36,15 +35,3 @@ export interface KeyRow extends RowFields {
 }
 
 export type ArchiveRow = RunRow | KeyRow;
-
-export function addressesOf(row: ArchiveRow): Address[] {
-  if (row.kind === 'key')
-    return [addressOfKey(row.key), ...(row.answer === undefined ? [] : [addressOfTicket(row.answer.ticket)])];
-  const { id, type, named } = row;
-  return named === undefined ? [addressOfId(id)] : [addressOfId(id), addressOfName(type, named.name)];
-}
-
-/** Whether the id is that of the run, or of an earlier task of its chain. An id that was never given out may have the same address. */
-export function answersToId({ id: latest, first = latest }: RunRow, id: string): boolean {
-  return addressOfId(id) === addressOfId(latest) && first <= id && id <= latest;
-}

@@ -1,5 +1,6 @@
 /** The fields that events of many features take from the request that caused them. */
-import type { TaskId } from './ids.ts';
+import type { IdRuns } from './id-runs.ts';
+import type { ProposalId, TaskId } from './ids.ts';
 
 /** A caller-supplied deduplication key. `digest` distinguishes a retry from a different body under the same key. */
 export interface RequestKey {
@@ -44,3 +45,21 @@ export interface Tick {
 
 /** The recipient of a message. */
 export type Address = { readonly id: TaskId } | { readonly type: string; readonly name: string };
+
+/** The recorded result of a request that carried a key. */
+export interface Remembered {
+  readonly digest: string;
+  readonly expiresAt: number;
+  readonly tasks: IdRuns<TaskId>;
+  readonly proposal: ProposalId | null;
+  /** How long an idempotency key outlives its work: see `key-lifetimes.ts`. Format 3. */
+  readonly windowMs?: number;
+  /** Only for messages. Format 3. */
+  readonly receipts?: readonly MessageReceipt[];
+  /** As in `RequestKey`. Only of a message's idempotency key, and of format 6, like the fields below. */
+  readonly isGenerated?: true;
+  /** Where the message is since it went to a later task of its name. */
+  readonly movedTo?: MessagePlace;
+  /** The type of the recipient, and the ledger time since which that no longer needs the key. */
+  readonly ended?: { readonly type: string; readonly at: number };
+}

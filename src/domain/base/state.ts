@@ -22,17 +22,17 @@ import type {
 import type { FeatureState } from '../fleet/models.ts';
 import type { Proposal, ProposalStatus } from './proposal.ts';
 import type { IdMap, IdSet } from './id-map.ts';
-import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
 import type { endStatuses, taskStatuses, memberStates } from './statuses.ts';
 import type { OutputRecord, StoredOutput } from '../output/records.ts';
 import type { WorkflowState } from '../workflows/workflow-state.ts';
-import type { MessagePlace, MessageReceipt } from './request-fields.ts';
+import type { Remembered } from './request-fields.ts';
 import type { LogKind, Segment, Tail } from '../values/segments.ts';
 import type { Cold } from '../cold/cold-model.ts';
 import type { Tasks } from './task-store.ts';
 import type { StoredValue, NoValue } from './stored-value.ts';
 
+export type { Remembered } from './request-fields.ts';
 export type { Pause } from '../pauses/pauses-model.ts';
 export type { Ballot, Proposal, ProposalStatus } from './proposal.ts';
 
@@ -203,24 +203,6 @@ export interface KeptBytes {
   failedRuns: number;
   /** Decided proposals that are not the approval of a retained task. */
   decided: number;
-}
-
-/** The recorded result of a request that carried a key. */
-export interface Remembered {
-  readonly digest: string;
-  readonly expiresAt: number;
-  readonly tasks: IdRuns<TaskId>;
-  readonly proposal: ProposalId | null;
-  /** How long an idempotency key outlives its work: see `key-lifetimes.ts`. Format 3. */
-  readonly windowMs?: number;
-  /** Only for messages. Format 3. */
-  readonly receipts?: readonly MessageReceipt[];
-  /** As in `RequestKey`. Only of a message's idempotency key, and of format 6, like the fields below. */
-  readonly isGenerated?: true;
-  /** Where the message is since it went to a later task of its name. */
-  readonly movedTo?: MessagePlace;
-  /** The type of the recipient, and the ledger time since which that no longer needs the key. */
-  readonly ended?: { readonly type: string; readonly at: number };
 }
 
 /** The keys that have an `ended` with one type. */

@@ -3,7 +3,7 @@
  * and digest has these hashes. Which blocks exist, and which rows are live, it always asks the replica's present state. So it stays valid
  * when uncommitted entries are discarded or a snapshot is adopted, and then lacks only the blocks that it has never seen.
  */
-import { mayBeIn, type Address } from '../../domain/archive/addresses.ts';
+import { mayBeIn, type ArchiveAddress } from '../../domain/archive/addresses.ts';
 import type { Block } from '../../domain/archive/archive-model.ts';
 import { isLiveRow } from '../../domain/archive/blocks.ts';
 import type { LedgerEvent } from '../../domain/base/events.ts';
@@ -106,7 +106,7 @@ export class Directory {
     this.#byId.set(id, known);
   }
 
-  lookup(address: Address): DirectoryAnswer {
+  lookup(address: ArchiveAddress): DirectoryAnswer {
     const { blocks, genesis } = this.#replica.state;
     if (blocks.size === 0) return { kind: 'absent' };
     const places: RowPlace[] = [];
@@ -120,7 +120,7 @@ export class Directory {
   }
 
   /** Whether it has the summary of every block that could have this address. */
-  covers(address: Address): boolean {
+  covers(address: ArchiveAddress): boolean {
     const { missing } = this;
     if (missing.size > COMPARED_MAX) return false;
     for (const id of missing) {

@@ -1,8 +1,8 @@
 /** Reads rows of the archive. The state may change during a read, so each result is of the state at the moment when it is returned. */
-import type { Address } from '../../domain/archive/addresses.ts';
+import { addressesOf, type ArchiveAddress } from '../../domain/archive/addresses.ts';
 import type { Block } from '../../domain/archive/archive-model.ts';
 import { blockOf, liveRowsOf } from '../../domain/archive/blocks.ts';
-import { addressesOf, type ArchiveRow } from '../../domain/archive/rows.ts';
+import type { ArchiveRow } from '../../domain/archive/rows.ts';
 import { problem, type Problem } from '../../domain/base/errors.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import type { Reference } from '../../domain/base/stored-value.ts';
@@ -32,7 +32,7 @@ interface ReaderSource extends RecordSource {
 
 interface Found {
   readonly kind: 'found';
-  readonly rows: Map<Address, LiveRow>;
+  readonly rows: Map<ArchiveAddress, LiveRow>;
 }
 
 interface BlockRows {
@@ -70,7 +70,7 @@ export class ArchiveReader {
     this.#source = source;
   }
 
-  lookup(address: Address): DirectoryAnswer {
+  lookup(address: ArchiveAddress): DirectoryAnswer {
     return this.#source.directory().lookup(address);
   }
 
@@ -79,13 +79,13 @@ export class ArchiveReader {
   }
 
   /** Like `find`, as far as the cache can tell. */
-  peek(address: Address): LiveRow | 'absent' | 'unread' {
+  peek(address: ArchiveAddress): LiveRow | 'absent' | 'unread' {
     const answer = this.#confirm(address, this.#cachedRow);
     return answer === 'unknown' ? 'unread' : answer;
   }
 
   /** An address that the result lacks is not in the archive. Returns without yielding if it needs no read. */
-  find(addresses: Iterable<Address>): Coroutine<Found | Unavailable> {
+  find(addresses: Iterable<ArchiveAddress>): Coroutine<Found | Unavailable> {
     return attempt(this.#find([...addresses]));
   }
 
@@ -94,7 +94,7 @@ export class ArchiveReader {
     return attempt(this.#rowsOf(id));
   }
 
-  *#find(addresses: readonly Address[]): Coroutine<Found> {
+  *#find(addresses: readonly ArchiveAddress[]): Coroutine<Found> {
     // One call may need more blocks than the cache holds, so it keeps the rows that it has met.
     const met = new Map<string, ArchiveRow>();
     const keyOf = ({ record }: Block, index: number): string => `${record.hash} ${index}`;
@@ -107,7 +107,7 @@ export class ArchiveReader {
         else met.set(keyOf(block, index), row);
         return row;
       };
-      const rows = new Map<Address, LiveRow>();
+      const rows = new Map<ArchiveAddress, LiveRow>();
       for (const address of addresses) {
         const answer = this.#confirm(address, rowAt);
         if (answer === 'unknown') throw new Abandoned('its directory is not complete yet');
@@ -136,7 +136,7 @@ export class ArchiveReader {
   }
 
   /** Compares the directory's hits with the full address. */
-  #confirm(address: Address, rowAt: RowAt): LiveRow | 'absent' | 'unread' | 'unknown' {
+  #confirm(address: ArchiveAddress, rowAt: RowAt): LiveRow | 'absent' | 'unread' | 'unknown' {
     const answer = this.lookup(address);
     if (answer.kind !== 'maybe') return answer.kind;
     for (const place of answer.places) {

@@ -6,8 +6,8 @@
  * The layout, in big-endian order: the filter's length (2 bytes), the filter, and for each address its hash (2 and 4) and its row (1).
  */
 import { hash } from 'node:crypto';
-import type { Address } from '../../domain/archive/addresses.ts';
-import { addressesOf, type ArchiveRow } from '../../domain/archive/rows.ts';
+import { addressesOf, type ArchiveAddress } from '../../domain/archive/addresses.ts';
+import type { ArchiveRow } from '../../domain/archive/rows.ts';
 import { labelsOf, type Label } from '../../domain/fleet/archive-labels.ts';
 import { decodeBlock, decodeRow } from '../../wire/encoding/block.ts';
 import { SHARDS } from './place-table.ts';
@@ -27,7 +27,7 @@ const FILTER_BYTES_MAX = 512;
 const FILTER_BYTES_MIN = 8;
 
 /** 44 bits, as `PlaceTable` takes them. They depend on the ledger's genesis, so names that collide in one fleet do not in another. */
-export function hashOf(genesis: string, address: Address): [shard: number, rest: number] {
+export function hashOf(genesis: string, address: ArchiveAddress): [shard: number, rest: number] {
   const digest = keyedDigest(genesis, address);
   return [digest.readUInt16BE(0) % SHARDS, digest.readUInt32BE(2)];
 }

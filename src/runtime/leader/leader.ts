@@ -122,14 +122,7 @@ export class Leader {
     this.#formatWatch = new FormatWatch(this);
     this.retention = new LeaderRetention(this);
     this.waits = new ClientWaits(this, state, this.retention.awaited, this.values.archive.reader);
-    this.#alarm = new Alarm({
-      ...options,
-      state,
-      isAwaited: this.waits.isAwaited,
-      archive: this.archiver,
-      openAt: () => this.committer.at,
-      onRing: () => this.#runTimers(),
-    });
+    this.#alarm = this.#newAlarm();
     this.dispatch = new Dispatch({
       ...options,
       state,
@@ -310,6 +303,17 @@ export class Leader {
     const mark = this.options.ledger.broker?.restore;
     if (mark !== undefined)
       this.whileLeading('recording a restore', () => decideRestore(this.context(), mark));
+  }
+
+  #newAlarm(): Alarm {
+    return new Alarm({
+      ...this.options,
+      state: this.state,
+      isAwaited: this.waits.isAwaited,
+      archive: this.archiver,
+      openAt: () => this.committer.at,
+      onRing: () => this.#runTimers(),
+    });
   }
 
   #askedBy(message: Incoming): Pick<Asked, 'by'> {

@@ -2,8 +2,8 @@
  * Finds a task for a query, in memory or in the archive. A lookup that needs a row interrupts the query, and `ColdReader` runs the query
  * again once the row has been read. So a query may have effects, such as opening a wait, provided that they follow its lookups.
  */
-import { isInMemory, type Lookup } from '../../domain/archive/addresses.ts';
-import { answersToId, type RunRow } from '../../domain/archive/rows.ts';
+import { answersToId, isInMemory, type Lookup } from '../../domain/archive/addresses.ts';
+import type { RunRow } from '../../domain/archive/rows.ts';
 import { errorOf, problem, type Problem } from '../../domain/base/errors.ts';
 import { parseTaskId, type TaskId } from '../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../domain/base/state.ts';

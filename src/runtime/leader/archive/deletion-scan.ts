@@ -5,10 +5,10 @@
  * recalled is in memory. So at a moment when no block is left to read, the scan and memory together have each selected run exactly once.
  */
 import type { Coroutine } from '../../../coroutine.ts';
-import { addressOfId, type Address } from '../../../domain/archive/addresses.ts';
+import { answersToId, addressOfId, type ArchiveAddress } from '../../../domain/archive/addresses.ts';
 import type { Block } from '../../../domain/archive/archive-model.ts';
 import { bitmapOf, isLiveRow, liveRowsOf } from '../../../domain/archive/blocks.ts';
-import { answersToId, type RunRow } from '../../../domain/archive/rows.ts';
+import type { RunRow } from '../../../domain/archive/rows.ts';
 import { parseTaskId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { taskOfRow } from '../../../domain/fleet/archived-runs.ts';
@@ -156,7 +156,7 @@ function testsOfIds(
   reader: ArchiveReader,
   ids: readonly string[],
 ): Tests {
-  const byAddress = new Map<Address, string[]>();
+  const byAddress = new Map<ArchiveAddress, string[]>();
   for (const id of ids)
     if (parseTaskId(id, genesis) !== null) getOrMake(byAddress, addressOfId(id), () => []).push(id);
   const lookups = Array.from(byAddress.keys(), (address) => reader.lookup(address));

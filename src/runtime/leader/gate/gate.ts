@@ -5,7 +5,13 @@
  * A request that needs no recall passes at once, unless an earlier one of its sender waits for the same task. A request is refused with a
  * retryable code if a block cannot be read, or if it has waited too long. In the second case its recall goes on, so that a repeat passes.
  */
-import { addressOf, addressOfName, type Address, type Lookup } from '../../../domain/archive/addresses.ts';
+import {
+  addressesOf,
+  addressOf,
+  addressOfName,
+  type ArchiveAddress,
+  type Lookup,
+} from '../../../domain/archive/addresses.ts';
 import type { Refusal } from '../../../domain/base/decision.ts';
 import { problem, type Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
@@ -16,7 +22,7 @@ import { LookupCheck } from './lookup-check.ts';
 import { Recalls, tooManyRecalls, type RecallingLeader } from './recalls.ts';
 import { RefusedCommits } from './refused-commits.ts';
 import type { Report, ReportAnswer } from '../../../domain/reports/decide-reports.ts';
-import { addressesOf, type ArchiveRow } from '../../../domain/archive/rows.ts';
+import type { ArchiveRow } from '../../../domain/archive/rows.ts';
 
 export interface GatedRequest {
   /** Asked again after each recall, since one record can lead to another. */
@@ -136,7 +142,7 @@ export class Gate {
   /** An id also stands in the line of its task's name, so that a cancellation does not overtake a call. */
   #linesOf({ sender }: GatedRequest, lookups: readonly Lookup[]): string[] {
     if (sender === null) return [];
-    const addresses = new Set<Address>();
+    const addresses = new Set<ArchiveAddress>();
     for (const lookup of lookups) {
       if ('key' in lookup) continue;
       addresses.add(addressOf(lookup));

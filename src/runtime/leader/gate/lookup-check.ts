@@ -3,7 +3,7 @@
  * going on could repeat an effect. If the decision has emitted nothing, it is refused for the time being, and the record is recalled for its
  * repeat. Otherwise the term ends, which discards the decision's entry (I12).
  */
-import { addressOf, type Address, type Lookup } from '../../../domain/archive/addresses.ts';
+import { addressOf, type ArchiveAddress, type Lookup } from '../../../domain/archive/addresses.ts';
 import type { Refusal } from '../../../domain/base/decision.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { watchingMisses } from '../../../domain/base/missed-lookups.ts';
@@ -25,7 +25,7 @@ class UndeclaredLookup extends Error {
 }
 
 interface Decision {
-  readonly declared: Set<Address>;
+  readonly declared: Set<ArchiveAddress>;
   hasEmitted: boolean;
 }
 

@@ -1,7 +1,12 @@
 /** Brings archived records back into the state, through the ledger and no faster than it commits them. */
 import { answerTo, attempt, available, inLanes, run, type Coroutine } from '../../../coroutine.ts';
 import { rowToRecall } from '../../../domain/archive/archived-keys.ts';
-import { addressOf, isInMemory, type Address, type Lookup } from '../../../domain/archive/addresses.ts';
+import {
+  addressOf,
+  isInMemory,
+  type ArchiveAddress,
+  type Lookup,
+} from '../../../domain/archive/addresses.ts';
 import { problem, type Problem } from '../../../domain/base/errors.ts';
 import { parseTaskId } from '../../../domain/base/ids.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
@@ -37,10 +42,10 @@ export const tooManyRecalls = problem(
 export class Recalls {
   readonly #leader: RecallingLeader;
   /** How many recalls that are under way need each address, and the sum of that. */
-  readonly #needed = new Map<Address, number>();
+  readonly #needed = new Map<ArchiveAddress, number>();
   #neededCount = 0;
   /** The monotonic time until which each address is kept for a repeat, earliest first. */
-  readonly #keptUntil = new Map<Address, number>();
+  readonly #keptUntil = new Map<ArchiveAddress, number>();
   #uncommittedBytes = 0;
   readonly #paused: (() => void)[] = [];
 
@@ -57,7 +62,7 @@ export class Recalls {
   }
 
   /** Such a record must not be archived, or a large request could lose its first records before it has its last. */
-  isWanted(address: Address): boolean {
+  isWanted(address: ArchiveAddress): boolean {
     if (this.#needed.has(address)) return true;
     const until = this.#keptUntil.get(address);
     return until !== undefined && this.#leader.options.clock.now() < until;
@@ -117,7 +122,7 @@ export class Recalls {
     });
   }
 
-  #count(addresses: readonly Address[], change: 1 | -1): void {
+  #count(addresses: readonly ArchiveAddress[], change: 1 | -1): void {
     this.#neededCount += change * addresses.length;
     for (const address of addresses) {
       const count = (this.#needed.get(address) ?? 0) + change;
@@ -126,7 +131,7 @@ export class Recalls {
     }
   }
 
-  #keepForRepeat(addresses: readonly Address[]): void {
+  #keepForRepeat(addresses: readonly ArchiveAddress[]): void {
     const now = this.#leader.options.clock.now();
     for (const [address, until] of this.#keptUntil) {
       if (until > now && this.#keptUntil.size < ADDRESSES_MAX) break;
