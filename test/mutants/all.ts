@@ -4,6 +4,7 @@
  */
 import { accounts } from './accounts.ts';
 import { ai } from './ai.ts';
+import { archiveBlocks } from './archive-blocks.ts';
 import { answers } from './answers.ts';
 import { archiveReads } from './archive-reads.ts';
 import { callCounts } from './call-counts.ts';
@@ -92,6 +93,7 @@ export const mutants: readonly Mutant[] = [
   ...lifetime,
   ...values,
   ...cold,
+  ...archiveBlocks,
   ...steadyLoad,
   ...machines,
   ...instanceMessages,

@@ -19,11 +19,11 @@ export const BLOCK_ROWS_MAX = 128;
 
 const LENGTH_BYTES = 2;
 const ENTRY_BYTES = 7;
-/** With these two, about one block in a hundred is read in vain. */
-const FILTER_BITS_PER_LABEL = 10;
-const FILTER_PROBES = 7;
-/** Bounds the directory's memory. A block with more than 400 labels is read in vain more often. */
-const FILTER_BYTES_MAX = 512;
+/** With these two, less than one block in a thousand is read in vain. */
+const FILTER_BITS_PER_LABEL = 16;
+const FILTER_PROBES = 8;
+/** Bounds the directory's memory. A block with more than 512 labels is read in vain more often. */
+const FILTER_BYTES_MAX = 1_024;
 const FILTER_BYTES_MIN = 8;
 
 /** 44 bits, as `PlaceTable` takes them. They depend on the ledger's genesis, so names that collide in one fleet do not in another. */
