@@ -1,4 +1,5 @@
 /** The archive on a real server: under the shipped roles, and through a backup and a restore. */
+import { connect } from 'nats';
 import { expect, test } from 'vitest';
 import { connectFleet } from '../../src/index.ts';
 import { managerOf, newFolder, newServer, startAgent } from '../support/backups.ts';
@@ -37,7 +38,7 @@ test('a standby loads the directory under the shipped roles', async () => {
   expect([(await fleet.submit(order)).id, server.refused()]).toEqual([id, []]);
 });
 
-test('a restore brings the blocks back, and a backup that lacks one fails', async () => {
+test('a restore brings the blocks back, and a backup with a damaged one fails', async () => {
   const [url, other, dir] = [await newServer(), await newServer(), newFolder()];
   const agent = await startAgent(url, { settings: eager });
   const streams = await managerOf(url);
@@ -49,7 +50,15 @@ test('a restore brings the blocks back, and a backup that lacks one fails', asyn
   const repeated = await fleet.submit(order);
   expect([repeated.id, await repeated.result()]).toEqual([id, 42]);
 
-  await streams.purge('CONCLAVE-VALUES_default');
+  const { config } = await streams.info('CONCLAVE-VALUES_default');
+  await streams.delete(config.name);
+  await streams.add(config);
+  const nc = await connect({ servers: url });
+  cleanUp(() => nc.close());
+  await nc.request(config.subjects[0], 'other bytes', { timeout: PATIENCE_MS });
   const { exitCode, stderr } = await conclave(['backup', newFolder(), '--servers', url]);
-  expect([exitCode === 0, stderr]).toEqual([false, expect.stringContaining('needs message 1')]);
+  expect([exitCode === 0, stderr]).toEqual([
+    false,
+    expect.stringContaining('archive block 0, does not match its digest'),
+  ]);
 });

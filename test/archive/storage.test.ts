@@ -209,6 +209,7 @@ describe('room', () => {
   test('archived runs go before a value is refused or an ended task is dropped', async () => {
     const { fleet, state, events, fill, reasons, pass } = await stored(0);
     await fill(0, 90);
+    await fleet.submit({ type: 'echo' });
     const { at, archivedRuns } = state;
     for (const salt of 'abcd') await fleet.submit({ type: 'length', payload: textOf(225_000, salt) });
     expect(state.at - at).toBeLessThan(SECOND);
