@@ -90,6 +90,22 @@ describe('the directory', () => {
     expect(keysOf(279).filter((key) => lookup(key).kind !== 'absent')).toEqual([]);
   });
 
+  test('frees the room that it reserved for addresses that its blocks do not have', () => {
+    const { directory, write, lookup } = stage();
+    const blocks = Array.from({ length: 100 }, (_, id) => write(id, keysOf(id), { isSeen: false }));
+    Array.from(directory.reserve());
+    for (const block of blocks)
+      directory.observe({
+        type: 'archive.written',
+        block,
+        summary: summaryOf('genesis', rowsOf(keysOf(block.id))),
+      });
+    const { bytes, isSweepDue } = directory;
+    Array.from(directory.sweep());
+    expect([isSweepDue, directory.bytes < bytes, directory.isSweepDue]).toEqual([true, true, false]);
+    expect(lookup('99-127').places).toEqual([{ block: 99, index: 127 }]);
+  });
+
   test('follows a state that has discarded uncommitted entries', () => {
     const { replica, directory, write, lookup } = stage();
     const committed = write(0, ['kept', 'recalled']);

@@ -10,6 +10,7 @@ import type { Pack } from './values-model.ts';
 
 /** A block or an index record of the archive. */
 export interface ArchiveRecord {
+  readonly sequence: number;
   readonly table: 'blocks' | 'indexRecords';
   readonly id: number;
   readonly record: Reference;
@@ -142,20 +143,16 @@ export function roundBytesOf(
 
 function layoutOf(state: FleetState, { facts, sizes, last }: CompactionInput): Layout {
   const released = state.valueStream?.released ?? Infinity;
-  const live = new Map<number, LiveMessage>(state.packs);
-  for (const record of liveRecords(state)) live.set(record.sequence, record);
-  for (const table of ['blocks', 'indexRecords'] as const)
-    for (const { id, record } of state[table].values()) live.set(record.sequence, { table, id, record });
-  const sizeOf = (sequence: number): number => {
-    const source = live.get(sequence);
-    if (source === undefined) return sizes.get(sequence) ?? 0;
-    return sizes.get(sequence) ?? (isPack(source) ? source.bytes : copiedBytesOf(source));
-  };
   const first = Math.max(1, facts.first);
-  const dead = [...sizes.keys()].filter((sequence) => sequence >= first && !live.has(sequence));
-  const known = Float64Array.from([...live.keys(), ...dead]).sort();
-  const unknownCount = Math.max(facts.last, known.at(-1) ?? 0) - first + 1 - known.length;
-  const unknownBytes = facts.bytes - known.reduce((sum, sequence) => sum + sizeOf(sequence), 0);
+  const live = liveMessagesOf(state);
+  const dead = deadAmong(sizes, live, first);
+  const sizeOf = (message: LiveMessage | number): number => {
+    if (typeof message === 'number') return sizes.get(message) ?? 0;
+    return isPack(message) ? (sizes.get(message.sequence) ?? message.bytes) : copiedBytesOf(message);
+  };
+  const known = dead.length === 0 ? live : [...live, ...dead].sort((a, b) => sequenceOf(a) - sequenceOf(b));
+  const unknownCount = Math.max(facts.last, sequenceOf(known.at(-1) ?? 0)) - first + 1 - known.length;
+  const unknownBytes = facts.bytes - sumOf(known, sizeOf);
   const unknownSize = Math.max(1, unknownBytes / Math.max(1, unknownCount));
 
   const stretches: Stretch[] = [];
@@ -167,11 +164,11 @@ function layoutOf(state: FleetState, { facts, sizes, last }: CompactionInput): L
     done = Math.max(done, end);
   };
   const end = Math.max(last, Math.min(released, facts.last));
-  for (const sequence of known) {
+  for (const source of known) {
+    const sequence = sequenceOf(source);
     if (sequence > end) break;
     addGarbage(sequence - 1, unknownSize);
-    const source = live.get(sequence);
-    if (source === undefined) addGarbage(sequence, sizeOf(sequence));
+    if (typeof source === 'number') addGarbage(sequence, sizeOf(sequence));
     else
       stretches.push({
         end: sequence,
@@ -182,4 +179,28 @@ function layoutOf(state: FleetState, { facts, sizes, last }: CompactionInput): L
   }
   addGarbage(end, unknownSize);
   return { stretches, releasedBytes };
+}
+
+function sequenceOf(message: LiveMessage | number): number {
+  return typeof message === 'number' ? message : message.sequence;
+}
+
+/** In the order of the stream. An archive has tens of thousands, and sorting its nearly ordered tables is far cheaper than a map of them. */
+function liveMessagesOf(state: FleetState): LiveMessage[] {
+  const live: LiveMessage[] = [...state.packs.values(), ...liveRecords(state)];
+  for (const table of ['blocks', 'indexRecords'] as const)
+    for (const { id, record } of state[table].values())
+      live.push({ sequence: record.sequence, table, id, record });
+  return live.sort((a, b) => a.sequence - b.sequence);
+}
+
+/** The sequences from `first` on whose size is known, and which are not live. */
+function deadAmong(sizes: CompactionInput['sizes'], live: readonly LiveMessage[], first: number): number[] {
+  const dead: number[] = [];
+  let next = 0;
+  for (const sequence of [...sizes.keys()].sort((a, b) => a - b)) {
+    while ((live[next]?.sequence ?? Infinity) < sequence) next += 1;
+    if (sequence >= first && live[next]?.sequence !== sequence) dead.push(sequence);
+  }
+  return dead;
 }

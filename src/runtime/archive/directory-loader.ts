@@ -31,8 +31,8 @@ const LANES = 4;
 const RETRY_MS = 1_000;
 const RETRY_MS_PER_FAILURE = 50;
 const RETRY_MS_MAX = 30_000;
-/** Entries that a sweep visits between two pauses. */
-const SWEPT_AT_ONCE = 100_000;
+/** Entries that are swept or reserved between two pauses. */
+const ENTRIES_AT_ONCE = 100_000;
 
 export class DirectoryLoader {
   readonly directory: Directory;
@@ -76,8 +76,9 @@ export class DirectoryLoader {
   *#pass(): Coroutine<void> {
     const { directory } = this;
     yield* this.#pause(0);
-    if (this.#isWanted && directory.isSweepDue) yield* this.#sweep();
+    if (this.#isWanted && directory.isSweepDue) yield* this.#inSlices(directory.sweep());
     if (!this.#isWanted || directory.missing.size === 0) return;
+    yield* this.#inSlices(directory.reserve());
     this.#failures = 0;
     yield* attempt(this.#load());
     this.#connection?.close();
@@ -87,11 +88,11 @@ export class DirectoryLoader {
     else if (this.#isWanted) this.#options.onLoaded();
   }
 
-  *#sweep(): Coroutine<void> {
+  *#inSlices(steps: Iterable<number>): Coroutine<void> {
     let visited = 0;
-    for (const entries of this.directory.sweep()) {
+    for (const entries of steps) {
       visited += entries;
-      if (visited < SWEPT_AT_ONCE) continue;
+      if (visited < ENTRIES_AT_ONCE) continue;
       visited = 0;
       yield* this.#pause(0);
     }

@@ -10,6 +10,7 @@ import type { LedgerEvent } from '../../domain/base/events.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import type { Label } from '../../domain/fleet/archive-labels.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
+import { sumOf } from '../../lib/sum.ts';
 import { PlaceTable } from './place-table.ts';
 import {
   BLOCK_ROWS_MAX,
@@ -43,6 +44,8 @@ const STALE_SHARE = 1 / 16;
 const STALE_BLOCKS_MIN = 16;
 /** While more blocks are missing, every miss is unknown, whatever their types. */
 const COMPARED_MAX = 256;
+/** At most: an id and a name, or a key and a ticket. */
+const ADDRESSES_PER_ROW = 2;
 const LABELS_KEPT = 16;
 
 export class Directory {
@@ -79,6 +82,7 @@ export class Directory {
   }
 
   get isSweepDue(): boolean {
+    if (this.missing.size === 0 && this.#table.isOversized) return true;
     const known = this.#slots.length - 1 - this.#freeSlots.length;
     const current = this.#replica.state.blocks.size - this.missing.size;
     return known - current > STALE_BLOCKS_MIN + STALE_SHARE * known;
@@ -90,6 +94,12 @@ export class Directory {
       this.add([event.block.id, event.block.record.hash, summaryBytes(event.summary)]);
     else if (event.type === 'archive.dropped') for (const { id } of event.blocks) this.#forgetIfGone(id);
     else if (event.type === 'archive.recalled') this.#forgetIfGone(event.block);
+  }
+
+  /** Makes room for the missing summaries. It pauses like `sweep`. */
+  reserve(): Generator<number, void> {
+    const { blocks } = this.#replica.state;
+    return this.#table.reserve(ADDRESSES_PER_ROW * sumOf(this.missing, (id) => blocks.get(id)?.rows ?? 0));
   }
 
   /** Ignores the summary unless the state has this very block. */

@@ -1,23 +1,33 @@
 /**
- * A multimap from 44-bit hashes to positive 32-bit numbers, in about ten bytes for each entry. Twelve bits of a hash choose a shard, and
+ * A multimap from 44-bit hashes to positive 31-bit numbers, in about ten bytes for each entry. Twelve bits of a hash choose a shard, and
  * so need no storage. Each shard is a table with linear probing that is resized by itself, so no operation touches all entries at once.
  */
 
 export const SHARDS = 4_096;
 
 interface Shard {
-  /** Pairs of the other 32 bits of a hash, and a place. The place of a free pair is 0. */
-  readonly pairs: Uint32Array;
+  /** Pairs of the other 32 bits of a hash, and a place. The place of a free pair is 0. Signed numbers need no boxing in V8. */
+  readonly pairs: Int32Array;
   size: number;
 }
 
 /** The share of a shard that is in use after it has been resized, and at which it grows. */
 const LOAD_MIN = 0.72;
 const LOAD_MAX = 0.88;
+const LOAD_RESERVED = 0.8;
 const SPARE_PAIRS = 4;
+const empty: Shard = { pairs: new Int32Array(0), size: 0 };
 
 export class PlaceTable {
   readonly #shards = new Map<number, Shard>();
+  #size = 0;
+  /** The number of entries for which room was last reserved. */
+  #reserved = 0;
+
+  /** Whether far fewer entries have come than were expected. `retain` frees their room. */
+  get isOversized(): boolean {
+    return LOAD_RESERVED * (this.#size + SHARDS) < LOAD_MIN * this.#reserved;
+  }
 
   /** The size of its arrays. */
   get bytes(): number {
@@ -26,14 +36,28 @@ export class PlaceTable {
     return bytes;
   }
 
+  /** Makes room for this many more entries, since growing in small steps would copy each of them five times. It pauses like `retain`. */
+  *reserve(entries: number): Generator<number, void> {
+    if (entries < SHARDS) return;
+    this.#reserved = this.#size + entries;
+    const wanted = this.#reserved / SHARDS;
+    for (let number = 0; number < SHARDS; number += 1) {
+      const shard = this.#shards.get(number) ?? empty;
+      if (2 * wanted <= LOAD_MAX * shard.pairs.length) continue;
+      this.#shards.set(number, resized(shard, wanted));
+      yield wanted;
+    }
+  }
+
   add(number: number, rest: number, place: number): void {
-    let shard = this.#shards.get(number);
-    if (shard === undefined || 2 * (shard.size + 1) > LOAD_MAX * shard.pairs.length) {
+    let shard = this.#shards.get(number) ?? empty;
+    if (2 * (shard.size + 1) > LOAD_MAX * shard.pairs.length) {
       shard = resized(shard);
       this.#shards.set(number, shard);
     }
     insert(shard.pairs, rest, place);
     shard.size += 1;
+    this.#size += 1;
   }
 
   placesOf(number: number, rest: number): number[] {
@@ -47,6 +71,7 @@ export class PlaceTable {
 
   /** Removes the other entries, and frees their memory. It pauses after each shard with the number of entries that it has visited. */
   *retain(isKept: (place: number) => boolean): Generator<number, void> {
+    this.#reserved = 0;
     for (const [number, shard] of this.#shards) {
       const { pairs, size } = shard;
       for (let at = 1; at < pairs.length; at += 2) {
@@ -54,17 +79,22 @@ export class PlaceTable {
         if (place === 0 || isKept(place)) continue;
         pairs[at] = 0;
         shard.size -= 1;
+        this.#size -= 1;
       }
       // A freed pair would end a search early, so the rest must be inserted again before the pause.
       if (shard.size === 0) this.#shards.delete(number);
-      else if (shard.size < size) this.#shards.set(number, resized(shard));
+      else this.#shards.set(number, resized(shard));
       yield size;
     }
   }
 }
 
-function resized({ pairs: old, size }: Shard = { pairs: new Uint32Array(0), size: 0 }): Shard {
-  const pairs = new Uint32Array(2 * (Math.ceil(size / LOAD_MIN) + SPARE_PAIRS));
+function resized({ pairs: old, size }: Shard, reserved = 0): Shard {
+  const pairs = new Int32Array(
+    2 * (Math.ceil(Math.max(size / LOAD_MIN, reserved / LOAD_RESERVED)) + SPARE_PAIRS),
+  );
+  // This takes the page faults now. The first index record would otherwise meet those of all shards at once.
+  pairs.fill(0);
   for (let at = 0; at < old.length; at += 2) {
     const place = old[at + 1] ?? 0;
     if (place !== 0) insert(pairs, old[at] ?? 0, place);
@@ -72,7 +102,7 @@ function resized({ pairs: old, size }: Shard = { pairs: new Uint32Array(0), size
   return { pairs, size };
 }
 
-function insert(pairs: Uint32Array, rest: number, place: number): void {
+function insert(pairs: Int32Array, rest: number, place: number): void {
   let at = startOf(pairs, rest);
   while (pairs[at + 1] !== 0) at = after(pairs, at);
   pairs[at] = rest;
@@ -80,10 +110,10 @@ function insert(pairs: Uint32Array, rest: number, place: number): void {
 }
 
 /** Scaling keeps the entries roughly in the order of their hashes, so resizing reads and writes memory sequentially. */
-function startOf({ length }: Uint32Array, rest: number): number {
-  return 2 * Math.floor((rest * length) / 2 ** 33);
+function startOf({ length }: Int32Array, rest: number): number {
+  return (((rest >>> 0) * length) / 2 ** 33) << 1;
 }
 
-function after({ length }: Uint32Array, at: number): number {
+function after({ length }: Int32Array, at: number): number {
   return at + 2 === length ? 0 : at + 2;
 }

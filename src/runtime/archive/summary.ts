@@ -29,7 +29,7 @@ const FILTER_BYTES_MIN = 8;
 /** 44 bits, as `PlaceTable` takes them. They depend on the ledger's genesis, so names that collide in one fleet do not in another. */
 export function hashOf(genesis: string, address: ArchiveAddress): [shard: number, rest: number] {
   const digest = keyedDigest(genesis, address);
-  return [digest.readUInt16BE(0) % SHARDS, digest.readUInt32BE(2)];
+  return [digest.readUInt16BE(0) % SHARDS, digest.readInt32BE(2)];
 }
 
 /** In base64, as events have it. */
@@ -42,7 +42,7 @@ export function summaryOf(genesis: string, rows: readonly ArchiveRow[]): string 
   for (const { address, index } of entries) {
     const [shard, rest] = hashOf(genesis, address);
     at = summary.writeUInt16BE(shard, at);
-    at = summary.writeUInt32BE(rest, at);
+    at = summary.writeInt32BE(rest, at);
     at = summary.writeUInt8(index, at);
   }
   return summary.toString('base64');
@@ -65,7 +65,7 @@ export function readSummary(
   const view = new DataView(buffer, byteOffset, length);
   const filterBytes = view.getUint16(0);
   for (let at = LENGTH_BYTES + filterBytes; at < length; at += ENTRY_BYTES)
-    visit(view.getUint16(at), view.getUint32(at + 2), view.getUint8(at + 6));
+    visit(view.getUint16(at), view.getInt32(at + 2), view.getUint8(at + 6));
   return Buffer.from(buffer, byteOffset + LENGTH_BYTES, filterBytes).toString('latin1');
 }
 
