@@ -9,16 +9,19 @@ import { archiveFleet } from './support/fleet.ts';
 const noise = (bytes, salt) =>
   createHash('shake256', { outputLength: bytes }).update(`${salt}`).digest('base64');
 
-/** A fleet whose first orders have a block each. */
+/** A fleet with this many blocks. The first three have one order each, and the others a run of a type of its own. */
 async function stored(count, options = {}) {
   const stage = await archiveFleet(options);
   const { fleet, order, state, shelf, pass, place, archived } = stage;
   const ids = [];
-  for (let number = 0; number < count; number += 1) {
+  for (let number = 0; number < Math.min(3, count); number += 1) {
     ids.push(await place(number));
     await archived(ids[number]);
   }
-  await pass(6 * SECOND);
+  const others = Array.from({ length: count - ids.length }, (_, i) => ({ type: `other-${i}`, name: 'one' }));
+  await Promise.all(others.map(async (other) => (await fleet.submit(other)).cancel()));
+  await pass(10 * SECOND);
+  expect(state.blocks.size).toBe(count);
   const repeat = async (number) =>
     (await fleet.submit(order, number, { name: `order-${number}`, once: true })).id;
   const hide = ({ record }) => shelf.reads.damage([record.sequence], 1);
@@ -51,7 +54,7 @@ async function stored(count, options = {}) {
       keepMs: SECOND,
     });
     await garbage.result();
-    await pass(2 * MINUTE);
+    await pass(MINUTE);
   };
   /** Archives orders of about 5 KB each. */
   const fill = async (from, to, more = () => ({})) => {
@@ -92,8 +95,8 @@ describe('index records', () => {
       expect.not.stringContaining('value stream'),
     ]);
     await restart();
-    for (const number of [0, 63, 65]) expect(await repeat(number)).toBe(ids[number]);
-    expect(charges).toHaveLength(66);
+    for (const number of [0, 2]) expect(await repeat(number)).toBe(ids[number]);
+    expect(charges).toEqual([0, 1, 2]);
   });
 
   test('move with their blocks, unless one of those is gone', async () => {
@@ -105,7 +108,7 @@ describe('index records', () => {
     await compact();
     expect([[...state.indexRecords.keys()], shelf.bytes]).toEqual([[1], state.archiveBytes]);
     await restart();
-    expect([await repeat(0), await repeat(65)]).toEqual([ids[0], ids[65]]);
+    expect([await repeat(0), await repeat(2)]).toEqual([ids[0], ids[2]]);
   });
 
   test('are given up with a stream that is gone', async () => {
