@@ -27,12 +27,16 @@ async function archiveOrder(fleet, streams) {
 test('a standby loads the directory under the shipped roles', async () => {
   const server = await startPermittedServer('default', {
     'electable-agent': ['ada', 'bob'],
-    operator: ['olga'],
+    client: ['shop'],
   });
   cleanUp(() => server.stop());
   const start = (id) => startAgent(server.url, { id, ...server.login(id), settings: eager });
   const ada = await start('ada');
-  const fleet = await connectFleet({ ...server.login('olga'), timeoutMs: PATIENCE_MS });
+  const fleet = await connectFleet({
+    ...server.login('shop'),
+    inboxPrefix: '_INBOX_client.default.shop',
+    timeoutMs: PATIENCE_MS,
+  });
   cleanUp(() => fleet.close());
   const id = await archiveOrder(fleet, await managerOf(server.url, server.login('root')));
   await start('bob');
