@@ -32,6 +32,8 @@ const sources = [
   'src/sdk/tasks/task-type.ts',
   'src/sdk/tasks/define-workflow.ts',
   'src/sdk/tasks/on-failure.ts',
+  'src/sdk/sources/define-source.ts',
+  'src/sdk/sources/types.ts',
   ...['define', 'event-time', 'tag-task', 'actors', 'answers', 'instance', 'chart'].map(
     (name) => `src/machines/${name}.ts`,
   ),
@@ -77,6 +79,7 @@ const called: readonly (readonly [heading: string, ...(readonly [declaration: st
     ['lazyFleet', ''],
     ['defineTask', ''],
     ['defineWorkflow', ''],
+    ['defineSource', ''],
   ],
   ['TaskType', ['TaskType', 'type']],
   ['Fleet', ['Fleet', 'fleet']],
@@ -146,6 +149,9 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     'ListenOptions',
   ],
   ['Options of reminders.set', '', 'ActorReminderOptions'],
+  ['Options of defineSource', 'See [sources](sources.md).', 'SourceOptions'],
+  ['Options of the handle of a source', '', 'SourceHandleOptions'],
+  ['Argument of route', '', 'SourceMessage'],
   ['Options of defineMachine', '', 'MachineOptions'],
   [
     'Options of an XState actor',

@@ -11,6 +11,7 @@ import { callCounts } from './call-counts.ts';
 import { caches } from './caches.ts';
 import { archivedKeys } from './archived-keys.ts';
 import { callKeys } from './call-keys.ts';
+import { sources } from './sources.ts';
 import { failureHooks } from './failure-hooks.ts';
 import { hooks } from './hooks.ts';
 import { archiveDeletion } from './archive-deletion.ts';
@@ -113,6 +114,7 @@ export const mutants: readonly Mutant[] = [
   ...overdueKeys,
   ...failureHooks,
   ...archiveDeletion,
+  ...sources,
   ...hold,
   ...archivedRuns,
   ...hooks,

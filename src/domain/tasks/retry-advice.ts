@@ -59,8 +59,8 @@ export function obstacleOf(state: FleetState, task: Task): RetryAdvice | null {
     const text = `task ${id} was not approved, or expired before it ran; submit it again to request a new approval`;
     return { allows: 'none', text };
   }
-  // A retry would run it beside the task that has the name or key.
-  if (task.attempt === 0 && task.error?.code === 'CONFLICT')
+  // A retry would run it beside the task that has the name or key. A source's refused message is checked again instead.
+  if (task.attempt === 0 && task.error?.code === 'CONFLICT' && task.spec.source === undefined)
     return {
       allows: 'none',
       text: `task ${id} never started, because its name or idempotency key was in use; submit it again`,

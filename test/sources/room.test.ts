@@ -1,0 +1,93 @@
+/** A source whose recipients or fleet have no room. */
+import { expect, test } from 'vitest';
+import { defineActor, defineWorkflow, DoNotRetry } from '../../src/index.ts';
+import { range, sourceSite } from './support/source-site.ts';
+
+test('a full backlog makes the source wait, and names the recipient', async () => {
+  const counter = defineActor('counter', {
+    state: () => ({ inOrder: 0, all: 0 }),
+    methods: {
+      add({ state }, [n]) {
+        state.all += 1;
+        if (n === state.all) state.inOrder += 1;
+      },
+    },
+  });
+  const site = await sourceSite({
+    tasks: [counter.handle()],
+    settings: { valueStreamBytesMax: 100_000_000 },
+  });
+  await site.fleet.pause('type:counter');
+  site.publish(range(1, 900));
+  const padding = 'x'.repeat(7_000);
+  await site.reader({
+    route: ({ json }) => ({
+      to: { type: counter, name: 'slow' },
+      message: { type: 'add', argument: [json(), padding] },
+    }),
+  });
+  await site.until(() => site.warnings.length > 0);
+  expect(site.reading()).toMatchObject({
+    lag: 900 - site.source().position,
+    wait: { cause: 'full', text: expect.stringContaining('slow') },
+  });
+  await site.fleet.resume('type:counter');
+  await site.reaches(900);
+  await site.pass(10_000);
+  expect(await site.fleet.actor(counter, 'slow').state()).toEqual({ inOrder: 900, all: 900 });
+});
+
+test('a full fleet leaves the rest in the stream', async () => {
+  for (const settings of [{ tasksMax: 30, endedTasksMax: 10 }, { keptBytesMax: 400_000 }]) {
+    const site = await sourceSite({ settings });
+    await site.fleet.pause('type:length');
+    site.publish(range(1, 100));
+    await site.reader({ route: ({ text }) => ({ task: { type: 'length', payload: text().padEnd(7_000) } }) });
+    await site.until(() => site.warnings.length > 0);
+    expect(site.reading().wait).toMatchObject({
+      cause: 'full',
+      text: expect.stringContaining(Object.keys(settings)[0]),
+    });
+    expect(site.state.tasks.size).toBeLessThanOrEqual(settings.tasksMax ?? 60);
+    await site.fleet.resume('type:length');
+    await site.reaches(100);
+    const submitted = site.events('task.submitted').filter(({ task }) => task.type === 'length');
+    expect(submitted.map(({ task }) => Number(JSON.parse(task.payload)))).toEqual(range(1, 100));
+  }
+});
+
+test('a full value stream makes it wait, and refuses nothing', async () => {
+  const site = await sourceSite();
+  await site.fleet.pause('type:length');
+  site.publish(range(1, 10));
+  await site.reader({ route: ({ text }) => ({ task: { type: 'length', payload: text().padEnd(200_000) } }) });
+  await site.until(() => site.task().status === 'scheduled');
+  await site.fleet.resume('type:length');
+  await site.pass(120_000);
+  await site.reaches(10);
+  expect(site.events('task.submitted').map(({ task }) => task.type)).toEqual([
+    'readings',
+    ...Array(10).fill('length'),
+  ]);
+});
+
+test('a failed recipient stores its messages', async () => {
+  let isBroken = true;
+  const order = defineWorkflow('order');
+  const run = async (_, { receive }) => {
+    if (isBroken) throw new DoNotRetry('broken');
+    return [await receive('first'), await receive('second')];
+  };
+  const site = await sourceSite({ tasks: [order.handle(run)] });
+  site.publish([1]);
+  await site.reader({
+    route: ({ json }) => ({ to: { type: order, name: 'a', orStart: null }, message: json() }),
+  });
+  await site.until(() => site.ofType('order')[0]?.status === 'failed');
+  site.publish([2]);
+  await site.reaches(2);
+  isBroken = false;
+  const { id } = site.ofType('order')[0].spec;
+  await site.fleet.retry(id);
+  expect(await site.fleet.handle(id).result()).toEqual([1, 2]);
+});
