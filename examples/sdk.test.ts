@@ -336,6 +336,21 @@ test('fleet.lowerVersion', async () => {
   await task.result();
 });
 
+test('defineSource', async () => {
+  const counter = defineTask('count');
+  const clicks = defineSource('clicks', {
+    stream: 'CLICKS',
+    route: ({ json }) => [{ to: { type: counter, name: 'home' }, message: json() }],
+  });
+  const task = await fleet.submit(counter, null, { name: 'home' });
+  const tasks = [clicks.handle(), counter.handle((_, { receive }) => receive('click'))];
+  const agent = await joinFleet({ id: 'clicks', tasks });
+  stream('CLICKS').publish('clicks.home', { type: 'click' });
+  expect(await task.result()).toEqual({ type: 'click' });
+  await agent.leave();
+  await fleet.removeSource(clicks);
+});
+
 test('fleet.seekSource', async () => {
   stream('FILES').publish('files.added', { path: '/etc' });
   const files = defineSource('files', { stream: 'FILES', from: 'new', route: () => [] });

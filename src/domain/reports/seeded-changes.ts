@@ -54,10 +54,14 @@ function withSourceSeeds(context: SeedingContext, source: string, changes: TaskC
     sends: sends.map((each) => {
       const { cause, start } = each;
       if (cause === undefined) return each;
+      const recipient = taskAt(context.state, each);
+      // Only the calls of an actor have step keys, so its start needs no seed.
+      if (start === null || (recipient !== undefined && kindOf(recipient) === 'actor'))
+        return { keySeed: seedFor(cause), ...each };
       return {
         keySeed: seedFor(cause),
         ...each,
-        start: start && { keySeed: seedFor(`${cause} start`), ...start },
+        start: { keySeed: seedFor(`${cause} start`), ...start },
       };
     }),
   };
