@@ -1,7 +1,8 @@
 /** A source whose recipients or fleet have no room. */
 import { expect, test } from 'vitest';
 import { defineActor, defineWorkflow, DoNotRetry } from '../../src/index.ts';
-import { range, sourceSite } from './support/source-site.ts';
+import { simulateFleet } from '../../src/simulation/index.ts';
+import { range, readings, sourceSite } from './support/source-site.ts';
 
 test('a full backlog makes the source wait, and names the recipient', async () => {
   const counter = defineActor('counter', {
@@ -13,46 +14,48 @@ test('a full backlog makes the source wait, and names the recipient', async () =
       },
     },
   });
-  const site = await sourceSite({
-    tasks: [counter.handle()],
-    settings: { valueStreamBytesMax: 100_000_000 },
+  const sim = simulateFleet({ seed: 1 });
+  const padding = 'x'.repeat(30_000);
+  const route = ({ json }) => ({
+    to: { type: counter, name: 'slow' },
+    message: { type: 'add', argument: [json(), padding] },
   });
-  await site.fleet.pause('type:counter');
-  site.publish(range(1, 900));
-  const padding = 'x'.repeat(7_000);
-  await site.reader({
-    route: ({ json }) => ({
-      to: { type: counter, name: 'slow' },
-      message: { type: 'add', argument: [json(), padding] },
-    }),
+  const { fleet } = await sim.joinFleet({
+    id: 'ada',
+    tasks: [readings({ route }).handle(), counter.handle()],
   });
-  await site.until(() => site.warnings.length > 0);
-  expect(site.reading()).toMatchObject({
-    lag: 900 - site.source().position,
-    wait: { cause: 'full', text: expect.stringContaining('slow') },
-  });
-  await site.fleet.resume('type:counter');
-  await site.reaches(900);
-  await site.pass(10_000);
-  expect(await site.fleet.actor(counter, 'slow').state()).toEqual({ inOrder: 900, all: 900 });
+  await fleet.pause('type:counter');
+  for (const n of range(1, 200)) sim.stream('DEVICES').publish('dev.a', n);
+  await sim.pass(70_000);
+  const { sources, reasons } = await fleet.status();
+  expect(sources[0].position).toBeLessThan(200);
+  expect(sources[0].lag).toBe(200 - sources[0].position);
+  expect(reasons).toContainEqual(expect.stringMatching(/readings.*slow/));
+  await fleet.resume('type:counter');
+  await sim.pass(10_000);
+  expect(await fleet.actor(counter, 'slow').state()).toEqual({ inOrder: 200, all: 200 });
+  expect(sim.report().problems).toEqual([]);
 });
 
 test('a full fleet leaves the rest in the stream', async () => {
-  for (const settings of [{ tasksMax: 30, endedTasksMax: 10 }, { keptBytesMax: 400_000 }]) {
+  for (const [settings, count] of [
+    [{ tasksMax: 30, endedTasksMax: 10 }, 60],
+    [{ keptBytesMax: 400_000 }, 400],
+  ]) {
     const site = await sourceSite({ settings });
     await site.fleet.pause('type:length');
-    site.publish(range(1, 100));
+    site.publish(range(1, count));
     await site.reader({ route: ({ text }) => ({ task: { type: 'length', payload: text().padEnd(7_000) } }) });
     await site.until(() => site.warnings.length > 0);
     expect(site.reading().wait).toMatchObject({
       cause: 'full',
       text: expect.stringContaining(Object.keys(settings)[0]),
     });
-    expect(site.state.tasks.size).toBeLessThanOrEqual(settings.tasksMax ?? 60);
+    expect(site.state.tasks.size).toBeLessThanOrEqual(settings.tasksMax ?? count);
     await site.fleet.resume('type:length');
-    await site.reaches(100);
+    await site.reaches(count);
     const submitted = site.events('task.submitted').filter(({ task }) => task.type === 'length');
-    expect(submitted.map(({ task }) => Number(JSON.parse(task.payload)))).toEqual(range(1, 100));
+    expect(submitted.map(({ task }) => Number(JSON.parse(task.payload)))).toEqual(range(1, count));
   }
 });
 
