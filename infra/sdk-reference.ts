@@ -46,7 +46,7 @@ const sources = [
   'src/http/start.ts',
   'src/http/options.ts',
   'src/http/mint.ts',
-  ...['connection', 'message-sender', 'remote-actor', 'remote-task', 'remote-chat'].map(
+  ...['connection', 'message-sender', 'remote-actor', 'remote-snapshot', 'remote-task', 'remote-chat'].map(
     (name) => `src/browser/${name}.ts`,
   ),
   'src/nats/server/private-server.ts',

@@ -442,7 +442,7 @@ export interface StreamTrouble {
   readonly text: string;
 }
 
-export interface StreamDescription {
+export interface UserStreamFacts {
   readonly kind: 'stream';
   /** Differs between two streams of one name. */
   readonly created: string;
@@ -465,7 +465,7 @@ export interface StreamBatch {
 
 /** Reads a user's stream for a source, one call at a time. Its caller is a handler, so it uses promises. They never reject. */
 export interface StreamReader {
-  describe(): Promise<StreamDescription | StreamTrouble>;
+  describe(): Promise<UserStreamFacts | StreamTrouble>;
   /** The last sequence that was stored more than `ageMs` ago, whatever its subject. */
   lastBefore(ageMs: number): Promise<number | StreamTrouble>;
   /** Resolves as soon as there are messages, and otherwise within seconds. It passes silently over those that have been removed. */

@@ -5,7 +5,7 @@ import { isSourceTask } from '../base/source.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
 import { stopOf } from './source-problems.ts';
-import { committedPosition, type Source } from './sources-model.ts';
+import { committedPosition, type StoredSource } from './sources-model.ts';
 
 export const sourcesFeature: Feature<'sources'> = {
   apply: {
@@ -65,6 +65,6 @@ export function noteSourceStatus(state: FleetState, { spec, error }: Task): void
     update(state, spec.type, error === null ? { stop: null, refusedInRow: 0 } : { stop: stopOf(error) });
 }
 
-function update({ sources }: FleetState, name: string, fields: Partial<Source>): void {
+function update({ sources }: FleetState, name: string, fields: Partial<StoredSource>): void {
   sources.set(name, { ...present(sources.get(name), 'source ', name), ...fields });
 }

@@ -10,7 +10,7 @@ import type { SourceProblem, StopCause } from './source-problems.ts';
 /** The last sequence that is done. Only agents may read the stream, so the next attempt turns `first` and `new` into a sequence. */
 export type SourcePosition = number | 'first' | 'new';
 
-export interface Source {
+export interface StoredSource {
   readonly name: string;
   /** The only task that may advance it. It may have ended, or have been dropped. */
   readonly task: TaskId;
@@ -54,7 +54,7 @@ export interface SourceEvents {
 
 export interface SourcesState {
   /** By name. A record outlasts the agents that announced it. */
-  readonly sources: Map<string, Source>;
+  readonly sources: Map<string, StoredSource>;
 }
 
 export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
@@ -75,7 +75,7 @@ export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
   state: {
     sources: recordMap({
       keyOf: ({ name }) => name,
-      row: rowOf<Source>('a source', {
+      row: rowOf<StoredSource>('a source', {
         name: column.text(),
         task: column.text(),
         stream: column.textOrNull(),
@@ -95,6 +95,6 @@ export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
 export function committedPosition({
   created,
   position,
-}: Pick<Source, 'created' | 'position'>): number | null {
+}: Pick<StoredSource, 'created' | 'position'>): number | null {
   return created !== null && typeof position === 'number' ? position : null;
 }

@@ -43,7 +43,7 @@ import {
 } from './pull-batches.ts';
 import { ReplayPacer } from './replay-pacer.ts';
 import { boundsOf } from '../streams/stream-bounds.ts';
-import { positionOf, type Position } from '../streams/delivery.ts';
+import { positionOf, type DeliveryPosition } from '../streams/delivery.ts';
 
 const heartbeatMs = 1_000;
 const silenceMs = 2_500;
@@ -261,7 +261,7 @@ export class Follower {
     });
   }
 
-  #heard(consumer: Consumer, message: Incoming, entry: Position | null): void {
+  #heard(consumer: Consumer, message: Incoming, entry: DeliveryPosition | null): void {
     this.#heardAt = this.#host.clock.now();
     this.#attempts = 0;
     this.#host.onFault(null);

@@ -2,7 +2,7 @@
 import { given } from '../../domain/base/fields.ts';
 import type {
   StreamBatch,
-  StreamDescription,
+  UserStreamFacts,
   StreamReader,
   StreamTrouble,
   WantedStream,
@@ -79,7 +79,7 @@ class NatsStreamReader implements StreamReader {
     this.#wanted = wanted;
   }
 
-  async describe(): Promise<StreamDescription | StreamTrouble> {
+  async describe(): Promise<UserStreamFacts | StreamTrouble> {
     const answer = await this.#call(`STREAM.INFO.${this.#wanted.stream}`);
     if (answer.kind === 'trouble') return answer;
     const { body } = answer;

@@ -1,6 +1,6 @@
 /** Where a message that a consumer has delivered is in its stream. */
 
-export interface Position {
+export interface DeliveryPosition {
   readonly sequence: number;
   readonly delivery: number;
   /** Number of messages that followed it in the stream when it was sent. */
@@ -14,7 +14,7 @@ export interface Position {
  * `$JS.ACK.<stream>.<consumer>.<deliveries>.<stream sequence>.<consumer sequence>.<time>.<pending>`. The longer form has a
  * domain and an account hash after `ACK`, and possibly one more token at the end.
  */
-export function positionOf(reply: string | null): Position | null {
+export function positionOf(reply: string | null): DeliveryPosition | null {
   if (reply?.startsWith('$JS.ACK.') !== true) return null;
   const tokens = reply.split('.');
   const at = tokens.length === 9 ? 5 : 7;

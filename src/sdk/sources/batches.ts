@@ -14,7 +14,7 @@ export interface Routed {
   readonly isRefused: boolean;
 }
 
-export interface Batch extends Effects {
+export interface RoutedBatch extends Effects {
   count: number;
   /** The sequence of its last message. */
   position: number;
@@ -22,8 +22,8 @@ export interface Batch extends Effects {
 }
 
 /** Takes the first message, and as many more as fit. `refusedInRow` is the count before the first. */
-export function batchOf(routed: readonly Routed[], refusedInRow: number, bytesMax: number): Batch {
-  const batch: Batch = { starts: [], sends: [], count: 0, position: 0, refusedInRow };
+export function batchOf(routed: readonly Routed[], refusedInRow: number, bytesMax: number): RoutedBatch {
+  const batch: RoutedBatch = { starts: [], sends: [], count: 0, position: 0, refusedInRow };
   const recipients = new Set<string>();
   let [bytes, items] = [0, 0];
   for (const { message, effects, isRefused } of routed) {

@@ -7,7 +7,7 @@
  */
 import type {
   StreamBatch,
-  StreamDescription,
+  UserStreamFacts,
   StreamMessage,
   StreamReader,
   StreamTrouble,
@@ -105,7 +105,7 @@ export class StreamCursor {
   }
 
   /** A stream at its limit loses its first message with each new one. So this reads before it chooses the start, and keeps what it has read. */
-  async #start({ first, last }: StreamDescription): Promise<number> {
+  async #start({ first, last }: UserStreamFacts): Promise<number> {
     if (first > last) return last;
     const batch = await this.#ask(() => this.#reader.read(first - 1));
     const start = (await this.#describe()).first - 1;
@@ -115,7 +115,7 @@ export class StreamCursor {
   }
 
   /** Waits for a usable stream, and checks that it is the one to which the position belongs. */
-  async #describe(): Promise<StreamDescription> {
+  async #describe(): Promise<UserStreamFacts> {
     for (;;) {
       const stream = await this.#ask(() => this.#reader.describe());
       const { created, retention, last } = stream;
@@ -148,7 +148,7 @@ export class StreamCursor {
       );
   }
 
-  #checkKept({ first }: StreamDescription): void {
+  #checkKept({ first }: UserStreamFacts): void {
     if (first > this.scanned + 1)
       throw this.#condition.stop(
         'trimmed',
@@ -156,7 +156,7 @@ export class StreamCursor {
       );
   }
 
-  async #ask<Answer extends number | StreamBatch | StreamDescription>(
+  async #ask<Answer extends number | StreamBatch | UserStreamFacts>(
     request: () => Promise<Answer | StreamTrouble>,
   ): Promise<Answer> {
     for (;;) {

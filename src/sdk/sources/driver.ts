@@ -10,7 +10,7 @@ import { refusalFields } from '../../domain/sources/source-problems.ts';
 import { committedPosition } from '../../domain/sources/sources-model.ts';
 import { present } from '../../lib/assert.ts';
 import type { StreamMessage } from '../../ports.ts';
-import { BATCH_MESSAGES_MAX, batchOf, type Batch, type Routed } from './batches.ts';
+import { BATCH_MESSAGES_MAX, batchOf, type RoutedBatch, type Routed } from './batches.ts';
 import { SourceCondition, type SourceRun } from './condition.ts';
 import { StreamCursor } from './cursor.ts';
 import { refusalOf } from './refused.ts';
@@ -123,7 +123,7 @@ class SourceDriver {
     };
   }
 
-  async #commit({ starts, sends, count, position, refusedInRow }: Batch): Promise<void> {
+  async #commit({ starts, sends, count, position, refusedInRow }: RoutedBatch): Promise<void> {
     const { attempt, definition } = this.#run;
     const source = {
       after: this.#position,

@@ -22,7 +22,7 @@ export interface SourceMessage {
   /** The body as UTF-8. */
   readonly text: () => string;
   /** The body as JSON. Throws if it is not JSON. Nothing checks it against `Value`. */
-  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller names the type, as with the NATS client
   readonly json: <Value = unknown>() => Value;
 }
 

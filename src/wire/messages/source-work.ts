@@ -9,7 +9,7 @@ const TextOrNull = Type.Union([Type.String(), Type.Null()]);
 
 export const AssignedSourceSchema = Type.Object({
   name: Type.String(),
-  /** Only for the source's current task: see `Source`. */
+  /** Only for the source's current task: see `StoredSource`. */
   stored: Type.Optional(
     Type.Object({
       stream: TextOrNull,

@@ -3,7 +3,7 @@ import { currentAttempt, isEnded, type FleetState } from '../../../domain/base/s
 import { commandText, PROBLEM_TEXT_MAX } from '../../../domain/base/work-problems.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
 import { sourceRemedy } from '../../../domain/sources/source-problems.ts';
-import type { Source } from '../../../domain/sources/sources-model.ts';
+import type { StoredSource } from '../../../domain/sources/sources-model.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { shellQuoted } from '../../../lib/suggestions.ts';
 import type { SourceView } from '../../../wire/views/views.ts';
@@ -25,7 +25,7 @@ export function sourceViews(state: FleetState, viewer: Viewer): SourceView[] {
     .map((source) => sourceView(state, source, viewer));
 }
 
-export function sourceView(state: FleetState, source: Source, viewer: Viewer): SourceView {
+export function sourceView(state: FleetState, source: StoredSource, viewer: Viewer): SourceView {
   const { name, stream, position, refused } = source;
   const task = state.tasks.peek(source.task);
   const attempt = task && currentAttempt(task);
@@ -43,7 +43,7 @@ export function sourceView(state: FleetState, source: Source, viewer: Viewer): S
 
 function conditionOf(
   state: FleetState,
-  source: Source,
+  source: StoredSource,
   { fleet, roster }: Viewer,
 ): Pick<SourceView, 'state' | 'reason' | 'remedy'> {
   const because = ({ cause, text }: { readonly cause: string; readonly text: string }) => ({
