@@ -83,7 +83,7 @@ test.each([
 
 test('while the stream takes no write, submits wait and no run is dropped', async () => {
   const { place, placeAll, pass, state, shelf, ask } = await archiveFleet({ mode: tight });
-  const { write } = shelf;
+  const write = shelf.write.bind(shelf);
   shelf.write = (_, answer) => answer({ kind: 'unavailable', reason: 'no leader' });
   const ids = await placeAll(0, 40);
   await pass(MINUTE);

@@ -5,7 +5,7 @@
  */
 import { Abandoned, answerTo, type Coroutine } from '../../../coroutine.ts';
 import { describeBlock } from '../../../domain/archive/blocks.ts';
-import { isEager, mayArchive, stayMsOf } from '../../../domain/archive/mode.ts';
+import { isEager, mayArchive } from '../../../domain/archive/mode.ts';
 import type { ArchiveRow } from '../../../domain/archive/rows.ts';
 import type { ArchiveRoom } from '../../../domain/base/decision.ts';
 import type { Problem } from '../../../domain/base/errors.ts';
@@ -62,14 +62,6 @@ export class Archiver implements ArchiveRoom {
     this.#keyAgeing = new KeyAgeing(leader);
   }
 
-  get isEager(): boolean {
-    return isEager(this.#leader.options.settings);
-  }
-
-  get stayMs(): number {
-    return stayMsOf(this.#leader.options.settings);
-  }
-
   /** Whether what exceeds memory is archived, now or once the stream answers again. */
   get isUsable(): boolean {
     return this.#phase !== 'unusable' && mayArchive(this.#leader.state, this.#leader.options.settings);
@@ -115,7 +107,7 @@ export class Archiver implements ArchiveRoom {
       return;
     }
     this.#isStalled = false;
-    if ((state.blocks.size > 0 || this.isEager) && !this.#timer.isSet) this.#lookLater();
+    if ((state.blocks.size > 0 || isEager(options.settings)) && !this.#timer.isSet) this.#lookLater();
   }
 
   close(): void {
