@@ -1,6 +1,8 @@
 /** What was deleted from the archive leaves all three streams within two days. */
 import { expect, test } from 'vitest';
 import { defineActor } from '../../src/index.ts';
+import { summaryBytes } from '../../src/runtime/archive/summary.ts';
+import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 import { smallSettings } from '../simulation/support/value-fleet.ts';
 import { DAY, HOUR, stage } from '../simulation/support/workflow-stage.ts';
 import { eager } from './support/fleet.ts';
@@ -85,4 +87,20 @@ test('an archived answer, although its key lives on and is repeated', async () =
     'answer-bob',
     [],
   ]);
+});
+
+test("the hashes of a run's name and tags, in an index record", async () => {
+  const { fleet, holders, passEach, ledger } = await start();
+  await fleet.submitMany(times(70, (i) => ({ type: `odd${Math.max(i, 3)}`, name: `n-${i}` })));
+  await fleet.cancelMany({ all: true });
+  await passEach(5, 1_000);
+  const { summary } = ledger.entries
+    .flatMap(({ data }) => decodeEntry(data).events)
+    .find((event) => event.type === 'archive.written' && event.block.type === 'odd3');
+  expect(holders(summaryBytes(summary))).toEqual(['values']);
+  await fleet.deleteMany({ name: 'n-0' });
+  // The simulation skips idle time sooner once a task waits.
+  await fleet.submit({ type: 'order' });
+  await passEach(48, HOUR);
+  expect([holders(summaryBytes(summary)), holders(summary)]).toEqual([[], []]);
 });

@@ -6,31 +6,33 @@ import { decodeTrusted } from '../../../src/wire/encoding/msgpack.ts';
 export function streamsWith(ledger, text) {
   const streams = {
     ledger: ledger.entries.map(({ data }) => data),
-    snapshots: ledger.snapshots.names.map((name) => snapshotBytes(ledger.snapshots, name)),
+    snapshots: ledger.snapshots.names.flatMap((name) => partsOfSnapshot(ledger.snapshots, name)),
     values: [...(ledger.values.contents?.messages.values() ?? [])],
   };
-  return Object.keys(streams).filter((name) => holds(streams[name], text));
+  return Object.keys(streams).filter((name) => streams[name].some((data) => holds(data, text)));
 }
 
-function snapshotBytes(shelf, name) {
+/** The whole snapshot, and each of its pages. */
+function partsOfSnapshot(shelf, name) {
   const chunks = [];
   for (let part; (part = shelf.part({ name, chunk: chunks.length })) !== null;) chunks.push(part.data);
-  return Buffer.concat(chunks);
+  const whole = Buffer.concat(chunks);
+  return [whole, ...binariesIn(decodeTrusted(whole))];
 }
 
-function holds(value, text) {
-  if (!(value instanceof Uint8Array))
-    return (
-      typeof value === 'object' && value !== null && Object.values(value).some((each) => holds(each, text))
-    );
-  if (Buffer.from(value).includes(text)) return true;
-  return [inflateRawSync, decodeTrusted].some((unpack) => holds(unpacked(unpack, value), text));
+function binariesIn(value) {
+  if (value instanceof Uint8Array) return [value];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(binariesIn) : [];
 }
 
-/** Null if the bytes do not have that encoding. */
-function unpacked(unpack, data) {
+function holds(data, text) {
+  return Buffer.from(data).includes(text) || inflated(data)?.includes(text) === true;
+}
+
+/** Null if the bytes are not deflated. */
+function inflated(data) {
   try {
-    return unpack(data);
+    return inflateRawSync(data);
   } catch {
     return null;
   }
