@@ -52,5 +52,6 @@ function overviewMaker(readReplica: ReadReplica): DigestOptions['make'] {
 function withoutAges(overview: OverviewView): OverviewView {
   const { status } = overview;
   const tasks = { ...status.tasks, oldestWaitingMs: null };
-  return { ...overview, at: 0, status: { ...status, sinceMs: null, tasks } };
+  const history = status.history && { history: { ...status.history, reachMs: 0 } };
+  return { ...overview, at: 0, status: { ...status, ...history, sinceMs: null, tasks } };
 }

@@ -3,6 +3,7 @@ import type { Overview } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { count, plural, span } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
+import { shownAt } from '../../state/shown.ts';
 import { headlineOf } from './headline.ts';
 
 export function Verdict({ fleet }: { readonly fleet: Overview }) {
@@ -23,7 +24,7 @@ export function Verdict({ fleet }: { readonly fleet: Overview }) {
           {plural(alive, 'agent')} alive{draining > 0 && `, ${count(draining)} draining`}
         </a>
         {history !== undefined && (
-          <a href={hrefOf({ view: 'storage' })}>{span(history.reach_ms)} of history</a>
+          <a href={hrefOf({ view: 'storage' })}>{span(shownAt.value - history.since)} of history</a>
         )}
       </p>
     </section>

@@ -1,7 +1,6 @@
 /** How far the ended runs reach back, and what the archive holds. */
-import { byteSize } from '../../../lib/byte-size.ts';
 import { clock, count, duration } from '../../parts/wording.ts';
-import { overview } from '../../state/shown.ts';
+import { overview, shownAt } from '../../state/shown.ts';
 
 export function History() {
   const { history, archive } = overview.value?.status ?? {};
@@ -9,15 +8,14 @@ export function History() {
   const facts = archive && {
     'Runs in the archive': count(archive.runs),
     'Keys in the archive': count(archive.keys),
-    'Size of the archive': byteSize(archive.bytes),
   };
   return (
     <section aria-label="History">
       <h2>History</h2>
       {history !== undefined && (
         <p>
-          <b>{duration(history.reach_ms)}</b> of ended runs, since{' '}
-          {clock(history.since, history.since + history.reach_ms)}
+          <b>{duration(shownAt.value - history.since)}</b> of ended runs, since{' '}
+          {clock(history.since, shownAt.value)}
         </p>
       )}
       {facts !== undefined && (
