@@ -54,7 +54,7 @@ export const divergence: readonly Mutant[] = [
     rule: 'divergence, retries',
     breaks: 'a lost offer uses a retry',
     file: 'src/domain/tasks/decide-attempts.ts',
-    find: ' && !isDiverged(task)',
+    find: ' || isDiverged(task)',
     replace: '',
     tests: of('simulation/divergence'),
   },

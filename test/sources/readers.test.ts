@@ -26,7 +26,7 @@ beforeAll(async () => {
 afterAll(() => Promise.all([ports, client2, client3].map((each) => each.close())));
 
 /** Subjects begin with the stream's name. */
-async function onNats({ onTestFinished }, connection, filters = []) {
+async function onNats({ onTestFinished }, connection, filters: string[] = []) {
   const name = `S${++streams}`;
   const reader = await ports.openStream({
     stream: name,
@@ -47,7 +47,7 @@ async function onNats({ onTestFinished }, connection, filters = []) {
   };
 }
 
-async function simulated(_, filters = []) {
+async function simulated(_, filters: string[] = []) {
   const world = new SimulatedWorld({ seed: 1 });
   const [all, host] = [new UserStreams(world), world.host('ada')];
   const reader = simulatedReader(all, host, host.ports('default'), {
@@ -184,7 +184,7 @@ describe.concurrent('on a real server', () => {
     await site.create();
     for (const n of ['2', '3']) await site.publish('a', n);
     const actor = agent.fleet.actor(device, `${site.name}.a`);
-    await until(async () => (await actor.state())?.got.includes(3));
+    await until(async () => (await actor.state()).got.includes(3));
     expect((await actor.state()).got).toEqual([2, 3]);
   });
 });

@@ -52,9 +52,9 @@ function withSourceSeeds(context: SeedingContext, source: string, changes: TaskC
       each.cause === undefined ? each : { ...each, task: { keySeed: seedFor(each.cause), ...each.task } },
     ),
     sends: sends.map((each) => {
-      const { cause, start } = each;
-      if (cause === undefined) return each;
-      const recipient = taskAt(context.state, each);
+      const { to, cause, start } = each;
+      if (cause === undefined || 'child' in to) return each;
+      const recipient = taskAt(context.state, { to });
       // Only the calls of an actor have step keys, so its start needs no seed.
       if (start === null || (recipient !== undefined && kindOf(recipient) === 'actor'))
         return { keySeed: seedFor(cause), ...each };

@@ -150,7 +150,7 @@ class SourceDriver {
   }
 
   async #notStored(error: ConclaveError, count: number): Promise<void> {
-    const field = error.fields?.[0]?.field;
+    const field = error.fields[0]?.field;
     this.#batchSize = Math.max(1, count >> 1);
     // A delayed copy of an earlier commit may have been stored after its refusal. The next attempt is told the position.
     if (field === refusalFields.moved) this.#condition.handBack();
