@@ -2,6 +2,7 @@
 import { connect } from 'nats';
 import { describe, expect, test } from 'vitest';
 import { defineSource } from '../../src/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { cleanUp } from '../support/clean-up.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 import { faultsOn } from './accessibility.ts';
@@ -20,14 +21,14 @@ describe.skipIf(hasNoBrowser)('sources in the console', () => {
     const sources = Object.entries({ readings: 'METERS', orders: 'ORDERS' }).map(([name, stream]) =>
       defineSource(name, { stream, route }).handle(),
     );
-    await join({ id: 'reader', tasks: [...sources, { type: 'bill', handler: () => null }] });
+    await join({ id: 'reader', log: silentLog, tasks: [...sources, { type: 'bill', handler: () => null }] });
 
     const page = await open('#/');
     const row = page.getByRole('region', { name: 'Sources' }).getByRole('row', { name: /readings/ });
     const figures = async () => (await row.getByRole('cell').allTextContents()).slice(1, 4);
     await expect.poll(figures).toEqual(['reading', '3', '0']);
     await page.getByText('To fix: create the stream').waitFor();
-    await page.getByRole('button', { name: 'Pause type:readings' }).click();
+    await page.getByRole('button', { name: 'Pause type:readings', exact: true }).click();
     await page.getByText('The source keeps its position').waitFor();
     await page.getByRole('button', { name: 'Confirm pause' }).click();
     await expect.poll(figures).toEqual(['paused', '3', '0']);

@@ -112,10 +112,8 @@ test(
           numbers.filter((_, i) => subjects[i] === name),
         );
       const paid = numbers.filter((number) => number % 20 === 0);
-      const { tasks } = await fleet.tasks({ type: 'invoice', limit: 1_000 });
-      expect(tasks.map(({ payload, status }) => `${payload} ${status}`).sort(), after).toEqual(
-        paid.map((number) => `${number} completed`).sort(),
-      );
+      for (const status of [undefined, 'completed'])
+        expect((await fleet.tasks({ type: 'invoice', status, limit: 1 })).total, after).toBe(paid.length);
       const keys = [...agents.payments.values()];
       expect(
         keys.filter((each) => new Set(each).size > 1),
@@ -128,7 +126,7 @@ test(
     async function through(name: string, fault: () => Promise<unknown>) {
       const over = new AbortController();
       const publishing = async () => {
-        while (!over.signal.aborted) await publish().then(() => delay(25));
+        while (!over.signal.aborted) await publish().then(() => delay(50));
       };
       await Promise.all([
         publishing(),

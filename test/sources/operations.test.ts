@@ -72,7 +72,7 @@ test.each([
 
 test('a missing stream degrades the health until it is created', async () => {
   const { publish, view, reasons } = await site();
-  expect(await view()).toMatchObject({ state: 'waiting', position: null, lag: null });
+  expect(await view()).toMatchObject({ stream: 'METERS', state: 'waiting', position: null, lag: null });
   expect(await reasons()).toEqual([
     expect.stringMatching(/^source `readings` is waiting: .*METERS.*To fix: create the stream/),
   ]);

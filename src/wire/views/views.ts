@@ -441,7 +441,7 @@ export type FormatView = Shown<typeof FormatViewSchema>;
 
 const SourceViewSchema = Closed({
   name: Text('name of the source, and type of its task'),
-  stream: Nullable(Type.String(), 'the stream in which it has its position; null: it has none yet'),
+  stream: Nullable(Type.String(), 'the stream of its position, or else the one that its agents name'),
   state: words(
     ['reading', 'paused', 'unassigned', 'waiting', 'stopped'],
     'a waiting source continues by itself, and a stopped one does not',

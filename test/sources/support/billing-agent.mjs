@@ -31,7 +31,7 @@ const readings = defineSource('readings', {
     return [
       { to: { type: meter, name: subject }, message: { type: 'add', argument: { number, isPaid } } },
       { to: { type: total, name: 'all', orStart: {} }, message: { type: 'add', number } },
-      ...(isPaid ? [{ task: { type: invoice, payload: number } }] : []),
+      ...(isPaid ? [{ task: invoice.task(number) }] : []),
     ];
   },
 });

@@ -35,7 +35,7 @@ test.each([
   ['resume', { id: 'ada' }, 'resume'],
   ['resume', { type: 'order', version: 1 }, 'lowerVersion'],
   ['remove', { id: 'ada' }, 'remove'],
-  ['remove', { source: 'readings' }, 'seekSource'],
+  ['remove', { source: 'readings', to: 1 }, 'seekSource'],
   ['remove', { source: 'readings', forget: true }, 'removeSource'],
   ['remove', { lostValues: true }, 'acceptLoss'],
 ])('on api.%s, %j asks for %s', (subject, request, operation) => {

@@ -20,6 +20,7 @@ import { oldestIn, type Lane } from '../indexes/run-index.ts';
 import { hasActors } from '../indexes/actor-types.ts';
 import { divergedRows, type DivergedTypes } from './diverged.ts';
 import { failureRows, rejectionRows } from './failure-rows.ts';
+import { isSourceTask } from '../../../domain/base/source.ts';
 import { kindOf } from '../../../domain/base/task-kind.ts';
 import { blockingCalls } from './blocking-calls.ts';
 import { isBlockedByCall } from '../../../domain/workflows/current-call.ts';
@@ -133,6 +134,8 @@ function stuckIn(
     const { spec, status, dueAt, durable } = task;
     // An actor may rest between two calls for any time.
     if (status === 'suspended' && kindOf(task) === 'actor' && durable?.call === undefined) continue;
+    // A source never ends. If it stalls, that is among the reasons for `degraded`.
+    if (isSourceTask(spec)) continue;
     // A call that blocks others has a row of its own.
     if (isBlockedByCall(task)) continue;
     // A diverged task has a row of its own, or is among the reasons for `degraded`.

@@ -2,6 +2,7 @@
 import { currentAttempt, isEnded, type FleetState } from '../../../domain/base/state.ts';
 import { commandText, PROBLEM_TEXT_MAX } from '../../../domain/base/work-problems.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
+import { announcedStreamsOf } from '../../../domain/sources/decide-sources.ts';
 import { sourceRemedy } from '../../../domain/sources/source-problems.ts';
 import type { StoredSource } from '../../../domain/sources/sources-model.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
@@ -31,7 +32,7 @@ export function sourceView(state: FleetState, source: StoredSource, viewer: View
   const attempt = task && currentAttempt(task);
   return {
     name,
-    stream,
+    stream: stream ?? announcedStreamsOf(state, name)[0] ?? null,
     position: typeof position === 'number' ? position : null,
     lag: (task && readingOf(task, viewer.roster)?.lag) ?? null,
     refused,
