@@ -7,9 +7,9 @@ import {
   hasEnded,
   snapshotOf,
   textOf,
-  type Link,
+  type ConnectionStatus,
   type RemoteSnapshot,
-  type Stored,
+  type ServerSnapshot,
 } from './remote-snapshot.ts';
 
 /** A server before 0.7.0 ends the stream with the actor, so it is asked for the next actor of the name at this interval. */
@@ -21,12 +21,12 @@ export class Instance {
   readonly #listeners: Listeners;
   readonly #followsName: boolean;
   #poll: ReturnType<typeof setTimeout> | undefined;
-  #stored: Stored = {};
-  #link: Link = { connection: 'connecting', error: undefined };
+  #stored: ServerSnapshot = {};
+  #link: ConnectionStatus = { connection: 'connecting', error: undefined };
   /** Stops the stream, if there is one. */
   #following: AbortController | null = null;
   /** A task that has got this page's message, while the stream may still be that of an earlier task of the name. */
-  #expected: Stored | null = null;
+  #expected: ServerSnapshot | null = null;
   snapshot = snapshotOf(this.#stored, this.#link);
   #text = textOf(this.snapshot);
 
@@ -66,12 +66,12 @@ export class Instance {
   }
 
   /** Whether a reply is about another task than the known one, as when an event has started the name again. */
-  isNew({ task_id: id }: Stored): boolean {
+  isNew({ task_id: id }: ServerSnapshot): boolean {
     return id !== this.#stored.task_id;
   }
 
   /** Makes sure that the task of this reply is followed. */
-  expect(reply: Stored): void {
+  expect(reply: ServerSnapshot): void {
     if (!this.isNew(reply)) return;
     this.#expected = reply;
     this.resume();
@@ -102,7 +102,7 @@ export class Instance {
   }
 
   /** Ignores a snapshot that is older than the known one, since replies and the stream race. */
-  update(stored: Stored, link = this.#link): void {
+  update(stored: ServerSnapshot, link = this.#link): void {
     const { sequence } = this;
     if ((stored.sequence ?? sequence) >= sequence) this.#stored = { ...this.#stored, ...stored };
     if (this.#followsName && hasEnded(this.#stored)) this.#stored = { ...this.#stored, context: null };
@@ -143,8 +143,8 @@ export class Instance {
         const { event, data } = item;
         if (event === 'snapshot' || event === 'change') this.#take(contexts.snapshotOf(item), hasEvents);
         // The event `end` has only a status.
-        else if (event === 'end') this.#take(data as Stored, hasEvents);
-        else if (event === 'vacant') this.#vacate(data as Stored);
+        else if (event === 'end') this.#take(data as ServerSnapshot, hasEvents);
+        else if (event === 'vacant') this.#vacate(data as ServerSnapshot);
         else if (event === 'restored') this.forget();
         else if (['start', 'emitted', 'missed'].includes(event)) listeners.take(data as StreamItem);
       }
@@ -166,7 +166,7 @@ export class Instance {
   }
 
   /** The name has no actor with a state. So the known one has ended or was deleted, even if this page was not told. */
-  #vacate({ sequence = this.sequence }: Stored): void {
+  #vacate({ sequence = this.sequence }: ServerSnapshot): void {
     if (this.#stored.task_id !== undefined && !hasEnded(this.#stored))
       this.update({ status: 'cancelled', sequence });
   }
@@ -185,7 +185,7 @@ export class Instance {
   }
 
   /** A stream with events goes on when an actor ends, so only its snapshot tells of that end. */
-  #take(stored: Stored, hasEvents: boolean): void {
+  #take(stored: ServerSnapshot, hasEvents: boolean): void {
     const before = this.snapshot;
     this.update(stored);
     const { status } = this.snapshot;

@@ -5,7 +5,7 @@ import { Instance } from './instance.ts';
 import type { ActorListener, ListenOptions, StopListening } from '../lib/listening.ts';
 import { Listeners } from './listeners.ts';
 import { MessageSender, type RemoteSendOptions } from './message-sender.ts';
-import { snapshotOf, type RemoteSnapshot, type Stored } from './remote-snapshot.ts';
+import { snapshotOf, type RemoteSnapshot, type ServerSnapshot } from './remote-snapshot.ts';
 import type {
   CallParameters,
   EventOfActor,
@@ -88,7 +88,7 @@ export interface RemoteActorHandle<Actor> {
 const STATE_TRIES = 5;
 const STATE_TIMEOUT_MS = 60_000;
 
-interface Answered extends Stored {
+interface Answered extends ServerSnapshot {
   readonly answer?: unknown;
   readonly is_ignored?: boolean;
 }
@@ -111,7 +111,9 @@ export function remoteActor(options: RemoteActorOptions): object {
   const instance = new Instance(connection, listeners, follow === 'name');
   const actor: RemoteActor = {
     send: (event) =>
-      void sender.send('messages', event).then((receipt) => instance.expect(receipt as Stored), onError),
+      void sender
+        .send('messages', event)
+        .then((receipt) => instance.expect(receipt as ServerSnapshot), onError),
     request: async (event, sending) => {
       const known = instance.sequence;
       const {

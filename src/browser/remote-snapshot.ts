@@ -25,7 +25,7 @@ export interface RemoteSnapshot<Machine extends AnyStateMachine = AnyStateMachin
 }
 
 /** What the server has told of the instance. */
-export interface Stored {
+export interface ServerSnapshot {
   readonly task_id?: string;
   readonly status?: string;
   readonly value?: unknown;
@@ -35,7 +35,7 @@ export interface Stored {
   readonly sequence?: number;
 }
 
-export type Link = Pick<RemoteSnapshot, 'connection' | 'error'>;
+export type ConnectionStatus = Pick<RemoteSnapshot, 'connection' | 'error'>;
 
 const statuses: Readonly<Record<string, RemoteSnapshot['status']>> = {
   completed: 'done',
@@ -43,13 +43,13 @@ const statuses: Readonly<Record<string, RemoteSnapshot['status']>> = {
   failed: 'error',
 };
 
-export function hasEnded({ status }: Stored): boolean {
+export function hasEnded({ status }: ServerSnapshot): boolean {
   return status === 'completed' || status === 'cancelled';
 }
 
 export function snapshotOf(
-  { status: stored = '', value, context, tags = [], output }: Stored,
-  link: Link,
+  { status: stored = '', value, context, tags = [], output }: ServerSnapshot,
+  link: ConnectionStatus,
 ): RemoteSnapshot {
   const status = statuses[stored] ?? 'active';
   const error = status === 'error' ? new RemoteError('ALREADY_ENDED', 'the instance has failed') : link.error;
