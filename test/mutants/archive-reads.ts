@@ -8,7 +8,10 @@ export const archiveReads: readonly Mutant[] = [
     file: 'src/runtime/values/kept-tasks.ts',
     find: "if ('code' in found) throw errorOf(found);",
     replace: "if ('code' in found) return undefined;",
-    tests: of('archive/reads', 'gets a retryable error while its block is unreadable'),
+    tests: of(
+      'archive/reads',
+      'gets a retryable error while its block is unreadable, and a wait outlasts that',
+    ),
   },
   {
     rule: 'archived reads',
@@ -16,7 +19,7 @@ export const archiveReads: readonly Mutant[] = [
     file: 'src/runtime/reads/archive/remote-archive.ts',
     find: "? 'inMemory' : 'absent'",
     replace: "? 'absent' : 'absent'",
-    tests: of('archive/reads', 'asks again for a run that was recalled'),
+    tests: of('archive/reads', 'asks again for a run that was recalled and has been archived once more'),
   },
   {
     rule: 'archived reads',
@@ -32,7 +35,10 @@ export const archiveReads: readonly Mutant[] = [
     file: 'src/runtime/values/kept-tasks.ts',
     find: '!answersToId(found, lookup.id)',
     replace: 'false',
-    tests: of('archive/reads', 'finds a chain by its first id'),
+    tests: of(
+      'archive/reads',
+      'finds a chain by its first id, and no run by an id that only shares its address',
+    ),
   },
   {
     rule: 'archived reads',
@@ -40,7 +46,10 @@ export const archiveReads: readonly Mutant[] = [
     file: 'src/runtime/reads/archive/archive-page.ts',
     find: 'return items.length > 0 ? upTo(passed) : archiveUnavailable(read);',
     replace: 'continue;',
-    tests: of('archive/reads', 'gets a retryable error while its block is unreadable'),
+    tests: of(
+      'archive/reads',
+      'gets a retryable error while its block is unreadable, and a wait outlasts that',
+    ),
   },
   {
     rule: 'archived reads',
@@ -48,6 +57,9 @@ export const archiveReads: readonly Mutant[] = [
     file: 'src/runtime/reads/archive/archive-page.ts',
     find: 'left.blocks -= 1;',
     replace: '',
-    tests: of('archive/reads', 'reads a bounded number of blocks for a page'),
+    tests: of(
+      'archive/reads',
+      'reads a bounded number of blocks for a page, and none that a filter rules out',
+    ),
   },
 ];

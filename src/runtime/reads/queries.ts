@@ -55,7 +55,7 @@ import { storedOutputPage } from './views/stored-output.ts';
 import { ColdReader } from '../values/cold-reader.ts';
 import { withMoved, type StoredInstanceRecord } from './instances/instance-records.ts';
 import { keyOfProposal } from './indexes/proposal-list.ts';
-import { archivePage, shownTask, tasksPage, type PageOptions } from './views/task-pages.ts';
+import { archivePage, shownTask, tasksPage, type ArchivePageOptions } from './views/task-pages.ts';
 import type { TypeSummary, TypeSummaryQuery } from '../../wire/views/type-summary.ts';
 import { tasksInSteps } from '../heartbeats/progress.ts';
 import { blockedSummary } from './statistics/blocked-actors.ts';
@@ -191,7 +191,7 @@ export class Queries {
   }
 
   /** Shows what `searchArchive` has found. */
-  archivePage(found: Found<ListedRun>, options: PageOptions): TasksPage {
+  archivePage(found: Found<ListedRun>, options: ArchivePageOptions): TasksPage {
     return archivePage({ source: this.#source, cold: this.cold }, found, options);
   }
 

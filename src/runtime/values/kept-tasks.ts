@@ -18,19 +18,19 @@ export type RunLookup = Extract<Lookup, { readonly id: string } | { readonly nam
  * `absent` means that at one moment, the run was neither in the archive nor in memory. That it was not in the archive would prove nothing,
  * because a run can be recalled and archived again while a query waits. A problem is always retryable.
  */
-export type Finding = RunRow | 'absent' | 'inMemory' | Problem;
+export type RunFinding = RunRow | 'absent' | 'inMemory' | Problem;
 
 /** How a process reaches the archived runs. */
 export interface RunArchive {
   /** What is known without a read, of a run that is not in memory. */
   peek(lookup: RunLookup): RunRow | 'absent' | 'unread';
   /** The findings of the leading lookups, at least one. */
-  find(lookups: readonly RunLookup[]): Coroutine<readonly Finding[]>;
+  find(lookups: readonly RunLookup[]): Coroutine<readonly RunFinding[]>;
 }
 
 /** What one query has asked of the archive, by id or by `nameKeyOf`. */
 export interface RowReads {
-  readonly found: Map<string, Exclude<Finding, 'inMemory'>>;
+  readonly found: Map<string, Exclude<RunFinding, 'inMemory'>>;
   readonly missed: Map<string, RunLookup>;
 }
 

@@ -11,14 +11,25 @@ export function ArchiveNote({ onGoOn }: { readonly onGoOn: (() => void) | null }
         </a>
       </p>
     );
+  const { search: name } = route.value.filter;
+  const byName = name !== undefined && (
+    <a class="accent" href={hrefOf({ view: 'tasks', filter: { status: 'all', name } })}>
+      Look it up as a whole name, which is faster
+    </a>
+  );
   if (onGoOn === null)
-    return <p class="remark dim">Ended runs that have left memory. This list does not refresh by itself.</p>;
+    return (
+      <p class="remark dim">
+        Ended runs that have left memory. This list does not refresh by itself. {byName}
+      </p>
+    );
   return (
     <p class="remark">
       Only a part of the archive has been searched.{' '}
       <button class="button" onClick={onGoOn}>
         Search further
-      </button>
+      </button>{' '}
+      {byName}
     </p>
   );
 }

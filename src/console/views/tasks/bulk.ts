@@ -78,6 +78,9 @@ export function questionOf(change: Change, { impact, selected, command, found = 
     byType.length === 0 ? [] : `By type: ${countsByType(byType, total)}.`,
     spared === 0 ? [] : sparedText(spared),
     rest > 0 ? `${count(rest)} of the selected tasks cannot be ${past[change]}.` : [],
+    rest < 0 && change === 'delete'
+      ? `That is ${count(-rest)} more than the list shows: the filter also selects archived runs and tasks that have just ended.`
+      : [],
   ].flat();
   const shared = {
     squares: { total, bad: running },

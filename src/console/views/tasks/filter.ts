@@ -108,9 +108,9 @@ export function chipsOf(
   const sum = (statuses: readonly Status[]): number => sumOf(statuses, (status) => byStatus[status] ?? 0);
   const counts: readonly (readonly [string, string, number])[] = [
     ['open', 'Open', sum(taskStatuses.filter((status) => !ended.includes(status)))],
-    ['all', 'All', sum(taskStatuses)],
-    ...taskStatuses.map((status) => [status, capitalised(status.replace('_', ' ')), sum([status])] as const),
+    ['all', archivedRuns === 0 ? 'All' : 'In memory', sum(taskStatuses)],
     ['archived', 'Archived', archivedRuns],
+    ...taskStatuses.map((status) => [status, capitalised(status.replace('_', ' ')), sum([status])] as const),
   ];
   const isPassing = (status: string): boolean =>
     status === 'assigned' ||

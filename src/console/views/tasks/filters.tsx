@@ -84,7 +84,7 @@ export function Filters({
           values={groups}
           hint="A group such as tenant:acme, or a kind such as tenant:*"
         />
-        {tags.length > 0 && filter['tag'] === undefined && (
+        {(tags.length > 0 || isArchive(filter)) && filter['tag'] === undefined && (
           <TextFilter name="Tag" of="tag" values={tags} hint="A whole tag, such as customer:42" />
         )}
         {(hasDiverged || filter['diverged'] !== undefined) && (

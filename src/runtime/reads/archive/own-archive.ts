@@ -5,7 +5,7 @@ import { problem } from '../../../domain/base/errors.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { inLanes, type Coroutine } from '../../../coroutine.ts';
 import { archiveUnavailable, type ArchiveReader } from '../../archive/reader.ts';
-import type { Finding, RunArchive, RunLookup } from '../../values/kept-tasks.ts';
+import type { RunFinding, RunArchive, RunLookup } from '../../values/kept-tasks.ts';
 
 /** Lookups of one query, and of all queries together, that may be reading. */
 const LANES = 8;
@@ -18,7 +18,7 @@ export function ownArchive(
 ): RunArchive {
   let reading = 0;
   // Each lookup has a read of its own, so that an unreadable block fails only the lookups that lead to it.
-  function* findOne(lookup: RunLookup): Coroutine<Finding> {
+  function* findOne(lookup: RunLookup): Coroutine<RunFinding> {
     if (reading >= READING_MAX) return tooMany;
     const address = addressOf(lookup);
     reading += 1;
@@ -34,7 +34,7 @@ export function ownArchive(
       return typeof found === 'string' ? found : (found.row as RunRow);
     },
     *find(lookups) {
-      const findings: Finding[] = [];
+      const findings: RunFinding[] = [];
       yield* inLanes(lookups.entries(), LANES, function* ([i, lookup]) {
         findings[i] = yield* findOne(lookup);
       });

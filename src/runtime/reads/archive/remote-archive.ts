@@ -11,7 +11,7 @@ import {
   type ArchivedRunsQuery,
 } from '../../../wire/messages/archived-runs.ts';
 import type { AsOf } from '../../../wire/views/views.ts';
-import type { Finding, KeptTasks, RunArchive, RunLookup } from '../../values/kept-tasks.ts';
+import type { RunFinding, KeptTasks, RunArchive, RunLookup } from '../../values/kept-tasks.ts';
 import type { Cut } from '../paging/cursor.ts';
 
 export type AskForRuns = (query: ArchivedRunsQuery) => Promise<AsOf & { readonly value: ArchivedRuns }>;
@@ -42,7 +42,7 @@ export function archivedRunsView(
 }
 
 export function remoteArchive(replica: AskingReplica, ask: AskForRuns): RunArchive {
-  const find = async (lookups: readonly RunLookup[]): Promise<Finding[] | Problem> => {
+  const find = async (lookups: readonly RunLookup[]): Promise<RunFinding[] | Problem> => {
     const { term: knownTerm } = replica.asOf;
     const { value, term, sequence } = await ask({ archivedRuns: lookups.slice(0, LOOKUPS_MAX) });
     // A deposed leader would call the runs of later terms absent. Any other knows all that this replica does.
@@ -55,7 +55,7 @@ export function remoteArchive(replica: AskingReplica, ask: AskForRuns): RunArchi
   return {
     peek: () => 'unread',
     *find(lookups) {
-      const found = yield* answerTo<Finding[] | Problem>((done) => {
+      const found = yield* answerTo<RunFinding[] | Problem>((done) => {
         void find(lookups).catch(retryable).then(done);
       });
       return Array.isArray(found) ? found : lookups.map(() => found);
@@ -63,7 +63,7 @@ export function remoteArchive(replica: AskingReplica, ask: AskForRuns): RunArchi
   };
 }
 
-function findingOf(run: ArchivedRuns['runs'][number]): Finding {
+function findingOf(run: ArchivedRuns['runs'][number]): RunFinding {
   if (run.row !== undefined) return decodeTrusted(Buffer.from(run.row, 'base64')) as RunRow;
   return run.isInMemory === true ? 'inMemory' : 'absent';
 }

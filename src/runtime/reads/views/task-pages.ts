@@ -27,7 +27,7 @@ interface PageParts {
   readonly cold: ColdReader;
 }
 
-export interface PageOptions extends Pick<Slice, 'order'> {
+export interface ArchivePageOptions extends Pick<Slice, 'order'> {
   readonly preview: number | undefined;
   readonly cut: Cut;
 }
@@ -85,7 +85,7 @@ export function tasksPage(
 export function archivePage(
   { source, cold }: PageParts,
   found: Found<ListedRun>,
-  { order, preview, cut }: PageOptions,
+  { order, preview, cut }: ArchivePageOptions,
 ): TasksPage {
   const view = ({ task }: ListedRun): TaskView => shownTask(task, source, cold, preview);
   const { items, next } = shownPage(found, { order, cut, view, keyOf: ({ key }) => key });
