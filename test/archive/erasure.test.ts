@@ -69,7 +69,10 @@ test('a run whose block could not be read at first', async () => {
 
 test('an archived answer, although its key lives on and is repeated', async () => {
   const { fleet, holders, passEach, worker, report } = await start({ idempotencyWindowMs: 7 * DAY });
-  const vault = defineActor('vault', { state: () => ({}), methods: { open: (_, text) => `answer-${text}` } });
+  const vault = defineActor('vault', {
+    state: () => ({}),
+    methods: { open: (_, text: string) => `answer-${text}` },
+  });
   await worker('bob', [vault.handle()]);
   const open = (name, idempotencyKey) => fleet.actor(vault, name).call('open', name, { idempotencyKey });
   await Promise.all(['ann', 'bob', 'cas'].flatMap((name) => [open(name, 'one'), open(name, 'two')]));
