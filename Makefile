@@ -149,7 +149,7 @@ simulate-restarts: setup ## measure the time to elect a leader after all agents 
 	COMEBACKS=$(SEEDS) $(vitest) test/simulation/election-after-shutdown.test.ts
 
 differential: setup ## compare random workflows under faults with plain async code (SEEDS more seeds, or one SEED; FEATURES limits the programs)
-	FURTHER_SEEDS=$(SEEDS) SEED=$(SEED) $(vitest) test/workflows/differential.test.ts
+	FURTHER_SEEDS=$(SEEDS) SEED=$(SEED) $(vitest) test/workflows/differential.test.ts test/archive/same-answers.test.ts
 
 fuzz: build ## send REQUESTS requests generated from the OpenAPI document to a real fleet
 	FUZZ_REQUESTS=$(REQUESTS) $(vitest) test/http/fuzz.test.ts

@@ -12,6 +12,7 @@ import type { Settings } from '../../src/index.ts';
 import { launchAgent, type AgentProcess, type Copy, type Start } from '../support/agent-process.ts';
 import type { Place } from './network.ts';
 import { noLinkFaults, type ProxyAddresses, type ProxyTargets, type LinkFaults } from './link-faults.ts';
+import { orderHandlers } from '../archive/support/repeated-orders.ts';
 
 export interface SupervisorOptions {
   readonly fleet: string;
@@ -29,7 +30,7 @@ export interface SupervisorOptions {
 }
 
 const SLOTS = 50;
-const handles = ['echo', 'flaky', 'slow', 'workflow', 'tally', 'account'];
+const handles = ['echo', 'flaky', 'slow', 'workflow', 'tally', 'account', ...Object.keys(orderHandlers)];
 const RESTART_MS = 500;
 const proxyProgram = fileURLToPath(new URL('../../dist/test/chaos/proxy-process.js', import.meta.url));
 

@@ -14,6 +14,7 @@ import { fromJsonText } from '../../src/wire/encoding/json-text.ts';
 import { isLargeValue } from '../../src/domain/base/stored-value.ts';
 import { Workflows } from './workflows.ts';
 import { Finding, type Check } from './finding.ts';
+import { orderHandlers } from '../archive/support/repeated-orders.ts';
 
 export type PublicEvent =
   | { readonly kind: 'accepted'; readonly mark: number; readonly id: string }
@@ -63,6 +64,9 @@ export interface AuditFigures {
   /** Those of them with large values, and how often a task moved to the value stream. */
   readonly archives: number;
   readonly movedOut: number;
+  /** Runs and keys that moved to the archive, and that came back. */
+  readonly archived: number;
+  readonly recalled: number;
   /** Requests that instances have answered. */
   readonly answered: number;
 }
@@ -86,11 +90,20 @@ export class Audit {
   readonly #doubleTerms = new Finding('terms that started twice');
   readonly #miscounted = new Finding('answers of instances that have lost, repeated or reordered an event');
   #answered = 0;
-  readonly #counts = { submitted: 0, ended: 0, opened: 0, decided: 0, terms: 0, entries: 0 };
+  readonly #counts = {
+    submitted: 0,
+    ended: 0,
+    opened: 0,
+    decided: 0,
+    terms: 0,
+    entries: 0,
+    archived: 0,
+    recalled: 0,
+  };
   #term = 0;
 
   get figures(): AuditFigures {
-    const { submitted, ended, opened, decided, terms, entries } = this.#counts;
+    const { submitted, ended, opened, decided, terms, entries, archived, recalled } = this.#counts;
     const started = this.#executions.heard;
     return {
       submitted,
@@ -103,6 +116,8 @@ export class Audit {
       workflows: this.#workflows.completed,
       archives: this.#workflows.archives,
       movedOut: this.#workflows.movedOut,
+      archived,
+      recalled,
       answered: this.#answered,
     };
   }
@@ -196,11 +211,12 @@ export class Audit {
         const { id, payload } = event.task;
         const mark = markIn(payload);
         // The tasks of a schedule share one mark. The history checker finds a tick that has two.
-        // Children have the mark of their parent, and the bank's accounts have none.
+        // Children have the mark of their parent, and the bank's accounts and the repeated orders have none.
         if (
           event.task.tick === undefined &&
           event.task.parent === undefined &&
-          event.task.type !== 'account'
+          event.task.type !== 'account' &&
+          !(event.task.type in orderHandlers)
         ) {
           if (this.#marks.has(mark)) this.#twice.note(`entry ${sequence}: mark ${mark}, again as task ${id}`);
           this.#marks.set(mark);
@@ -215,6 +231,12 @@ export class Audit {
         return this.#end(sequence, event.id, endOf('failed', null));
       case 'task.cancelled':
         return this.#end(sequence, event.id, endOf('cancelled', null));
+      case 'archive.written':
+        this.#counts.archived += event.block.liveRows;
+        return;
+      case 'archive.recalled':
+        this.#counts.recalled += 1;
+        return;
       case 'proposal.opened':
         this.#counts.opened += 1;
         this.#proposal(event.proposal.id).isOpened = true;

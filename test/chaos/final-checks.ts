@@ -13,6 +13,7 @@ import type { Load } from './load.ts';
 import { persistently } from './persistently.ts';
 import type { Recorder } from './recorder.ts';
 import { readReplicas } from './replicas.ts';
+import type { Orders } from './orders.ts';
 
 export interface FinalChecksOptions {
   readonly servers: readonly string[];
@@ -20,6 +21,7 @@ export interface FinalChecksOptions {
   readonly supervisor: AgentSupervisor;
   readonly load: Load;
   readonly bank: Bank;
+  readonly orders: Orders;
   readonly recorder: Recorder;
   readonly audit: Audit;
   readonly say: (line: string) => void;
@@ -38,7 +40,7 @@ const POLL_MS = 100;
 
 /** Ends the agents. */
 export async function settle(options: FinalChecksOptions): Promise<FinalChecks> {
-  const { load, bank, recorder, audit, supervisor, fleet, servers, say } = options;
+  const { load, bank, orders, recorder, audit, supervisor, fleet, servers, say } = options;
   const unrest = new Finding('final steps that failed or timed out');
   let latestError = '';
   const noteError = (error: unknown): void => {
@@ -69,6 +71,7 @@ export async function settle(options: FinalChecksOptions): Promise<FinalChecks> 
     () => bank.close(),
     () => bank.figures.sent,
   );
+  const orderedMs = await step('every order is finished', () => orders.close());
   const endedMs = await step(
     'nothing is open any more',
     () => untilNothingIsOpen(fleet),
@@ -89,7 +92,7 @@ export async function settle(options: FinalChecksOptions): Promise<FinalChecks> 
     const options = { servers, fleet: fleet.name, log: silentLog };
     ({ problems } = await persistently(() => verifyLedger(options), noteError));
   });
-  const rest = [answeredMs, closedMs, endedMs, sameMs];
+  const rest = [answeredMs, closedMs, orderedMs, endedMs, sameMs];
   return {
     leaderAfterMs,
     restAfterMs: rest.includes(null) ? null : rest.reduce<number>((sum, ms) => sum + (ms ?? 0), 0),

@@ -81,6 +81,7 @@ ${table(
     ['workflows completed', audit.workflows],
     ['workflows with large values completed', audit.archives],
     ['tasks that moved to the value stream', audit.movedOut],
+    ['runs and keys archived, and recalled', `${audit.archived}, ${audit.recalled}`],
     ['proposals opened, including approvals', audit.proposalsOpened],
     ['proposals decided', audit.proposalsDecided],
     ['decisions told', decisions.answered],

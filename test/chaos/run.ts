@@ -28,6 +28,8 @@ import { startRecorder } from './recorder.ts';
 import { Recovery } from './recovery.ts';
 import { problemsOf, type Report } from './report.ts';
 import { scheduleOf } from './schedule.ts';
+import { startOrders } from './orders.ts';
+import { eager } from '../archive/support/eager.ts';
 
 /** The arguments of a run. */
 export interface RunOptions {
@@ -35,6 +37,8 @@ export interface RunOptions {
   readonly minutes: number;
   readonly tasksPerSecond: number;
   readonly snapshotEntries: number;
+  /** Whether the fleet archives everything at once. */
+  readonly isEager?: boolean;
   readonly binary: string | undefined;
   readonly loopbackBecause: string | null;
   readonly folder: string;
@@ -78,6 +82,7 @@ async function run({
   loopbackBecause,
   binary,
   snapshotEntries,
+  isEager = false,
 }: RunOptions): Promise<Report> {
   const random = new SeededRandom(seed);
   const startedAt = performance.now();
@@ -110,7 +115,7 @@ async function run({
     seed,
     places: agentPlaces,
     servers: targets,
-    settings: { ...settings, snapshotEntries },
+    settings: { ...settings, ...(isEager && eager), snapshotEntries },
     folder,
     onStart: (start) => {
       audit.started(start);
@@ -137,6 +142,7 @@ async function run({
     random: random.fork('bank'),
     onRefusal: noteError,
   });
+  const orders = startOrders(fleet, random.fork('orders'));
   const load = startLoad({
     fleet,
     random: random.fork('load'),
@@ -183,6 +189,7 @@ async function run({
     supervisor,
     load,
     bank,
+    orders,
     recorder,
     audit,
     say,
@@ -207,6 +214,7 @@ async function run({
     checks: [
       ...audit.report(),
       ...bank.checks(),
+      orders.check(),
       ...recorder.checks(),
       ...finalChecks.checks,
       ...judge(load.figures, agentEnds),

@@ -13,6 +13,7 @@ import { archivedKeys } from './archived-keys.ts';
 import { callKeys } from './call-keys.ts';
 import { sources } from './sources.ts';
 import { failureHooks } from './failure-hooks.ts';
+import { gate } from './gate.ts';
 import { hooks } from './hooks.ts';
 import { archiveDeletion } from './archive-deletion.ts';
 import { hold } from './hold.ts';
@@ -118,6 +119,7 @@ export const mutants: readonly Mutant[] = [
   ...hold,
   ...archivedRuns,
   ...hooks,
+  ...gate,
   ...rooms,
   ...archiveReads,
   ...pages,

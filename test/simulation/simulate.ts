@@ -1,6 +1,7 @@
 /**
  * `make simulate SEEDS=n` runs that many seeds, on one thread per core. It prints each violation with its seed, and then a summary.
  * `KIND=lone` selects only seeds of that kind. Every hundredth seed runs twice, and must give identical traces.
+ * `ARCHIVE=eager` lets every fleet archive everything at once, and not only some.
  */
 import { createHash } from 'node:crypto';
 import { availableParallelism } from 'node:os';
@@ -90,11 +91,11 @@ function problemsOf({ verdict, differs }: Played): string[] {
 function summaryOf(played: readonly Played[], realMs: number): string[] {
   const lines = runKinds.map((name) => {
     const of = played.filter(({ verdict }) => verdict.profile === name).map(({ verdict }) => verdict);
-    const sum = (what: 'virtualMs' | 'steps' | 'strikes' | 'entries'): number =>
+    const sum = (what: 'virtualMs' | 'steps' | 'strikes' | 'entries' | 'recalls'): number =>
       of.reduce((total, verdict) => total + verdict[what], 0);
     return (
       `${name.padEnd(8)} ${of.length} seeds, ${(sum('virtualMs') / 1_000).toFixed(0)} s simulated, ` +
-      `${sum('strikes')} faults, ${sum('entries')} entries, ${sum('steps')} steps`
+      `${sum('strikes')} faults, ${sum('entries')} entries, ${sum('recalls')} recalls, ${sum('steps')} steps`
     );
   });
   const virtualMs = played.reduce((total, { verdict }) => total + verdict.virtualMs, 0);

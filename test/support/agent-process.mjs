@@ -18,6 +18,7 @@ import { withSteps } from '../../src/sdk/steps/with-steps.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { account } from './bank-account.ts';
 import { tally } from './tally-machine.ts';
+import { orderHandlers } from '../archive/support/repeated-orders.ts';
 
 const config = JSON.parse(process.argv[2]);
 const { servers, fleet, id, priority = 0, slots = 4, replicas } = config;
@@ -160,6 +161,7 @@ const handlers = withSteps({
   },
   tally: tally.handle().handler,
   account: account.handle().handler,
+  ...orderHandlers,
   // Runs until the test creates a file with this agent's id in the folder `payload.gate`, also if it is told to stop.
   gated: async (task, { signal }) => {
     signal.addEventListener('abort', () => tell({ kind: 'aborted', task: task.id, attempt: task.attempt }));

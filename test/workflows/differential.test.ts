@@ -4,6 +4,7 @@
  * runs one. `FEATURES=inner,cancel` limits the programs to some of the features in support/features.ts, and `FIRST_SEED=n`
  * lets several processes share the further seeds. Each seed runs in the lenient mode, with `defineWorkflow`, and under `replay: 'strict'`,
  * where every third one lists the names of its deployments in `changed`. `REPLAY=lenient`, `workflow`, `strict` or `listed` chooses one.
+ * Some seeds archive everything at once, and with `ARCHIVE=eager` all do.
  */
 import { afterAll, expect, test } from 'vitest';
 import { cachesFor } from '../support/caches.ts';
@@ -12,6 +13,7 @@ import { compare } from './support/compare.ts';
 import { parseFeatures, stepOptions, type Mode } from './support/features.ts';
 import { play } from './support/on-conclave.ts';
 import { reportOf, Tally } from './support/report.ts';
+import { isEagerSeed } from '../archive/support/eager.ts';
 
 const FIXED_SEEDS = 40;
 /**
@@ -54,12 +56,13 @@ test.each(cases)('seed %i gives what plain async code can give (%s)', async (see
   const features = RARE_SEEDS.includes(seed)
     ? []
     : allowed.filter((each) => !(CHOSEN_SEEDS.includes(seed) && stepOptions.includes(each)));
-  const runs = await play(seed, { hasFaults, features, mode, isPadded: caches !== 'unused' });
+  const isEager = isEagerSeed(seed) && ![...RARE_SEEDS, ...CHOSEN_SEEDS].includes(seed);
+  const runs = await play(seed, { isEager, hasFaults, features, mode, isPadded: caches !== 'unused' });
   for (const run of runs) {
     await compare(run, hasFaults);
     tally.add(seed, run);
   }
   const reports = runs.filter(({ differences }) => differences.length > 0).map(reportOf);
-  const conditions = `${hasFaults ? 'with' : 'without'} faults, caches ${caches}`;
+  const conditions = `${hasFaults ? 'with' : 'without'} faults, caches ${caches}${isEager ? ', eager archive' : ''}`;
   expect(reports.length, [conditions, ...reports, 'tasks that differ'].join('\n\n')).toBe(0);
 });

@@ -2,9 +2,9 @@
 import { expect } from 'vitest';
 import { defineTask } from '../../../src/index.ts';
 import { valueFleet } from '../../simulation/support/value-fleet.ts';
+import { eager } from './eager.ts';
 
-/** Settings for simulated or real agents: every record is archived as soon as it may be. */
-export const eager = { archivesEagerly: 1 };
+export { eager };
 /** Settings under which memory holds 20 ended runs. */
 export const tight = { tasksMax: 40, endedTasksMax: 10, endedRunsMax: 1_000_000 };
 

@@ -17,6 +17,9 @@ import { keepScheduling } from './schedule-workload.ts';
 import { InvariantChecker, type EntrySink } from './invariant-checker.ts';
 import { Workflows } from './workflow-workload.ts';
 import { handlerOn, keepAsking, type Workload } from './workload.ts';
+import { eager, isEagerSeed } from '../../archive/support/eager.ts';
+import { orderHandlers } from '../../archive/support/repeated-orders.ts';
+import { keepOrdering } from './order-workload.ts';
 
 export interface RunOptions {
   readonly seed: number;
@@ -40,6 +43,8 @@ export interface Verdict {
   readonly steps: number;
   readonly strikes: number;
   readonly entries: number;
+  /** Records that came back from the archive. */
+  readonly recalls: number;
   /** Hash of every line of the trace. */
   readonly hash: string;
   readonly summary: string;
@@ -53,6 +58,14 @@ const CONVERGES_WITHIN_MS = 300_000;
 const POLL_MS = 250;
 /** Faults that began before the end of the fault period may last this much longer. */
 const LATE_FAULTS_MS = 10_000;
+/** Runs and keys outlast the whole seed, so that every repeat must find them. The short grace lets compaction purge old blocks. */
+const eagerSettings = {
+  ...eager,
+  endedRunsMax: 100_000,
+  endedRunsMs: 3_600_000,
+  idempotencyWindowMs: 3_600_000,
+  valueGraceMs: 10_000,
+};
 
 /** Errors have no stack frames meanwhile: stored stacks would make the trace depend on the checkout's path and on line numbers. */
 export async function runSeed(options: RunOptions): Promise<Verdict> {
@@ -78,17 +91,28 @@ async function run(options: RunOptions): Promise<Verdict> {
   const { log } = options;
   const firstFormat = firstFormatOf(seed);
   const isUpgraded = firstFormat < FORMAT_LATEST;
+  const isEager = isEagerSeed(seed);
   const fleet = new SimulatedFleet(world, {
-    ...(log === undefined ? {} : { log: logsTo((logged) => log(logged, world.now)) }),
+    log: logsTo((logged) => {
+      log?.(logged, world.now);
+      // The fleet recovers from these, so nothing else would show them.
+      if (logged.message.includes('broke an invariant'))
+        checker.note(`${logged.message}: ${String(logged.fields.err)}`);
+    }),
     settings: {
       ...profile.settings,
+      ...(isEager && eagerSettings),
       ...(isUpgraded ? { formatMax: firstFormat, formatDelayMs: 1_000 } : {}),
     },
   });
   // All nodes share this object, so they start to announce the latest format in the middle of the faults.
   if (isUpgraded)
     world.after(faultsMs / 2, () => Object.assign(fleet.settings, { formatMax: FORMAT_LATEST }));
-  const checker = new InvariantChecker(fleet, charts, options.onEntry);
+  let recalls = 0;
+  const checker = new InvariantChecker(fleet, charts, (sequence, entry, atMs) => {
+    recalls += entry.events.filter(({ type }) => type === 'archive.recalled').length;
+    options.onEntry?.(sequence, entry, atMs);
+  });
   const work = {
     fleet,
     checker,
@@ -109,6 +133,7 @@ async function run(options: RunOptions): Promise<Verdict> {
         work: handlerOn(id, id, work),
         flow: workflows.handlerOn(id),
         ...instanceHandlers,
+        ...(isEager && orderHandlers),
         ...(hasHooks(seed) && hookHandlers(work)),
       },
       vote: () => (['approve', 'approve', 'reject', 'abstain'] as const)[random.below(4)] ?? 'abstain',
@@ -120,6 +145,7 @@ async function run(options: RunOptions): Promise<Verdict> {
   if (hasWorkflows(seed)) workloads.push(workflows.keepStarting(fleet.client('workflows', 120_000)));
   if (hasInstances(seed)) workloads.push(keepMessaging(fleet.client('instances', 120_000), work));
   if (hasHooks(seed)) workloads.push(keepFailing(fleet.client('hooks', 120_000), work));
+  if (isEager) workloads.push(keepOrdering(fleet.client('orders', 120_000), work));
   let strikes = 0;
   const onStrike = (kind: StrikeKind, hostId: string): void => {
     strikes += 1;
@@ -156,6 +182,7 @@ async function run(options: RunOptions): Promise<Verdict> {
     steps: world.steps,
     strikes,
     entries: sequence,
+    recalls,
     hash: world.trace.hash,
     summary: `${profile.name}: ${hosts.length} agents, ${sequence} entries, ${term} terms, ${counts.deaths} deaths, ${strikes} strikes, ${JSON.stringify(counts.outcomes)}`,
   };

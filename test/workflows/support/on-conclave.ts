@@ -10,6 +10,7 @@ import { watchLedger } from './ledger-watch.ts';
 import type { Program } from './programs.ts';
 import { Run } from './run.ts';
 import { withStepOptions } from './step-options.ts';
+import { eager } from '../../archive/support/eager.ts';
 
 const PROGRAMS = 4;
 const AGENTS = ['ada', 'bob'];
@@ -30,9 +31,14 @@ const SKIP_MS_MAX = 20_000;
 interface Options extends Pick<Setting, 'hasFaults' | 'isPadded'> {
   readonly features: readonly Feature[];
   readonly mode: Mode;
+  /** Whether the fleet archives everything at once. */
+  readonly isEager?: boolean;
 }
 
-export async function play(seed: number, { hasFaults, isPadded, features, mode }: Options): Promise<Run[]> {
+export async function play(
+  seed: number,
+  { hasFaults, isPadded, features, mode, isEager }: Options,
+): Promise<Run[]> {
   const simulation = simulateFleet({ seed, crashes: hasFaults ? 0.15 : 0 });
   const { world } = simulation;
   const [random, forFeatures] = [world.random('programs'), world.random('features')];
@@ -51,7 +57,12 @@ export async function play(seed: number, { hasFaults, isPadded, features, mode }
   const setting = { simulation, runs, hasFaults, isPadded };
   const ended = watchLedger(setting, PROGRAMS);
   const join = (id: string, version: number) =>
-    simulation.joinFleet({ id, slots: 32, tasks: handlersOf(setting, id, version), settings });
+    simulation.joinFleet({
+      id,
+      slots: 32,
+      tasks: handlersOf(setting, id, version),
+      settings: { ...settings, ...(isEager && eager) },
+    });
   for (const id of hasFaults ? AGENTS : AGENTS.slice(0, 1)) await join(id, 1);
   const fleet = await simulation.connectFleet({ timeoutMs: 120_000 });
 

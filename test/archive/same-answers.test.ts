@@ -1,0 +1,77 @@
+/**
+ * Archiving everything at once changes no effect or answer. Two fleets get the same random requests, with deletions and a restore. One
+ * keeps everything in memory. The other archives eagerly, compacts its stream, loses its leader and has read errors.
+ * `make differential SEEDS=n` runs a further seed for every ten, and `SEED=n` runs one.
+ */
+import { expect, test } from 'vitest';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { SeededRandom, simulateFleet } from '../../src/simulation/index.ts';
+import { fewProbes } from '../simulation/support/idle.ts';
+import { eager } from './support/eager.ts';
+import { randomRequest, shopWith } from './support/random-requests.ts';
+
+const FIXED_SEEDS = 2;
+const REQUESTS = 80;
+const [BACKUP_AT, RESTORE_AT] = [35, 50];
+/** After this long, all work that a request has caused is done, and most of it is archived. */
+const REST_MS = 4_000;
+const ID = /\b[0-9A-Z]{26}\b/g;
+
+const { SEED, FURTHER_SEEDS, FIRST_SEED } = process.env;
+const range = (from, length) => Array.from({ length }, (_, i) => from + i);
+const further = range(Number(FIRST_SEED ?? FIXED_SEEDS + 1), Math.ceil(Number(FURTHER_SEEDS) / 10));
+const seeds = SEED ? [Number(SEED)] : FURTHER_SEEDS ? further : range(1, FIXED_SEEDS);
+
+async function play(seed, isEager) {
+  const simulation = simulateFleet({ seed, patienceMs: 600_000 });
+  const ledger = simulation.world.ledger('default');
+  const [requests, faults] = [new SeededRandom(seed), simulation.world.random('faults')];
+  const [effects, ids, answers, errors] = [new Map(), [], [], []];
+  const settings = { ...fewProbes, formatDelayMs: 1, valueGraceMs: 10_000, ...(isEager && eager) };
+  const log = { ...silentLog, error: ({ err }) => err && errors.push(err.stack) };
+  const join = () => simulation.joinFleet({ id: 'ada', slots: 8, tasks: shopWith(effects), settings, log });
+  const restart = async (meanwhile) => {
+    simulation.hostOf('ada').crash();
+    await simulation.pass(1_000);
+    meanwhile?.();
+    await join();
+  };
+  /** Ids differ between the fleets, so they are numbered in the order of their appearance. */
+  const numbered = (id) => `#${ids.includes(id) ? ids.indexOf(id) : ids.push(id) - 1}`;
+  await join();
+  const fleet = await simulation.connectFleet({ timeoutMs: 100_000 });
+  let backup;
+  for (let i = 0; i < REQUESTS; i += 1) {
+    if (i === BACKUP_AT) backup = ledger.backUp();
+    if (i === RESTORE_AT) {
+      await restart(() => backup.restore());
+      effects.clear();
+    }
+    if (isEager && faults.next() < 0.2) {
+      ledger.failReads(['values']);
+      // A new leader cannot even load its directory.
+      if (faults.next() < 0.3) await restart();
+      simulation.world.after(faults.below(REST_MS), () => ledger.recoverReads());
+    }
+    const { text, make } = randomRequest(requests, ids);
+    const before = effects.size;
+    const answer = await make(fleet).catch((error) => error.code ?? String(error));
+    await simulation.pass(REST_MS);
+    const caused = [...effects.values()].slice(before);
+    answers.push(
+      `${i} ${text}: ${JSON.stringify(answer)}, effects: ${caused.join()}`.replaceAll(ID, numbered),
+    );
+  }
+  expect([...errors, ...simulation.report().problems]).toEqual([]);
+  const [firstMessage = 0] = ledger.values.contents?.messages.keys() ?? [];
+  return { answers, isCompacted: firstMessage > 1 };
+}
+
+test.each(seeds)(
+  'a fleet that archives everything answers and acts like one that does not: seed %i',
+  async (seed) => {
+    const [inMemory, archiving] = [await play(seed, false), await play(seed, true)];
+    expect(archiving.answers).toEqual(inMemory.answers);
+    if (seed <= FIXED_SEEDS) expect(archiving.isCompacted).toBe(true);
+  },
+);

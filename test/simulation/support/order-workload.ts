@@ -1,0 +1,27 @@
+/** Repeats names and keys under faults, in a fleet that archives everything at once. */
+import { formatFor } from '../../../src/domain/base/format-table.ts';
+import type { Fleet } from '../../../src/sdk/fleet.ts';
+import { repeatOrder } from '../../archive/support/repeated-orders.ts';
+import type { Workload, WorkloadOptions } from './workload.ts';
+
+export function keepOrdering(client: Fleet, options: WorkloadOptions): Workload {
+  const { fleet, checker, untilMs, askMs } = options;
+  const { world } = fleet;
+  const random = options.random.fork('orders');
+  const pause = (ms: number) => new Promise<void>((resolve) => world.after(ms, resolve));
+  const note = (problem: string): void => checker.note(problem);
+  const workload = { pending: 0 };
+  let orders = 0;
+  const next = (): void => {
+    if (world.now >= untilMs) return;
+    world.after(6 * random.within(askMs), next);
+    if (checker.state.format < formatFor.callKeys) return;
+    const name = `order-${(orders += 1)}`;
+    workload.pending += 1;
+    const run = repeatOrder(name, { fleet: client, random: random.fork(name), pause, note });
+    world.track(run);
+    void run.then(() => (workload.pending -= 1));
+  };
+  next();
+  return workload;
+}
