@@ -1,7 +1,7 @@
 /** Words the progress of a source, for the status and for explanations. */
 import { counted } from './counted.ts';
 
-interface Progress {
+interface SourceProgress {
   readonly state: string;
   readonly stream: string | null;
   readonly position: number | null;
@@ -10,7 +10,7 @@ interface Progress {
 }
 
 /** `reading, at sequence 1200 of DEVICES, 3 messages behind, 1 refused` */
-export function sourceText({ state, stream, position, lag, refused }: Progress): string {
+export function sourceText({ state, stream, position, lag, refused }: SourceProgress): string {
   const parts = [
     state,
     position === null ? 'no position yet' : `at sequence ${position} of ${stream ?? 'its stream'}`,

@@ -7,7 +7,7 @@ import { withFleet, type Connected } from '../fleet-connection.ts';
 import { name, oneOf } from '../input/values.ts';
 import { printWarnings } from '../output/terminal.ts';
 
-type Position = 'first' | 'new' | number;
+type SeekTarget = 'first' | 'new' | number;
 
 interface Options {
   readonly reason?: string;
@@ -27,7 +27,7 @@ export function addSource(program: Command): void {
     .argument('[position]', `for seek: ${POSITIONS}`, positionOf)
     .option('--reason <text>', 'reason to record in the ledger')
     .addHelpText('after', help)
-    .action(function (action: string, source: string, to: Position | undefined, { reason }: Options) {
+    .action(function (action: string, source: string, to: SeekTarget | undefined, { reason }: Options) {
       if (action === 'seek' && to === undefined) throw invalidField('position', `is required: ${POSITIONS}`);
       if (action === 'remove' && to !== undefined) throw invalidField('position', 'is only for seek');
       return withFleet(this, (connected) =>
@@ -36,7 +36,7 @@ export function addSource(program: Command): void {
     });
 }
 
-function positionOf(text: string): Position {
+function positionOf(text: string): SeekTarget {
   const word = text.trim().toLowerCase();
   if (word === 'first' || word === 'new') return word;
   const sequence = parseInteger(text, { min: 1 });
@@ -47,7 +47,7 @@ function positionOf(text: string): Position {
 async function seek(
   { fleet, print }: Connected,
   source: string,
-  to: Position,
+  to: SeekTarget,
   reason?: string,
 ): Promise<void> {
   await fleet.seekSource(source, to, { reason });

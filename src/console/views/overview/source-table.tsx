@@ -5,9 +5,9 @@ import { ReportTable, type ReportColumn } from '../../parts/report-table.tsx';
 import { count } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
 
-type Source = NonNullable<Status['sources']>[number];
+type SourceRow = NonNullable<Status['sources']>[number];
 
-const tones: Readonly<Record<Source['state'], string | undefined>> = {
+const tones: Readonly<Record<SourceRow['state'], string | undefined>> = {
   reading: undefined,
   paused: 'warn',
   unassigned: 'warn',
@@ -17,7 +17,7 @@ const tones: Readonly<Record<Source['state'], string | undefined>> = {
 
 export function SourceTable({ status: { sources } }: { readonly status: Status }) {
   if (sources === undefined) return null;
-  const columns: readonly ReportColumn<Source>[] = [
+  const columns: readonly ReportColumn<SourceRow>[] = [
     {
       head: 'Source',
       isText: true,
