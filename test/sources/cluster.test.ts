@@ -12,7 +12,7 @@ import { expect, test } from 'vitest';
 import { connectFleet, defineActor } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { newFolder, streamNames } from '../support/backups.ts';
+import { newFolder } from '../support/backups.ts';
 import { cleanUp } from '../support/clean-up.ts';
 import { answerOf } from '../support/command.ts';
 import { withCluster } from '../support/nats-cluster.ts';
@@ -49,7 +49,7 @@ function agentsOn(servers) {
   };
   const start = (id) =>
     new Promise((resolve, reject) => {
-      const options = { servers, id, replicas: 3, joinTimeoutMs: PATIENCE_MS };
+      const options = { servers, id, slots: 16, replicas: 3, joinTimeoutMs: PATIENCE_MS };
       const child = fork(join(import.meta.dirname, 'support/billing-agent.mjs'), [JSON.stringify(options)], {
         execArgv: [],
       });
@@ -99,7 +99,12 @@ test(
     const source = async () => (await fleet.status()).sources[0];
     const reaches = (position) =>
       eventually(async () => expect((await source()).position).toBeGreaterThanOrEqual(position));
-    const goesOn = () => reaches(subjects.length + 20);
+    /** Publishing stops here, so that a slow machine gets no more work than a fast one. */
+    let publishedMax = 0;
+    const goesOn = () => {
+      publishedMax = subjects.length + 60;
+      return reaches(subjects.length + 20);
+    };
     const named = (find) => eventually(async () => (await find()) ?? expect.unreachable('there is none'));
     const reader = () => named(async () => (await source()).agent);
     const leader = () => named(async () => (await fleet.status()).leader);
@@ -126,7 +131,7 @@ test(
     async function through(name: string, fault: () => Promise<unknown>) {
       const over = new AbortController();
       const publishing = async () => {
-        while (!over.signal.aborted) await publish().then(() => delay(50));
+        for (; !over.signal.aborted; await delay(50)) if (subjects.length < publishedMax) await publish();
       };
       await Promise.all([
         publishing(),
@@ -148,6 +153,7 @@ test(
         expect(await reader()).toBe(wanted);
       });
       await eventually(() => fleet.resume(other));
+      await goesOn();
       return [wanted, other];
     }
 
@@ -160,7 +166,10 @@ test(
       agents.signal(id, 'SIGSTOP');
       await goesOn();
       agents.signal(id, 'SIGCONT');
-      await eventually(async () => expect((await fleet.status()).agents.alive).toBe(2));
+      await eventually(async () => {
+        const { agents: counts, reasons } = await fleet.status();
+        expect(counts.alive, reasons.join('; ')).toBe(2);
+      });
     };
     for (const fault of [restart, freeze]) {
       await through(`${fault.name} of a leading reader`, async () => fault((await arrange(true))[0]));
@@ -171,24 +180,27 @@ test(
       for (let i = 0; i < 3; i += 1) await fleet.elect();
     });
 
-    const serverOf = (stream) =>
+    /** Waits until every replica is current, and returns the server that leads the source's stream. */
+    const untilWhole = () =>
       named(async () => {
-        const standings = await Promise.all(
-          [stream, STREAM, ...streamNames].map((each) => cluster().standing(each)),
+        const clusters = new Map(
+          (await streams.list().next()).map((each) => [each.config.name, each.cluster]),
         );
-        return standings.every(({ isWhole }) => isWhole) ? standings[0].leader : null;
+        for (const { replicas } of clusters.values())
+          expect(replicas).toMatchObject([{ current: true }, { current: true }]);
+        return clusters.get(STREAM).leader;
       });
     // One of the three leads the stream, one the ledger, and one has the source's consumer.
     for (const server of ['one', 'two', 'three'] as const) {
       await through(`a kill of server ${server}`, async () => {
-        await serverOf(STREAM);
+        await untilWhole();
         await cluster().kill(server);
         await goesOn();
         await cluster().restart(server);
       });
     }
     await through("a freeze of the stream's server", async () => {
-      const server = await serverOf(STREAM);
+      const server = await untilWhole();
       cluster().signal(server, 'SIGSTOP');
       await goesOn();
       cluster().signal(server, 'SIGCONT');
@@ -202,12 +214,14 @@ test(
     });
 
     const folder = newFolder();
-    await serverOf(STREAM);
+    await untilWhole();
     await through('a backup', () => command('backup', folder));
     const paidLast = `invoice ${subjects.length - (subjects.length % 20)}`;
     const triesBefore = agents.payments.get(paidLast).length;
     await agents.killAll();
-    for (const stream of streamNames) await streams.delete(stream);
+    await eventually(async () => {
+      for (const stream of await streams.names().next()) if (stream !== STREAM) await streams.delete(stream);
+    });
     await command('restore', folder);
     await agents.startAll();
     await through('a restore', () => Promise.resolve());
