@@ -3,7 +3,7 @@ import { defineModel } from '../base/feature-model.ts';
 import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 
-interface HistoryCut {
+export interface HistoryCut {
   /** Ledger time of the latest end among those runs. Older ones may still be kept, but history is complete only after it. */
   readonly endedAt: number;
   /** The setting that has dropped that run. */
