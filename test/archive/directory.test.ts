@@ -49,11 +49,11 @@ function stage() {
     return block;
   };
   const finish = (steps, meanwhile = () => undefined) => {
-    let result;
-    run(steps, (outcome) => (result = outcome));
+    const results = [];
+    run(steps, (outcome) => results.push(outcome));
     meanwhile();
     while (reads.length > 0) reads.shift()();
-    return result;
+    return results[0];
   };
   /** The places of the keys that are found, or why that is not known. */
   const find = (keys, meanwhile) => {

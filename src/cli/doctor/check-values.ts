@@ -40,7 +40,7 @@ export async function checkValues(
     const { stream, problems } = await source.inspectValues(state, false, latestState);
     if (stream === null || problems.length > 0)
       return [error(check, problems.join('; '), damageRemedy(diagnostics.subjects.fleet, name))];
-    const found = `holds ${mebibytes(stream.bytes)} of ${mebibytes(stream.bytesMax)}; tasks need ${mebibytes(state.liveValueBytes)}`;
+    const found = `holds ${mebibytes(stream.bytes)} of ${mebibytes(stream.bytesMax)}; tasks need ${mebibytes(neededBytesOf(state))}`;
     if (lackOfRoom('payload', { ...stream, liveBytes: neededBytesOf(state), recordBytes: 0 }, 1) === null)
       return [ok(check, found)];
     return [

@@ -55,7 +55,7 @@ export class DirectoryLoader {
   /** Call when the state has changed, or has become current. */
   update(): void {
     const hasWork = this.directory.missing.size > 0 || this.directory.isSweepDue;
-    if (!hasWork || this.#isBusy || !this.#isWanted) return;
+    if (!hasWork || this.#isBusy || !this.#isWanted()) return;
     this.#isBusy = true;
     run(this.#pass(), () => {
       this.#isBusy = false;
@@ -69,15 +69,15 @@ export class DirectoryLoader {
     this.#connection?.close();
   }
 
-  get #isWanted(): boolean {
+  #isWanted(): boolean {
     return !this.#isClosed && this.#options.isCurrent();
   }
 
   *#pass(): Coroutine<void> {
     const { directory } = this;
     yield* this.#pause(0);
-    if (this.#isWanted && directory.isSweepDue) yield* this.#inSlices(directory.sweep());
-    if (!this.#isWanted || directory.missing.size === 0) return;
+    if (this.#isWanted() && directory.isSweepDue) yield* this.#inSlices(directory.sweep());
+    if (!this.#isWanted() || directory.missing.size === 0) return;
     yield* this.#inSlices(directory.reserve());
     this.#failures = 0;
     yield* attempt(this.#load());
@@ -85,7 +85,7 @@ export class DirectoryLoader {
     this.#connection = null;
     if (directory.missing.size > 0)
       yield* this.#pause(Math.min(RETRY_MS_MAX, RETRY_MS + this.#failures * RETRY_MS_PER_FAILURE));
-    else if (this.#isWanted) this.#options.onLoaded();
+    else if (this.#isWanted()) this.#options.onLoaded();
   }
 
   *#inSlices(steps: Iterable<number>): Coroutine<void> {
@@ -137,7 +137,7 @@ export class DirectoryLoader {
     const { replica, leaderSource, clock } = this.#options;
     // Node reads a busy socket many times before it runs a timer, so the next request waits for those that are due.
     yield (done) => clock.setTimeout(() => done(null), 0);
-    if (!this.#isWanted) throw new Abandoned();
+    if (!this.#isWanted()) throw new Abandoned();
     const [source, stream] = [leaderSource(), this.#connection?.values];
     if (source !== null) return yield* source.read(record);
     if (stream === undefined) throw new Abandoned();

@@ -106,7 +106,7 @@ function Breakdown({ use }: { readonly use: StorageUse }) {
       <ReportTable<StorageUse['types'][number]>
         title="By type"
         note={types.length < total && `The largest ${types.length} of ${count(total)} types.`}
-        empty="The fleet has no tasks."
+        empty="The fleet has no tasks in memory."
         columns={[{ head: 'Type', isText: true, cell: typeCell }, ...sizeColumns(types), mostly]}
         rows={types}
         keyOf={(row) => row.task_type}
