@@ -52,7 +52,7 @@ function stage() {
     const results = [];
     run(steps, (outcome) => results.push(outcome));
     meanwhile();
-    while (reads.length > 0) reads.shift()();
+    while (reads.length > 0) for (const done of reads.splice(0)) done();
     return results[0];
   };
   /** The places of the keys that are found, or why that is not known. */
