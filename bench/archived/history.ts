@@ -127,10 +127,15 @@ interface Range {
 
 async function fill(shop: Shop): Promise<Range> {
   const { site } = shop;
-  const byDefault = await shop.generate(Number.MAX_SAFE_INTEGER);
+  const wanted = ALL_RUNS + IN_MEMORY;
+  const byDefault = await shop.generate(wanted);
+  const orMore = byDefault >= wanted ? ' or more, since none was evicted' : '';
   const days = byDefault / ORDERS_A_DAY;
-  report('runs kept by default', figure(byDefault), { text: 'at least 4,000,000', isMet: byDefault >= 4e6 });
-  report('that is, at ten orders a second', `${figure(days)} days`, {
+  report('runs kept by default', `${figure(byDefault)}${orMore}`, {
+    text: 'at least 4,000,000',
+    isMet: byDefault >= 4e6,
+  });
+  report('that is, at ten orders a second', `${figure(days)} days${orMore}`, {
     text: 'at least 4.5',
     isMet: days >= 4.5,
   });
@@ -139,7 +144,7 @@ async function fill(shop: Shop): Promise<Range> {
   const { streams } = await connection.jetstreamManager();
   await streams.update('CONCLAVE-VALUES_default', { max_bytes: LARGE_STREAM_BYTES });
   await connection.close();
-  const kept = await shop.generate(ALL_RUNS + IN_MEMORY);
+  const kept = await shop.generate(wanted);
   await site.startElectable(settings);
   report(
     `runs kept in a stream of ${figure(LARGE_STREAM_BYTES / MIB)} MiB`,

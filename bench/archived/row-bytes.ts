@@ -10,9 +10,14 @@ interface Kind {
   readonly archived: (site: Site) => Promise<number>;
 }
 
-const COUNT = Math.max(8_000, scaled(40_000));
+const COUNT = Math.max(2_000, scaled(40_000));
 const ACCOUNTS = 200;
-const settings = { tasksMax: 6_000, endedTasksMax: 1_000, endedRunsMax: 10 * COUNT, requestKeysMax: 4_096 };
+const settings = {
+  tasksMax: Math.min(COUNT, 6_000),
+  endedTasksMax: 500,
+  endedRunsMax: 10 * COUNT,
+  requestKeysMax: 2_048,
+};
 
 async function archivedKeys({ fleet }: Site): Promise<number> {
   return (await fleet.status()).archive?.keys ?? 0;
