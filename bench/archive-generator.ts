@@ -15,7 +15,7 @@ import { present } from '../src/lib/assert.ts';
 import { Leader } from '../src/runtime/leader/leader.ts';
 
 /** It stops at this many kept runs, or once the archive evicts. The reply is the number that follows the last generated order. */
-export interface Generation {
+export interface RunsToGenerate {
   readonly firstNumber: number;
   readonly keptRuns: number;
 }
@@ -105,7 +105,7 @@ async function store(rows: readonly RunRow[]): Promise<void> {
     );
 }
 
-async function generate({ firstNumber, keptRuns }: Generation): Promise<number> {
+async function generate({ firstNumber, keptRuns }: RunsToGenerate): Promise<number> {
   // A write of a term that has ended never returns.
   const watch = setInterval(() => {
     if (leader.phase === 'over') throw new Error('the generator has lost the lead');
@@ -126,6 +126,6 @@ async function generate({ firstNumber, keptRuns }: Generation): Promise<number> 
   return number;
 }
 
-process.on('message', (asked: Generation) => void generate(asked).then((next) => process.send?.(next)));
+process.on('message', (asked: RunsToGenerate) => void generate(asked).then((next) => process.send?.(next)));
 process.on('disconnect', () => process.exit(0));
 process.send?.('joined');

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { Usage } from '../agent-pool.ts';
-import type { Generation } from '../archive-generator.ts';
+import type { RunsToGenerate } from '../archive-generator.ts';
 import { ask } from '../processes.ts';
 import { inLanes, orderOf, runTasks } from './orders.ts';
 import {
@@ -25,7 +25,7 @@ import {
   secondsOf,
   untilIdle,
   withSite,
-  type Settings,
+  type AgentSettings,
   type Site,
 } from './site.ts';
 
@@ -42,7 +42,7 @@ const ORDERS_A_DAY = 10 * 86_400;
 const TAGGED = scaled(1_000);
 const TAG = 'customer:42';
 /** A small `endedRunsMax` would limit the archive too, so a smaller memory comes from `tasksMax`, of which runs take half. */
-const settings: Settings =
+const settings: AgentSettings =
   SCALE < 1
     ? {
         tasksMax: 2 * IN_MEMORY,
@@ -91,7 +91,7 @@ class Shop {
       deadAfterIntervals: 60,
     };
     const generator = await site.startProgram('generator', patient);
-    this.next = await ask<number>(generator, { firstNumber: this.next, keptRuns } satisfies Generation);
+    this.next = await ask<number>(generator, { firstNumber: this.next, keptRuns } satisfies RunsToGenerate);
     const { archivedRuns = 0, byType } = await site.fleet.tasks({ limit: 1 });
     await site.stop();
     return archivedRuns + (byType['order'] ?? 0);
@@ -157,7 +157,7 @@ async function fill(shop: Shop): Promise<Range> {
 /** Starts new processes, so that both stages are measured alike. Also returns the agent that leads afterwards. */
 async function sample(
   shop: Shop,
-  given: Settings,
+  given: AgentSettings,
   asked: ReadonlySet<string>,
 ): Promise<{ samples: Samples; leader: ChildProcess }> {
   const { site } = shop;

@@ -14,7 +14,7 @@ const PATIENCE_MS = 600_000;
 /** A process is idle when it uses less CPU time than this in a second. */
 const IDLE_CPU_MS = 50;
 
-export type Settings = NonNullable<JoinOptions['settings']>;
+export type AgentSettings = NonNullable<JoinOptions['settings']>;
 
 export class Site {
   readonly servers: string;
@@ -27,13 +27,13 @@ export class Site {
   }
 
   /** The first becomes the leader. */
-  async startElectable(settings: Settings): Promise<ChildProcess> {
+  async startElectable(settings: AgentSettings): Promise<ChildProcess> {
     const child = await startAgent({ ...this.#optionsOf(settings), isIdle: true });
     this.#children.push(child);
     return child;
   }
 
-  async startProgram(name: 'worker' | 'generator', settings: Settings = {}): Promise<ChildProcess> {
+  async startProgram(name: 'worker' | 'generator', settings: AgentSettings = {}): Promise<ChildProcess> {
     const program = fileURLToPath(new URL(`../archive-${name}.js`, import.meta.url));
     const child = await startProcess(program, [JSON.stringify(this.#optionsOf(settings))]);
     this.#children.push(child);
@@ -41,7 +41,7 @@ export class Site {
   }
 
   /** Starts a leader and a worker, and returns the leader. */
-  async start(settings: Settings): Promise<ChildProcess> {
+  async start(settings: AgentSettings): Promise<ChildProcess> {
     const leader = await this.startElectable(settings);
     await this.startProgram('worker');
     return leader;
@@ -61,7 +61,7 @@ export class Site {
     return (await this.fleet.tasks({ limit: 1 })).archivedRuns ?? 0;
   }
 
-  #optionsOf(settings: Settings): JoinOptions {
+  #optionsOf(settings: AgentSettings): JoinOptions {
     return { servers: this.servers, settings, id: `agent_${this.#children.length}`, timeoutMs: PATIENCE_MS };
   }
 }
@@ -93,10 +93,12 @@ export async function secondsOf(run: () => Promise<unknown>): Promise<number> {
 
 /** Waits until the agent has finished its work in the background, such as archiving or loading the directory. */
 export async function untilIdle(agent: ChildProcess): Promise<void> {
-  for (let before = -Infinity; ; await delay(1_000)) {
+  let before = -Infinity;
+  for (;;) {
     const { cpuMs } = await ask<Usage>(agent, 'usage');
     if (cpuMs - before < IDLE_CPU_MS) return;
     before = cpuMs;
+    await delay(1_000);
   }
 }
 
