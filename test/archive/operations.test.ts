@@ -64,7 +64,7 @@ function sdkClient(fleet) {
   const methodsOf = (prefix, handle) =>
     Object.keys(handle).flatMap((name) => (typeof handle[name] === 'function' ? `${prefix}.${name}` : []));
   const own = Object.entries(Object.getOwnPropertyDescriptors(Object.getPrototypeOf(fleet))).flatMap(
-    ([name, { get }]) => (get ? [] : name),
+    ([name, property]) => ('get' in property ? [] : name),
   );
   return {
     client: fleet,
@@ -160,8 +160,9 @@ test(
     const first = await lead({});
     const fleet = await connectFleet({ ...login, timeoutMs: PATIENCE_MS });
     cleanUp(() => fleet.close());
-    const { readReplica, close } = await openObserver(login, 'watch');
-    cleanUp(close);
+    const observer = await openObserver(login, 'watch');
+    cleanUp(() => observer.close());
+    const { readReplica } = observer;
     const recalls = [];
     readReplica.onEntry(({ events }) =>
       recalls.push(...events.filter(({ type }) => type === 'archive.recalled')),

@@ -29,7 +29,7 @@ describe('a lookup', () => {
     const { id, name } = await tallied(fleet, 'count');
     await archived(id);
     shelf.reads.fail();
-    const requests = [
+    const requests: [string, object][] = [
       ['task', { id }],
       ['explain', { id }],
       ['outcomes', { ids: [id] }],
