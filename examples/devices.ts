@@ -29,9 +29,10 @@ const device = defineMachine(
     guards: { isHot: ({ event }) => event.celsius > 90, isCool: ({ event }) => event.celsius < 70 },
     actions: { count: assign({ readings: ({ context }) => context.readings + 1 }) },
     actors: {
-      alarm: fromPromise(({ input }: { input: string }) =>
-        Promise.resolve(console.log(`${input} is too hot`)),
-      ),
+      alarm: fromPromise(({ input }: { input: string }) => {
+        console.log(`${input} is too hot`);
+        return Promise.resolve();
+      }),
     },
   }).createMachine({
     context: ({ input }) => ({ name: input.name, readings: 0 }),

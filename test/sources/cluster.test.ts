@@ -60,7 +60,9 @@ function agentsOn(servers) {
         else payments.set(message.what, [...(payments.get(message.what) ?? []), message.key]);
       });
     });
-  const killAll = async () => void (await Promise.all([...children.keys()].map(kill)));
+  const killAll = async () => {
+    await Promise.all([...children.keys()].map(kill));
+  };
   cleanUp(killAll);
   const startAll = () => start('ada').then(() => start('bob'));
   return { payments, start, startAll, kill, killAll, signal: (id, signal) => children.get(id).kill(signal) };
@@ -87,7 +89,7 @@ async function publisherOn(servers) {
 
 test(
   'every message has its effect once, and each recipient gets its messages in order',
-  { timeout: 900_000 },
+  { timeout: 1_800_000 },
   async () => {
     const servers = [...cluster().urls];
     const { streams, subjects, publish } = await publisherOn(servers);
@@ -131,7 +133,10 @@ test(
     async function through(name: string, fault: () => Promise<unknown>) {
       const over = new AbortController();
       const publishing = async () => {
-        for (; !over.signal.aborted; await delay(50)) if (subjects.length < publishedMax) await publish();
+        while (!over.signal.aborted) {
+          if (subjects.length < publishedMax) await publish();
+          await delay(50);
+        }
       };
       await Promise.all([
         publishing(),

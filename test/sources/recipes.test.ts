@@ -1,4 +1,5 @@
 /** The code of docs/guides/streams.md apart from the outbox, as it is printed, on a real nats-server. */
+import { AckPolicy, RetentionPolicy } from 'nats';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { ConclaveError, defineActor, defineSource, defineTask, defineWorkflow } from '../../src/index.ts';
@@ -36,8 +37,8 @@ test('a work queue: one task for each message, through lost replies, bad message
   const scope = { job, fleet: { submit }, console: { warn: (text) => warnings.push(text) } };
 
   for (const texts of [['1', '2', '{', '"text"', '3'], ['4']]) {
-    await streams.add({ name: 'JOBS', subjects: ['jobs'], retention: 'workqueue' });
-    await consumers.add('JOBS', { durable_name: 'conclave', ack_policy: 'explicit' });
+    await streams.add({ name: 'JOBS', subjects: ['jobs'], retention: RetentionPolicy.Workqueue });
+    await consumers.add('JOBS', { durable_name: 'conclave', ack_policy: AckPolicy.Explicit });
     for (const text of texts) await js.publish('jobs', text);
     // The recipe's loop runs until its messages are stopped.
     let messages;
