@@ -27,7 +27,7 @@ async function start({ machines = [], ...options } = {}) {
   const stage = await archiveFleet({ machines: [relay, inbox, ...machines], log, ...options });
   const id = await stage.place(0);
   await stage.archived(id);
-  const { find } = ArchiveReader.prototype;
+  const find = Reflect.get(ArchiveReader.prototype, 'find');
   const slowReads = (ms) =>
     vi.spyOn(ArchiveReader.prototype, 'find').mockImplementation(function* (addresses) {
       yield* answerTo((done) => stage.world.after(ms, done));
@@ -53,7 +53,7 @@ test('a request that names an archived run gets the answer that memory would giv
   ];
   for (const [ask, answer] of cases) {
     await archived(id);
-    expect(await ask().catch(({ code }) => code), String(ask)).toEqual(answer);
+    expect(await ask().catch(({ code }) => code)).toEqual(answer);
   }
   expect([charges, errors, events('task.attemptFailed').filter(({ isDeferred }) => isDeferred)]).toEqual([
     [0],
@@ -164,7 +164,7 @@ test('a batch gets through although its recall takes longer than a request waits
 test('a source waits for an unreadable run, and neither repeats it nor refuses the message', async () => {
   const source = defineSource('shop', {
     stream: 'ORDERS',
-    route: (message) => ({ task: { ...again, name: `order-${message.json()}`, payload: message.json() } }),
+    route: (message) => ({ task: { ...again, name: `order-${message.text()}`, payload: message.json() } }),
   });
   const { stream, ledger, pass, charges, state, errors } = await start({ machines: [source.handle()] });
   ledger.failReads(['values']);
@@ -216,7 +216,7 @@ test('the repeat of a recorded commit is not refused, but a result that needs an
 
 /** Gives every request the bug that it declares nothing. */
 function forgetAddresses(change = (request) => request) {
-  const { decide } = RequestQueue.prototype;
+  const decide = Reflect.get(RequestQueue.prototype, 'decide');
   return vi.spyOn(RequestQueue.prototype, 'decide').mockImplementation(function (message, request) {
     decide.call(this, message, change({ ...request, addresses: noAddresses }));
   });
