@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';
+import { simulateFleet } from '../../src/simulation/index.ts';
 
 const { leaveGraceMs } = defaultSettings;
 const LONG_MS = 3_600_000;
@@ -133,4 +134,21 @@ test('a fleet that stops with its broker shuts down in time, and idle agents soo
   expect(stage.fleet.nodes.size).toBe(5);
   await stage.run(leaveGraceMs / 2);
   expect([...stage.fleet.nodes.keys()]).toEqual([]);
+});
+
+test('resuming an agent that is leaving fails none of the tasks that it turns away', async () => {
+  const { joinFleet, connectFleet, pass, sleep } = simulateFleet({ seed: 1 });
+  const tasks = { nap: ({ payload }) => sleep(payload) };
+  const agent = await joinFleet({ id: 'ada', slots: 2, tasks });
+  const fleet = await connectFleet();
+  await fleet.submit({ type: 'nap', payload: 5_000 });
+  await pass(100);
+  const left = agent.leave();
+  await pass(100);
+  await fleet.resume('ada');
+  const task = await fleet.submit({ type: 'nap', payload: 0 });
+  await left;
+  await joinFleet({ id: 'bob', tasks });
+  expect(await task.outcome()).toMatchObject({ status: 'completed' });
+  expect((await fleet.task(task.id)).attempts.map(({ agent: id }) => id)).toEqual(['ada', 'bob']);
 });

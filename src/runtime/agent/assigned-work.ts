@@ -46,6 +46,8 @@ export interface WorkOptions extends AgentDependencies {
 export interface AssignedWorkOptions extends WorkOptions {
   readonly ballots: Ballots;
   readonly isDraining: () => boolean;
+  /** Tells the leader of the drain, and calls `drained` when that is acknowledged. */
+  readonly announceDrain: () => void;
   /** The leader does not know this incarnation. */
   readonly onUnknown: () => void;
   /** An attempt started or ended, or a report was answered. */
@@ -66,7 +68,7 @@ export class AssignedWork {
   readonly #held: HeldResults;
   /** When the leader acknowledged the drain. */
   #drainedAt = Infinity;
-  /** Assignments received after the drain began but before the leader acknowledged it. */
+  /** Assignments received during the drain, until the leader has acknowledged its latest announcement. */
   readonly #tooLate: Assignment[] = [];
   #hasWarnedOfLeader = false;
 
@@ -230,8 +232,9 @@ export class AssignedWork {
 
   /** Holds the assignment until the drain is acknowledged. Returned earlier, it would be assigned to this agent again. */
   #turnAway(assignment: Assignment): void {
-    if (this.#drainedAt < Infinity) this.attempts.turnAway(assignment);
-    else this.#tooLate.push(assignment);
+    const isFirst = this.#tooLate.push(assignment) === 1;
+    // An operator may have resumed this agent. Each return would then count against the task, until that fails.
+    if (isFirst && this.#drainedAt < Infinity) this.#options.announceDrain();
   }
 
   /** An attempt that is not running is reported as returned at once, because the leader is waiting for it to end. */

@@ -88,6 +88,7 @@ export class Worker {
       ballots,
       // An idle agent says goodbye at once. An assignment that crosses its goodbye is taken back, so it must not run here too.
       isDraining: () => this.#chart.leaving !== null,
+      announceDrain: () => this.#announceDrain(),
       onUnknown: () => {
         this.#chart.send({ type: 'membership.unknown' });
       },
@@ -95,9 +96,7 @@ export class Worker {
         // A drain ends only when the leader has answered every report, so every change matters then.
         this.#occupancy.changed(this.#chart.leaving === 'draining');
       },
-      onProgress: () => {
-        this.heartbeatTimer.soon();
-      },
+      onProgress: () => this.heartbeatTimer.soon(),
       onHolding: () => this.heartbeatTimer.now(),
     });
     this.attempts = this.#work.attempts;
@@ -257,15 +256,7 @@ export class Worker {
           this.attempts.abortAll(this.#refusal?.message ?? LEAVES);
           this.#options.onLeft(this.#refusal);
         },
-        announceDrain: () => {
-          this.#requests.ask(
-            'drain',
-            () => this.#chart.leaving === 'draining',
-            () => {
-              this.#work.drained();
-            },
-          );
-        },
+        announceDrain: () => this.#announceDrain(),
         handBack: () => {
           this.attempts.handBack(LEAVES);
         },
@@ -288,6 +279,16 @@ export class Worker {
         leavePatience: goodbyeMs(settings),
       },
     });
+  }
+
+  #announceDrain(): void {
+    this.#requests.ask(
+      'drain',
+      () => this.#chart.leaving === 'draining',
+      () => {
+        this.#work.drained();
+      },
+    );
   }
 
   #joinAnswered(verdict: JoinVerdict): void {
