@@ -200,7 +200,12 @@ describe('with a fleet that `up` has started', () => {
     expect(report).toMatchObject({ ok: true, problems: [], doubleOutcomes: 0 });
     expect(report.terms.at(-1)).toMatchObject({ term: elected.term, leader: elected.leader });
     expect((await conclave(here('verify'))).stdout).toMatch(/\nthe ledger is ok\n$/);
-    expect(fleet().up.said()).toBe('');
+    // The leader logs the task that an earlier test has made fail.
+    expect(
+      fleet()
+        .up.said()
+        .replace(/^.*a task has failed: .*nowhere cannot be read.*\n/m, ''),
+    ).toBe('');
   });
 
   test('verify fails for a fleet that does not exist', async () => {
