@@ -109,9 +109,18 @@ function heard(message: Message): void {
     shownAt = heardAt;
     now.value = heardAt;
     live.value = message.overview;
-    if (!message.overview.status.has_leader) return;
-    if (led !== null && discards(message.overview, led)) restores.value += 1;
-    led = message.overview;
+    noticeRestore(message.overview);
+  }
+}
+
+function noticeRestore(overview: Overview): void {
+  const { status, sequence } = overview;
+  if (status.has_leader) {
+    if (led !== null && discards(overview, led)) restores.value += 1;
+    led = overview;
+  } else if (led?.status.term === status.term) {
+    // The last entries of a term may reach the page only after its leader has gone.
+    led = { ...led, sequence: Math.max(led.sequence, sequence) };
   }
 }
 
