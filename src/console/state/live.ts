@@ -6,6 +6,7 @@ import { computed, signal } from '@preact/signals';
 import { hangUp, mustLogIn } from '../api/request.ts';
 import type { Overview } from '../api/shapes.ts';
 import { closeSocket, openSocket } from '../api/socket.ts';
+import { SeenTerm } from './seen-term.ts';
 
 /** The server sends a message at least once a second. */
 const SILENCE_MS = 2_000;
@@ -38,8 +39,7 @@ export const ledgerNow = computed(() => {
 let heardAt = Date.now();
 /** When the latest overview arrived. */
 let shownAt = heardAt;
-/** The latest overview that had a leader. Only such a one has the start of its term. */
-let led: Overview | null = null;
+const seenTerm = new SeenTerm();
 let pauseMs = RETRY_MS;
 let retry: ReturnType<typeof setTimeout> | undefined;
 let retryAt = 0;
@@ -109,25 +109,8 @@ function heard(message: Message): void {
     shownAt = heardAt;
     now.value = heardAt;
     live.value = message.overview;
-    noticeRestore(message.overview);
+    if (seenTerm.isDiscardedBy(message.overview)) restores.value += 1;
   }
-}
-
-function noticeRestore(overview: Overview): void {
-  const { status, sequence } = overview;
-  if (status.has_leader) {
-    if (led !== null && discards(overview, led)) restores.value += 1;
-    led = overview;
-  } else if (led?.status.term === status.term) {
-    // The last entries of a term may reach the page only after its leader has gone.
-    led = { ...led, sequence: Math.max(led.sequence, sequence) };
-  }
-}
-
-/** In one ledger, a term that begins later has a higher number, and begins after every entry of the earlier one. */
-function discards({ leader, status }: Overview, before: Overview): boolean {
-  if ((leader?.since ?? 0) <= (before.leader?.since ?? Infinity)) return false;
-  return status.term <= before.status.term || status.fencing_token <= before.sequence;
 }
 
 function look(): void {
