@@ -55,7 +55,7 @@ interface RecalledRun {
   readonly at: number;
 }
 
-interface Stored {
+export interface StoredBlock {
   readonly block: Block;
   /** What directories need to know of the rows. `apply` ignores it. */
   readonly summary: string;
@@ -63,7 +63,7 @@ interface Stored {
 
 export interface ArchiveEvents {
   /** The runs with these `ids`, or these `keys`, leave the state. They are the block's live rows, in their order. */
-  'archive.written': Stored & { readonly ids: readonly TaskId[]; readonly keys: readonly string[] };
+  'archive.written': StoredBlock & { readonly ids: readonly TaskId[]; readonly keys: readonly string[] };
   /** Row number `index` of the block is dead, and its record is in the state again. */
   'archive.recalled': { readonly block: number; readonly index: number; readonly row: ArchiveRow };
   /** These live rows are dropped for good. Without `rows`, the whole block is. `rest`: the least times of the rows that stay. */
@@ -75,7 +75,7 @@ export interface ArchiveEvents {
     }[];
   };
   /** Replaces the block with the same id. The live rows that the new one lacks count as dropped. */
-  'archive.rewritten': Stored;
+  'archive.rewritten': StoredBlock;
   /** A new index record has the summaries of these blocks, which had none. */
   'archive.indexed': Pick<IndexRecord, 'record' | 'summaries'> & { readonly blocks: readonly number[] };
   /** These index records are dropped. Their blocks stay. */

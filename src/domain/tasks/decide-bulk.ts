@@ -111,6 +111,10 @@ export function decideBulk(
   } else for (const id of tasks) (change === 'cancel' ? decideCancel : decideRetry)(context, id);
   const changed = [...(deleteArchived?.() ?? []), ...tasks];
   if (changed.length === 0) return accepted(0);
-  context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: runsOf(changed) });
+  context.emit({
+    type: 'request.accepted',
+    request: rememberedKey(context, request),
+    tasks: runsOf(changed),
+  });
   return accepted(changed.length);
 }
