@@ -42,7 +42,7 @@ export const archivedRuns: readonly Mutant[] = [
     file: 'src/domain/fleet/timers.ts',
     find: 'this.#watchAge(event.row.id);',
     replace: '',
-    tests: of('archive/runs', 'behind younger runs'),
+    tests: of('archive/runs', 'is dropped at its endedRunsMs, behind younger runs'),
   },
   {
     rule,
@@ -58,7 +58,7 @@ export const archivedRuns: readonly Mutant[] = [
     file: 'src/runtime/leader/archive/archiver.ts',
     find: 'hasStream ? values.archive.isFull :',
     replace: 'hasStream ? true :',
-    tests: of('archive/run-limits', 'submits wait and no run is dropped'),
+    tests: of('archive/run-limits', 'while the stream takes no write, submits wait and no run is dropped'),
   },
   {
     rule,
@@ -66,7 +66,7 @@ export const archivedRuns: readonly Mutant[] = [
     file: 'src/domain/retention/decide-drops.ts',
     find: 'archive.droppableRuns()',
     replace: 'state.runs',
-    tests: of('archive/run-limits', 'submits wait and no run is dropped'),
+    tests: of('archive/run-limits', 'while the stream takes no write, submits wait and no run is dropped'),
   },
   {
     rule,
@@ -74,6 +74,9 @@ export const archivedRuns: readonly Mutant[] = [
     file: 'src/domain/retention/archive-limits.ts',
     find: ' || state.hold !== null',
     replace: '',
-    tests: of('archive/run-limits', 'drops none during its hold'),
+    tests: of(
+      'archive/run-limits',
+      'a restored fleet finds its archived runs, and drops none during its hold',
+    ),
   },
 ];
