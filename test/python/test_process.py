@@ -68,6 +68,24 @@ def test_sigterm_lets_running_work_end_and_hands_a_workflow_on(cluster, fleet, s
     assert calls_in(tmp_path) == [f"first {old.pid}", f"second {new.pid}", f"task {old.pid}"]
 
 
+def test_a_worker_that_is_resumed_during_its_shutdown_drains_again(cluster, fleet, start, tmp_path):
+    def state():
+        return fleet._thread.wait(fleet._twin._api.call("agent", {"id": "leaving"}))["state"]
+
+    old = start("--id", "leaving", "--drain", "600")
+    fleet.submit("held_task")
+    until(lambda: calls_in(tmp_path))
+    old.send_signal(signal.SIGTERM)
+    until(lambda: state() == "draining")
+    cluster.command("resume", "leaving")
+    workflow = fleet.submit("held_workflow")
+    until(lambda: state() == "draining" or workflow.info()["status"] == "failed")
+    (tmp_path / "release").touch()
+    start()
+    result(workflow)
+    assert [each["end"] for each in workflow.info()["attempts"]] == ["returned", "completed"]
+
+
 def test_work_that_outlasts_the_drain_is_returned_without_a_retry(fleet, start, tmp_path):
     old = start("--drain", "0.1")
     task = fleet.submit("held_task", max_retries=0)

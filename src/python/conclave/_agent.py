@@ -463,7 +463,9 @@ class Agent:
             is_workflow = handler_for(self._app.handlers[assignment["type"]], assignment).is_workflow
             attempts.append(Attempt(self, self._incarnation, work, assignment, is_workflow))
             self._running[key] = attempts[-1]
-        if attempts:
+        if attempts and self.is_draining:
+            self._spawn(self._start_while_draining(attempts))
+        elif attempts:
             self._tell_handlers(self._start, attempts)
         # The time limit of a task runs from the report of its start.
         if timed := [each for each in attempts if each.assignment.get("isTimed")]:
@@ -484,6 +486,11 @@ class Agent:
                 self._tell_handlers(lambda attempt: attempt.on_news(), attempt)
         for proposal in work["vote"]:
             self._spawn(self._vote(proposal))
+
+    async def _start_while_draining(self, attempts: list[Attempt]) -> None:
+        """An operator may have resumed this agent. A workflow that it returns would then come back until it fails."""
+        await self._ask("join", self._membership("drain"))
+        self._tell_handlers(self._start, attempts)
 
     async def _vote(self, request: VoteRequest) -> None:
         """The voter decides once, although a new leader asks again. Without a ballot, the vote would have to wait."""
