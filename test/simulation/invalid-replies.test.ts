@@ -4,6 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import type { AgentId, Incarnation, TaskId } from '../../src/domain/base/ids.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import type { Headers, Incoming } from '../../src/ports.ts';
 import { agentMachine } from '../../actors/agent.ts';
 import { AgentChart } from '../../src/runtime/agent/membership/agent-chart.ts';
@@ -118,6 +119,7 @@ function requestsOn(world: SimulatedWorld) {
     ...{ clock, bus, subjects, rejections, id: w, incarnation: 'w-1' as Incarnation },
     profile: () => ({ capabilities: [], priority: 0, slots: 1, electable: false, labels: {}, handles: [] }),
     log: silentLog,
+    settings: defaultSettings,
     isActive: () => true,
     inbox: { listen: none, ignore: none },
     onUpdate: none,

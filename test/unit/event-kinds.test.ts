@@ -10,7 +10,9 @@ it('docs/reference/wire.md lists every kind, and no other', () => {
   const listed = rows
     .flat()
     .filter((kind) =>
-      /^(leader|agent|broker|recovery|task|work|limit|schedule|proposal|ballot)\.\w+$/.test(kind ?? ''),
+      /^(leader|agent|broker|recovery|task|work|limit|schedule|source|proposal|ballot)\.\w+$/.test(
+        kind ?? '',
+      ),
     );
   expect(listed.sort()).toEqual([...eventKinds].sort());
 });

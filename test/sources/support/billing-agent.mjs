@@ -13,7 +13,7 @@ const meter = defineActor('meter', {
   state: () => ({ numbers: [] }),
   methods: {
     add: async ({ state, step }, { number, isPaid }) => {
-      if (isPaid) await pay(step, `meter ${number}`);
+      if (isPaid) await pay(step, `meter ${String(number)}`);
       state.numbers.push(number);
     },
   },
@@ -45,7 +45,7 @@ await joinFleet({
     readings.handle(),
     meter.handle(),
     total.handle(),
-    invoice.handle(({ payload }, { step }) => pay(step, `invoice ${payload}`)),
+    invoice.handle(({ payload }, { step }) => pay(step, `invoice ${String(payload)}`)),
   ],
 });
 process.send('joined');
