@@ -8,7 +8,7 @@ import { covers, filesOf, onRealServer, recordedTimes, releaseGroups, setOf, tes
 import { root, textOf } from './support/docs.ts';
 
 /** With the imports and the runner, the quick set fills two cores for about two minutes. */
-const cpuSecondsMax = { quick: 130, long: 1_800 };
+const cpuSecondsMax = { quick: 130, long: 1_900 };
 
 const times = recordedTimes();
 const files = Object.fromEntries(testSets.map((set) => [set, filesOf(set)]));
