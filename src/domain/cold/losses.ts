@@ -66,8 +66,11 @@ export function decideLoss(
   );
   for (const batch of batchesOf(context, indexes, () => ID_BYTES, bytesMax))
     context.emit({ type: 'archive.unindexed', ids: batch.map(({ id }) => id) });
-  for (const needs of batchesOf(context, damaged, () => 2 * bytesInEntry.reference, bytesMax))
+  for (const batch of batchesOf(context, damaged, () => 2 * bytesInEntry.reference, bytesMax)) {
+    // If only blocks are lost, the event still records who has accepted that, and ends the report of damage.
+    const needs = batch.flatMap((need) => ('block' in need ? [] : need));
     context.emit({ type: 'values.givenUp', needs, ...context.asked });
+  }
   if (isShorter) context.emit({ type: 'values.lost', kept, ...context.asked });
   return accepted(loss);
 }

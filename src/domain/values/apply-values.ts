@@ -75,7 +75,7 @@ export function applyGivenUp(state: FleetState, { needs }: ValueEvents['values.g
   for (const need of needs) {
     const { sequence, offset } = need.part;
     if ('value' in need) setRecords(state, present(state.values.get(need.value), 'value ', need.value), []);
-    else if ('task' in need)
+    else
       loseSegments(state, need.task, (parts) =>
         parts.some((each) => each.sequence === sequence && each.offset === offset),
       );

@@ -75,8 +75,8 @@ export interface ValueEvents {
   'values.purged': { readonly upTo: number };
   /** An operator has accepted that only these messages remain. Null: the stream is gone. */
   'values.lost': Asked & { readonly kept: SequenceRange | null };
-  /** An operator has accepted that these cannot be read. Each loses its whole value or segment. Blocks have been dropped just before. */
-  'values.givenUp': Asked & { readonly needs: readonly Need[] };
+  /** An operator has accepted that these cannot be read. Each loses its whole value or segment. Blocks go by `archive.dropped`. */
+  'values.givenUp': Asked & { readonly needs: readonly Exclude<Need, { readonly block: number }>[] };
 }
 
 export interface ValueState {
