@@ -82,6 +82,8 @@ function ofQuery(document: ApiDocument, request: FuzzRequest): Verdict {
     return ofParameter(document, request, parameter, decoded(text));
   });
   if (all.includes('refused')) return 'refused';
+  // Only the description of `archived` says that it excludes `sort`.
+  if (names.includes('archived') && names.includes('sort')) return 'open';
   return all.includes('open') ? 'open' : 'valid';
 }
 

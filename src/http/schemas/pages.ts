@@ -56,7 +56,9 @@ export const queries = {
     ...taskFilters,
     status: says('tasks with this status; open: all that have not ended'),
     sort: says(SORT_HELP),
-    archived: says(`${ARCHIVED_HELP}; needs a leader, and a page before the last may be short or empty`),
+    archived: says(
+      `${ARCHIVED_HELP}; not with sort, at or time; needs a leader, and a page before the last may be short or empty`,
+    ),
     ...paging,
   }),
   failures: queryOf(FailuresSchema, { ...taskFilters, limit: says('maximum number of groups; default 50') }),
