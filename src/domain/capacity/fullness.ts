@@ -2,10 +2,9 @@
 import { counted } from '../../lib/counted.ts';
 import { commandText, type WorkFinding } from '../base/work-problems.ts';
 import type { FleetState } from '../base/state.ts';
-import { orRaise } from './remedies.ts';
+import { orRaise, ROOM_FOR_KEYS } from './remedies.ts';
 import type { Settings } from '../settings/settings.ts';
 import { usedBytesOf, usedTasksOf } from './capacity.ts';
-import { ROOM_FOR_KEYS } from './key-archiving.ts';
 
 /** The fleet is degraded when it uses this share of a limit. */
 const WARNING_SHARE = 0.9;

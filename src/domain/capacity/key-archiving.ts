@@ -13,9 +13,6 @@ export const ARCHIVING_SHARE = 0.5;
 /** From this share on they must leave soon, or `key-shortage.ts` drops some. */
 const URGENT_SHARE = 0.65;
 
-export const ROOM_FOR_KEYS =
-  'enlarge the value stream with `nats stream edit`, so that the archive holds more keys';
-
 /** How much of their limits in memory the keys use, and the answers that are kept for them. */
 export function keySharesOf(
   state: FleetState,

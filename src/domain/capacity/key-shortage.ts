@@ -5,7 +5,7 @@
  * A fleet with an archive reaches them only if its keys cannot move there: see `key-archiving.ts`.
  */
 import { present } from '../../lib/assert.ts';
-import { orRaise, type LimitsInForce } from './remedies.ts';
+import { orRaise, ROOM_FOR_KEYS, type LimitsInForce } from './remedies.ts';
 import { fullDuration } from '../../lib/duration.ts';
 import { counted } from '../../lib/counted.ts';
 import { sumOf } from '../../lib/sum.ts';
@@ -18,7 +18,6 @@ import type { WorkFinding } from '../base/work-problems.ts';
 import type { Settings } from '../settings/settings.ts';
 import { KEY_LIFE_WANTED_MS } from '../keys/keys-model.ts';
 import { usedBytesOf } from './capacity.ts';
-import { ROOM_FOR_KEYS } from './key-archiving.ts';
 
 /** Keys are short in number above this share of `requestKeysMax`. */
 const COUNT_SHARE = 0.85;
