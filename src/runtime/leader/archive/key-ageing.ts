@@ -11,10 +11,9 @@ import {
   lastingExcess,
   type KeyEviction,
 } from '../../../domain/retention/archived-key-drops.ts';
-import { Timeout } from '../../messaging/timeout.ts';
 import type { ArchivingLeader } from './run-source.ts';
+import { PassTimer } from '../values/pass-timer.ts';
 
-/** The least time between two passes, since each goes through all descriptors. */
 const PAUSE_MS = 1_000;
 /** Blocks that one pass drops unread, and that it reads for each of its two purposes. */
 const DROPS_MAX = 1_024;
@@ -29,19 +28,20 @@ interface Review {
 
 export class KeyAgeing {
   readonly #leader: ArchivingLeader;
-  /** In ledger time. */
-  readonly #alarm: Timeout;
-  #ringsAt = Infinity;
-  #isBusy = false;
+  readonly #timer: PassTimer;
   /** The blocks with lower ids have been through a pass. */
   #seenBlocks = 0;
   /** The latest of each block that this term has read. */
   readonly #reviews = new Map<number, Review>();
 
   constructor(leader: ArchivingLeader) {
-    const { clock } = leader.options;
     this.#leader = leader;
-    this.#alarm = new Timeout(clock.ledgerClock ?? clock);
+    this.#timer = new PassTimer(leader, {
+      keeper: leader.values.keeper,
+      pauseMs: PAUSE_MS,
+      dueAt: (block) => this.#dueAt(block),
+      pass: (due) => this.#pass(due),
+    });
   }
 
   /** Call when the term begins, and after each commit. */
@@ -50,45 +50,27 @@ export class KeyAgeing {
     if (state.archivedKeys === 0 || state.hold !== null) return;
     const { facts } = values.keeper;
     const lacksRoom = facts !== null && lackedArchiveBytes(state, options.settings, facts.bytesMax) > 0;
-    if (lacksRoom || state.blocksCreated > this.#seenBlocks) this.#ringAt(0);
+    if (lacksRoom || state.blocksCreated > this.#seenBlocks) this.#timer.scheduleAt(0);
   }
 
   close(): void {
-    this.#alarm.clear();
+    this.#timer.close();
   }
 
-  #ringAt(at: number): void {
-    const { phase, options, values } = this.#leader;
-    if (this.#isBusy || phase === 'over') return;
-    const now = options.ledgerNow();
-    const ringsAt = Math.max(at, now + PAUSE_MS);
-    if (ringsAt >= this.#ringsAt) return;
-    this.#ringsAt = ringsAt;
-    this.#alarm.set(ringsAt - now, () => {
-      this.#ringsAt = Infinity;
-      this.#isBusy = true;
-      values.keeper.run(this.#pass(), () => {
-        this.#isBusy = false;
-        this.#ringAt(this.#blocks().reduce((first, block) => Math.min(first, this.#dueAt(block)), Infinity));
-      });
-    });
-  }
-
-  #blocks(): Block[] {
-    const { blocks, hold } = this.#leader.state;
-    return hold === null ? [...blocks.values()].filter(({ kind }) => kind === 'key') : [];
+  #mayDrop({ kind }: Block): boolean {
+    return kind === 'key' && this.#leader.state.hold === null;
   }
 
   #dueAt(block: Block): number {
+    if (!this.#mayDrop(block)) return Infinity;
     return keyBlockDueAt(block, this.#reviews.get(block.id)?.at ?? this.#leader.state.leaderSince);
   }
 
-  *#pass(): Coroutine<void> {
+  *#pass(due: readonly Block[]): Coroutine<void> {
     const { state, options, values } = this.#leader;
     if (state.hold === null) this.#seenBlocks = state.blocksCreated;
     for (const id of this.#reviews.keys()) if (!state.blocks.has(id)) this.#reviews.delete(id);
     const now = options.ledgerNow();
-    const due = this.#blocks().filter((block) => this.#dueAt(block) <= now);
     yield* values.keeper.commit((context) => {
       for (const block of due.filter(hasFixedExpiry).slice(0, DROPS_MAX))
         decideExpiredKeyBlock(context, block);
@@ -103,7 +85,9 @@ export class KeyAgeing {
 
   #evictions(at: number, streamBytes: number): Block[] {
     const { state, options } = this.#leader;
-    const lasting = this.#blocks().filter(hasLastingKeys);
+    const lasting = [...state.blocks.values()].filter(
+      (block) => this.#mayDrop(block) && hasLastingKeys(block),
+    );
     const bytes = Math.max(
       lackedArchiveBytes(state, options.settings, streamBytes),
       lastingExcess(lasting, options.settings, streamBytes),

@@ -11,8 +11,8 @@ import {
 import type { ArchiveReader } from '../../archive/reader.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
+import { PassTimer } from './pass-timer.ts';
 
-/** The least time between two passes, since each goes through all descriptors. */
 const PAUSE_MS = 100;
 /** The time until a block that could not be read is tried again. */
 const RETRY_MS = 5_000;
@@ -23,10 +23,7 @@ export class Ageing {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
   readonly #reader: ArchiveReader;
-  /** In ledger time. */
-  readonly #alarm: Timeout;
-  #ringsAt = Infinity;
-  #isBusy = false;
+  readonly #timer: PassTimer;
   #wasHeld: boolean;
   /** These blocks are left out until the retry, so that they hold up no other. */
   readonly #unread = new Set<number>();
@@ -37,22 +34,27 @@ export class Ageing {
     this.#leader = leader;
     this.#keeper = keeper;
     this.#reader = reader;
-    this.#alarm = new Timeout(clock.ledgerClock ?? clock);
+    this.#timer = new PassTimer(leader, {
+      keeper,
+      pauseMs: PAUSE_MS,
+      dueAt: (block) => this.#dueAt(block),
+      pass: (due) => this.#pass(due.slice(0, BLOCKS_MAX)),
+    });
     this.#retry = new Timeout(clock);
     this.#wasHeld = leader.state.hold !== null;
-    this.#schedule();
+    this.#timer.schedule();
   }
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     const isHeld = this.#leader.state.hold !== null;
-    if (event.type === 'archive.written') this.#ringAt(this.#dueAt(event.block));
-    else if (this.#wasHeld && !isHeld) this.#schedule();
+    if (event.type === 'archive.written') this.#timer.scheduleAt(this.#dueAt(event.block));
+    else if (this.#wasHeld && !isHeld) this.#timer.schedule();
     this.#wasHeld = isHeld;
   }
 
   close(): void {
-    this.#alarm.clear();
+    this.#timer.close();
     this.#retry.clear();
   }
 
@@ -62,30 +64,8 @@ export class Ageing {
     return state.hold !== null || this.#unread.has(block.id) ? Infinity : agesAt(block, options.settings);
   }
 
-  #schedule(): void {
-    let first = Infinity;
-    for (const block of this.#leader.state.blocks.values()) first = Math.min(first, this.#dueAt(block));
-    this.#ringAt(first);
-  }
-
-  #ringAt(at: number): void {
-    const { phase, options } = this.#leader;
-    if (this.#isBusy || at >= this.#ringsAt || phase === 'over') return;
-    this.#ringsAt = at;
-    this.#alarm.set(Math.max(PAUSE_MS, at - options.ledgerNow()), () => {
-      this.#ringsAt = Infinity;
-      this.#isBusy = true;
-      this.#keeper.run(this.#pass(), () => {
-        this.#isBusy = false;
-        this.#schedule();
-      });
-    });
-  }
-
-  *#pass(): Coroutine<void> {
-    const { state, options } = this.#leader;
-    const now = options.ledgerNow();
-    const due = [...state.blocks.values()].filter((block) => this.#dueAt(block) <= now).slice(0, BLOCKS_MAX);
+  *#pass(due: readonly Block[]): Coroutine<void> {
+    const { state } = this.#leader;
     yield* this.#keeper.commit((context) => {
       for (const block of due) decideAgedBlock(context, block);
     });
@@ -107,7 +87,7 @@ export class Ageing {
     if (this.#retry.isSet) return;
     this.#retry.set(RETRY_MS, () => {
       this.#unread.clear();
-      this.#schedule();
+      this.#timer.schedule();
     });
   }
 }
