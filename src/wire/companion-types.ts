@@ -1,7 +1,7 @@
 /** The names of the task types that accompany another: `TYPE:actor`, `TYPE:failed` and `TYPE:refused`. */
 import { hash } from 'node:crypto';
 import { HOOK_SUFFIX, type FailureHook } from '../domain/base/failure-hook.ts';
-import { REFUSED_SUFFIX, type AnnouncedSource } from '../domain/base/source.ts';
+import type { AnnouncedSource } from '../domain/base/source.ts';
 
 const TYPE_LENGTH_MAX = 63;
 
@@ -13,8 +13,13 @@ export function companionTypeOf(type: string, suffix: string): string {
   return type.slice(0, room - digest.length) + digest + suffix;
 }
 
+/** The type of the tasks that keep a source's refused messages. */
+export function refusedTypeOf(source: string): string {
+  return companionTypeOf(source, ':refused');
+}
+
 export function announcedSourceOf(name: string, stream: string): AnnouncedSource {
-  return { name, stream, refusedType: companionTypeOf(name, REFUSED_SUFFIX) };
+  return { name, stream, refusedType: refusedTypeOf(name) };
 }
 
 export function failureHookOf(type: string): FailureHook {

@@ -44,12 +44,23 @@ test('the status and the explanation have the position, the lag and the refusals
     position: 3,
     lag: 0,
     refused: 1,
+    refusedType: 'readings:refused',
     agent: 'ada',
     task: expect.any(String),
   });
   expect(await explained()).toBe(
     'is the source `readings` on ada: reading, at sequence 3 of METERS, caught up, 1 refused',
   );
+});
+
+test('the status gives the type of the refused messages of a source with a long name', async () => {
+  const { fleet, stream, pass } = await stage([
+    defineSource('r'.repeat(60), { stream: 'METERS', route }).handle(),
+  ]);
+  stream('METERS').publish('meters.kitchen', '{');
+  await pass(20_000);
+  const [{ refusedType }] = (await fleet.status()).sources;
+  expect(await fleet.tasks({ type: refusedType })).toMatchObject({ total: 1 });
 });
 
 test.each([

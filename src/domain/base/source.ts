@@ -1,8 +1,6 @@
 /** What tasks and profiles know of sources, which turn the messages of a JetStream stream into tasks and messages. Format 7. */
 import type { ActorRole } from './actor-tasks.ts';
 
-/** The type of the tasks that keep a source's refused messages is its name with this ending. */
-export const REFUSED_SUFFIX = ':refused';
 /** After this many refused messages in a row, a source stops. */
 export const REFUSED_IN_ROW_MAX = 100;
 

@@ -455,6 +455,7 @@ const SourceViewSchema = Closed({
     "matching messages after the position, as of its agent's last heartbeat; null: not known",
   ),
   refused: Count('messages that it has ever refused, including those retried since'),
+  refusedType: Text('type of the failed tasks that keep those messages'),
   task: Text('id of its latest task'),
   agent: Nullable(Type.String(), 'the agent that runs it'),
   reason: Type.Optional(Text('why it is waiting or has stopped')),

@@ -1,5 +1,4 @@
 /** The sources, with their positions and lags. "Needs attention" has the reason why one waits or has stopped. */
-import { REFUSED_SUFFIX } from '../../../domain/base/source.ts';
 import type { Status } from '../../api/shapes.ts';
 import { ReportTable, type ReportColumn } from '../../parts/report-table.tsx';
 import { count } from '../../parts/wording.ts';
@@ -43,9 +42,9 @@ export function SourceTable({ status: { sources } }: { readonly status: Status }
     { head: 'Lag', cell: ({ lag }) => (lag === null ? null : count(lag)) },
     {
       head: 'Refused',
-      cell: ({ name, refused }) =>
+      cell: ({ name, refused, refusedType }) =>
         refused === 0 ? null : (
-          <a class="accent" href={hrefOf({ view: 'failures', filter: { type: name + REFUSED_SUFFIX } })}>
+          <a class="accent" href={hrefOf({ view: 'failures', filter: { type: refusedType } })}>
             {count(refused)}
             <span class="sr"> refused messages of {name}</span>
           </a>

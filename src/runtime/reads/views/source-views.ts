@@ -10,6 +10,7 @@ import { shellQuoted } from '../../../lib/suggestions.ts';
 import type { SourceView } from '../../../wire/views/views.ts';
 import { readingOf } from '../../heartbeats/progress.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
+import { refusedTypeOf } from '../../../wire/companion-types.ts';
 
 /** A burst or an election in JetStream causes such a wait. Until it has lasted this long, the source counts as reading. */
 const BRIEF_WAIT_MS = 15_000;
@@ -36,6 +37,7 @@ export function sourceView(state: FleetState, source: StoredSource, viewer: View
     position: typeof position === 'number' ? position : null,
     lag: (task && readingOf(task, viewer.roster)?.lag) ?? null,
     refused,
+    refusedType: refusedTypeOf(name),
     task: source.task,
     agent: attempt?.end === null ? attempt.agent : null,
     ...conditionOf(state, source, viewer),
