@@ -13,6 +13,7 @@ import { createTask } from '../src/domain/tasks/create-task.ts';
 import { joinFleet, type JoinOptions } from '../src/index.ts';
 import { present } from '../src/lib/assert.ts';
 import { Leader } from '../src/runtime/leader/leader.ts';
+import { internalTaskDefaults } from '../src/domain/tasks/task-spec.ts';
 
 /** It stops at this many kept runs, or once the archive evicts. The reply is the number that follows the last generated order. */
 export interface RunsToGenerate {
@@ -64,19 +65,7 @@ async function newestRuns(): Promise<RunRow[]> {
 function endedTask(type: string): TaskId {
   committer.admit(EVENT_BYTES);
   const context = leader.context();
-  const id = createTask(context, {
-    type,
-    payload: null,
-    priority: 0,
-    requiredCapabilities: [],
-    target: null,
-    maxRetries: 0,
-    runTimeoutMs: null,
-    delayMs: null,
-    idempotencyKey: null,
-    digest: '',
-    approval: null,
-  });
+  const id = createTask(context, { ...internalTaskDefaults, type, payload: null, priority: 0 });
   context.emit({ type: 'task.cancelled', id });
   return id;
 }

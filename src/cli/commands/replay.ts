@@ -19,6 +19,7 @@ import { statusText } from './status.ts';
 import { taskText } from './tasks.ts';
 import { proposalOf } from '../../domain/fleet/event-table.ts';
 import { isRecordId } from '../../lib/parse/id.ts';
+import { removesTasks } from '../../domain/archive/moved-tasks.ts';
 
 interface Options {
   readonly at?: number;
@@ -212,8 +213,7 @@ function isAbout(event: LedgerEvent, entry: Entry, { kind, id }: Subject): boole
 function isAboutTask(event: LedgerEvent, id: string): boolean {
   if (event.type === 'proposal.opened') return event.proposal.task === id;
   if (event.type === 'archive.recalled') return event.row.kind === 'run' && event.row.id === id;
-  if (event.type === 'tasks.dropped' || event.type === 'archive.written')
-    return event.ids.some((each) => each === id);
+  if (removesTasks(event)) return event.ids.some((each) => each === id);
   return (
     taskOf(event) === id ||
     ((event.type === 'attempt.released' || event.type === 'attempt.wrote') && event.id === id)

@@ -4,15 +4,12 @@ import type { FleetState } from '../base/state.ts';
 import { keptSuccessorOf } from '../workflows/chains.ts';
 import { nameKeyOf } from '../workflows/names.ts';
 import type { ArchiveRow, RunRow } from './rows.ts';
+import type { Lookup } from '../base/missed-lookups.ts';
 
 /** Index records hold hashes of these texts, so changing one needs a new ledger format. */
 export type ArchiveAddress = Brand<string, 'ArchiveAddress'>;
 
-/** What a request looks up: a task by its id or by its type and name, or a key of `FleetState.keys`. */
-export type Lookup =
-  | { readonly id: string }
-  | { readonly type: string; readonly name: string }
-  | { readonly key: string };
+export type { Lookup };
 
 /** Every id of a chain leads to its latest task, which is the only one to be archived. So all of them have the same address. */
 export function addressOfId(id: string): ArchiveAddress {

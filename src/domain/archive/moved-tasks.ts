@@ -1,12 +1,16 @@
 /** Tells the indexes of tasks which of them an event has taken out of the state, or put back. */
-import type { LedgerEvent } from '../base/events.ts';
+import type { EventOf, LedgerEvent } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 
 const none: readonly TaskId[] = [];
 
 /** The tasks that the event drops from memory or archives. */
 export function tasksRemovedBy(event: LedgerEvent): readonly TaskId[] {
-  return event.type === 'tasks.dropped' || event.type === 'archive.written' ? event.ids : none;
+  return removesTasks(event) ? event.ids : none;
+}
+
+export function removesTasks(event: LedgerEvent): event is EventOf<'tasks.dropped' | 'archive.written'> {
+  return event.type === 'tasks.dropped' || event.type === 'archive.written';
 }
 
 export function taskRecalledBy(event: LedgerEvent): TaskId | undefined {

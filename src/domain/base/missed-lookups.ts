@@ -3,17 +3,18 @@
  * A watcher may throw, but changes no result.
  */
 
-type MissedLookup =
+/** What a request looks up: a task by its id or by its type and name, or a key of `FleetState.keys`. */
+export type Lookup =
   | { readonly id: string }
   | { readonly type: string; readonly name: string }
   | { readonly key: string };
 
-type Watcher = (missed: MissedLookup) => void;
+type Watcher = (missed: Lookup) => void;
 
 /** Decisions are synchronous, so one variable serves all fleets of a process. */
 let current: Watcher | null = null;
 
-export function noteMissed(lookup: MissedLookup): void {
+export function noteMissed(lookup: Lookup): void {
   current?.(lookup);
 }
 

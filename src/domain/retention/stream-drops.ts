@@ -21,6 +21,7 @@ import { DROP_BATCH_MAX } from '../settings/retention.ts';
 import { streamBytesOf } from '../values/segments.ts';
 import { streamShares } from '../values/stream-room.ts';
 import { dropTasks, JUST_ENDED_MS } from './decide-drops.ts';
+import { removesTasks } from '../archive/moved-tasks.ts';
 
 /** Tasks that one call of `measure` looks at. */
 const MEASURED_MAX = 1_000;
@@ -60,8 +61,7 @@ export class StreamDrops {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
-    if (event.type === 'tasks.dropped' || event.type === 'archive.written')
-      for (const id of event.ids) this.#forget(id);
+    if (removesTasks(event)) for (const id of event.ids) this.#forget(id);
     else if (event.type === 'segments.written') for (const { id } of event.tasks) this.#changed(id);
     else if (event.type === 'logs.shortened') for (const id of event.ids) this.#changed(id);
     else this.#changed(taskOf(event));

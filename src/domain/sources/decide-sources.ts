@@ -6,6 +6,7 @@ import { nameList } from '../base/work-problems.ts';
 import { cancelOpen } from '../tasks/cancel-task.ts';
 import { createTask } from '../tasks/create-task.ts';
 import { takeBack } from '../tasks/decide-attempts.ts';
+import { internalTaskDefaults } from '../tasks/task-spec.ts';
 
 /** It needs a free slot to be assigned, although it then takes none. So it must not queue behind the work that it has caused. */
 const SOURCE_PRIORITY = 10;
@@ -88,17 +89,10 @@ function cancelTask(context: DecisionContext, name: string, reason: string): voi
 /** No limit refuses it: in a full fleet, it is the task that reports why the source waits. */
 function startTask(context: DecisionContext, name: string): void {
   createTask(context, {
+    ...internalTaskDefaults,
     type: name,
     source: name,
     payload: 'null',
     priority: SOURCE_PRIORITY,
-    target: null,
-    requiredCapabilities: [],
-    maxRetries: null,
-    runTimeoutMs: null,
-    delayMs: null,
-    idempotencyKey: null,
-    digest: '',
-    approval: null,
   });
 }

@@ -14,7 +14,7 @@ import type { DueHooks } from '../failure-hooks/failure-hooks-model.ts';
 import { lacksRoomFor } from '../retention/decide-drops.ts';
 import { canSeed, seedOf } from '../step-keys/seeds.ts';
 import { createTask } from './create-task.ts';
-import type { TaskRequest } from './task-spec.ts';
+import { internalTaskDefaults, type TaskRequest } from './task-spec.ts';
 
 /** The open hooks that a full fleet admits. */
 const OPEN_HOOKS_MAX = 100;
@@ -71,6 +71,7 @@ function hookOf(
   const number = (task.hookedFailures ?? 0) - due.errors.length + 1;
   const cause = ['failure', context.state.genesis, task.keySeed ?? id, number];
   return {
+    ...internalTaskDefaults,
     type: due.hookType,
     payload: payload ?? 'null',
     failure: failureOf(context, task, due, payload),
@@ -79,13 +80,6 @@ function hookOf(
     tagsFrom: id,
     options: given({ keepMs: options?.keepMs }),
     ...(canSeed(context) && { keySeed: seedOf(context, cause) }),
-    requiredCapabilities: [],
-    maxRetries: null,
-    runTimeoutMs: null,
-    delayMs: null,
-    idempotencyKey: null,
-    digest: '',
-    approval: null,
   };
 }
 

@@ -68,3 +68,15 @@ export interface TaskRequest<Payload = RequestValue> extends Omit<
   /** See `Task`. */
   readonly keySeed?: string;
 }
+
+/** For a task that the leader submits by itself. */
+export const internalTaskDefaults = {
+  target: null,
+  requiredCapabilities: [],
+  maxRetries: null,
+  runTimeoutMs: null,
+  delayMs: null,
+  idempotencyKey: null,
+  digest: '',
+  approval: null,
+} as const satisfies Partial<TaskRequest>;

@@ -3,7 +3,7 @@
  * agent's statechart interprets the replies. A profile update is resent until the leader accepts it or refuses it permanently.
  */
 import { errorKinds, problem, type Problem } from '../../../domain/base/errors.ts';
-import { HookAnnouncement, type HookAnnouncementOptions } from './hook-announcement.ts';
+import { Announcement, type AnnouncementOptions } from './announcement.ts';
 import { JoinReplySchema, type JoinReply } from '../../../wire/messages/answers.ts';
 import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
 import { validatorFor } from '../../../wire/validation/validator.ts';
@@ -21,7 +21,7 @@ export type JoinVerdict =
   | { readonly kind: 'postponed'; readonly by: Problem | Silence }
   | { readonly kind: 'refused'; readonly problem: Problem };
 
-export interface MemberRequestsOptions extends AgentDependencies, HookAnnouncementOptions {
+export interface MemberRequestsOptions extends AgentDependencies, AnnouncementOptions {
   readonly inbox: Pick<Inbox, 'listen' | 'ignore'>;
   /** Whether the agent is a member and connected. */
   readonly isActive: () => boolean;
@@ -39,7 +39,7 @@ const validator = validatorFor(JoinReplySchema);
 
 export class MemberRequests {
   readonly #options: MemberRequestsOptions;
-  readonly #hooks: HookAnnouncement;
+  readonly #announcement: Announcement;
   /** The profile has changed since it was last sent. */
   #isUpdateDue = false;
   /** Another process holds the id. Stay off its inbox, or the broker could not report no responders once it is gone. */
@@ -48,7 +48,7 @@ export class MemberRequests {
 
   constructor(options: MemberRequestsOptions) {
     this.#options = options;
-    this.#hooks = new HookAnnouncement(options);
+    this.#announcement = new Announcement(options);
   }
 
   /** Sends one join request, without retrying. */
@@ -58,7 +58,7 @@ export class MemberRequests {
     if (!this.#isHeld) inbox.listen();
     const { failureHooks: _, maxSilenceMs: __, sources: ___, ...sent } = profile();
     this.#request({ kind: 'join', incarnation, profile: { ...sent, encoding: 'columns' } }, (answer) => {
-      if (answer.kind === 'answer') this.#hooks.answered(answer.value, () => this.update());
+      if (answer.kind === 'answer') this.#announcement.answered(answer.value, () => this.update());
       done(verdictOf(answer));
     });
   }
@@ -96,7 +96,7 @@ export class MemberRequests {
   /** Ignores all further replies. */
   close(): void {
     this.#isClosed = true;
-    this.#hooks.close();
+    this.#announcement.close();
   }
 
   #request(message: JoinMessage, done: (answer: Answer) => void): void {
@@ -106,7 +106,7 @@ export class MemberRequests {
     const { maxSilenceMs } = this.#options.profile();
     const headers = {
       'Content-Type': contentTypes.json,
-      ...this.#hooks.headers,
+      ...this.#announcement.headers,
       ...(maxSilenceMs !== undefined && { [MAX_SILENCE_HEADER]: String(maxSilenceMs) }),
     };
     bus.request({ subject, data: encode(message, 'json'), headers, timeoutMs: 2 * RESEND_MS }, (outcome) => {

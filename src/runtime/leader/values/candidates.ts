@@ -10,6 +10,7 @@ import { bytesMaxOf } from '../../../domain/retention/task-retention.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import { present } from '../../../lib/assert.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
+import { removesTasks } from '../../../domain/archive/moved-tasks.ts';
 
 interface Idle {
   /** Ledger time. */
@@ -86,7 +87,7 @@ export class Candidates {
       const { payload, id } = event.task;
       if (3 * (textIn(payload)?.length ?? 0) >= PAYLOAD_BYTES_MIN) this.#queued(this.#state.tasks.get(id));
     } else if (event.type === 'task.assigned') this.#dequeued(event.id);
-    else if (event.type === 'tasks.dropped' || event.type === 'archive.written') {
+    else if (removesTasks(event)) {
       if (this.#idle.size > 0) for (const id of event.ids) this.#wake(id);
     } else if (event.type === 'archive.recalled' && event.row.kind === 'run') {
       this.look(present(this.#state.tasks.get(event.row.id), 'a recalled run'), this.#state.at);

@@ -12,6 +12,7 @@ import { TAIL_BYTES } from '../../../domain/cold/departures.ts';
 import { idOf } from '../../../domain/fleet/task-table.ts';
 import { logKinds } from '../../../domain/values/logs.ts';
 import { segmentBytes, segmentsOf } from '../../../domain/values/segments.ts';
+import { removesTasks } from '../../../domain/archive/moved-tasks.ts';
 
 /** The share of `keptBytesMax` up to which tails may fill the fleet while they cannot move. It is below that of a degraded fleet. */
 const STUCK_SHARE = 0.85;
@@ -33,8 +34,7 @@ export class LogTrimmer {
   observe(event: LedgerEvent, state: FleetState): void {
     const tails = this.#tails;
     if (tails === null) return;
-    if (event.type === 'tasks.dropped' || event.type === 'archive.written')
-      for (const id of event.ids) forget(tails, id);
+    if (removesTasks(event)) for (const id of event.ids) forget(tails, id);
     else if (event.type === 'logs.shortened') for (const id of event.ids) enlist(tails, state.tasks.get(id));
     else if (
       (event.type === 'task.saved' && ('moves' in event || 'emitted' in event)) ||

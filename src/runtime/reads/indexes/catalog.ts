@@ -49,6 +49,7 @@ import { TagIndex } from './tag-index.ts';
 import { EXAMINED_AT_ONCE, RunDetails } from './run-details.ts';
 import { selectsStep } from '../../../domain/workflows/step-names.ts';
 import type { TaskInSteps } from '../../heartbeats/progress.ts';
+import { removesTasks } from '../../../domain/archive/moved-tasks.ts';
 
 export type CatalogFilter = ResolvedChoice & Readonly<Pick<TasksQuery, 'status'>>;
 
@@ -139,8 +140,7 @@ export class Catalog {
 
   /** Call after the event has been applied. */
   touch(event: LedgerEvent): void {
-    if (event.type === 'tasks.dropped' || event.type === 'archive.written')
-      for (const id of event.ids) this.touchTask(id);
+    if (removesTasks(event)) for (const id of event.ids) this.touchTask(id);
     if (event.type === 'proposals.dropped') for (const id of event.ids) this.touchProposal(id);
     if (event.type === 'segments.written') for (const { id } of event.tasks) this.touchTask(id);
     const task = taskRecalledBy(event) ?? taskOf(event);

@@ -10,17 +10,17 @@ import { Timeout } from '../../messaging/timeout.ts';
 
 const REPEAT_MS = 5_000;
 
-export interface HookAnnouncementOptions extends Pick<AgentDependencies, 'clock' | 'log'> {
+export interface AnnouncementOptions extends Pick<AgentDependencies, 'clock' | 'log'> {
   readonly settings: Settings;
   readonly profile: () => Profile;
 }
 
-export class HookAnnouncement {
-  readonly #options: HookAnnouncementOptions;
+export class Announcement {
+  readonly #options: AnnouncementOptions;
   readonly #repeat: Timeout;
   #hasWarned = false;
 
-  constructor(options: HookAnnouncementOptions) {
+  constructor(options: AnnouncementOptions) {
     this.#options = options;
     this.#repeat = new Timeout(options.clock);
   }
