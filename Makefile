@@ -1,4 +1,4 @@
-# Run `make` to list the targets.
+# `make` lists the targets for getting started, and `make help-all` all of them.
 # Needs Node >= 20.19, npm and make; `make setup` installs the rest.
 
 SHELL := bash
@@ -32,10 +32,16 @@ MINUTES ?= 5
 # ROUNDS is the number of turns of each contestant. Its default is 5 for `bench`, 1 for `bench-short`, 3 for `bench-backup`,
 # and 7 for `bench-python`.
 
-.PHONY: help crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-previous test-python python-release test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-python bench-console pictures graph release-notes release-image
+.PHONY: help help-all bench-backup bench-archive crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-previous test-python python-release test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-python bench-console pictures graph release-notes release-image
+
+list_targets = awk -v sections=$(1) 'BEGIN { FS = ":.*\#\# " } /^\#\#@ / { if (++seen > sections) exit; printf "\n%s\n", substr($$0, 5) } /^[a-z0-9-]+:.*\#\# / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 help:
-	@awk 'BEGIN { FS = ":.*## " } /^##@ / { printf "\n%s\n", substr($$0, 5) } /^[a-z0-9-]+:.*## / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+	@$(call list_targets,1)
+	@printf '\n`make help-all` also lists the other tests, the verification and the benchmarks.\n'
+
+help-all:
+	@$(call list_targets,99)
 
 ##@ Getting started
 

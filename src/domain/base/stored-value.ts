@@ -3,7 +3,7 @@
  * the reply that shows it. Users' data is always inside JSON text, so it is never mistaken for another form.
  *
  * Code that depends on the form tests for some forms with the guards below, and names all that remain with `satisfies`. A new form then
- * fails to compile there, instead of silently taking the last branch. ARCHITECTURE.md has the steps for adding one.
+ * fails to compile there, instead of silently taking the last branch. docs/internals/recipes.md says how to add one.
  */
 import type { TextEdit } from '../../lib/text-edit.ts';
 import type { Brand } from './ids.ts';

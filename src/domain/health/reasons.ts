@@ -1,6 +1,6 @@
 /**
  * Every reason for which a fleet is not healthy, one row for each cause. The status, the overview, the console, the metrics and
- * `conclave doctor` follow from the rows. ARCHITECTURE.md says how to add one.
+ * `conclave doctor` follow from the rows. docs/internals/recipes.md says how to add one.
  *
  * A cause has one of two origins. Most are derived by whichever process answers, from facts that it has itself; their rows have a
  * `find`. The others need the leader's knowledge. It finds and words them in `src/runtime/leader/work-health/`, and publishes them
