@@ -249,11 +249,11 @@ $(venv)/.conclave-stamp: test/python/requirements.txt
 	$(venv)/bin/pip install --quiet --disable-pip-version-check --no-compile --requirement $<
 	@touch $@
 
-dist/console/index.html: $(shell find src/console -mindepth 1 2>/dev/null) $(sources) vite.config.ts infra/scripts/build.mjs package.json node_modules/.conclave-stamp
+dist/console/index.html: $(shell find src/console -mindepth 1 2>/dev/null) $(sources) vite.config.ts infra/bundled-packages.ts infra/scripts/build.mjs package.json node_modules/.conclave-stamp
 	$(build) console
 	@touch $@
 
-dist/.conclave-stamp: $(sources) test/support/agent-process.mjs rolldown.config.ts infra/lean.ts infra/lazy-modules.ts infra/programs.config.ts infra/scripts/build.mjs package.json node_modules/.conclave-stamp
+dist/.conclave-stamp: $(sources) test/support/agent-process.mjs rolldown.config.ts infra/lean.ts infra/lazy-modules.ts infra/programs.config.ts infra/bundled-packages.ts infra/scripts/build.mjs package.json node_modules/.conclave-stamp
 	$(build) library
 	rm -rf dist/examples dist/bench dist/src dist/actors dist/test
 	$(bin)/rolldown -c infra/programs.config.ts >/dev/null

@@ -5,6 +5,7 @@
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineConfig, type Plugin } from 'rolldown';
+import { packageFoldersOf, packageIn, writeBillOfMaterials, type Package } from './infra/bundled-packages.ts';
 import { lean, modules } from './infra/lean.ts';
 
 const server = defineConfig({
@@ -24,7 +25,7 @@ const server = defineConfig({
     bodies: 'src/http/requests/body-thread.ts',
     past: 'src/http/past/thread.ts',
   },
-  plugins: [...lean.plugins, lazyModules(), apiPage(), licences()],
+  plugins: [...lean.plugins, lazyModules(), apiPage(), licences(), billOfMaterials()],
   output: {
     ...lean.output,
     dir: 'dist/lib',
@@ -96,15 +97,8 @@ function licences(): Plugin {
   return {
     name: 'licences',
     generateBundle() {
-      const packages = new Set(
-        [...this.getModuleIds()].flatMap(
-          (id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id.replaceAll('\\', '/'))?.[0] ?? [],
-        ),
-      );
-      const texts = [...packages].sort().map((folder) => {
-        const { name, version, license } = JSON.parse(
-          readFileSync(join(folder, 'package.json'), 'utf8'),
-        ) as Record<string, string>;
+      const texts = packageFoldersOf(this.getModuleIds()).map((folder) => {
+        const { name, version, license } = packageIn(folder);
         const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
         const text = file === undefined ? '' : readFileSync(join(folder, file), 'utf8').trim();
         return `${name} ${version} (${license})\n\n${text}\n`;
@@ -116,4 +110,21 @@ function licences(): Plugin {
       });
     },
   };
+}
+
+function billOfMaterials(): Plugin {
+  return {
+    name: 'bill-of-materials',
+    generateBundle() {
+      writeBillOfMaterials('library', [...packageFoldersOf(this.getModuleIds()).map(packageIn), swaggerUi()]);
+    },
+  };
+}
+
+/** The files that `apiPage` copies are a build of another package, whose version is only in their code. */
+function swaggerUi(): Package {
+  const code = readFileSync(join(modules, '@fastify/swagger-ui/static/swagger-ui-bundle.js'), 'utf8');
+  const version = /PACKAGE_VERSION:"([^"]+)"/.exec(code)?.[1];
+  if (version === undefined) throw new Error('swagger-ui-bundle.js no longer has a PACKAGE_VERSION');
+  return { name: 'swagger-ui', version, license: 'Apache-2.0' };
 }

@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import { defineConfig, type Plugin } from 'vite';
+import { packageFoldersOf, packageIn, writeBillOfMaterials } from './infra/bundled-packages.ts';
 import { charts, ownChartOf } from './src/cli/charts/own-chart.ts';
 
 const ownShapes = Object.entries(charts).map(([name, machine]) => [name, ownChartOf(machine)]);
@@ -20,7 +21,7 @@ export default defineConfig({
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
   },
-  plugins: [compress(), licenses()],
+  plugins: [compress(), licenses(), billOfMaterials()],
   // `npx vite` serves the page while it is changed, over a fleet that `conclave up` runs.
   server: { proxy: { '/coordination': { target: 'http://127.0.0.1:8200', ws: true } } },
 });
@@ -55,6 +56,15 @@ function licenses(): Plugin {
         'Its source code is at https://github.com/kieler/elkjs and https://github.com/eclipse-elk/elk.';
       const source = `${notice}\n\n${await readFile(`${elk}/LICENSE.md`, 'utf8')}`;
       this.emitFile({ type: 'asset', fileName: 'assets/elk-license.txt', source });
+    },
+  };
+}
+
+function billOfMaterials(): Plugin {
+  return {
+    name: 'bill-of-materials',
+    generateBundle() {
+      writeBillOfMaterials('console', packageFoldersOf(this.getModuleIds()).map(packageIn));
     },
   };
 }

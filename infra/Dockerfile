@@ -6,6 +6,7 @@ WORKDIR /conclave
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
 COPY tsconfig.json rolldown.config.ts vite.config.ts ./
+COPY infra/bundled-packages.ts infra/bundled-packages.ts
 COPY infra/lean.ts infra/lean.ts
 COPY infra/lazy-modules.ts infra/lazy-modules.ts
 COPY infra/scripts/build.mjs infra/scripts/build.mjs
@@ -25,6 +26,7 @@ COPY --from=build /conclave/package.json ./
 COPY --from=build /conclave/node_modules node_modules
 COPY --from=build /conclave/dist/console dist/console
 COPY --from=build /conclave/dist/lib dist/lib
+COPY --from=build /conclave/dist/sbom dist/sbom
 RUN ln -s /conclave/dist/lib/command.cjs /usr/local/bin/conclave
 # A new volume takes its owner from the folder on which it is mounted.
 RUN install -d -o node -g node -m 700 /backups

@@ -39,6 +39,7 @@ const sharedInputs = [
   'package.json',
   'package-lock.json',
   'tsconfig.json',
+  'infra/bundled-packages.ts',
   'infra/scripts/build.mjs',
 ];
 

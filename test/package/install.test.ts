@@ -55,7 +55,7 @@ beforeAll(async () => {
   await installInto(project, await packClone());
   // The clone has shown that every step of the build works from nothing, and npm runs the same script for a git URL. With the
   // library and its types in the repository, that install only has to fetch the tools and build the console.
-  for (const path of ['dist/lib', 'dist/schemas', 'dist/.stamps'])
+  for (const path of ['dist/lib', 'dist/sbom', 'dist/schemas', 'dist/.stamps'])
     cpSync(join(clone, path), join(repository, path), { recursive: true });
   await commitAll();
   await installInto(projects['a git URL'], `git+${pathToFileURL(repository).href}`);
