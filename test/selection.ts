@@ -70,6 +70,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
     inCi: 'test/compat/rolling-actors.test.ts',
     files: [
       'test/compat/ai-0-4.test.ts',
+      'test/compat/archive-and-sources-0-6.test.ts',
       'test/compat/format-1.test.ts',
       'test/compat/groups-0-4.test.ts',
       'test/compat/older-agent-offers.test.ts',
