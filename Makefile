@@ -69,7 +69,7 @@ fix: setup ## format the code and apply automatic lint fixes
 	$(bin)/oxlint --fix
 
 docs: build ## update every generated page: the references, the chart diagrams and recorded command output
-	UPDATE_DOCS=1 $(vitest) test/unit/*-doc.test.ts test/values/values-doc.test.ts test/pages/streams.test.ts test/integration/nats-command.test.ts --update
+	UPDATE_DOCS=1 $(vitest) test/unit/docs test/values/values-doc.test.ts test/pages/streams.test.ts test/integration/nats-command.test.ts --update
 
 clean: ## remove build output, but not node_modules or .local
 	rm -rf dist coverage

@@ -7,7 +7,7 @@ import { defineWorkflow } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 import { throughPages } from '../simulation/support/value-fleet.ts';
-import { QueriesStage } from '../unit/queries-fixture.ts';
+import { QueriesStage } from '../unit/support/queries-fixture.ts';
 
 const MINUTE = 60_000;
 const every = (ms) => ({ retries: 1_000, backoff: { firstMs: ms, maxMs: ms } });

@@ -13,7 +13,7 @@ import { defineActor } from '../../src/index.ts';
 import { deleteKey, firstKey } from '../../src/lib/map-queue.ts';
 import { SeededRandom, simulateFleet } from '../../src/simulation/index.ts';
 import { decodeEntry } from '../../src/wire/encoding/entry.ts';
-import { accept, Harness } from '../unit/harness.ts';
+import { accept, Harness } from '../unit/support/harness.ts';
 
 const STOP_MS = 7_200_000;
 const BOUNDED = formatFor.boundedKeyExpiry;

@@ -8,7 +8,7 @@ export const accounts: readonly Mutant[] = [
     file: 'src/nats/server/server-version.ts',
     find: "before: '2.15.0' }",
     replace: "before: '2.15.1' }",
-    tests: of('unit/durability', 'version 2.15.0 keeps acknowledged writes: false'),
+    tests: of('unit/health/durability', 'version 2.15.0 keeps acknowledged writes: false'),
   },
   {
     rule: '3, the stream',

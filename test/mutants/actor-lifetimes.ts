@@ -89,7 +89,7 @@ export const actorLifetimes: readonly Mutant[] = [
     file: 'src/domain/tasks/idle-actors.ts',
     find: 'durable?.sent === 0 ?',
     replace: 'durable !== undefined ?',
-    tests: of('unit/idle-actors'),
+    tests: of('unit/plain-actors/idle-actors'),
   },
   {
     rule: ends,

@@ -74,6 +74,6 @@ export const answers: readonly Mutant[] = [
     file: 'src/domain/reports/decide-reports.ts',
     find: "if (attempt.agent !== from.agent || attempt.incarnation !== from.incarnation) return 'stale';",
     replace: '',
-    tests: of('unit/decide-reports', '%s: stale'),
+    tests: of('unit/tasks/decide-reports', '%s: stale'),
   },
 ];

@@ -46,7 +46,7 @@ export const callCounts: readonly Mutant[] = [
     find: 'bareText === undefined || line.sequence >= first',
     replace: 'true',
     tests: of(
-      'unit/removal-rows',
+      'unit/reads/removal-rows',
       'a reader forgets the failures of a deleted task when the ledger is purged, whichever comes first',
     ),
   },

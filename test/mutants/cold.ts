@@ -2,7 +2,7 @@
 import { of, type Mutant, type Tests } from './mutant.ts';
 
 const fleet = (title: string): Tests => of('simulation/cold-tasks', title);
-const unit = (title: string): Tests => of('unit/cold-tasks', title);
+const unit = (title: string): Tests => of('unit/cold/cold-tasks', title);
 const departures = 'src/domain/cold/departures.ts';
 
 const rows: readonly Omit<Mutant, 'rule'>[] = [

@@ -8,7 +8,7 @@ export const failures: readonly Mutant[] = [
     file: 'src/domain/tasks/root-cause.ts',
     find: '[type, name, code, templateOf(message)]',
     replace: '[name, code, templateOf(message)]',
-    tests: of('unit/failures', 'are grouped by type and root cause, within a time range'),
+    tests: of('unit/reads/failures', 'are grouped by type and root cause, within a time range'),
   },
   {
     rule: 'figures by type',
@@ -16,6 +16,6 @@ export const failures: readonly Mutant[] = [
     file: 'src/runtime/reads/statistics/type-statistics.ts',
     find: 'if (at < this.#completeFrom) return null;',
     replace: '',
-    tests: of('unit/failures', 'do not count failures from a time whose successes were dropped'),
+    tests: of('unit/reads/failures', 'do not count failures from a time whose successes were dropped'),
   },
 ];

@@ -2,7 +2,7 @@
 import { of, type Mutant } from './mutant.ts';
 
 const reference = of(
-  'unit/limits-properties',
+  'unit/limits/limits-properties',
   'placement with groups and limits matches the reference, and exceeds no limit',
 );
 
@@ -13,7 +13,7 @@ export const groups: readonly Mutant[] = [
     file: 'src/domain/placement/limiter.ts',
     find: '?? 0) >= running;',
     replace: '?? 0) > running;',
-    tests: of('unit/limits', 'on a group does not replace the limit on its kind'),
+    tests: of('unit/limits/limits', 'on a group does not replace the limit on its kind'),
   },
   {
     rule: 'limits, running',
@@ -32,7 +32,7 @@ export const groups: readonly Mutant[] = [
     file: 'src/domain/fleet/remove-task.ts',
     find: '  keepScopesOf(state, task);\n',
     replace: '',
-    tests: of('unit/limits'),
+    tests: of('unit/limits/limits'),
   },
   {
     rule: 'limits, running',
@@ -49,7 +49,7 @@ export const groups: readonly Mutant[] = [
     find: '  live[last] = at;\n',
     replace: '',
     tests: of(
-      'unit/limits-properties',
+      'unit/limits/limits-properties',
       'a rate window never undercounts, and frees a start at most 1/64 of its period late',
     ),
   },
@@ -78,7 +78,7 @@ export const groups: readonly Mutant[] = [
     file: 'src/domain/placement/limiter.ts',
     find: 'fitsAt < Infinity && costOf(task.spec) > 1',
     replace: 'fitsAt < 0',
-    tests: of('unit/limits', 'does not let cheap tasks starve a costly one'),
+    tests: of('unit/limits/limits', 'does not let cheap tasks starve a costly one'),
   },
   {
     rule: 'limits, fairness',
@@ -86,7 +86,7 @@ export const groups: readonly Mutant[] = [
     file: 'src/domain/placement/queues.ts',
     find: '    bucket.turn = this.#turn;\n',
     replace: '',
-    tests: of('unit/limits', 'with 1,000 tasks against 1, and ungrouped tasks share one turn'),
+    tests: of('unit/limits/limits', 'with 1,000 tasks against 1, and ungrouped tasks share one turn'),
   },
   {
     rule: 'health',

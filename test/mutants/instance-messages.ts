@@ -39,7 +39,7 @@ export const instanceMessages: readonly Mutant[] = [
     file: decisions,
     find: 'messages.length >= BACKLOG_MAX || bytes',
     replace: 'messages.length >= BACKLOG_MAX && bytes',
-    tests: of('unit/instance-messages'),
+    tests: of('unit/statecharts/instance-messages'),
   },
   {
     rule,

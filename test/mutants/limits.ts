@@ -69,7 +69,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/nats/server/server-version.ts',
     find: 'if (isAtLeast({ version, floor: oldestVersion })) return null;',
     replace: 'if (oldestVersion !== version) return null;',
-    tests: of('unit/durability', 'a server of version %s is refused: %s'),
+    tests: of('unit/health/durability', 'a server of version %s is refused: %s'),
   },
   {
     rule: '7, durability',
@@ -87,7 +87,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/domain/health/durability.ts',
     find: "const word = risks.length > 0 ? 'at_risk' : gaps.length > 0 ? 'unknown' : 'durable';",
     replace: "const word = risks.length > 0 ? 'at_risk' : 'durable';",
-    tests: of('unit/durability', 'with %s'),
+    tests: of('unit/health/durability', 'with %s'),
   },
   {
     rule: '7, durability',
@@ -96,7 +96,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/domain/health/durability.ts',
     find: "if (fsync?.policy === 'lazy')",
     replace: "if (fsync?.policy === 'lazy' && faults.length > 0)",
-    tests: of('unit/durability', 'with %s'),
+    tests: of('unit/health/durability', 'with %s'),
   },
   {
     rule: '7, durability',
@@ -116,7 +116,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/domain/settings/settings.ts',
     find: 'problems.push(...relations(settings, (name) => name in values));',
     replace: 'problems.push(...relations(settings, (name) => name in values).slice(100));',
-    tests: of('unit/settings'),
+    tests: of('unit/settings/settings'),
   },
   {
     rule: '7, limits',
@@ -132,7 +132,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/domain/tasks/create-task.ts',
     find: 'if (stayingIn(context).tasks + count <= settings.tasksMax)',
     replace: 'if (count > 0)',
-    tests: of('unit/decide-tasks'),
+    tests: of('unit/tasks/decide-tasks'),
   },
   {
     rule: '7, limits',
@@ -140,7 +140,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/domain/keys/request-keys.ts',
     find: 'const isOver = Math.max(requests, keys) > requestKeysMax;',
     replace: 'const isOver = Math.max(requests, keys) < 0 && requestKeysMax > 0;',
-    tests: of('unit/decide-tasks'),
+    tests: of('unit/tasks/decide-tasks'),
   },
   {
     rule: '7, limits',
@@ -148,6 +148,6 @@ export const limits: readonly Mutant[] = [
     file: 'src/domain/settings/retention.ts',
     find: 'const mustGo = excess > 0 || isTooLarge || endedAt(id) + ms <= at;',
     replace: 'const mustGo = found.length < excess && endedAt(id) + ms < 0;',
-    tests: of('unit/retention'),
+    tests: of('unit/retention/retention'),
   },
 ];

@@ -95,7 +95,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/election/candidacy.ts',
     find: 'return patience + this.#rank() * STEP_MS;',
     replace: 'return patience;',
-    tests: of('unit/candidacy', 'better candidates go first, one step apart'),
+    tests: of('unit/leadership/candidacy', 'better candidates go first, one step apart'),
   },
   {
     rule: '6, back-off',
@@ -103,7 +103,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/election/candidacy.ts',
     find: 'this.#nextClaimAt = now + this.#backoffMs;',
     replace: '',
-    tests: of('unit/candidacy', 'repeated claims on suspicion back off, up to 30 s'),
+    tests: of('unit/leadership/candidacy', 'repeated claims on suspicion back off, up to 30 s'),
   },
   {
     rule: '6, late',
@@ -131,7 +131,10 @@ export const liveness: readonly Mutant[] = [
     file: 'src/domain/members/failure-detector.ts',
     find: "if (silence >= settings.deadAfterIntervals * hearing.intervalMs) return 'silent';",
     replace: "if (silence >= settings.deadAfterIntervals * 1_000) return 'silent';",
-    tests: of('unit/failure-detector', 'with a longer heartbeat interval gets the same number of intervals'),
+    tests: of(
+      'unit/members/failure-detector',
+      'with a longer heartbeat interval gets the same number of intervals',
+    ),
   },
   {
     rule: '6, late',
@@ -139,7 +142,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/domain/members/failure-detector.ts',
     find: "return silence >= settings.suspectAfterIntervals * hearing.intervalMs ? 'late' : 'fresh';",
     replace: "return silence >= settings.deadAfterIntervals * hearing.intervalMs ? 'late' : 'fresh';",
-    tests: of('unit/failure-detector', '%d ms ago is %s'),
+    tests: of('unit/members/failure-detector', '%d ms ago is %s'),
   },
   {
     rule: '6, late',
@@ -147,7 +150,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/domain/members/failure-detector.ts',
     find: "return silence >= settings.suspectAfterIntervals * hearing.intervalMs ? 'late' : 'fresh';",
     replace: "return silence > hearing.intervalMs ? 'late' : 'fresh';",
-    tests: of('unit/failure-detector', '%d ms ago is %s'),
+    tests: of('unit/members/failure-detector', '%d ms ago is %s'),
   },
   {
     rule: '6, late',
@@ -155,7 +158,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/domain/members/failure-detector.ts',
     find: "if (silence >= settings.deadAfterIntervals * hearing.intervalMs) return 'silent';",
     replace: "if (silence >= (settings.suspectAfterIntervals + 1) * hearing.intervalMs) return 'silent';",
-    tests: of('unit/failure-detector', '%d ms ago is %s'),
+    tests: of('unit/members/failure-detector', '%d ms ago is %s'),
   },
   {
     rule: '6, late',
@@ -175,7 +178,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/domain/members/failure-detector.ts',
     find: "return now - hearing.unreachableSince >= settings.unreachableMs ? 'silent' : 'late';",
     replace: "return 'silent';",
-    tests: of('unit/failure-detector', 'is late at once, even after a recent heartbeat'),
+    tests: of('unit/members/failure-detector', 'is late at once, even after a recent heartbeat'),
   },
   {
     rule: '6, unreachable',
@@ -378,7 +381,10 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: 'if (task !== undefined && holdsResults(task, { attempt })) return true;',
     replace: '',
-    tests: of('unit/held-results', 'a late heartbeat aborts a deferred attempt unless it holds results (%s)'),
+    tests: of(
+      'unit/workflows/held-results',
+      'a late heartbeat aborts a deferred attempt unless it holds results (%s)',
+    ),
   },
   {
     rule: '6, reconciliation',

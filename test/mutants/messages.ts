@@ -126,7 +126,7 @@ export const messages: readonly Mutant[] = [
     file: 'infra/nats/permissions/electable-agent.conf',
     find: '    "conclave.<fleet>.api.explain"\n',
     replace: '',
-    tests: of('unit/permission-files'),
+    tests: of('unit/infra/permission-files'),
   },
   {
     rule: '4, names',
@@ -379,7 +379,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/messaging/rejections.ts',
     find: 'this.#total += 1;',
     replace: '',
-    tests: of('unit/rejections', 'counts every rejection, and logs once a second'),
+    tests: of('unit/messaging/rejections', 'counts every rejection, and logs once a second'),
   },
   {
     rule: '4, validation',
@@ -427,7 +427,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/messaging/rejections.ts',
     find: 'const LOG_INTERVAL_MS = 1_000;',
     replace: 'const LOG_INTERVAL_MS = 0;',
-    tests: of('unit/rejections', 'counts every rejection, and logs once a second'),
+    tests: of('unit/messaging/rejections', 'counts every rejection, and logs once a second'),
   },
   {
     rule: '4, brought connections',

@@ -26,7 +26,7 @@ export const noticedRestores: readonly Mutant[] = [
     file: 'src/runtime/agent/membership/restore-watch.ts',
     find: 'if (this.#entry !== null && lacksEntry(terms, this.#entry)) return true;',
     replace: '',
-    tests: of('unit/restore-watch'),
+    tests: of('unit/restores/restore-watch'),
   },
   {
     rule,

@@ -170,7 +170,7 @@ export const permissions: readonly Mutant[] = [
     file: 'infra/nats/permissions/http-server.conf',
     find: '    "$JS.API.CONSUMER.CREATE.CONCLAVE_<fleet>.*"\n',
     replace: '',
-    tests: of('unit/permission-files', 'whoever may read the streams may follow the ledger'),
+    tests: of('unit/infra/permission-files', 'whoever may read the streams may follow the ledger'),
   },
   {
     ...permission,

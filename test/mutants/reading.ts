@@ -290,7 +290,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/domain/base/transitions.ts',
     find: 'for (const edge of edges ?? [])',
     replace: 'if (edges === undefined) return from.status;\n  for (const edge of edges)',
-    tests: of('unit/apply'),
+    tests: of('unit/fleet/apply'),
   },
   {
     rule: '3, apply',
@@ -298,7 +298,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/domain/votes/quorum.ts',
     find: 'return Math.round(voter.health * 1_000);',
     replace: 'return voter.health * 1_000;',
-    tests: of('unit/quorum'),
+    tests: of('unit/votes/quorum'),
   },
   {
     rule: '3, apply',
@@ -306,7 +306,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/domain/checks/state-hash.ts',
     find: '.sort(([a], [b]) => (a < b ? -1 : 1))',
     replace: '',
-    tests: of('unit/state-hash', 'the hash does not depend on insertion order'),
+    tests: of('unit/fleet/state-hash', 'the hash does not depend on insertion order'),
   },
   {
     rule: '3, apply',
@@ -314,7 +314,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/domain/checks/state-hash.ts',
     find: 'return JSON.stringify(plain(state));',
     replace: 'return JSON.stringify(plain({ ...state, tasks: null }));',
-    tests: of('unit/state-hash', 'the hash changes when any part of the state changes'),
+    tests: of('unit/fleet/state-hash', 'the hash changes when any part of the state changes'),
   },
   {
     rule: '3, apply',
@@ -322,7 +322,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/domain/fleet/snapshot.ts',
     find: 'keys: Array.from(state.keys, rememberedRow),',
     replace: 'keys: [],',
-    tests: of('unit/snapshot', 'equals the original state, including order, with or without encoding'),
+    tests: of('unit/ledger/snapshot', 'equals the original state, including order, with or without encoding'),
   },
   {
     rule: '3, ledger time',
@@ -340,7 +340,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/heartbeats/roster.ts',
     find: 'this.#startedAt = options.clock.now();',
     replace: '',
-    tests: of('unit/roster', 'counts listening time only from the last reconnect'),
+    tests: of('unit/members/roster', 'counts listening time only from the last reconnect'),
   },
   {
     rule: '3, ledger time',
@@ -349,7 +349,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/domain/fleet/apply.ts',
     find: 'if (!(context.at >= state.at))',
     replace: 'if (false)',
-    tests: of('unit/apply', 'is never earlier than the previous entry'),
+    tests: of('unit/fleet/apply', 'is never earlier than the previous entry'),
   },
   {
     rule: '3, ledger time',
@@ -423,7 +423,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/reads/views/views.ts',
     find: 'heardMsAgo: heartbeat === undefined ? null : Math.round(now - heartbeat.heardAt),',
     replace: 'heardMsAgo: heartbeat === undefined ? null : Math.round((now - heartbeat.heardAt) * 0),',
-    tests: of('unit/queries'),
+    tests: of('unit/reads/queries'),
   },
   {
     rule: '3, removal',
@@ -431,7 +431,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/domain/members/decide-members.ts',
     find: "if (state.removed.has(incarnation)) return refused('REMOVED', removalOf(id));",
     replace: '',
-    tests: of('unit/decide-members', 'refuses that process for a day, and no other'),
+    tests: of('unit/members/decide-members', 'refuses that process for a day, and no other'),
   },
   {
     rule: '3, removal',
@@ -439,7 +439,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/election/candidacy.ts',
     find: 'if (state().removed.has(incarnation)) return false;',
     replace: '',
-    tests: of('unit/candidacy', 'a removed process is never a candidate'),
+    tests: of('unit/leadership/candidacy', 'a removed process is never a candidate'),
   },
   {
     rule: '3, removal',

@@ -1,7 +1,7 @@
 /** Mutants of manual retries: no repair repeats completed work. */
 import { of, type Mutant } from './mutant.ts';
 
-const decisions = (name: string) => of('unit/retry-decisions', name);
+const decisions = (name: string) => of('unit/workflows/retry-decisions', name);
 
 export const repairs: readonly Mutant[] = [
   {

@@ -85,6 +85,6 @@ export const schedules: readonly Mutant[] = [
     file: 'src/runtime/reads/views/cron-calendar.ts',
     find: '[occurrences[0] ?? jumpAt]',
     replace: 'occurrences.slice(0, 1)',
-    tests: of('unit/cron-calendar', 'ticks are correct over the years in %s'),
+    tests: of('unit/schedules/cron-calendar', 'ticks are correct over the years in %s'),
   },
 ];

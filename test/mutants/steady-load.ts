@@ -2,7 +2,7 @@
 import { of, type Mutant, type Tests } from './mutant.ts';
 
 const bases = (title: string): Tests => of('simulation/stored-bases', title);
-const plans = (title: string): Tests => of('unit/compaction', title);
+const plans = (title: string): Tests => of('unit/values/compaction', title);
 const waking = (title: string): Tests => of('simulation/waking-limits', title);
 const notices = (title: string): Tests => of('simulation/stream-notice', title);
 const notice = 'src/runtime/leader/values/drop-notice.ts';

@@ -61,7 +61,10 @@ export const taskOptions: readonly Mutant[] = [
     file: 'src/domain/placement/decide-placement.ts',
     find: 'if (!expireIfDue(context, task)) assign(',
     replace: 'assign(',
-    tests: of('unit/task-options', 'placement does not assign an expired task, and goes on with the others'),
+    tests: of(
+      'unit/tasks/task-options',
+      'placement does not assign an expired task, and goes on with the others',
+    ),
   },
   {
     rule: 'tasks, expiry',
@@ -85,6 +88,6 @@ export const taskOptions: readonly Mutant[] = [
     file: 'src/domain/tasks/decide-tasks.ts',
     find: 'requireFormatOfOptions(context, created)',
     replace: 'null',
-    tests: of('unit/task-options', 'is refused or dropped in a lower format'),
+    tests: of('unit/tasks/task-options', 'is refused or dropped in a lower format'),
   },
 ];

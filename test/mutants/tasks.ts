@@ -8,7 +8,7 @@ export const tasks: readonly Mutant[] = [
     file: 'src/domain/tasks/interruptions.ts',
     find: 'count < spec.maxRetries + INTERRUPTIONS_MAX',
     replace: 'count > 0',
-    tests: of('unit/interruptions', 'fails with that cause'),
+    tests: of('unit/tasks/interruptions', 'fails with that cause'),
   },
   {
     rule: 'tasks, bounds',
@@ -17,7 +17,7 @@ export const tasks: readonly Mutant[] = [
     find: '  if (task.falseDeaths > REFUNDS_MAX) return;\n',
     replace: '',
     tests: of(
-      'unit/interruptions',
+      'unit/tasks/interruptions',
       'only the first few false deaths are refunded, and a manual retry resets the count',
     ),
   },
@@ -27,7 +27,10 @@ export const tasks: readonly Mutant[] = [
     file: 'src/domain/tasks/late-results.ts',
     find: 'return (latest.endedAt ?? 0) > member.joinedAt;',
     replace: 'return true;',
-    tests: of('unit/interruptions', 'is refused if its handler was told to stop, because it may be partial'),
+    tests: of(
+      'unit/tasks/interruptions',
+      'is refused if its handler was told to stop, because it may be partial',
+    ),
   },
   {
     rule: 'tasks, tokens',
@@ -36,7 +39,7 @@ export const tasks: readonly Mutant[] = [
     find: 'state.format >= formatFor.attemptTokens ? state.sequence : state.fencingToken',
     replace: 'state.fencingToken',
     tests: of(
-      'unit/interruptions',
+      'unit/tasks/interruptions',
       'attemptToken is the sequence of the assignment, and grows across the raise of the format',
     ),
   },
@@ -57,7 +60,7 @@ export const tasks: readonly Mutant[] = [
     file: 'src/domain/base/ended-tasks.ts',
     find: "status === 'failed' && format >= formatFor.failedRetention",
     replace: 'false',
-    tests: of('unit/failed-retention'),
+    tests: of('unit/retention/failed-retention'),
   },
   {
     rule: 'tasks, keys',

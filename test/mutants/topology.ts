@@ -27,7 +27,7 @@ export const topology: readonly Mutant[] = [
     file: 'src/runtime/agent/membership/restore-watch.ts',
     find: 'if (term > seen.term) return fencingToken <= seen.sequence;',
     replace: 'if (term > seen.term) return false;',
-    tests: of('unit/restore-watch'),
+    tests: of('unit/restores/restore-watch'),
   },
   {
     rule: '3, the stream',
@@ -35,7 +35,7 @@ export const topology: readonly Mutant[] = [
     file: 'src/runtime/agent/membership/restore-watch.ts',
     find: 'return seen.since < ledAt;',
     replace: 'return true;',
-    tests: of('unit/restore-watch'),
+    tests: of('unit/restores/restore-watch'),
   },
   {
     rule: '3, the stream',
@@ -76,7 +76,10 @@ export const topology: readonly Mutant[] = [
     file: 'src/runtime/ledger/ledger-guard.ts',
     find: "if (isDuplicated && sender !== 'agent')",
     replace: 'if (isDuplicated)',
-    tests: of('unit/ledger-guard', 'with a second stream present, an older id in %s stops the ledger: %s'),
+    tests: of(
+      'unit/ledger/ledger-guard',
+      'with a second stream present, an older id in %s stops the ledger: %s',
+    ),
   },
   {
     rule: '3.8',

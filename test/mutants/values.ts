@@ -3,7 +3,7 @@ import { of, type Mutant, type Tests } from './mutant.ts';
 
 const stream = (title: string): Tests => of('simulation/value-stream', title);
 const large = (title: string): Tests => of('simulation/large-values', title);
-const unit = (title: string): Tests => of('unit/value-stream', title);
+const unit = (title: string): Tests => of('unit/values/value-stream', title);
 const decisions = 'src/domain/values/decide-values.ts';
 const keeper = 'src/runtime/leader/values/stream-keeper.ts';
 const endpoints = 'src/runtime/leader/values/leader-values.ts';
@@ -163,7 +163,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     file: 'src/domain/values/compaction.ts',
     find: 'room / 4',
     replace: 'room',
-    tests: of('unit/compaction', 'rounds of compaction whose leaders die leave room for another'),
+    tests: of('unit/values/compaction', 'rounds of compaction whose leaders die leave room for another'),
   },
   {
     breaks: 'bytes that do not match their digest are served and copied',

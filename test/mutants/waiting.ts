@@ -8,7 +8,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/reports/decide-reports.ts',
     find: 'report.commit <= (task.durable?.commit ?? 0)',
     replace: 'report.commit < 0',
-    tests: of('unit/workflow-decisions', 'a repeated commit is applied once'),
+    tests: of('unit/workflows/workflow-decisions', 'a repeated commit is applied once'),
   },
   {
     rule: 'waiting, saving',
@@ -16,7 +16,10 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/reports/decide-reports.ts',
     find: "if (!isOwned && !holdsResults(task, attempt)) return 'stale';",
     replace: "if (!isOwned && report.commit < 0) return 'stale';",
-    tests: of('unit/workflow-decisions', "a stale attempt's save is refused, and does not free its slot"),
+    tests: of(
+      'unit/workflows/workflow-decisions',
+      "a stale attempt's save is refused, and does not free its slot",
+    ),
   },
   {
     rule: 'waiting, suspending',
@@ -24,7 +27,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-workflow.ts',
     find: 'if (event.divergence === undefined) task.failures = 0;',
     replace: '',
-    tests: of('unit/workflow-decisions', 'resets failures and losses, and keeps ten attempts'),
+    tests: of('unit/workflows/workflow-decisions', 'resets failures and losses, and keeps ten attempts'),
   },
   {
     rule: 'waiting, suspending',
@@ -32,7 +35,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-workflow.ts',
     find: ' || wakingMessage(durable) !== undefined',
     replace: '',
-    tests: of('unit/workflow-decisions', 'only a message that the attempt was not shown wakes it'),
+    tests: of('unit/workflows/workflow-decisions', 'only a message that the attempt was not shown wakes it'),
   },
   {
     rule: 'waiting, messages',
@@ -40,7 +43,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/reports/changes.ts',
     find: ' || message.number > shown',
     replace: '',
-    tests: of('unit/workflow-decisions', 'only a message that the attempt was not shown wakes it'),
+    tests: of('unit/workflows/workflow-decisions', 'only a message that the attempt was not shown wakes it'),
   },
   {
     rule: 'waiting, messages',
@@ -49,7 +52,7 @@ export const waiting: readonly Mutant[] = [
     find: 'number <= shown',
     replace: 'number <= durable.numbered',
     tests: of(
-      'unit/workflow-decisions',
+      'unit/workflows/workflow-decisions',
       'an attempt that reads several messages takes only those that it was shown',
     ),
   },
@@ -59,7 +62,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/tasks/decide-send.ts',
     find: 'sent + count <= share * UNREAD_MAX &&',
     replace: '',
-    tests: of('unit/workflow-decisions', 'a mailbox takes 1,000 messages or 1 MiB'),
+    tests: of('unit/workflows/workflow-decisions', 'a mailbox takes 1,000 messages or 1 MiB'),
   },
   {
     rule: 'waiting, children',
@@ -67,7 +70,10 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-relations.ts',
     find: "if (task.status !== 'failed') abandonChildren(state, task);",
     replace: '',
-    tests: of('unit/workflow-decisions', 'are cancelled, and votes withdrawn, when the parent is %s'),
+    tests: of(
+      'unit/workflows/workflow-decisions',
+      'are cancelled, and votes withdrawn, when the parent is %s',
+    ),
   },
   {
     rule: 'waiting, children',
@@ -76,7 +82,7 @@ export const waiting: readonly Mutant[] = [
     find: 'child?.id !== id',
     replace: 'child === undefined',
     tests: of(
-      'unit/workflow-decisions',
+      'unit/workflows/workflow-decisions',
       'the end of a cancelled child is not reported, even if it came first',
     ),
   },
@@ -86,7 +92,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/retention/decide-drops.ts',
     find: "[...results, 'failedRuns'] as const",
     replace: 'results',
-    tests: of('unit/run-retention', 'at tasksMax, failed runs give way last'),
+    tests: of('unit/retention/run-retention', 'at tasksMax, failed runs give way last'),
   },
   {
     rule: 'waiting, retention',
@@ -95,7 +101,7 @@ export const waiting: readonly Mutant[] = [
     find: "replacements.get(value) ?? ''",
     replace: 'replacements.get(value) ?? value',
     tests: of(
-      'unit/cold-tasks',
+      'unit/cold/cold-tasks',
       'a snapshot keeps nothing of a dropped task that was the model of others, compressed by this release',
     ),
   },
@@ -106,7 +112,7 @@ export const waiting: readonly Mutant[] = [
     find: 'known.includes(ID)',
     replace: 'known.length > 0',
     tests: of(
-      'unit/cold-tasks',
+      'unit/cold/cold-tasks',
       'a snapshot keeps nothing of a dropped task that was the model of others, compressed by 0.4.0',
     ),
   },
@@ -209,7 +215,7 @@ export const waiting: readonly Mutant[] = [
     find: 'if (streamRefusal !== undefined) continue;',
     replace: '',
     tests: of(
-      'unit/held-results',
+      'unit/workflows/held-results',
       'forgets nothing that waits for the value stream, and announces the types at 64 and 128 MiB',
     ),
   },
@@ -268,7 +274,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/tasks/decide-follow-ups.ts',
     find: ' || lacksItsName(context.state, task)',
     replace: '',
-    tests: of('unit/task-names', 'waits for a holder that has begun, and cancels one that has not'),
+    tests: of('unit/tasks/task-names', 'waits for a holder that has begun, and cancels one that has not'),
   },
   {
     rule: 'waiting, names',
@@ -276,7 +282,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/tasks/end-task.ts',
     find: 'if (first === undefined ||',
     replace: 'if (first !== undefined ||',
-    tests: of('unit/task-names', 'with orStart go to a new task when the holder %s, in the same entry'),
+    tests: of('unit/tasks/task-names', 'with orStart go to a new task when the holder %s, in the same entry'),
   },
   {
     rule: 'waiting, names',
@@ -285,7 +291,7 @@ export const waiting: readonly Mutant[] = [
     find: 'isRestart && i === 0',
     replace: 'isRestart && i < 0',
     tests: of(
-      'unit/task-names',
+      'unit/tasks/task-names',
       'start at most one task each, so a handler that reads none does not run for ever',
     ),
   },

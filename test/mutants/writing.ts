@@ -72,7 +72,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/domain/fleet/apply.ts',
     find: 'state.fencingToken = state.sequence;',
     replace: 'state.fencingToken = state.term;',
-    tests: of('unit/apply', 'records its leader, its token and how the previous term ended'),
+    tests: of('unit/fleet/apply', 'records its leader, its token and how the previous term ended'),
   },
   {
     rule: '3.1',
@@ -81,7 +81,7 @@ export const writing: readonly Mutant[] = [
     find: "return !isLeaderAlive || (this.#isMember() && state().members.get(id)?.status === 'alive');",
     replace: "return !isLeaderAlive || id !== '';",
     tests: of(
-      'unit/candidacy',
+      'unit/leadership/candidacy',
       'a non-member or draining agent is a candidate only while there is no leader',
     ),
   },
@@ -347,7 +347,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/nats/clock.ts',
     find: 'now: () => performance.now(),',
     replace: 'now: () => Date.now(),',
-    tests: of('unit/clock', "a process's clock is unaffected when the wall clock is set %s by an hour"),
+    tests: of('unit/nats/clock', "a process's clock is unaffected when the wall clock is set %s by an hour"),
   },
   {
     rule: '3.8',
@@ -464,7 +464,10 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/election/candidacy.ts',
     find: "return shouldNot || members.get(id)?.status === 'draining';",
     replace: 'return false;',
-    tests: of('unit/candidacy', 'an agent that handed over to a better one lets the others go first'),
+    tests: of(
+      'unit/leadership/candidacy',
+      'an agent that handed over to a better one lets the others go first',
+    ),
   },
   {
     rule: '3.10',
@@ -480,6 +483,6 @@ export const writing: readonly Mutant[] = [
     file: 'src/domain/leadership/preemption.ts',
     find: 'const isOutscored = preemptMargin > 0 && best !== null && best - own > preemptMargin;',
     replace: 'const isOutscored = best !== null && best - own > preemptMargin;',
-    tests: of('unit/preemption', 'preemption is off by default'),
+    tests: of('unit/leadership/preemption', 'preemption is off by default'),
   },
 ];

@@ -9,7 +9,7 @@ import { Rejections } from '../../src/runtime/messaging/rejections.ts';
 import { decode } from '../../src/wire/encoding/codec.ts';
 import type { InboxMessage } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import { accept, agent, Harness } from '../unit/harness.ts';
+import { accept, agent, Harness } from '../unit/support/harness.ts';
 import { portsOf, worldOf } from './support/bus-fixture.ts';
 
 function stage() {

@@ -4,7 +4,7 @@ import type { Entry } from '../../src/domain/base/events.ts';
 import type { Bus } from '../../src/ports.ts';
 import { Feed } from '../../src/runtime/leader/dispatch/feed.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import { Harness } from '../unit/harness.ts';
+import { Harness } from '../unit/support/harness.ts';
 import { portsOf, worldOf } from './support/bus-fixture.ts';
 
 test('the feed briefly skips long results that have no subscriber, but never in a small entry', () => {

@@ -5,7 +5,7 @@ import { decideLeave } from '../../src/domain/members/decide-members.ts';
 import { Inspector } from '../../src/runtime/messaging/inspector.ts';
 import { Liveness } from '../../src/runtime/leader/watches/liveness.ts';
 import { heartbeatOf } from '../support/heartbeats.ts';
-import { agent, Harness, life } from '../unit/harness.ts';
+import { agent, Harness, life } from '../unit/support/harness.ts';
 import { portsOf, worldOf } from './support/bus-fixture.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';

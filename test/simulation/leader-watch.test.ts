@@ -8,7 +8,7 @@ import { SERVER_ID } from '../../src/simulation/broker/broker.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
 import type { InboxReply } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import { agent, Harness } from '../unit/harness.ts';
+import { agent, Harness } from '../unit/support/harness.ts';
 import { portsOf, worldOf } from './support/bus-fixture.ts';
 
 const leads: InboxReply = { incarnation: 'a-1', isLeading: true, term: 2, sequence: 0 };

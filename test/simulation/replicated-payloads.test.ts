@@ -10,7 +10,7 @@ import { simulateFleet } from '../../src/simulation/index.ts';
 import { decode } from '../../src/wire/encoding/codec.ts';
 import type { WorkMessage } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import { agent, Harness, life } from '../unit/harness.ts';
+import { agent, Harness, life } from '../unit/support/harness.ts';
 import { portsOf, worldOf } from './support/bus-fixture.ts';
 
 const subjects = subjectsOf('f');

@@ -27,7 +27,7 @@ import { subjectsOf } from '../../src/wire/subjects.ts';
 import { apiSubjects } from '../../src/wire/operations.ts';
 import { soundAnswers, soundEvents, soundReplies } from '../support/reply-samples.ts';
 import { fuzzBody } from '../support/wire-fuzz.ts';
-import { Harness } from '../unit/harness.ts';
+import { Harness } from '../unit/support/harness.ts';
 import { SEED } from '../support/seed.ts';
 import { sample } from '../support/sample.ts';
 

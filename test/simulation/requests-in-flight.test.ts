@@ -13,7 +13,7 @@ import { SeededRandom, simulateFleet, type SimulatedWorld } from '../../src/simu
 import { decode, encode } from '../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { SEED } from '../support/seed.ts';
-import { accept, agent, Harness } from '../unit/harness.ts';
+import { accept, agent, Harness } from '../unit/support/harness.ts';
 import { portsOf, worldOf } from './support/bus-fixture.ts';
 import { read, shown } from './support/output.ts';
 

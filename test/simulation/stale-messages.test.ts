@@ -17,7 +17,7 @@ import type { Heartbeat } from '../../src/wire/messages/heartbeats.ts';
 import type { InboxMessage, InboxReply, WorkMessage } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { heartbeatOf } from '../support/heartbeats.ts';
-import { agent, Harness, life } from '../unit/harness.ts';
+import { agent, Harness, life } from '../unit/support/harness.ts';
 import { Stage } from './behaviours/stage.ts';
 import { bytes, portsOf, worldOf } from './support/bus-fixture.ts';
 

@@ -6,7 +6,7 @@ import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { SEED } from '../support/seed.ts';
 import { decideFollowUps } from '../../src/domain/tasks/decide-follow-ups.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
-import { child, waitingTask } from '../unit/waiting-harness.ts';
+import { child, waitingTask } from '../unit/support/waiting-harness.ts';
 import { logOf } from './support/log.ts';
 
 /** The payload lists the types below a task. */

@@ -3,7 +3,7 @@
  *
  * An id's hash is the counter in its last characters. Tasks are created, ended and dropped in nearly that order, so accesses have
  * good locality. The built-in collections scatter them, which costs a busy fleet about a tenth of its time in cache misses. Unlike
- * the built-in ones, these must not gain keys during iteration. `test/unit/id-map.test.ts` compares the two.
+ * the built-in ones, these must not gain keys during iteration. `test/unit/base/id-map.test.ts` compares the two.
  */
 import { tailOf } from './ids.ts';
 

@@ -1,6 +1,6 @@
 /**
  * What records take apart from their variable parts, in bytes: one table for each place where they are counted without being
- * encoded. test/unit/sizes.test.ts compares the first three with the real encoders.
+ * encoded. test/unit/base/sizes.test.ts compares the first three with the real encoders.
  */
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Builds decoded rows. V8 creates an object from a literal several times faster than field by field, and smaller, so the rows of a
- * plain task's life and of a call each have one. Any other row is built field by field. `test/unit/row-shapes.test.ts` fails if a literal no longer
+ * plain task's life and of a call each have one. Any other row is built field by field. `test/unit/wire/row-shapes.test.ts` fails if a literal no longer
  * matches what a fleet sends.
  */
 

@@ -20,7 +20,10 @@ export const others: readonly Fault[] = [
       },
       {
         when: 'an out-of-order heartbeat',
-        tests: of('test/unit/roster.test.ts', 'ignores an out-of-order heartbeat of the same process'),
+        tests: of(
+          'test/unit/members/roster.test.ts',
+          'ignores an out-of-order heartbeat of the same process',
+        ),
       },
       {
         when: 'lost, duplicated, delayed and reordered at random, simulated',

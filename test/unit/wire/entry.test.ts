@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Entry } from '../../../src/domain/base/events.ts';
 import { encode } from '../../../src/wire/encoding/codec.ts';
 import { decodeEntry, encodeEntry, hashOf } from '../../../src/wire/encoding/entry.ts';
-import { Harness } from '../harness.ts';
+import { Harness } from '../support/harness.ts';
 
 /** An entry with many kinds of events. */
 function sample(): Entry {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ConclaveError } from '../../../src/domain/base/errors.ts';
 import { subjectsOf, type AgentOperation } from '../../../src/wire/subjects.ts';
 import { apiSubjects } from '../../../src/wire/operations.ts';
-import { agent } from '../harness.ts';
+import { agent } from '../support/harness.ts';
 
 const subjects = subjectsOf('red');
 const operations: readonly AgentOperation[] = ['heartbeat', 'election', 'join', 'report', 'ballot'];

@@ -9,7 +9,7 @@ import { HeartbeatSchema } from '../../../src/wire/messages/heartbeats.ts';
 import { InboxReplySchema, ReportSchema } from '../../../src/wire/messages/work.ts';
 import { JoinSchema, ProfileSchema } from '../../../src/wire/messages/members.ts';
 import { SubmitManySchema, TaskSchema } from '../../../src/wire/messages/submit.ts';
-import { profileOf } from '../harness.ts';
+import { profileOf } from '../support/harness.ts';
 
 /** Field → message; `ok` when there is nothing to say. */
 function problemsOf(validator: MessageValidator<unknown>, value: unknown): Record<string, string> | 'ok' {

@@ -1,0 +1,122 @@
+/** How the console describes agents: their state, what a selection shares, and what ran in their slots. */
+import { expect, it } from 'vitest';
+import type { Agent, Task } from '../../../src/console/api/shapes.ts';
+import { isLost, lanesOf, runsOf, sumOf } from '../../../src/console/views/agents/slots.ts';
+import { consequencesOf } from '../../../src/console/views/agents/consequences.ts';
+import { noteOf, sharedBy } from '../../../src/console/views/agents/wording.ts';
+
+const agent: Agent = {
+  agent_id: 'edge_1',
+  state: 'alive',
+  suspicion: null,
+  incarnation: 'i',
+  capabilities: [],
+  handles: ['scan'],
+  priority: 1,
+  slots: 2,
+  electable: true,
+  labels: { zone: 'lon' },
+  running: 1,
+  completed: 0,
+  joined_at: 0,
+  is_leader: false,
+  is_standby: false,
+  activity: null,
+  health: 1,
+  load: 0.5,
+  score: 1,
+  lag_ms: 0,
+  heard_ms_ago: 0,
+};
+
+it("an agent's description reflects what an operator would do about it", () => {
+  const notes = [
+    noteOf(agent, 0),
+    noteOf({ ...agent, running: 2, is_leader: true }, 0),
+    noteOf({ ...agent, state: 'draining' }, 0),
+    noteOf({ ...agent, state: 'suspect', suspicion: 'beats' }, 3_400),
+    noteOf({ ...agent, state: 'suspect', suspicion: 'inbox' }, 10),
+  ];
+  expect(notes).toEqual([
+    'alive',
+    'leader, full',
+    'draining, 1 to finish',
+    'no heartbeat for 3.4 s',
+    'not responding',
+  ]);
+});
+
+it('selected agents are summarised by what they share', () => {
+  const suspect = { ...agent, state: 'suspect' } as const;
+  expect(sharedBy([suspect, suspect])).toBe('both suspect, both in zone lon');
+  expect(sharedBy([suspect, agent, agent])).toBe('all in zone lon');
+  expect(sharedBy([suspect, { ...agent, labels: { zone: 'ber' } }])).toBe('');
+  expect(sharedBy([suspect])).toBe('');
+});
+
+it('the removal dialog explains what happens to tasks, leadership and processes', () => {
+  const wordsOf = (...of: Parameters<typeof consequencesOf>) => consequencesOf(...of).map(({ text }) => text);
+  expect(wordsOf('remove', { agents: [{ ...agent, is_leader: true }], number: 1 })).toEqual([
+    'Running tasks restart on other agents',
+    'edge_1 is the leader, so an election follows',
+    'Its process stops and cannot rejoin',
+  ]);
+  const dead = { ...agent, state: 'dead', running: 0 } as const;
+  expect(wordsOf('remove', { agents: [dead, dead], number: 2 })).toEqual([
+    'They are removed from the list of agents',
+  ]);
+  expect(wordsOf('drain', { agents: [agent, agent], number: 2 })).toEqual([
+    'Running tasks are allowed to finish',
+    'They accept no new tasks',
+  ]);
+});
+
+function task(
+  id: string,
+  attempts: readonly (readonly [string, number, number | null, string | null])[],
+): Task {
+  return {
+    task_id: id,
+    task_type: 'scan',
+    status: 'running',
+    agent: 'edge_1',
+    attempt: attempts.length,
+    priority: 5,
+    target: null,
+    payload: null,
+    required_capabilities: [],
+    max_retries: 3,
+    run_timeout_ms: null,
+    not_before: null,
+    proposal: null,
+    submitted_at: 0,
+    ended_at: null,
+    progress: null,
+    attempts: attempts.map(([who, from, to, end], index) => ({
+      attempt: index + 1,
+      agent: who,
+      fencing_token: 1,
+      assigned_at: from,
+      started_at: from,
+      ended_at: to,
+      end,
+      error: null,
+    })),
+  };
+}
+
+it('overlapping attempts are drawn in different slots, and free slots are reused', () => {
+  const tasks = [
+    task('a', [['edge_1', 0, 10, 'completed']]),
+    task('b', [
+      ['edge_1', 5, 20, 'timedOut'],
+      ['edge_2', 21, null, null],
+    ]),
+    task('c', [['edge_1', 10, null, null]]),
+  ];
+  const runs = runsOf('edge_1', tasks, 0);
+  expect(lanesOf(runs).map((lane) => lane.map((run) => run.task.task_id).join(''))).toEqual(['ac', 'b']);
+  expect(runs.filter(isLost).map((run) => run.task.task_id)).toEqual(['b']);
+  expect(sumOf(runs)).toBe('1 completed, 1 timed out');
+  expect(runsOf('edge_1', tasks, 15)).toHaveLength(2);
+});

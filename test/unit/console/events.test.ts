@@ -1,0 +1,105 @@
+/** The console's event list: new and growing rows, filters, and related events. */
+import { describe, expect, it } from 'vitest';
+import type { Line } from '../../../src/console/api/shapes.ts';
+import {
+  fits,
+  withRoutine,
+  foldWords,
+  relatedTo,
+  rowsOf,
+  sumOf,
+  withRecent,
+  type Row,
+} from '../../../src/console/views/events/rows.ts';
+
+const line = (sequence: number, kind: string, text: string, more: Partial<Line> = {}): Line => ({
+  sequence,
+  at: sequence,
+  kind,
+  tone: 'plain',
+  text,
+  detail: null,
+  about: { kind: 'task', id: text },
+  ...more,
+});
+const row = (id: string): Row => ({ id, line: line(Number(id.split('.')[0]), 'task.due', id), folded: null });
+const fold = (id: string, total: number): Row => ({
+  id,
+  line: null,
+  folded: {
+    from: 0,
+    to: 1_000,
+    sequence: 9,
+    total,
+    kinds: [{ kind: 'task.completed', type: 'scan', number: total }],
+  },
+});
+const ids = (rows: readonly Row[]): string => rows.map(({ id }) => id).join(' ');
+
+it('events from the server are appended, and a fold grows in place', () => {
+  const known = [row('2.0'), row('2.10'), fold('3.0', 5)];
+  const grown = withRecent(known, [row('2.10'), fold('3.0', 9), row('4.0')]);
+  expect(ids(grown)).toBe('2.0 2.10 3.0 4.0');
+  expect(sumOf(grown)).toBe(12);
+  expect(withRecent(known, [])).toBe(known);
+});
+
+describe('ledger entries', () => {
+  const entry = (sequence: number, lines: readonly Line[]) => {
+    return { sequence, at: sequence, term: 1, leader: 'a', lines, lines_left_out: 0 };
+  };
+
+  it('become rows without housekeeping, and a long run of routine lines becomes a count', () => {
+    const many = Array.from({ length: 30 }, (_, index) => line(2, 'task.started', String(index)));
+    const rows = rowsOf([
+      entry(1, [line(1, 'request.accepted', 'a request', { about: null }), line(1, 'task.due', 'x')]),
+      entry(2, [line(2, 'agent.died', 'ada is dead', { tone: 'bad' }), ...many]),
+    ]);
+    expect(rows.map(({ id, folded }) => [id, folded?.total ?? 1])).toEqual([
+      ['1.1', 1],
+      ['2.0', 1],
+      ['2.1', 30],
+    ]);
+  });
+});
+
+it("the live list filters by kind and text, and adds routine events to the server's results", () => {
+  const died = { id: '1.0', line: line(1, 'agent.died', 'ada is dead', { tone: 'bad' }), folded: null };
+  const cast = { id: '1.1', line: line(1, 'ballot.cast', 'ada approves'), folded: null };
+  const left = (kind: string, text = ''): string =>
+    ids([died, cast, fold('2.0', 3)].filter((each) => fits(each, { kind, text })));
+  expect([left(''), left('task'), left('', 'ADA')]).toEqual(['1.0 1.1 2.0', '2.0', '1.0 1.1']);
+  expect(ids(withRoutine([died], [cast, died]))).toBe('1.0 1.1');
+});
+
+it('a fold counts a task once, and names its largest types', () => {
+  const kinds = [
+    { kind: 'task.started', type: 'scan', number: 40 },
+    { kind: 'task.completed', type: 'scan', number: 32 },
+    { kind: 'task.completed', type: 'fetch', number: 21 },
+    { kind: 'task.completed', type: 'parse', number: 19 },
+    { kind: 'task.completed', type: 'zip', number: 24 },
+  ];
+  const words = foldWords({ from: 0, to: 1, sequence: 1, total: 136, kinds });
+  expect(words).toEqual({
+    number: 96,
+    what: '96 completed',
+    types: 'scan 32, fetch 21, parse 19, and 24 others',
+  });
+});
+
+it("a death's consequences list its lost attempts and where those tasks went", () => {
+  const died = line(5, 'agent.died', 'ada is dead', { about: { kind: 'agent', id: 'ada' } });
+  const after = [
+    line(5, 'task.attemptLost', 'scan lost attempt 1', {
+      tone: 'warn',
+      detail: 'agent ada is gone',
+      about: { kind: 'task', id: 't1' },
+    }),
+    line(6, 'task.started', 'ada runs other', { about: { kind: 'task', id: 't3' } }),
+    line(6, 'task.due', 'other', { about: { kind: 'task', id: 't2' } }),
+    line(6, 'task.assigned', 'bob got scan', { about: { kind: 'task', id: 't1' } }),
+    line(7, 'agent.joined', 'ada-2 joined', { about: { kind: 'agent', id: 'ada-2' } }),
+  ];
+  expect(relatedTo(died, after).map(({ text }) => text)).toEqual(['scan lost attempt 1', 'bob got scan']);
+});

@@ -1,0 +1,232 @@
+/** The logic of the console's task view: filters, confirmations, the time axis and forms. */
+import { describe, expect, it } from 'vitest';
+import type { Task, Term } from '../../../src/console/api/shapes.ts';
+import { piecesOf } from '../../../src/console/parts/json-text.ts';
+import { commandOf, impactOf, questionOf } from '../../../src/console/views/tasks/bulk.ts';
+import { draftLike, emptyDraft, requestOf } from '../../../src/console/views/tasks/draft.ts';
+import { canChange, chipsOf, queryOf, selectionOf } from '../../../src/console/views/tasks/filter.ts';
+import { chanceOf, markOf, reasonOf, sentenceOf } from '../../../src/console/views/tasks/standing.ts';
+import { timelineOf } from '../../../src/console/views/tasks/timeline.ts';
+
+const attempt = {
+  attempt: 1,
+  agent: 'ada',
+  fencing_token: 1,
+  assigned_at: 1_000,
+  started_at: 1_000,
+  ended_at: null,
+  end: null,
+  error: null,
+} satisfies Task['attempts'][number];
+
+function taskOf(more: Partial<Task>): Task {
+  return {
+    task_id: 't',
+    status: 'pending',
+    agent: null,
+    attempt: 0,
+    task_type: 'scan',
+    priority: 5,
+    target: null,
+    payload: null,
+    required_capabilities: [],
+    max_retries: 3,
+    run_timeout_ms: null,
+    not_before: null,
+    proposal: null,
+    submitted_at: 0,
+    ended_at: null,
+    progress: null,
+    attempts: [],
+    ...more,
+  };
+}
+
+describe('the filter in the URL', () => {
+  it('lists open tasks by default', () => {
+    expect(queryOf({})).toMatchObject({ status: 'open', order: 'oldest' });
+    expect(queryOf({ status: 'failed' })).toMatchObject({ order: 'newest' });
+    expect(queryOf({ status: 'all', type: 'scan' })).toMatchObject({ status: null, type: 'scan' });
+  });
+
+  it('gives a bulk request a selection that is never empty', () => {
+    expect(selectionOf({})).toEqual({ all: true });
+    expect(selectionOf({ status: 'all', order: 'oldest' })).toEqual({ all: true });
+    expect(selectionOf({ status: 'failed', type: 'scan', text: '' })).toEqual({
+      status: 'failed',
+      task_type: 'scan',
+    });
+  });
+
+  it('knows which actions apply to the listed tasks', () => {
+    expect(canChange('cancel', 'open')).toBe(true);
+    expect(canChange('cancel', 'completed')).toBe(false);
+    expect(canChange('retry', 'failed')).toBe(true);
+    expect(canChange('retry', 'open')).toBe(false);
+    expect(canChange('delete', 'cancelled')).toBe(true);
+    // The selection of an open list names no status, so it would reach the ended tasks.
+    expect(canChange('delete', 'open')).toBe(false);
+  });
+
+  it('gives accurate counts, of all tasks or only of the listed ones', () => {
+    const byStatus = { pending: 2, running: 1, completed: 9 };
+    const countsOf = (filter: Record<string, string>, total: number | null) =>
+      Object.fromEntries(chipsOf(filter, { byStatus, total }).map(({ value, number }) => [value, number]));
+    expect(countsOf({}, 3)).toMatchObject({ '': 3, pending: 2, completed: 9, all: 12 });
+    expect(countsOf({ text: 'x' }, 1)).toMatchObject({ '': 1, pending: null, all: null });
+  });
+});
+
+describe('the confirmation of a bulk change', () => {
+  it('says how many wait, how many run, and what is lost', () => {
+    const chosen = [taskOf({}), taskOf({ status: 'running', attempts: [attempt] })];
+    const impact = { total: 2, ...impactOf(chosen, 61_000) };
+    const { title, points, squares, detail } = questionOf('cancel', { impact, selected: 3, command: null });
+    expect(title).toBe('Cancel 2 tasks?');
+    expect(squares).toEqual({ total: 2, bad: 1 });
+    expect(detail).toBe('1 of the selected tasks cannot be cancelled.');
+    expect(points.map(({ text, more }) => `${text} ${more}`)).toEqual([
+      '1 waiting task will be cancelled immediately',
+      '1 running task will be aborted: 1 min of work will be lost',
+      'This cannot be undone cancelled tasks stay in the list',
+    ]);
+  });
+
+  it('shows the equivalent command, quoted for a shell', () => {
+    expect(commandOf('cancel', { task_type: 'scan', text: "ada's host" }, 7)).toBe(
+      `conclave cancel --type scan --text 'ada'\\''s host' --before 7`,
+    );
+    expect(commandOf('retry', { all: true }, 7)).toBe('conclave retry --all --before 7');
+    expect(commandOf('cancel', { ids: ['a'] }, 7)).toBe('conclave cancel a');
+    expect(commandOf('cancel', { ids: ['a', 'b'] }, 7)).toBeNull();
+  });
+});
+
+describe("a task's status", () => {
+  it('is stated only once', () => {
+    expect(sentenceOf('pending', 'waits: no agent has `x`')).toBe('pending: no agent has `x`');
+    expect(sentenceOf('pending', 'waits for its turn: ada can take it')).toBe(
+      'waits for its turn: ada can take it',
+    );
+    expect(sentenceOf('running', 'runs on ada for 3 s')).toBe('running on ada for 3 s');
+    expect(sentenceOf('failed', 'has failed after 2 attempts: boom')).toBe('failed after 2 attempts: boom');
+    expect(sentenceOf('scheduled', 'is tried again in 12 s')).toBe('scheduled: tried again in 12 s');
+    const vote = 'by proposal 01M8343K10ZWZFWX0000000003: 3 for, 1 against, 0 abstained, 2 not voted (a, b)';
+    expect(sentenceOf('awaiting_approval', `waits for the approval of the fleet ${vote}`)).toBe(
+      'awaiting approval: 3 for, 1 against, 2 not voted (a, b)',
+    );
+    const later = 'is delayed; it is due in 42 min';
+    expect(sentenceOf('scheduled', later)).toBe('scheduled: starts in 42 min');
+    const expired = 'has failed before it ran: not approved: proposal 01M8343K10ZWZFWX0000000003 expired';
+    expect(sentenceOf('failed', expired)).toBe('failed before it ran: not approved: the proposal expired');
+  });
+
+  it('includes the reason for a retry, and is red only when action is needed', () => {
+    const error = { message: 'boom' };
+    const task = taskOf({
+      status: 'scheduled',
+      attempts: [{ ...attempt, ended_at: 2_000, end: 'failed', error }],
+    });
+    expect(reasonOf(task, { overview: null, now: 0 })).toBe('retry scheduled: boom');
+    expect(markOf({ status: 'pending' }, true)).toEqual({ glyph: 'none', tone: 'bad' });
+    expect(markOf({ status: 'pending' }, false).tone).toBe('dim');
+  });
+
+  it('suggests a fix when one thing is missing', () => {
+    const lacks = { kind: 'capability', remedy: 'give it `x`' };
+    expect(chanceOf([lacks])).toEqual({
+      handler: true,
+      capability: false,
+      slot: true,
+      alive: true,
+      remedy: 'give it `x`',
+    });
+    expect(chanceOf([lacks, { kind: 'dead', remedy: 'start it again' }])).toMatchObject({
+      slot: null,
+      alive: false,
+      remedy: '',
+    });
+  });
+});
+
+describe('attempts on a time axis', () => {
+  const lost = { ...attempt, ended_at: 61_000, end: 'lost' };
+  const term: Term = {
+    term: 2,
+    leader: 'eve',
+    sequence: 9,
+    started_at: 61_000,
+    ended_at: null,
+    cause: 'leader.gone',
+    vacancy_ms: 0,
+  };
+
+  it('span from the first assignment to now, including the wait after the last attempt', () => {
+    const task = taskOf({ attempts: [lost] });
+    const { bars, wait, ticks } = timelineOf(task, { now: 121_000, width: 492, terms: [] });
+    expect(bars).toMatchObject([{ x: 92, width: 200, isLost: true, text: 'attempt 1 lost after 1 min' }]);
+    expect(wait).toMatchObject({ from: 298, to: 492 });
+    expect(ticks.length).toBeGreaterThan(1);
+    expect(ticks.length).toBeLessThan(6);
+  });
+
+  it('show only the leaders elected meanwhile', () => {
+    const task = taskOf({ attempts: [lost], ended_at: 121_000 });
+    const terms = [term, { ...term, started_at: 500 }, { ...term, started_at: 121_001 }];
+    const { leaders, wait } = timelineOf(task, { now: 999_000, width: 492, terms });
+    expect(leaders).toEqual([{ x: 292, text: 'eve leads', isLeft: false }]);
+    expect(wait).toBeNull();
+  });
+
+  it('can be drawn with zero duration', () => {
+    const task = taskOf({ attempts: [{ ...attempt, ended_at: 1_000, end: 'completed' }], ended_at: 1_000 });
+    const { bars, ticks } = timelineOf(task, { now: 5_000, width: 492, terms: [] });
+    expect(bars[0]?.width).toBe(2);
+    for (const { x } of ticks) expect(Number.isFinite(x)).toBe(true);
+  });
+});
+
+describe('the form of a task', () => {
+  it('can be prefilled from another task and makes the same request', () => {
+    const draft = draftLike(
+      taskOf({ target: 'db-07', payload: { depth: 2 }, required_capabilities: ['x', 'y'] }),
+    );
+    expect(requestOf(draft)).toEqual({
+      body: {
+        task_type: 'scan',
+        target: 'db-07',
+        payload: { depth: 2 },
+        priority: 5,
+        max_retries: 3,
+        required_capabilities: ['x', 'y'],
+      },
+      problems: {},
+    });
+  });
+
+  it('shows an error beside a field with invalid JSON or an invalid number', () => {
+    const { problems } = requestOf({ ...emptyDraft, payload: '{"a":', options: { priority: 'high' } });
+    expect(Object.keys(problems)).toEqual(['payload', 'priority']);
+  });
+});
+
+describe('formatted JSON', () => {
+  const textOf = (value: unknown): string =>
+    piecesOf(value, { limit: 1_000, width: 46 })
+      .pieces.map(({ text }) => text)
+      .join('');
+
+  it('fits on one line when short, and keeps its value', () => {
+    expect(textOf({ a: 1, b: ['x', null] })).toBe('{ "a": 1, "b": ["x", null] }');
+    const long = { list: Array.from({ length: 30 }, (_, index) => index), empty: {}, text: 'a "b"\n' };
+    expect(textOf(long)).toContain('\n');
+    expect(JSON.parse(textOf(long))).toEqual(long);
+  });
+
+  it('is truncated when too long', () => {
+    const long = Array.from({ length: 9_999 }, () => 'x');
+    expect(piecesOf(long, { limit: 100, width: 46 }).isCut).toBe(true);
+    const file = piecesOf('x'.repeat(1_000_000), { limit: 100, width: 46 });
+    expect([file.isCut, file.pieces[0]?.text.length]).toEqual([true, 100]);
+  });
+});

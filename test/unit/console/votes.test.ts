@@ -1,0 +1,152 @@
+/** What the page says of a vote: what a ballot would decide, who may cast one, how the bars are drawn. */
+import { describe, expect, it } from 'vitest';
+import type { Proposal } from '../../../src/console/api/shapes.ts';
+import { tally, tallyInVotes, votesOf } from '../../../src/domain/votes/quorum.ts';
+import {
+  consequenceOf,
+  forecastOf,
+  votersOf,
+  type Decision,
+} from '../../../src/console/views/votes/ballot.ts';
+import { emptyDraft, requestOf } from '../../../src/console/views/votes/draft.ts';
+import { barsOf, hasRoom } from '../../../src/console/views/votes/shares.ts';
+
+const letters: Readonly<Record<string, Decision>> = { a: 'approve', r: 'reject', '-': 'abstain' };
+
+/** `aar..`: two approve, one rejects, two have not voted. The voters are v0, v1 … */
+function voteOf(votes: string, more: Partial<Proposal> = {}): Proposal {
+  const electorate = Array.from(votes, (_, index) => ({ id: `v${index}`, weight: 1_000 }));
+  const ballots = Array.from(votes).flatMap((letter, index) => {
+    const decision = letters[letter];
+    return decision === undefined ? [] : [{ voter: `v${index}`, decision, reason: null, at: 0 }];
+  });
+  const quorum = more.quorum ?? 0.6;
+  const cast = new Map(ballots.map((ballot) => [ballot.voter, ballot]));
+  const counted = tallyInVotes(tally(electorate, cast, quorum));
+  return {
+    proposal_id: 'p',
+    proposal_type: 'cut',
+    description: '',
+    data: null,
+    proposer: 'ada',
+    status: 'open',
+    approved: false,
+    weighting: 'equal',
+    opened_at: 0,
+    deadline_at: 60_000,
+    decided_at: null,
+    task: 't',
+    electorate: electorate.map(({ id, weight }) => ({ id, weight: votesOf(weight) })),
+    ballots,
+    people: null,
+    ...more,
+    quorum,
+    tally: {
+      approve: counted.approve,
+      reject: counted.reject,
+      abstain: counted.abstain,
+      not_voted: counted.notVoted,
+      quorum_weight: counted.quorumWeight,
+      has_quorum: counted.hasQuorum,
+      approval_rate: counted.approvalRate,
+    },
+  };
+}
+
+describe('a ballot', () => {
+  const say = (proposal: Proposal, decision: Decision, name = 'v6'): string =>
+    consequenceOf(proposal, { voter: { name, isAsked: name === 'grace' }, decision }, []);
+
+  it('shows the decision that it would cause', () => {
+    const proposal = voteOf('aaar...');
+    expect(say(proposal, 'approve')).toBe('ends the vote: approved');
+    expect(say(proposal, 'reject')).toBe('reaches quorum; vote stays open');
+    expect(say(voteOf('rrra...'), 'reject')).toBe('ends the vote: rejected');
+    expect(say(voteOf('a......'), 'abstain')).toBe('vote stays open');
+  });
+
+  it('is the last one when no other voter remains', () => {
+    const members = [{ id: 'v2', state: 'dead' as const }].map((member) => ({
+      ...member,
+      is_leader: false,
+      slots: 1,
+      running: 0,
+      note: '',
+      since: null,
+      vote: null,
+      score: null,
+    }));
+    const ballot = { voter: { name: 'v1', isAsked: false }, decision: 'abstain' as const };
+    expect(consequenceOf(voteOf('a..'), ballot, [])).toBe('reaches quorum; vote stays open');
+    expect(consequenceOf(voteOf('a..'), ballot, members)).toBe('ends the vote: approved');
+  });
+
+  it('of a named person has the weight that the rules give', () => {
+    const people = {
+      names: ['grace', 'joan'],
+      approvals: 1,
+      approve: 0,
+      awaited: ['grace', 'joan'],
+      ballots: [],
+    };
+    const proposal = voteOf('', { people });
+    expect(say(proposal, 'approve', 'grace')).toBe('ends the vote: approved');
+    expect(say(proposal, 'reject', 'grace')).toBe('ends the vote: rejected');
+    expect(say(proposal, 'abstain', 'grace')).toBe('vote stays open');
+    expect(votersOf(proposal, null)).toEqual([
+      { name: 'grace', isAsked: true },
+      { name: 'joan', isAsked: true },
+    ]);
+  });
+});
+
+describe("a vote's forecast", () => {
+  it('says what is missing, and the outcome if nothing changes', () => {
+    expect(forecastOf(voteOf('aaar...'))).toEqual([
+      'The quorum needs one more ballot.',
+      'If no more ballots are cast, the proposal expires and its task fails.',
+    ]);
+    expect(forecastOf(voteOf('aaar.', { task: null }))).toEqual([
+      'The quorum is reached.',
+      'If no more ballots are cast, it is approved.',
+    ]);
+  });
+});
+
+describe('the bar of a vote', () => {
+  it('has a segment for each answer given', () => {
+    const [bar] = barsOf(voteOf('aar..'));
+    expect(bar?.segments.map(({ text }) => text)).toEqual(['2 approve', '1 reject', '2 not voted']);
+    expect(bar).toMatchObject({ needed: 0.6, needs: 'quorum 60 %' });
+    expect(bar !== undefined && hasRoom(bar)).toBe(true);
+  });
+
+  it('moves its labels below when a segment is too narrow', () => {
+    const [bar] = barsOf(voteOf('aaaaaaaaar..'));
+    expect(bar !== undefined && hasRoom(bar)).toBe(false);
+  });
+});
+
+describe('the form of a proposal', () => {
+  it('also asks the fleet when people must approve', () => {
+    const { body, problems } = requestOf({
+      ...emptyDraft,
+      type: 'cut',
+      people: 'grace, joan',
+      data: '{"n":1}',
+    });
+    expect(problems).toEqual({});
+    expect(body).toMatchObject({
+      proposal_type: 'cut',
+      data: { n: 1 },
+      quorum: 0.5,
+      people: ['grace', 'joan'],
+      agents: true,
+    });
+  });
+
+  it('shows an error beside the field', () => {
+    const { problems } = requestOf({ ...emptyDraft, data: 'x', quorum: '0', timeout: 'soon' });
+    expect(Object.keys(problems)).toEqual(['data', 'quorum', 'timeout_seconds']);
+  });
+});

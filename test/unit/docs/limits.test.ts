@@ -1,0 +1,12 @@
+/** docs/reference/limits.md lists the settings with their defaults. */
+import { expect, test } from 'vitest';
+import { defaultSettings } from '../../../src/domain/settings/settings.ts';
+import { codeIn, tableRows, textOf } from '../../support/docs.ts';
+
+const rows = tableRows(textOf('docs/reference/limits.md'));
+
+test('every setting is documented with its default, and no other', () => {
+  const documented = rows.filter((row) => row.length === 4 && codeIn(row[0]) !== null);
+  const defaults = Object.fromEntries(documented.map(([name, value]) => [codeIn(name), Number(value)]));
+  expect(defaults).toEqual(defaultSettings);
+});
