@@ -149,10 +149,10 @@ replay: build ## print the trace of one SEED, a line per transition (TRACE=1: pe
 	@SEED=$(SEED) TRACE=$(TRACE) node dist/test/simulation/replay.js
 
 simulate-large: setup ## simulate SEEDS fleets of 300 to 1,000 agents through startup, broker outages and churn
-	CROWDS=$(SEEDS) $(vitest) test/simulation/large-fleets.test.ts
+	CROWDS=$(SEEDS) $(vitest) test/simulation/fleet/large-fleets.test.ts
 
 simulate-restarts: setup ## measure the time to elect a leader after all agents have left or died (SEEDS fleets of each kind)
-	COMEBACKS=$(SEEDS) $(vitest) test/simulation/election-after-shutdown.test.ts
+	COMEBACKS=$(SEEDS) $(vitest) test/simulation/leadership/election-after-shutdown.test.ts
 
 differential: setup ## compare random workflows under faults with plain async code (SEEDS more seeds, or one SEED; FEATURES limits the programs)
 	FURTHER_SEEDS=$(SEEDS) SEED=$(SEED) $(vitest) test/workflows/differential.test.ts test/archive/same-answers.test.ts
@@ -161,7 +161,7 @@ fuzz: build ## send REQUESTS requests generated from the OpenAPI document to a r
 	FUZZ_REQUESTS=$(REQUESTS) $(vitest) test/http/fuzz.test.ts
 
 fuzz-wire: setup ## send MESSAGES malformed messages to every subject of a fleet
-	FUZZ_MESSAGES=$(MESSAGES) $(vitest) test/simulation/wire-fuzz.test.ts test/simulation/reply-fuzz.test.ts test/integration/wire-fuzz.test.ts
+	FUZZ_MESSAGES=$(MESSAGES) $(vitest) test/simulation/wire/wire-fuzz.test.ts test/simulation/wire/reply-fuzz.test.ts test/integration/wire-fuzz.test.ts
 
 schemathesis: build ## test the HTTP API with Schemathesis (a minute; needs Python)
 	node --import ./test/support/typescript.mjs infra/scripts/schemathesis.ts

@@ -97,9 +97,9 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/integration/mcp-limits.test.ts',
       'test/limits/',
       'test/plain-actors/backlog.test.ts',
-      'test/simulation/full-fleet.test.ts',
-      'test/simulation/large-fleets.test.ts',
-      'test/simulation/soak.test.ts',
+      'test/simulation/capacity/full-fleet.test.ts',
+      'test/simulation/fleet/large-fleets.test.ts',
+      'test/simulation/fleet/soak.test.ts',
       'test/workflows/wide-fan-out.test.ts',
     ],
   },
@@ -126,7 +126,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/restores/survivors.test.ts',
       'test/sources/cluster.test.ts',
       // It removes each transition of the protocol's charts in turn.
-      'test/simulation/chart-edges.test.ts',
+      'test/simulation/fleet/chart-edges.test.ts',
     ],
   },
 };

@@ -1,6 +1,6 @@
 /**
  * A leader is killed with SIGKILL, with and without a watcher of everything such as `nats sub '>'`. The watcher keeps the broker
- * from reporting that nobody listens. test/simulation/wildcard-subscriber.test.ts bounds the delay that this causes.
+ * from reporting that nobody listens. test/simulation/leadership/wildcard-subscriber.test.ts bounds the delay that this causes.
  */
 import { afterEach, expect, test } from 'vitest';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

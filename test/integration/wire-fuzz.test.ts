@@ -1,6 +1,6 @@
 /**
  * Sends the messages of test/support/wire-fuzz.ts, including forged reply subjects, to a real nats-server without permissions.
- * The long run is simulated in test/simulation/wire-fuzz.test.ts.
+ * The long run is simulated in test/simulation/wire/wire-fuzz.test.ts.
  */
 import { connect, createInbox, headers, type MsgHdrs } from 'nats';
 import { afterEach, expect, test, vi } from 'vitest';

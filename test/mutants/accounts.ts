@@ -17,7 +17,7 @@ export const accounts: readonly Mutant[] = [
     find: 'if (share >= 1) return settings;',
     replace: 'if (share >= 0) return settings;',
     tests: of(
-      'simulation/small-ledger',
+      'simulation/ledger/small-ledger',
       'a backlog that three snapshots could not hold is refused without a value stream',
     ),
   },

@@ -44,7 +44,7 @@ export const answers: readonly Mutant[] = [
     };
     if (isConsistent) this.#wait(message.data.length + encoded.data.length, true, say);
     else say();`,
-    tests: of('simulation/committer', 'a read shows only committed state'),
+    tests: of('simulation/ledger/committer', 'a read shows only committed state'),
   },
   {
     rule: '3, answers',
@@ -65,7 +65,7 @@ export const answers: readonly Mutant[] = [
     file: 'src/runtime/messaging/respond.ts',
     find: '= String(sequence);',
     replace: '= String(sequence * 0);',
-    tests: of('simulation/caller', 'a reply carries its term and the sequence at which it is visible'),
+    tests: of('simulation/sdk/caller', 'a reply carries its term and the sequence at which it is visible'),
   },
   {
     rule: '3, answers',

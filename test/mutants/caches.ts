@@ -1,7 +1,7 @@
 /** The rules of the agents' caches of saved values. */
 import { of, type Mutant, type Tests } from './mutant.ts';
 
-const cached = (title: string): Tests => of('simulation/cached-values', title);
+const cached = (title: string): Tests => of('simulation/workflows/cached-values', title);
 const file = 'src/runtime/agent/workflows/saved-values.ts';
 
 const rows: readonly Omit<Mutant, 'rule'>[] = [

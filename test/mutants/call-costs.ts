@@ -1,7 +1,7 @@
 /** The rules of edits of large states, and of the calls that an actor's attempt is sent. */
 import { of, type Mutant, type Tests } from './mutant.ts';
 
-const edits = (title: string): Tests => of('simulation/large-edits', title);
+const edits = (title: string): Tests => of('simulation/values/large-edits', title);
 
 const rows: readonly Omit<Mutant, 'rule'>[] = [
   {

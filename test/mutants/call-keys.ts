@@ -1,8 +1,8 @@
 /** Rules for the keys of calls, and for the order of one client's calls. */
 import { of, type Mutant } from './mutant.ts';
 
-const keys = (name: string) => of('simulation/call-keys', name);
-const order = (name: string) => of('simulation/call-order', name);
+const keys = (name: string) => of('simulation/keys/call-keys', name);
+const order = (name: string) => of('simulation/plain-actors/call-order', name);
 const lifetimes = 'src/domain/keys/key-lifetimes.ts';
 const shortage = 'src/domain/capacity/key-shortage.ts';
 const flood = keys('within its window: a flood is refused, and costs another type nothing');

@@ -1,7 +1,7 @@
 /** The rules by which tasks move to the value stream and come back. */
 import { of, type Mutant, type Tests } from './mutant.ts';
 
-const fleet = (title: string): Tests => of('simulation/cold-tasks', title);
+const fleet = (title: string): Tests => of('simulation/cold/cold-tasks', title);
 const unit = (title: string): Tests => of('unit/cold/cold-tasks', title);
 const departures = 'src/domain/cold/departures.ts';
 
@@ -83,14 +83,14 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     file: 'src/domain/base/ended-tasks.ts',
     find: 'format >= formatFor.smallRuns',
     replace: 'format >= formatFor.coldTasks',
-    tests: of('simulation/small-runs', 'a larger run moves out, and so does a small one below format 5'),
+    tests: of('simulation/cold/small-runs', 'a larger run moves out, and so does a small one below format 5'),
   },
   {
     breaks: 'small runs stay in memory until they are dropped for their size',
     file: 'src/runtime/leader/values/candidates.ts',
     find: 'const SMALL_RUNS_SHARE = 1 / 4;',
     replace: 'const SMALL_RUNS_SHARE = 4;',
-    tests: of('simulation/small-runs', 'small runs move out before their size makes the fleet drop any'),
+    tests: of('simulation/cold/small-runs', 'small runs move out before their size makes the fleet drop any'),
   },
 ];
 

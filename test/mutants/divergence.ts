@@ -8,7 +8,7 @@ export const divergence: readonly Mutant[] = [
     file: 'src/domain/placement/offers.ts',
     find: 'divergence.offerAt > now && hasDeclined(divergence, member)',
     replace: 'divergence.offerAt > now && !hasDeclined(divergence, member)',
-    tests: of('simulation/divergence'),
+    tests: of('simulation/versions/divergence'),
   },
   {
     rule: 'divergence, offers',
@@ -16,7 +16,7 @@ export const divergence: readonly Mutant[] = [
     file: 'src/domain/reports/decide-divergence.ts',
     find: '2 * before.waitMs',
     replace: 'before.waitMs',
-    tests: of('simulation/divergence'),
+    tests: of('simulation/versions/divergence'),
   },
   {
     rule: 'divergence, offers',
@@ -24,7 +24,7 @@ export const divergence: readonly Mutant[] = [
     file: 'src/domain/placement/offers.ts',
     find: 'this.#host.admits(entry.scoped)',
     replace: 'entry.isWaiting',
-    tests: of('simulation/divergence'),
+    tests: of('simulation/versions/divergence'),
   },
   {
     rule: 'divergence, offers',
@@ -32,7 +32,7 @@ export const divergence: readonly Mutant[] = [
     file: 'src/domain/placement/offers.ts',
     find: 'answering.isDeclining = true',
     replace: 'answering.isDeclining = false',
-    tests: of('simulation/divergence'),
+    tests: of('simulation/versions/divergence'),
   },
   {
     rule: 'divergence, versions',
@@ -40,7 +40,7 @@ export const divergence: readonly Mutant[] = [
     file: 'src/domain/divergence/apply-divergence.ts',
     find: 'since });\n  noteDeclined(task);',
     replace: 'since });',
-    tests: of('simulation/divergence'),
+    tests: of('simulation/versions/divergence'),
   },
   {
     rule: 'divergence, versions',
@@ -48,7 +48,7 @@ export const divergence: readonly Mutant[] = [
     file: 'src/domain/divergence/apply-divergence.ts',
     find: "!('needsVersion' in event)",
     replace: "'needsVersion' in event",
-    tests: of('simulation/divergence'),
+    tests: of('simulation/versions/divergence'),
   },
   {
     rule: 'divergence, retries',
@@ -56,7 +56,7 @@ export const divergence: readonly Mutant[] = [
     file: 'src/domain/tasks/decide-attempts.ts',
     find: ' || isDiverged(task)',
     replace: '',
-    tests: of('simulation/divergence'),
+    tests: of('simulation/versions/divergence'),
   },
   {
     rule: 'divergence, cleanup',
@@ -64,7 +64,7 @@ export const divergence: readonly Mutant[] = [
     file: 'src/domain/tasks/cleanup.ts',
     find: 'if (isDiverged(task)) {',
     replace: 'if (isDiverged(task) && now < 0) {',
-    tests: of('simulation/divergence'),
+    tests: of('simulation/versions/divergence'),
   },
   {
     rule: 'divergence, cleanup',
@@ -72,7 +72,7 @@ export const divergence: readonly Mutant[] = [
     file: 'src/domain/divergence/apply-divergence.ts',
     find: 'countsFrom: at }',
     replace: 'countsFrom: Math.min(at, cleanup.at) }',
-    tests: of('simulation/divergence'),
+    tests: of('simulation/versions/divergence'),
   },
   {
     rule: 'divergence, older agents',
@@ -80,6 +80,6 @@ export const divergence: readonly Mutant[] = [
     file: 'src/domain/reports/decide-divergence.ts',
     find: '/startVersion|retry the task/',
     replace: '/^$/',
-    tests: of('simulation/divergence'),
+    tests: of('simulation/versions/divergence'),
   },
 ];

@@ -22,7 +22,7 @@ export const groups: readonly Mutant[] = [
     find: 'member === undefined ? [] : lingeringTasksOf(this.#state, member)',
     replace: 'member === undefined ? [] : lingeringTasksOf(this.#state, member).slice(0, 0)',
     tests: of(
-      'simulation/limits',
+      'simulation/limits/limits',
       'a frozen agent loses its place under a limit, and frees none when it thaws',
     ),
   },
@@ -59,7 +59,7 @@ export const groups: readonly Mutant[] = [
     file: 'src/domain/limits/limits-model.ts',
     find: 'write: (windows) => [...windows],',
     replace: 'write: () => [],',
-    tests: of('simulation/limits', 'counts retries, also across a fail-over from a snapshot'),
+    tests: of('simulation/limits/limits', 'counts retries, also across a fail-over from a snapshot'),
   },
   {
     rule: 'limits, rate',
@@ -68,7 +68,7 @@ export const groups: readonly Mutant[] = [
     find: 'this.committer.pokeAt(this.room.queue.nextAt(this.placement.roomAt));',
     replace: 'this.committer.pokeAt(null);',
     tests: of(
-      'simulation/limits',
+      'simulation/limits/limits',
       'holds in every window when 10,000 tasks are resumed, and wastes less than 5 %',
     ),
   },
@@ -95,7 +95,7 @@ export const groups: readonly Mutant[] = [
     find: ' && !this.#limiter.holds(bucket)',
     replace: '',
     tests: of(
-      'simulation/limits',
+      'simulation/limits/limits',
       'explain names the limit and when it has room; held tasks do not degrade the fleet',
     ),
   },

@@ -3,7 +3,7 @@ import { of, type Mutant } from './mutant.ts';
 
 const rule = 'leader-only work';
 const file = 'src/runtime/agent/leader-work.ts';
-const tests = of('simulation/while-leading');
+const tests = of('simulation/leadership/while-leading');
 
 export const leaderWork: readonly Mutant[] = [
   {

@@ -1,7 +1,7 @@
 /** Successors, cleanups, descendants and the keys of messages. */
 import { of, type Mutant } from './mutant.ts';
 
-const file = 'simulation/lifetime';
+const file = 'simulation/workflows/lifetime';
 
 export const lifetime: readonly Mutant[] = [
   {
@@ -26,7 +26,7 @@ export const lifetime: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: "'cancelled');\n      this.#tellCleanup(id);",
     replace: "'cancelled');",
-    tests: of('simulation/dispatch', 'a running attempt is told of a cleanup after a new leader'),
+    tests: of('simulation/tasks/dispatch', 'a running attempt is told of a cleanup after a new leader'),
   },
   {
     rule: 'cleanup',
@@ -34,7 +34,7 @@ export const lifetime: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/work-message.ts',
     find: '(needsNotice(task) && !box.cleanup.has(taskId)) ||',
     replace: '',
-    tests: of('simulation/dispatch', 'an assignment waits until the start of a cleanup is committed'),
+    tests: of('simulation/tasks/dispatch', 'an assignment waits until the start of a cleanup is committed'),
   },
   {
     rule: 'cleanup',
@@ -43,7 +43,7 @@ export const lifetime: readonly Mutant[] = [
     find: 'changes.isCancelSeen !== true',
     replace: 'false',
     tests: of(
-      'simulation/cleanup',
+      'simulation/workflows/cleanup',
       'an attempt that suspends without knowing of the cancellation is woken again',
     ),
   },
@@ -62,7 +62,7 @@ export const lifetime: readonly Mutant[] = [
     find: 'waiter.until < lateBefore',
     replace: 'false',
     tests: of(
-      'simulation/kept-outcomes',
+      'simulation/retention/kept-outcomes',
       'a result stays if its reply waited so long for the commit that the client had given up',
     ),
   },
@@ -72,7 +72,7 @@ export const lifetime: readonly Mutant[] = [
     file: 'src/runtime/leader/waits/sessions.ts',
     find: 'if (isCommitted) this.#makeReady(wait);',
     replace: 'if (true) this.#makeReady(wait);',
-    tests: of('simulation/wait-sessions', 'no snapshot is pushed before its entry is committed'),
+    tests: of('simulation/sdk/wait-sessions', 'no snapshot is pushed before its entry is committed'),
   },
   {
     rule: 'wait sessions',
@@ -81,7 +81,7 @@ export const lifetime: readonly Mutant[] = [
     find: 'this.#reply(session, message, replied);',
     replace: 'this.#reply(session, message, []);',
     tests: of(
-      'simulation/wait-sessions',
+      'simulation/sdk/wait-sessions',
       'a lost push is repeated with the same snapshot, although the instance has moved on',
     ),
   },
@@ -91,7 +91,7 @@ export const lifetime: readonly Mutant[] = [
     file: 'src/runtime/leader/waits/sessions.ts',
     find: '!session.expected.includes(request)',
     replace: 'false',
-    tests: of('simulation/wait-sessions', 'a late copy of an answered request takes no result'),
+    tests: of('simulation/sdk/wait-sessions', 'a late copy of an answered request takes no result'),
   },
   {
     rule: 'wait sessions',
@@ -100,7 +100,7 @@ export const lifetime: readonly Mutant[] = [
     find: 'this.#outcomes.has(id) ||',
     replace: '',
     tests: of(
-      'simulation/wait-sessions',
+      'simulation/sdk/wait-sessions',
       'retention keeps a task until its client has the outcome, and no longer',
     ),
   },
@@ -110,6 +110,6 @@ export const lifetime: readonly Mutant[] = [
     file: 'src/sdk/requests/waits.ts',
     find: 'session.epoch !== epoch',
     replace: 'false',
-    tests: of('simulation/wait-sessions', 'each wait is sent once, and once more after an election'),
+    tests: of('simulation/sdk/wait-sessions', 'each wait is sent once, and once more after an election'),
   },
 ];

@@ -124,7 +124,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/runtime/leader/committer.ts',
     find: 'return this.#queue.length >= QUEUED_ENTRIES_MAX;',
     replace: 'return this.#queue.length < 0;',
-    tests: of('simulation/committer', 'requests are refused when too many wait for the ledger'),
+    tests: of('simulation/ledger/committer', 'requests are refused when too many wait for the ledger'),
   },
   {
     rule: '7, limits',

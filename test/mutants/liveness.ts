@@ -18,7 +18,10 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/election/leader-watch.ts',
     find: 'timeoutMs: settings.probeIntervalMs,',
     replace: 'timeoutMs: 80 * settings.probeIntervalMs,',
-    tests: of('simulation/leader-watch', 'a silent leader is missed after the timeout, and not before'),
+    tests: of(
+      'simulation/leadership/leader-watch',
+      'a silent leader is missed after the timeout, and not before',
+    ),
   },
   {
     rule: '6, silence',
@@ -29,7 +32,7 @@ export const liveness: readonly Mutant[] = [
     this.#aliveAt = options.`,
     replace: `this.#options = ${onTheWallClock};
     this.#aliveAt = this.#options.`,
-    tests: of('simulation/leader-watch', 'a wall-clock jump does not count as silence'),
+    tests: of('simulation/leadership/leader-watch', 'a wall-clock jump does not count as silence'),
   },
   {
     rule: '6, gone',
@@ -48,7 +51,10 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/election/leader-watch.ts',
     find: "else if (!reply.isLeading) this.#missing('leader.resigned');\n        else",
     replace: 'else',
-    tests: of('simulation/leader-watch', 'a leader that says it has stepped down is missed at once'),
+    tests: of(
+      'simulation/leadership/leader-watch',
+      'a leader that says it has stepped down is missed at once',
+    ),
   },
   {
     rule: '6, gone',
@@ -57,7 +63,7 @@ export const liveness: readonly Mutant[] = [
     find: "if (presence !== 'gone') return;",
     replace: "if (presence !== 'there') return;",
     tests: of(
-      'simulation/leader-watch',
+      'simulation/leadership/leader-watch',
       'a leader whose inbox has no subscriber is soon gone, even with a wildcard subscriber',
     ),
   },
@@ -67,7 +73,10 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/election/leader-watch.ts',
     find: "if (this.#silenceMs() >= settings.leaderSilenceMs) this.#missing('leader.silent');",
     replace: "if (this.#silenceMs() >= 0) this.#missing('leader.silent');",
-    tests: of('simulation/leader-watch', 'a silent leader is missed after the timeout, and not before'),
+    tests: of(
+      'simulation/leadership/leader-watch',
+      'a silent leader is missed after the timeout, and not before',
+    ),
   },
   {
     rule: '6, gone',
@@ -76,7 +85,7 @@ export const liveness: readonly Mutant[] = [
     find: 'if (this.#missingSince !== null && now - this.#missingSince < AFTERLIFE_MS) return;',
     replace: '',
     tests: of(
-      'simulation/leader-watch',
+      'simulation/leadership/leader-watch',
       'an entry right after a suspicion does not clear it, but a later one does',
     ),
   },
@@ -169,7 +178,10 @@ export const liveness: readonly Mutant[] = [
     this.#lastCheckAt = options.`,
     replace: `this.#options = ${onTheWallClock};
     this.#lastCheckAt = this.#options.`,
-    tests: of('simulation/clocks', 'a leader detects a death in time after its wall clock goes back an hour'),
+    tests: of(
+      'simulation/leadership/clocks',
+      'a leader detects a death in time after its wall clock goes back an hour',
+    ),
   },
   {
     rule: '6, unreachable',
@@ -187,7 +199,7 @@ export const liveness: readonly Mutant[] = [
     find: 'if (watched === undefined || watched.isArriving) return;',
     replace: 'if (watched === undefined) return;',
     tests: of(
-      'simulation/grace-periods',
+      'simulation/members/grace-periods',
       'a newly joined agent is not declared dead before it has subscribed to its inbox',
     ),
   },
@@ -197,7 +209,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);',
     replace: '',
-    tests: of('simulation/stale-messages', 'a repeated join request counts as a sign of life'),
+    tests: of('simulation/messaging/stale-messages', 'a repeated join request counts as a sign of life'),
   },
   {
     rule: '6, full timeout',
@@ -205,7 +217,10 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (gap > settings.heartbeatIntervalMs || !isReceiving()) this.graceForAll();',
     replace: 'if (!isReceiving()) this.graceForAll();',
-    tests: of('simulation/grace-periods', 'a leader that was frozen gives every agent a full timeout'),
+    tests: of(
+      'simulation/members/grace-periods',
+      'a leader that was frozen gives every agent a full timeout',
+    ),
   },
   {
     rule: '6, full timeout',
@@ -213,7 +228,10 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (gap > settings.heartbeatIntervalMs || !isReceiving()) this.graceForAll();',
     replace: 'if (gap > settings.heartbeatIntervalMs) this.graceForAll();',
-    tests: of('simulation/grace-periods', 'a leader that was cut off gives every agent a full timeout'),
+    tests: of(
+      'simulation/members/grace-periods',
+      'a leader that was cut off gives every agent a full timeout',
+    ),
   },
   {
     rule: '6, full timeout',
@@ -222,7 +240,7 @@ export const liveness: readonly Mutant[] = [
     find: 'if (this.#isReturning) this.graceForAll();',
     replace: '',
     tests: of(
-      'simulation/grace-periods',
+      'simulation/members/grace-periods',
       'after a broker outage, agents get time to reconnect before their timeout starts',
     ),
   },
@@ -232,7 +250,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'now: clock.now(),',
     replace: 'now: clock.now() - 3_600_000,',
-    tests: of('simulation/grace-periods', 'a new leader gives every agent a full timeout'),
+    tests: of('simulation/members/grace-periods', 'a new leader gives every agent a full timeout'),
   },
   {
     rule: '6, mass loss',
@@ -300,7 +318,7 @@ export const liveness: readonly Mutant[] = [
 `,
     replace: '',
     tests: of(
-      'simulation/stale-messages',
+      'simulation/messaging/stale-messages',
       'an assignment that another process acknowledged does not count as delivered',
     ),
   },
@@ -311,7 +329,7 @@ export const liveness: readonly Mutant[] = [
     find: 'for (const member of options.state.members.values()) this.#derive(member);',
     replace: '',
     tests: of(
-      'simulation/stale-messages',
+      'simulation/messaging/stale-messages',
       'an assignment that another process acknowledged does not count as delivered',
     ),
   },
@@ -322,7 +340,7 @@ export const liveness: readonly Mutant[] = [
     find: "if (task?.status === 'cancelling') this.#abortCurrent(id, 'cancelled');",
     replace: '',
     tests: of(
-      'simulation/stale-messages',
+      'simulation/messaging/stale-messages',
       'a new leader aborts cancelled attempts and requests missing votes',
     ),
   },
@@ -333,7 +351,7 @@ export const liveness: readonly Mutant[] = [
     find: "if (proposal.status === 'open') this.#askForVotes(proposal.spec.id);",
     replace: '',
     tests: of(
-      'simulation/stale-messages',
+      'simulation/messaging/stale-messages',
       'a new leader aborts cancelled attempts and requests missing votes',
     ),
   },
@@ -352,7 +370,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/agent/attempts/attempts.ts',
     find: 'if (this.#running.has(key) || this.#ended.has(key)) continue;',
     replace: '',
-    tests: of('simulation/stale-messages', 'a duplicate assignment runs once'),
+    tests: of('simulation/messaging/stale-messages', 'a duplicate assignment runs once'),
   },
   {
     rule: '6, effects',
@@ -361,7 +379,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/agent/attempts/attempts.ts',
     find: ' || this.#ended.has(key)',
     replace: '',
-    tests: of('simulation/stale-messages', 'a duplicate assignment runs once'),
+    tests: of('simulation/messaging/stale-messages', 'a duplicate assignment runs once'),
   },
   {
     rule: '6, effects',
@@ -371,7 +389,7 @@ export const liveness: readonly Mutant[] = [
     find: 'assignmentOf(task, attempt, draft)',
     replace: 'assignmentOf(task, { ...attempt, fencingToken: draft.state.fencingToken }, draft)',
     tests: of(
-      'simulation/stale-messages',
+      'simulation/messaging/stale-messages',
       'an assignment resent by a new leader keeps the token of its original term',
     ),
   },
@@ -393,7 +411,7 @@ export const liveness: readonly Mutant[] = [
     find: '  stopUnknown(leader, member, heartbeat);\n',
     replace: '',
     tests: of(
-      'simulation/stale-messages',
+      'simulation/messaging/stale-messages',
       'an agent that reports a task it does not own is told to abort it',
     ),
   },
@@ -404,7 +422,7 @@ export const liveness: readonly Mutant[] = [
     find: '  loseMissing(leader, member, heartbeat, missed);\n',
     replace: '',
     tests: of(
-      'simulation/stale-messages',
+      'simulation/messaging/stale-messages',
       'an attempt is lost only after two heartbeats omit it with no report pending',
     ),
   },
@@ -415,7 +433,7 @@ export const liveness: readonly Mutant[] = [
     find: 'const MISSING_MAX = 2;',
     replace: 'const MISSING_MAX = 1;',
     tests: of(
-      'simulation/stale-messages',
+      'simulation/messaging/stale-messages',
       'an attempt is lost only after two heartbeats omit it with no report pending',
     ),
   },
@@ -426,7 +444,7 @@ export const liveness: readonly Mutant[] = [
     find: 'if (heartbeat.reportsPending > 0) return;',
     replace: '',
     tests: of(
-      'simulation/stale-messages',
+      'simulation/messaging/stale-messages',
       'an attempt is lost only after two heartbeats omit it with no report pending',
     ),
   },
@@ -436,7 +454,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/agent/reports/report-outbox.ts',
     find: 'this.#reports.sendAgain(failed, reports);',
     replace: 'this.#reports.sendAgain(failed, reports.slice(0, 0));',
-    tests: of('simulation/stale-messages', 'a report is resent until it is answered'),
+    tests: of('simulation/messaging/stale-messages', 'a report is resent until it is answered'),
   },
   {
     rule: '6, reports',
@@ -445,7 +463,7 @@ export const liveness: readonly Mutant[] = [
     find: "isRefusal: (answers) => answers.some((each) => each !== 'recorded'),",
     replace: '',
     tests: of(
-      'simulation/stale-messages',
+      'simulation/messaging/stale-messages',
       'an abort is sent only after a fresh append, so a deposed leader cannot send one',
     ),
   },

@@ -2,10 +2,10 @@
 import { fleet, of, type Mutant } from './mutant.ts';
 
 const spoken = of(
-  'simulation/stale-messages',
+  'simulation/messaging/stale-messages',
   'a request without headers gets JSON, and a refusal has a code and field errors',
 );
-const watched = of('simulation/stale-messages', 'broadcasts of agents and leaders are JSON');
+const watched = of('simulation/messaging/stale-messages', 'broadcasts of agents and leaders are JSON');
 
 export const messages: readonly Mutant[] = [
   {
@@ -15,7 +15,7 @@ export const messages: readonly Mutant[] = [
     find: 'task !== undefined && mayBeUndelivered(this.#options.state, task)',
     replace: "task?.status === 'assigned'",
     tests: of(
-      'simulation/own-work',
+      'simulation/tasks/own-work',
       'the next leader delivers an attempt whose start was stored as the term ended',
     ),
   },
@@ -26,7 +26,7 @@ export const messages: readonly Mutant[] = [
     find: 'state.format < formatFor.ownStarts || ',
     replace: '',
     tests: of(
-      'simulation/own-work',
+      'simulation/tasks/own-work',
       'a fleet that an earlier release may lead records the start after the delivery',
     ),
   },
@@ -36,7 +36,10 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/member-watch.ts',
     find: 'isOwn ? { ...heartbeat, ...options.ownAttempts() } : heartbeat',
     replace: 'heartbeat',
-    tests: of('simulation/own-work', 'heartbeats that an assignment has overtaken do not lose its attempt'),
+    tests: of(
+      'simulation/tasks/own-work',
+      'heartbeats that an assignment has overtaken do not lose its attempt',
+    ),
   },
   {
     rule: '4, roots',
@@ -56,7 +59,7 @@ export const messages: readonly Mutant[] = [
     find: 'else if (isOver) this.#giveUp',
     replace: "else if (outcome.kind === 'timeout' || isOver) this.#giveUp",
     tests: of(
-      'simulation/caller',
+      'simulation/sdk/caller',
       'a request is retried even when a wildcard subscriber suppresses no-responders replies',
     ),
   },
@@ -78,7 +81,10 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/messaging/agent-subscription.ts',
     find: 'onMessage(admitted, from);',
     replace: 'onMessage(admitted, (admitted as { id?: AgentId }).id ?? from);',
-    tests: of('simulation/stale-messages', "a heartbeat's sender comes from the subject, not the body"),
+    tests: of(
+      'simulation/messaging/stale-messages',
+      "a heartbeat's sender comes from the subject, not the body",
+    ),
   },
   {
     rule: '4, sender',
@@ -134,7 +140,10 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/service.ts',
     find: 'name: subjects.services.api,',
     replace: "name: 'agents',",
-    tests: of('simulation/stale-messages', 'only the leader runs the service `conclave-api-<fleet>`'),
+    tests: of(
+      'simulation/messaging/stale-messages',
+      'only the leader runs the service `conclave-api-<fleet>`',
+    ),
   },
   {
     rule: '4, replies',
@@ -170,7 +179,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/sdk/requests/seen-ledger.ts',
     find: 'if (!isRestored && term < this.#term && now - this.#termAt < TERM_REMEMBERED_MS) return false;',
     replace: '',
-    tests: of('simulation/caller', 'a reply from an older term is ignored after one from a newer term'),
+    tests: of('simulation/sdk/caller', 'a reply from an older term is ignored after one from a newer term'),
   },
   {
     rule: '4, terms',
@@ -179,7 +188,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/messaging/respond.ts',
     find: '= String(term);',
     replace: '= String(term * 0);',
-    tests: of('simulation/caller', 'a reply carries its term and the sequence at which it is visible'),
+    tests: of('simulation/sdk/caller', 'a reply carries its term and the sequence at which it is visible'),
   },
   {
     rule: '4, terms',
@@ -188,7 +197,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/agent/inbox.ts',
     find: 'const position = { term: term(), sequence };',
     replace: 'const position = { term: 0 * term(), sequence };',
-    tests: of('simulation/stale-messages', "an agent's inbox replies carry its latest known term"),
+    tests: of('simulation/messaging/stale-messages', "an agent's inbox replies carry its latest known term"),
   },
   {
     rule: '4, terms',
@@ -197,7 +206,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/election/election-messages.ts',
     find: 'if (from === id || message.term < this.#term) return;',
     replace: 'if (from === id) return;',
-    tests: of('simulation/stale-messages', 'a candidacy from a past term is ignored'),
+    tests: of('simulation/messaging/stale-messages', 'a candidacy from a past term is ignored'),
   },
   {
     rule: '4, incarnation',
@@ -206,7 +215,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/election/leader-watch.ts',
     find: "if (reply.incarnation !== incarnation) this.#missing('leader.gone');\n        else if",
     replace: 'if',
-    tests: of('simulation/leader-watch', 'a leader whose inbox another process answers is gone'),
+    tests: of('simulation/leadership/leader-watch', 'a leader whose inbox another process answers is gone'),
   },
   {
     rule: '4, incarnation',
@@ -216,7 +225,7 @@ export const messages: readonly Mutant[] = [
     find: 'if (reply.incarnation === state.members.get(id)?.incarnation) this.liveness.answered(id);',
     replace: 'this.liveness.answered(id);',
     tests: of(
-      'simulation/stale-messages',
+      'simulation/messaging/stale-messages',
       'an agent whose inbox another process answers is declared dead when its heartbeats stop',
     ),
   },
@@ -228,7 +237,7 @@ export const messages: readonly Mutant[] = [
     find: 'if (reply.incarnation !== message.to) return false;',
     replace: '',
     tests: of(
-      'simulation/stale-messages',
+      'simulation/messaging/stale-messages',
       'an assignment that another process acknowledged does not count as delivered',
     ),
   },
@@ -239,7 +248,10 @@ export const messages: readonly Mutant[] = [
     find: 'const isForUs = (message: Incoming): boolean => isVacant() && mayAnswer(message, null, options);',
     replace:
       'const isForUs = (message: Incoming): boolean => mayAnswer(message, null, options) || isVacant();',
-    tests: of('simulation/stale-messages', 'standbys do not answer requests while there is a leader'),
+    tests: of(
+      'simulation/messaging/stale-messages',
+      'standbys do not answer requests while there is a leader',
+    ),
   },
   {
     rule: '4, content',
@@ -313,7 +325,7 @@ export const messages: readonly Mutant[] = [
     find: 'reply.hasPayloads !== false ||',
     replace: 'true ||',
     tests: of(
-      'simulation/replicated-payloads',
+      'simulation/tasks/replicated-payloads',
       'an agent whose replica lags takes nothing, and is sent the payload at once',
     ),
   },
@@ -323,7 +335,10 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/work-message.ts',
     find: 'box.payloadHolder === member.incarnation',
     replace: "typeof box.payloadHolder === 'string'",
-    tests: of('simulation/replicated-payloads', 'a new process under the same id gets its payloads in full'),
+    tests: of(
+      'simulation/tasks/replicated-payloads',
+      'a new process under the same id gets its payloads in full',
+    ),
   },
   {
     rule: '6, effects',
@@ -331,7 +346,10 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/agent/payloads/replicated-payloads.ts',
     find: 'replica?.term === work.term',
     replace: 'replica !== null',
-    tests: of('simulation/replicated-payloads', 'a payload is not taken from the state of another term'),
+    tests: of(
+      'simulation/tasks/replicated-payloads',
+      'a payload is not taken from the state of another term',
+    ),
   },
   {
     rule: '4, errors',
@@ -371,7 +389,10 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'else leader.requestQueue.reject(message,',
     replace: 'else leader.options.rejections.count(message.subject,',
-    tests: of('simulation/stale-messages', "an agent's message that is too large for an entry is refused"),
+    tests: of(
+      'simulation/messaging/stale-messages',
+      "an agent's message that is too large for an entry is refused",
+    ),
   },
   {
     rule: '4, invalid messages',
@@ -419,7 +440,10 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'if (data.length <= bytesMax) return validator.admit(data, headers);',
     replace: 'if (data.length <= 100 * bytesMax) return validator.admit(data, headers);',
-    tests: of('simulation/stale-messages', "an agent's message that is too large for an entry is refused"),
+    tests: of(
+      'simulation/messaging/stale-messages',
+      "an agent's message that is too large for an entry is refused",
+    ),
   },
   {
     rule: '4, invalid messages',

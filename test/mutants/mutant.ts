@@ -28,11 +28,11 @@ export function of(file: string, ...names: readonly string[]): Tests {
 
 /** Behaviours of whole simulated fleets. */
 export function fleet(...names: readonly string[]): Tests {
-  return of('simulation/fleet', ...names);
+  return of('simulation/fleet/fleet', ...names);
 }
 
 /** Random fleets under random faults. */
-export const seeds = of('simulation/seeds');
+export const seeds = of('simulation/fleet/seeds');
 
 /** Code that replaces the monotonic clock in a component's options with the wall clock. */
 export const onTheWallClock = `{

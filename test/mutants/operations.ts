@@ -2,7 +2,7 @@
 import { of, type Mutant } from './mutant.ts';
 
 const health = 'src/runtime/leader/work-health';
-const tests = of('simulation/work-health');
+const tests = of('simulation/health/work-health');
 
 export const operations: readonly Mutant[] = [
   {

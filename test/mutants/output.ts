@@ -11,7 +11,7 @@ export const output: readonly Mutant[] = [
     find: 'this.#trimmer.trimTails(context, this.#movingBytes);',
     replace: '',
     tests: of(
-      'simulation/stored-logs',
+      'simulation/cold/stored-logs',
       'without the stream, the oldest of both give way, and nothing is refused',
     ),
   },
@@ -22,7 +22,7 @@ export const output: readonly Mutant[] = [
     find: 'storeOutput(host, running);',
     replace: '',
     tests: of(
-      'simulation/output-stored',
+      'simulation/output/output-stored',
       'the output of saved steps survives the crash of a running attempt, and the rest is withdrawn',
     ),
   },
@@ -33,7 +33,7 @@ export const output: readonly Mutant[] = [
     find: 'withdrawn.includes(item.try ?? 0)',
     replace: 'false',
     tests: of(
-      'simulation/output-stored',
+      'simulation/output/output-stored',
       'a try that is withdrawn after a step beside it has stored its pieces stays withdrawn',
     ),
   },
@@ -44,7 +44,7 @@ export const output: readonly Mutant[] = [
     find: 'discarded: task.attempt',
     replace: 'discarded: 0',
     tests: of(
-      'simulation/output-stored',
+      'simulation/output/output-stored',
       'a fresh retry withdraws the stored output, however many attempts follow it',
     ),
   },
@@ -93,7 +93,7 @@ export const output: readonly Mutant[] = [
     find: 'await this.#checkChildren(root);',
     replace: '',
     tests: of(
-      'simulation/output-family',
+      'simulation/output/output-family',
       'a cursor cannot lead to a task outside the family, or tell whether one exists',
     ),
   },
@@ -104,7 +104,7 @@ export const output: readonly Mutant[] = [
     find: 'if (isNews)',
     replace: 'if (false)',
     tests: of(
-      'simulation/output-steps',
+      'simulation/output/output-steps',
       'a restart keeps the pieces of saved steps, although their agent is dead',
     ),
   },
@@ -114,7 +114,7 @@ export const output: readonly Mutant[] = [
     file: 'src/runtime/agent/attempts/handler-output.ts',
     find: "durable?.isReplaying === true ? 'replay' : 'handler'",
     replace: "'handler'",
-    tests: of('simulation/output-steps', 'what is written around each kind of wait appears once'),
+    tests: of('simulation/output/output-steps', 'what is written around each kind of wait appears once'),
   },
   {
     rule,
@@ -122,7 +122,7 @@ export const output: readonly Mutant[] = [
     file: 'src/runtime/output/attempt-plan.ts',
     find: "end === null || end === 'lost' ||",
     replace: 'end === null ||',
-    tests: of('simulation/output', 'an attempt that is resumed after a false death is not withdrawn'),
+    tests: of('simulation/output/output', 'an attempt that is resumed after a false death is not withdrawn'),
   },
   {
     rule,
@@ -131,7 +131,7 @@ export const output: readonly Mutant[] = [
     find: 'if (first <= pieces) unsaved.push(first);',
     replace: '',
     tests: of(
-      'simulation/output-tries',
+      'simulation/output/output-tries',
       'loses its pieces, but a step that was saved between them keeps its own',
     ),
   },
@@ -142,7 +142,7 @@ export const output: readonly Mutant[] = [
     find: 'if (isInterleaved) this.#rewind',
     replace: 'if (false) this.#rewind',
     tests: of(
-      'simulation/output-tries',
+      'simulation/output/output-tries',
       'loses its pieces, but a step that was saved between them keeps its own',
     ),
   },

@@ -1,8 +1,8 @@
 /** Rules of reading and compacting the ledger, and of the state, time and standbys derived from it. */
 import { fleet, of, type Mutant } from './mutant.ts';
 
-const snapshots = (...names: readonly string[]) => of('simulation/snapshots', ...names);
-const replica = (...names: readonly string[]) => of('simulation/replica', ...names);
+const snapshots = (...names: readonly string[]) => of('simulation/ledger/snapshots', ...names);
+const replica = (...names: readonly string[]) => of('simulation/ledger/replica', ...names);
 
 export const reading: readonly Mutant[] = [
   {
@@ -97,7 +97,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/election/coordinator.ts',
     find: "genesis: state.genesis === '' ? random.id() : state.genesis,",
     replace: "genesis: 'genesis',",
-    tests: of('simulation/claims', 'a recreated ledger gets a new identity'),
+    tests: of('simulation/ledger/claims', 'a recreated ledger gets a new identity'),
   },
   {
     rule: '3.6',
@@ -143,7 +143,7 @@ export const reading: readonly Mutant[] = [
     find: 'if (!isWhole || (yield* this.#check(data, { name, sequence })) === null) {',
     replace: "if (!isWhole && name === '') {",
     tests: of(
-      'simulation/snapshotter',
+      'simulation/ledger/snapshotter',
       'when the store %s, nothing is purged, and the snapshot is dropped and retaken later',
     ),
   },
@@ -163,7 +163,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/snapshotter.ts',
     find: 'const older = found.kept[KEPT - 1];',
     replace: 'const older = found.kept.length < KEPT ? undefined : found.kept[0];',
-    tests: of('simulation/snapshotter', 'purges only entries that the older of two snapshots covers'),
+    tests: of('simulation/ledger/snapshotter', 'purges only entries that the older of two snapshots covers'),
   },
   {
     rule: '3.7',
@@ -186,7 +186,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/snapshotter.ts',
     find: 'const upTo = Math.min(older.sequence, last - 1, needless);',
     replace: 'const upTo = Math.max(older.sequence, last);',
-    tests: of('simulation/snapshotter', 'purges only entries that the older of two snapshots covers'),
+    tests: of('simulation/ledger/snapshotter', 'purges only entries that the older of two snapshots covers'),
   },
   {
     rule: '3.7',
@@ -196,7 +196,7 @@ export const reading: readonly Mutant[] = [
     find: '(isTwin && hasTwin)',
     replace: 'isTwin',
     tests: of(
-      'simulation/snapshotter',
+      'simulation/ledger/snapshotter',
       'two snapshotters that save the same sequence at once leave two snapshots, urgent or not: seed %i',
     ),
   },
@@ -235,7 +235,7 @@ export const reading: readonly Mutant[] = [
     find: 'if (restored.state.sequence === sequence) return restored;',
     replace: 'if (restored.state.sequence >= 0) return restored;',
     tests: of(
-      'simulation/replica',
+      'simulation/ledger/replica',
       'ignores a snapshot whose content does not match the sequence in its name',
     ),
   },
@@ -247,7 +247,7 @@ export const reading: readonly Mutant[] = [
     find: 'if (read?.state.genesis === wanted.genesis)',
     replace: 'if (read !== null)',
     tests: of(
-      'simulation/replica',
+      'simulation/ledger/replica',
       'skips a snapshot of another ledger in favour of an older one of this ledger',
     ),
   },
@@ -258,7 +258,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/snapshotter.ts',
     find: 'if (!isSettled() || this.#isClosed) return null;',
     replace: 'if (this.#isClosed) return null;',
-    tests: of('simulation/snapshotter', 'a state that has not settled is not saved'),
+    tests: of('simulation/ledger/snapshotter', 'a state that has not settled is not saved'),
   },
   {
     rule: '3.7',
@@ -274,7 +274,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/snapshotter.ts',
     find: 'const isStuck = this.#vacantPolls >= VACANT_POLLS;',
     replace: 'const isStuck = this.#vacantPolls < 0;',
-    tests: of('simulation/snapshotter', 'without a leader, only a full ledger is compacted'),
+    tests: of('simulation/ledger/snapshotter', 'without a leader, only a full ledger is compacted'),
   },
   {
     rule: '3.7',
@@ -331,7 +331,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/ledger-time.ts',
     find: 'this.#anchor === null\n        ? this.#clock.wallNow()',
     replace: 'this.#anchor !== undefined\n        ? this.#clock.wallNow()',
-    tests: of('simulation/clocks'),
+    tests: of('simulation/leadership/clocks'),
   },
   {
     rule: '3, ledger time',
@@ -359,7 +359,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/ledger-time.ts',
     find: 'if (isLive) this.#anchor',
     replace: 'if (isLive || at > 0) this.#anchor',
-    tests: of('simulation/clocks', 'after a full shutdown, elapsed time follows the wall clock'),
+    tests: of('simulation/leadership/clocks', 'after a full shutdown, elapsed time follows the wall clock'),
   },
   {
     rule: '3, ledger time',
@@ -367,7 +367,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/alarm.ts',
     find: 'Math.max(1, at - ledgerNow()),',
     replace: 'Math.max(1, at - this.#options.clock.wallNow()),',
-    tests: of('simulation/clocks'),
+    tests: of('simulation/leadership/clocks'),
   },
   {
     rule: '3, soft state',
@@ -407,7 +407,10 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/election/dormancy.ts',
     find: 'if (this.#awake.size >= ENOUGH) this.#sleepOn();',
     replace: '',
-    tests: of('simulation/large-fleets', 'only a few agents of a large fleet wake when there is no leader'),
+    tests: of(
+      'simulation/fleet/large-fleets',
+      'only a few agents of a large fleet wake when there is no leader',
+    ),
   },
   {
     rule: '3, soft state',

@@ -10,7 +10,10 @@ export const repairs: readonly Mutant[] = [
     file: 'src/domain/tasks/retry-refusals.ts',
     find: 'failed.includes(only)',
     replace: 'true',
-    tests: of('simulation/repair-steps', 'only repeats one failed step of a pool of %i, with its key (%j)'),
+    tests: of(
+      'simulation/workflows/repair-steps',
+      'only repeats one failed step of a pool of %i, with its key (%j)',
+    ),
   },
   {
     rule: 'waiting, repairs',

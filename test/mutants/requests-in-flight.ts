@@ -1,7 +1,7 @@
 /** Rules for several reports and work messages in flight. */
 import { of, type Mutant } from './mutant.ts';
 
-const inFlight = (name: string) => of('simulation/requests-in-flight', name);
+const inFlight = (name: string) => of('simulation/messaging/requests-in-flight', name);
 const window = 'src/runtime/messaging/request-window.ts';
 const queue = 'src/runtime/agent/reports/report-queue.ts';
 const outbox = 'src/runtime/agent/reports/report-outbox.ts';

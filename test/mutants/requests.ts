@@ -60,7 +60,7 @@ export const requests: readonly Mutant[] = [
     find: 'this.#answers.open(wait, waiter)',
     replace:
       'this.#answers.open(wait, { format: waiter.format, settle: (result) => waiter.settle(result, true) })',
-    tests: of('simulation/answers', 'no answer leaves before its entry is committed'),
+    tests: of('simulation/answers/answers', 'no answer leaves before its entry is committed'),
   },
   {
     rule: 'requests, room',
@@ -76,7 +76,10 @@ export const requests: readonly Mutant[] = [
     file: 'src/runtime/reads/events/public-events.ts',
     find: ' request: _request,',
     replace: '',
-    tests: of('simulation/answers', 'neither a ticket nor an answer is on a public subject, or in a view'),
+    tests: of(
+      'simulation/answers/answers',
+      'neither a ticket nor an answer is on a public subject, or in a view',
+    ),
   },
   {
     rule,
@@ -84,7 +87,10 @@ export const requests: readonly Mutant[] = [
     file: 'src/runtime/reads/events/public-events.ts',
     find: 'answers: _answers,',
     replace: '',
-    tests: of('simulation/answers', 'neither a ticket nor an answer is on a public subject, or in a view'),
+    tests: of(
+      'simulation/answers/answers',
+      'neither a ticket nor an answer is on a public subject, or in a view',
+    ),
   },
   {
     rule,
@@ -123,7 +129,7 @@ export const requests: readonly Mutant[] = [
     find: 'isTicketUsed(context.state, each)',
     replace: 'false',
     tests: of(
-      'simulation/answers',
+      'simulation/answers/answers',
       'a client in JSON gets the answer of its own ticket, which no other request can use',
     ),
   },
@@ -133,7 +139,7 @@ export const requests: readonly Mutant[] = [
     file: 'src/domain/answers/answers-feature.ts',
     find: 'leaderSince + NEW_TERM_GRACE_MS',
     replace: '0',
-    tests: of('simulation/answers', 'an answer outlasts an outage that is longer than its time'),
+    tests: of('simulation/answers/answers', 'an answer outlasts an outage that is longer than its time'),
   },
   {
     rule,
@@ -141,7 +147,7 @@ export const requests: readonly Mutant[] = [
     file: 'src/domain/answers/answer-tables.ts',
     find: '?.ticket === ticket',
     replace: "?.ticket === ''",
-    tests: of('simulation/answers', 'gives every client the first answer for as long as it lives'),
+    tests: of('simulation/answers/answers', 'gives every client the first answer for as long as it lives'),
   },
   {
     rule,
@@ -150,7 +156,7 @@ export const requests: readonly Mutant[] = [
     find: 'chains.has(chainOf(id))',
     replace: 'ids.includes(id)',
     tests: of(
-      'simulation/answers',
+      'simulation/answers/answers',
       'deleting a task removes its open requests, and the answers of its whole chain',
     ),
   },

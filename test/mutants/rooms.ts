@@ -70,7 +70,7 @@ export const rooms: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/send-endpoint.ts',
     find: '...kind, ...caller }',
     replace: '...kind }',
-    tests: of('simulation/rooms', "does not get the answer to another caller's key"),
+    tests: of('simulation/plain-actors/rooms', "does not get the answer to another caller's key"),
   },
   {
     rule: 'callers',
@@ -78,7 +78,10 @@ export const rooms: readonly Mutant[] = [
     file: 'src/domain/tasks/decide-send.ts',
     find: 'formatFor.callers',
     replace: 'formatFor.answers',
-    tests: of('simulation/rooms', 'below format 6, `as` and `emit` are refused, and the actor goes on'),
+    tests: of(
+      'simulation/plain-actors/rooms',
+      'below format 6, `as` and `emit` are refused, and the actor goes on',
+    ),
   },
   {
     rule: 'emitted events',
@@ -87,7 +90,7 @@ export const rooms: readonly Mutant[] = [
     find: '    this.#events = undefined;\n',
     replace: '',
     tests: of(
-      'simulation/rooms',
+      'simulation/plain-actors/rooms',
       'gets nothing of a rejected call, and the events of a replayed one once, at its end',
     ),
   },
@@ -97,7 +100,7 @@ export const rooms: readonly Mutant[] = [
     file: 'src/domain/rooms/series.ts',
     find: 'ended.delete(call.number) ?',
     replace: 'ended.size >= 0 ?',
-    tests: of('simulation/rooms', 'gets an event once although its call is reported twice'),
+    tests: of('simulation/plain-actors/rooms', 'gets an event once although its call is reported twice'),
   },
   {
     rule: 'emitted events',
@@ -105,7 +108,7 @@ export const rooms: readonly Mutant[] = [
     file: 'src/runtime/reads/instances/emitted-events.ts',
     find: 'isMissed || first > from.count',
     replace: 'isMissed',
-    tests: of('simulation/rooms', 'is told of events beyond the latest 1,000'),
+    tests: of('simulation/plain-actors/rooms', 'is told of events beyond the latest 1,000'),
   },
   {
     rule: 'emitted events',
@@ -114,7 +117,7 @@ export const rooms: readonly Mutant[] = [
     find: 'Math.max(state.forgottenSeries, series.id)',
     replace: '0',
     tests: of(
-      'simulation/rooms',
+      'simulation/plain-actors/rooms',
       'is told of the events of a deleted actor, while one that stayed goes on without a gap',
     ),
   },
@@ -125,7 +128,7 @@ export const rooms: readonly Mutant[] = [
     find: ' + (logs?.events?.bytes ?? 0)',
     replace: '',
     tests: of(
-      'simulation/rooms',
+      'simulation/plain-actors/rooms',
       'is told of events that gave way in a full fleet, which goes on taking calls',
     ),
   },

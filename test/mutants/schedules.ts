@@ -3,8 +3,8 @@ import { of, type Mutant } from './mutant.ts';
 
 const rule = 'schedules';
 const ticks = 'src/domain/schedules/decide-ticks.ts';
-const guards = (name: string) => of('simulation/schedule-guards', name);
-const fleet = (name: string) => of('simulation/schedules', name);
+const guards = (name: string) => of('simulation/schedules/schedule-guards', name);
+const fleet = (name: string) => of('simulation/schedules/schedules', name);
 
 export const schedules: readonly Mutant[] = [
   {

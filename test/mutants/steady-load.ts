@@ -1,10 +1,10 @@
 /** The rules that keep a steady load steady: bases, the pace of compaction, the notice before a drop, and the limits on waking. */
 import { of, type Mutant, type Tests } from './mutant.ts';
 
-const bases = (title: string): Tests => of('simulation/stored-bases', title);
+const bases = (title: string): Tests => of('simulation/cold/stored-bases', title);
 const plans = (title: string): Tests => of('unit/values/compaction', title);
-const waking = (title: string): Tests => of('simulation/waking-limits', title);
-const notices = (title: string): Tests => of('simulation/stream-notice', title);
+const waking = (title: string): Tests => of('simulation/cold/waking-limits', title);
+const notices = (title: string): Tests => of('simulation/values/stream-notice', title);
 const notice = 'src/runtime/leader/values/drop-notice.ts';
 const compaction = 'src/domain/values/compaction.ts';
 const limits = 'src/domain/capacity/waking-limits.ts';

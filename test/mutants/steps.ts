@@ -37,7 +37,7 @@ export const steps: readonly Mutant[] = [
     file: 'src/sdk/steps/journal/journal.ts',
     find: 'if (saved !== undefined && hasEnded)',
     replace: "if (saved !== undefined && hasEnded && operation.kind !== 'step')",
-    tests: of('simulation/steps', 'matches by name across deployments'),
+    tests: of('simulation/workflows/steps', 'matches by name across deployments'),
   },
   {
     rule: 'waiting, saving',
@@ -45,7 +45,10 @@ export const steps: readonly Mutant[] = [
     file: 'src/sdk/steps/journal/journal.ts',
     find: 'if (this.lifecycle.isOwnCondition(refusal.error)) await this.fail(refusal.error);',
     replace: '',
-    tests: of('simulation/steps', 'by a stale attempt ends the attempt without reaching a catch block'),
+    tests: of(
+      'simulation/workflows/steps',
+      'by a stale attempt ends the attempt without reaching a catch block',
+    ),
   },
   {
     rule: 'waiting, suspending',
@@ -54,7 +57,7 @@ export const steps: readonly Mutant[] = [
     find: 'if (isBusy || !this',
     replace: 'if (!this',
     tests: of(
-      'simulation/steps',
+      'simulation/workflows/steps',
       'that runs beside a wait is finished and saved first, with the steps that follow it',
     ),
   },
@@ -65,7 +68,7 @@ export const steps: readonly Mutant[] = [
     find: "isRefused ? 'ifHandled' : 'lazily'",
     replace: "'first'",
     tests: of(
-      'simulation/steps',
+      'simulation/workflows/steps',
       'leaves a message unread until its effect is saved, so that a retry can skip it',
     ),
   },

@@ -36,7 +36,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     find: "role === 'agent' && this.#keeper.writeFault !== null",
     replace: 'false',
     tests: of(
-      'simulation/stream-waits',
+      'simulation/values/stream-waits',
       'a stream that acknowledges no write does not cost each task a timeout in its slot',
     ),
   },
@@ -46,7 +46,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     find: '[ending, stream, smallest]',
     replace: '[ending, smallest]',
     tests: of(
-      'simulation/stream-waits',
+      'simulation/values/stream-waits',
       'room goes to the oldest workflow, so that a burst of them does not fill the stream with halves',
     ),
   },
@@ -56,7 +56,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     find: 'queue !== smallest || this.#mayOvertake(first.task)',
     replace: 'true',
     tests: of(
-      'simulation/stream-waits',
+      'simulation/values/stream-waits',
       'a smaller value of a step leaves the room to an older workflow that only waits for compaction',
     ),
   },

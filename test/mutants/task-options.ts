@@ -1,7 +1,7 @@
 /** When and where a task runs. */
 import { of, type Mutant } from './mutant.ts';
 
-const file = 'simulation/task-timing';
+const file = 'simulation/tasks/task-timing';
 
 export const taskOptions: readonly Mutant[] = [
   {
@@ -11,7 +11,7 @@ export const taskOptions: readonly Mutant[] = [
     find: 'parts: keepsText ? [] : null',
     replace: 'parts: null',
     tests: of(
-      'simulation/submit-options',
+      'simulation/tasks/submit-options',
       'a list of %d small payloads that exceeds an entry is stored, and their keys find them alone',
     ),
   },
@@ -21,7 +21,10 @@ export const taskOptions: readonly Mutant[] = [
     file: 'src/domain/tags/tags-feature.ts',
     find: 'task.changed = state.sequence;',
     replace: '',
-    tests: of('simulation/tags', 'a change that was counted earlier does not select a task by its new tag'),
+    tests: of(
+      'simulation/tasks/tags',
+      'a change that was counted earlier does not select a task by its new tag',
+    ),
   },
   {
     rule: 'tasks, once',
@@ -29,7 +32,10 @@ export const taskOptions: readonly Mutant[] = [
     file: 'src/domain/tasks/decide-names.ts',
     find: 'once === true && name !== undefined',
     replace: 'once === false && name !== undefined',
-    tests: of('simulation/submit-options', 'with `once`, a name gives its first task however that has ended'),
+    tests: of(
+      'simulation/tasks/submit-options',
+      'with `once`, a name gives its first task however that has ended',
+    ),
   },
   {
     rule: 'tasks, RetryLater',

@@ -50,7 +50,7 @@ export const tasks: readonly Mutant[] = [
     find: '    if (isAwaited?.(id) === true) continue;\n',
     replace: '',
     tests: of(
-      'simulation/kept-outcomes',
+      'simulation/retention/kept-outcomes',
       'the results of a client that has gone are dropped, and work goes on',
     ),
   },
@@ -68,6 +68,9 @@ export const tasks: readonly Mutant[] = [
     file: 'src/domain/keys/key-lifetimes.ts',
     find: 'if (isOpen(state, remembered)) renew',
     replace: 'if (false) renew',
-    tests: of('simulation/task-keys', 'a key lives while its task is open, and for the window after its end'),
+    tests: of(
+      'simulation/keys/task-keys',
+      'a key lives while its task is open, and for the window after its end',
+    ),
   },
 ];

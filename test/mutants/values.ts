@@ -1,16 +1,16 @@
 /** The rules of the value stream. */
 import { of, type Mutant, type Tests } from './mutant.ts';
 
-const stream = (title: string): Tests => of('simulation/value-stream', title);
-const large = (title: string): Tests => of('simulation/large-values', title);
+const stream = (title: string): Tests => of('simulation/values/value-stream', title);
+const large = (title: string): Tests => of('simulation/values/large-values', title);
 const unit = (title: string): Tests => of('unit/values/value-stream', title);
 const decisions = 'src/domain/values/decide-values.ts';
 const keeper = 'src/runtime/leader/values/stream-keeper.ts';
 const endpoints = 'src/runtime/leader/values/leader-values.ts';
 const places = 'src/runtime/leader/values/places.ts';
-const workflows = (title: string): Tests => of('simulation/large-workflows', title);
+const workflows = (title: string): Tests => of('simulation/values/large-workflows', title);
 const unreadable = of(
-  'simulation/unreadable-records',
+  'simulation/values/unreadable-records',
   'that %s holds only its own task, until it can be read',
 );
 const survey = 'src/runtime/leader/values/loss-survey.ts';
@@ -170,7 +170,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     file: 'src/runtime/values/records.ts',
     find: 'digestOf(data) === hash',
     replace: 'data.length > 0',
-    tests: of('simulation/compaction-reads', 'keeps its original while reads give a flipped bit'),
+    tests: of('simulation/values/compaction-reads', 'keeps its original while reads give a flipped bit'),
   },
   {
     breaks: 'an unreadable segment fails its task',
@@ -198,49 +198,49 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     file: keeper,
     find: 'created.last > 0) yield* this.#proveLeadership();',
     replace: 'created.last > 0) void 0;',
-    tests: of('simulation/deposed-uploads'),
+    tests: of('simulation/values/deposed-uploads'),
   },
   {
     breaks: 'a new stream is written to before the ledger has its id',
     file: keeper,
     find: 'this.#isIdUncommitted = true;',
     replace: '',
-    tests: of('simulation/deposed-uploads'),
+    tests: of('simulation/values/deposed-uploads'),
   },
   {
     breaks: 'an upload is refused for good without the proof of leadership',
     file: uploads,
     find: 'refuseAsLeader(message, refusal ?? busy)',
     replace: 'refuse(message, refusal ?? busy)',
-    tests: of('simulation/deposed-uploads'),
+    tests: of('simulation/values/deposed-uploads'),
   },
   {
     breaks: 'a dry run of accept-loss gives up data',
     file: 'src/domain/cold/losses.ts',
     find: 'if (isDryRun) return accepted(loss);',
     replace: '',
-    tests: of('simulation/accept-loss', 'that %s is given up alone, and collection goes on'),
+    tests: of('simulation/values/accept-loss', 'that %s is given up alone, and collection goes on'),
   },
   {
     breaks: 'accept-loss believes a server that reads nothing',
     file: survey,
     find: "throw cannotRead('it returns no other message of the stream');",
     replace: '',
-    tests: of('simulation/accept-loss', 'while the server returns none of %i messages'),
+    tests: of('simulation/values/accept-loss', 'while the server returns none of %i messages'),
   },
   {
     breaks: 'accept-loss believes a short failure',
     file: survey,
     find: 'SECOND_OPINION_MS = 11_000',
     replace: 'SECOND_OPINION_MS = 0',
-    tests: of('simulation/accept-loss', 'for a record that is missing for six seconds'),
+    tests: of('simulation/values/accept-loss', 'for a record that is missing for six seconds'),
   },
   {
     breaks: 'accept-loss believes one description of the stream',
     file: survey,
     find: 'const LOOKS = 3',
     replace: 'const LOOKS = 1',
-    tests: of('simulation/accept-loss', 'if the stream is gone for a moment'),
+    tests: of('simulation/values/accept-loss', 'if the stream is gone for a moment'),
   },
   {
     breaks: 'an agent that cannot fetch a large payload gets null',

@@ -8,7 +8,7 @@ export const versions: readonly Mutant[] = [
     file: 'src/domain/placement/ability.ts',
     find: 'versionIn(versions, type) >= version',
     replace: 'versionIn(versions, type) >= 0',
-    tests: of('simulation/versions'),
+    tests: of('simulation/versions/versions'),
   },
   {
     rule: 'versions, placement',
@@ -16,7 +16,7 @@ export const versions: readonly Mutant[] = [
     file: 'src/domain/placement/ability.ts',
     find: 'needsAnnounced !== true',
     replace: 'needsAnnounced !== null',
-    tests: of('simulation/versions'),
+    tests: of('simulation/versions/versions'),
   },
   {
     rule: 'versions, messages',
@@ -24,7 +24,7 @@ export const versions: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/workflow-pages.ts',
     find: '(message.version ?? 0) > version',
     replace: '(message.version ?? 0) < -version',
-    tests: of('simulation/versions'),
+    tests: of('simulation/versions/versions'),
   },
   {
     rule: 'versions, start',
@@ -32,7 +32,7 @@ export const versions: readonly Mutant[] = [
     file: 'src/domain/versions/apply-versions.ts',
     find: 'Math.min(beforeRollback?.start ?? start ?? version, version)',
     replace: 'Math.max(beforeRollback?.start ?? start ?? version, version)',
-    tests: of('simulation/versions'),
+    tests: of('simulation/versions/versions'),
   },
   {
     rule: 'versions, unknown states',
@@ -48,7 +48,7 @@ export const versions: readonly Mutant[] = [
     file: 'src/domain/versions/versions.ts',
     find: 'Math.min(chosen ?? version, version)',
     replace: 'Math.max(chosen ?? version, version)',
-    tests: of('simulation/two-versions'),
+    tests: of('simulation/versions/two-versions'),
   },
   {
     rule: 'versions, several handlers',
@@ -56,7 +56,7 @@ export const versions: readonly Mutant[] = [
     file: 'src/domain/versions/versions.ts',
     find: 'version >= ran',
     replace: 'version >= 0',
-    tests: of('simulation/two-versions'),
+    tests: of('simulation/versions/two-versions'),
   },
   {
     rule: 'versions, several handlers',
@@ -64,7 +64,7 @@ export const versions: readonly Mutant[] = [
     file: 'src/domain/versions/task-versions.ts',
     find: 'task.attempt === 0 || task.versions?.start === null',
     replace: 'task.attempt === 0',
-    tests: of('simulation/two-versions'),
+    tests: of('simulation/versions/two-versions'),
   },
   {
     rule: 'versions, several handlers',
@@ -72,7 +72,7 @@ export const versions: readonly Mutant[] = [
     file: 'src/runtime/agent/attempts/versions.ts',
     find: 'chooseVersion(handlerVersionsIn(versions, type), version)',
     replace: 'chooseVersion(handlerVersionsIn(versions, type), null)',
-    tests: of('simulation/two-versions'),
+    tests: of('simulation/versions/two-versions'),
   },
   {
     rule: 'versions, several handlers',
@@ -80,7 +80,7 @@ export const versions: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/report-endpoint.ts',
     find: 'Math.max(ranVersion(task ?? {}),',
     replace: 'Math.min(ranVersion(task ?? {}),',
-    tests: of('simulation/two-versions'),
+    tests: of('simulation/versions/two-versions'),
   },
   {
     rule: 'versions, several handlers',
@@ -88,6 +88,6 @@ export const versions: readonly Mutant[] = [
     file: 'src/runtime/reads/statistics/version-summaries.ts',
     find: "countRunBy(ran, { type, status: 'failed' })",
     replace: "countRunBy(0, { type, status: 'failed' })",
-    tests: of('simulation/two-versions'),
+    tests: of('simulation/versions/two-versions'),
   },
 ];

@@ -122,7 +122,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/retention/attached-tasks.ts',
     find: '(isOwnActor || each.spec.failure !== undefined) && isEnded(each)',
     replace: 'isEnded(each)',
-    tests: of('simulation/deletion', "are told from a workflow's child of such a type"),
+    tests: of('simulation/retention/deletion', "are told from a workflow's child of such a type"),
   },
   {
     rule: 'waiting, retention',
@@ -130,7 +130,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/workflows/chains.ts',
     find: 'latest === id ? undefined : latest',
     replace: 'undefined',
-    tests: of('simulation/deletion', 'takes a chain in memory whole, by its latest task'),
+    tests: of('simulation/retention/deletion', 'takes a chain in memory whole, by its latest task'),
   },
   {
     rule: 'waiting, retention',
@@ -138,7 +138,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/sdk/fleet/bulk.ts',
     find: "'delete' in body && body.delete !== undefined",
     replace: 'false',
-    tests: of('simulation/deletion', 'is not reached through a selection of cancelMany'),
+    tests: of('simulation/retention/deletion', 'is not reached through a selection of cancelMany'),
   },
   {
     rule: 'waiting, retention',
@@ -146,7 +146,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/retention/erasure-feature.ts',
     find: 'if (!isEnded(latest))',
     replace: 'if (!isEnded(latest) && false)',
-    tests: of('simulation/ended-runs', 'is refused for an open task, and below ledger format 4'),
+    tests: of('simulation/retention/ended-runs', 'is refused for an open task, and below ledger format 4'),
   },
   {
     rule: 'waiting, retention',
@@ -155,7 +155,7 @@ export const waiting: readonly Mutant[] = [
     find: 'erase: valuesToErase(state)',
     replace: 'erase: 0',
     tests: of(
-      'simulation/ended-runs',
+      'simulation/retention/ended-runs',
       'erases its bytes from the ledger, snapshots and values within two days, in a fleet that stays idle',
     ),
   },
@@ -166,7 +166,7 @@ export const waiting: readonly Mutant[] = [
     find: 'return sleeps ? 0 : patientUntil;',
     replace: 'return sleeps ? 0 : Infinity;',
     tests: of(
-      'simulation/full-fleet',
+      'simulation/capacity/full-fleet',
       'passes to another task when its holder waits for a reply that never comes',
     ),
   },
@@ -177,7 +177,7 @@ export const waiting: readonly Mutant[] = [
     find: 'roomWaitOf(task) === null ?',
     replace: "roomWaitOf(task) !== 'bytes' ?",
     tests: of(
-      'simulation/full-fleet',
+      'simulation/capacity/full-fleet',
       'is held for a month without a slot or another attempt, also across a change of leader',
     ),
   },
@@ -187,7 +187,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/runtime/agent/reports/report-uploads.ts',
     find: "mayHold && code === 'LIMIT_REACHED'",
     replace: "!mayHold && code === 'LIMIT_REACHED'",
-    tests: of('simulation/stream-waits', "a step's result waits, and the step does not run again"),
+    tests: of('simulation/values/stream-waits', "a step's result waits, and the step does not run again"),
   },
   {
     rule: 'waiting, capacity',
@@ -195,7 +195,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/tasks/expiry.ts',
     find: "isResultHeld(task) ? 'running' : task.status",
     replace: 'task.status',
-    tests: of('simulation/stream-waits', 'it expires, unless its handler has returned'),
+    tests: of('simulation/values/stream-waits', 'it expires, unless its handler has returned'),
   },
   {
     rule: 'waiting, capacity',
@@ -204,7 +204,7 @@ export const waiting: readonly Mutant[] = [
     find: 'holding.isFull || !hasStreamData',
     replace: 'true',
     tests: of(
-      'simulation/stream-waits',
+      'simulation/values/stream-waits',
       'an agent at its bound takes only those tasks of the waiting types that can free the stream',
     ),
   },
@@ -225,7 +225,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/retention/stream-drops.ts',
     find: 'if (isSmall && smallExcess <= 0) continue;',
     replace: '',
-    tests: of('simulation/room-for-others', 'give way as small runs only until these hold a tenth'),
+    tests: of('simulation/capacity/room-for-others', 'give way as small runs only until these hold a tenth'),
   },
   {
     rule: 'waiting, capacity',
@@ -234,7 +234,7 @@ export const waiting: readonly Mutant[] = [
     find: 'bytes >= lowest',
     replace: 'bytes >= 0 * lowest',
     tests: of(
-      'simulation/room-for-others',
+      'simulation/capacity/room-for-others',
       'give way below 55 % to a value that is refused, but not to one that would be refused anyway',
     ),
   },
@@ -244,7 +244,10 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/fleet/held-timers.ts',
     find: 'lane.canRun && !this.#lanesOf(timers).has(lane.name)',
     replace: 'false',
-    tests: of('simulation/room-for-others', "a group that is paused does not hold back another's timers"),
+    tests: of(
+      'simulation/capacity/room-for-others',
+      "a group that is paused does not hold back another's timers",
+    ),
   },
   {
     rule: 'waiting, names',
@@ -253,7 +256,7 @@ export const waiting: readonly Mutant[] = [
     find: 'group.step === step ||',
     replace: 'group.step === folded ||',
     tests: of(
-      'simulation/many-runs',
+      'simulation/reads/many-runs',
       'a bulk change selects a loop by its folded name, and one round by its own',
     ),
   },
@@ -264,7 +267,7 @@ export const waiting: readonly Mutant[] = [
     find: 'names: unfinishedSteps(task, steps)',
     replace: 'names: steps.names',
     tests: of(
-      'simulation/many-runs',
+      'simulation/reads/many-runs',
       'a running step is found, and no longer once its end is saved, whatever the last heartbeat said',
     ),
   },

@@ -15,7 +15,7 @@ const unanswered = fleet(
 );
 
 const unfit = of(
-  'simulation/cut-off-leader',
+  'simulation/ledger/cut-off-leader',
   'a cut-off leader soon reports that it is not leading, and steps down by the append deadline',
 );
 
@@ -38,7 +38,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/election/coordinator.ts',
     find: "else if (state.sequence >= last) this.#actor.send({ type: 'caughtUp' });",
     replace: "else if (last >= 0) this.#actor.send({ type: 'caughtUp' });",
-    tests: of('simulation/claims', 'a stale claim catches up and wins'),
+    tests: of('simulation/ledger/claims', 'a stale claim catches up and wins'),
   },
   {
     rule: '3.1',
@@ -56,7 +56,10 @@ export const writing: readonly Mutant[] = [
     };
     clock.setTimeout(read, 10);
     const sequence = state.sequence + 1;`,
-    tests: of('simulation/claims', 'an agent does not lead a term that another process started under its id'),
+    tests: of(
+      'simulation/ledger/claims',
+      'an agent does not lead a term that another process started under its id',
+    ),
   },
   {
     rule: '3.1',
@@ -92,7 +95,7 @@ export const writing: readonly Mutant[] = [
     find: 'candidates: claim.candidates,',
     replace: 'candidates: [],',
     tests: of(
-      'simulation/elections',
+      'simulation/leadership/elections',
       'any client can read the leader, its term and start time, the candidates and the election count',
     ),
   },
@@ -103,7 +106,7 @@ export const writing: readonly Mutant[] = [
     find: 'cause: state.handover === null ? claim.cause : causeOf(state.handover),',
     replace: "cause: 'start',",
     tests: of(
-      'simulation/elections',
+      'simulation/leadership/elections',
       'any client can read the leader, its term and start time, the candidates and the election count',
     ),
   },
@@ -114,7 +117,7 @@ export const writing: readonly Mutant[] = [
     find: 'const durationMs = Math.round(clock.now() - claim.since);',
     replace: 'const durationMs = 0;',
     tests: of(
-      'simulation/elections',
+      'simulation/leadership/elections',
       'any client can read the leader, its term and start time, the candidates and the election count',
     ),
   },
@@ -156,7 +159,7 @@ export const writing: readonly Mutant[] = [
     apply(`,
     replace: `const entry = this.#open();
     apply(`,
-    tests: of('simulation/committer', 'the events of one decision share one entry'),
+    tests: of('simulation/ledger/committer', 'the events of one decision share one entry'),
   },
   {
     rule: '3.3',
@@ -164,7 +167,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/leader/committer.ts',
     find: 'if (size > entryBytesMax || entry.events.length >= entryEventsMax) this.#open();',
     replace: '',
-    tests: of('simulation/committer', 'an entry is limited in bytes and in events'),
+    tests: of('simulation/ledger/committer', 'an entry is limited in bytes and in events'),
   },
   {
     rule: '3.4',
@@ -185,7 +188,7 @@ export const writing: readonly Mutant[] = [
     find: "sameBytes(outcome.data, write.data) ? 'committed' : 'foreign'",
     replace: "'committed'",
     tests: of(
-      'simulation/appender',
+      'simulation/ledger/appender',
       'a sequence that holds different bytes is foreign, even at equal length',
     ),
   },
@@ -198,7 +201,7 @@ export const writing: readonly Mutant[] = [
         this.#finish('foreign');`,
     replace: `case 'compacted':
         this.#finish('committed');`,
-    tests: of('simulation/appender', 'a purged sequence is foreign'),
+    tests: of('simulation/ledger/appender', 'a purged sequence is foreign'),
   },
   {
     rule: '3.4',
@@ -215,7 +218,7 @@ export const writing: readonly Mutant[] = [
     find: "return { kind: 'unreadable' };",
     replace: "return { kind: 'corrupt', reason: '' };",
     tests: of(
-      'simulation/read-faults',
+      'simulation/ledger/read-faults',
       'a snapshot whose chunk cannot be read is neither relied on nor dropped',
     ),
   },
@@ -225,7 +228,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/ledger/replica.ts',
     find: 'else if (first <= needed)',
     replace: 'else if (false)',
-    tests: of('simulation/read-faults', 'an agent that starts while %s waits, and then catches up'),
+    tests: of('simulation/ledger/read-faults', 'an agent that starts while %s waits, and then catches up'),
   },
   {
     rule: '3.4',
@@ -302,7 +305,7 @@ export const writing: readonly Mutant[] = [
         this.#send();
       }`,
     tests: of(
-      'simulation/unresolved-entry',
+      'simulation/ledger/unresolved-entry',
       'after an unresolved append, the leader sends nothing else for that sequence',
     ),
   },
@@ -327,7 +330,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/ledger/appender.ts',
     find: noAnswer,
     replace: noAnswer.replace('this.#reopen();', 'this.#later(write);'),
-    tests: of('simulation/appender', 'an unanswered append is retried on a new connection'),
+    tests: of('simulation/ledger/appender', 'an unanswered append is retried on a new connection'),
   },
   {
     rule: '3.8',
@@ -338,7 +341,7 @@ export const writing: readonly Mutant[] = [
     this.#disconnectedSince = options.`,
     replace: `this.#options = ${onTheWallClock};
     this.#disconnectedSince = this.#options.`,
-    tests: of('simulation/appender', 'time without a connection is not measured by the wall clock'),
+    tests: of('simulation/ledger/appender', 'time without a connection is not measured by the wall clock'),
   },
   {
     rule: '3.8',
@@ -356,7 +359,10 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/ledger/appender.ts',
     find: "this.#finish('unresolved'), this.patienceMs);",
     replace: 'undefined, this.patienceMs);',
-    tests: of('simulation/appender', 'an append whose outcome stays unknown past the deadline is unresolved'),
+    tests: of(
+      'simulation/ledger/appender',
+      'an append whose outcome stays unknown past the deadline is unresolved',
+    ),
   },
   {
     rule: '3.8',
@@ -398,7 +404,10 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/ledger/appender.ts',
     find: 'return this.#replicas > 1 ? settings.appendResignReplicatedMs : TIMEOUTS_MAX * settings.appendTimeoutMs;',
     replace: 'return TIMEOUTS_MAX * settings.appendTimeoutMs;',
-    tests: of('simulation/appender', "on a replicated stream, an append waits out the stream's fail-over"),
+    tests: of(
+      'simulation/ledger/appender',
+      "on a replicated stream, an append waits out the stream's fail-over",
+    ),
   },
   {
     rule: '3.8',
@@ -436,7 +445,10 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/agent/inbox.ts',
     find: 'if (work.term < term()) return {};',
     replace: '',
-    tests: of('simulation/stale-messages', 'an assignment from a past term is answered but not run'),
+    tests: of(
+      'simulation/messaging/stale-messages',
+      'an assignment from a past term is answered but not run',
+    ),
   },
   {
     rule: '3.9',
@@ -445,7 +457,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/heartbeats/directive-watch.ts',
     find: 'if (this.#isOutdone(directives)) return;\n    onClaim?.(directives);\n    if (directives.term < term()) return;',
     replace: '',
-    tests: of('simulation/stale-messages', 'commands from a past term are ignored'),
+    tests: of('simulation/messaging/stale-messages', 'commands from a past term are ignored'),
   },
   {
     rule: '3.10',
@@ -454,7 +466,7 @@ export const writing: readonly Mutant[] = [
     find: 'this.#isFinished = true;',
     replace: '',
     tests: of(
-      'simulation/handover',
+      'simulation/leadership/handover',
       'nothing is appended in a term after its handover, despite concurrent requests',
     ),
   },

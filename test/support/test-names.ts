@@ -19,7 +19,7 @@ export function namesIn(file: string): readonly string[] {
 
 /** Fleet tests come from tables of behaviours, and both adapters of a port run the same suites. */
 function besides(file: string): string[] {
-  if (file === 'test/simulation/fleet.test.ts') return inFolder('test/simulation/behaviours', '.ts');
+  if (file === 'test/simulation/fleet/fleet.test.ts') return inFolder('test/simulation/behaviours', '.ts');
   if (file === 'test/conformance/nats.test.ts') return inFolder('test/conformance', '.suite.ts');
   return [];
 }

@@ -20,7 +20,7 @@ export interface Fault {
 export const of = (file: string, ...names: readonly string[]): readonly Test[] =>
   names.map((name) => ({ file, name }));
 export const simulated = (...names: readonly string[]): readonly Test[] =>
-  of('test/simulation/fleet.test.ts', ...names);
+  of('test/simulation/fleet/fleet.test.ts', ...names);
 export const real = (...names: readonly string[]): readonly Test[] =>
   of('test/integration/fleet.test.ts', ...names);
 export const scenario = (file: string, ...names: readonly string[]): readonly Test[] =>
@@ -30,6 +30,6 @@ export const faulty = (...names: readonly string[]): readonly Test[] =>
 export const adapter = (...names: readonly string[]): readonly Test[] =>
   of('test/conformance/nats-faults.test.ts', ...names);
 export const snapshots = (...names: readonly string[]): readonly Test[] =>
-  of('test/simulation/snapshots.test.ts', ...names);
+  of('test/simulation/ledger/snapshots.test.ts', ...names);
 export const permissions = (file: string, ...names: readonly string[]): readonly Test[] =>
   of(`test/integration/${file}.test.ts`, ...names);

@@ -120,13 +120,13 @@ export const leaders: readonly Fault[] = [
           ...faulty(
             'a fail-over to a process whose clock is an hour %s expires nothing early and hangs nothing',
           ),
-          ...of('test/simulation/clocks.test.ts', '%s: no deadline expires early or never'),
+          ...of('test/simulation/leadership/clocks.test.ts', '%s: no deadline expires early or never'),
         ],
       },
       {
         when: 'corrected while it leads',
         tests: of(
-          'test/simulation/clocks.test.ts',
+          'test/simulation/leadership/clocks.test.ts',
           'and is corrected during its term: no deadline expires early or never',
         ),
       },
@@ -180,7 +180,7 @@ export const leaders: readonly Fault[] = [
       {
         when: 'with every other fault of the ledger, simulated',
         tests: of(
-          'test/simulation/appender.test.ts',
+          'test/simulation/ledger/appender.test.ts',
           'each sequence gets one content under every ledger fault (seed %i)',
         ),
       },

@@ -27,7 +27,7 @@ export const others: readonly Fault[] = [
       },
       {
         when: 'lost, duplicated, delayed and reordered at random, simulated',
-        tests: of('test/simulation/seeds.test.ts', 'seed %i'),
+        tests: of('test/simulation/fleet/seeds.test.ts', 'seed %i'),
       },
     ],
   },
@@ -62,11 +62,11 @@ export const others: readonly Fault[] = [
         when: 'the writer of a snapshot dies at any step',
         tests: [
           ...of(
-            'test/simulation/ledger-snapshots.test.ts',
+            'test/simulation/engine/ledger-snapshots.test.ts',
             'whose writer crashes between two chunks is not visible, and is removed when it is old',
           ),
           ...of(
-            'test/simulation/snapshotter-crashes.test.ts',
+            'test/simulation/ledger/snapshotter-crashes.test.ts',
             'the next snapshotter recovers from a crash at any step %s',
           ),
         ],
@@ -108,7 +108,7 @@ export const others: readonly Fault[] = [
       {
         when: 'its handler is told to stop',
         tests: of(
-          'test/simulation/attempts.test.ts',
+          'test/simulation/tasks/attempts.test.ts',
           "an attempt lost while running counts, and the thawed agent's report is refused and its handler aborted",
         ),
       },

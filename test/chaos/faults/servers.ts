@@ -17,7 +17,7 @@ export const servers: readonly Fault[] = [
       {
         when: 'for as long as servers may take to elect, simulated',
         tests: of(
-          'test/simulation/fail-over.test.ts',
+          'test/simulation/ledger/fail-over.test.ts',
           'the leader keeps its term during a JetStream fail-over (seed %i)',
         ),
       },
