@@ -58,7 +58,7 @@ const linked = ['node_modules', '.local'];
 const WITHIN_MS = 240_000;
 /** These tests need no build. */
 const pure =
-  /^test\/(unit|machines|workflows|simulation|scenarios|tidy|plain-actors|steps|deployments|keys|liveness|hooks\/(around|carried|on-failure)|values\/(cut-text|array-fields|type-marks)|restores\/(hold|upload-chunks|step-keys|seen-ledger))\b/;
+  /^test\/(unit|machines|workflows|simulation|scenarios|tidy|plain-actors|steps|deployments|keys|liveness|archive\/(?!backup|http|operations)|sources\/(?!cluster|example|permissions|surfaces)|hooks\/(around|carried|on-failure)|values\/(cut-text|array-fields|type-marks)|restores\/(hold|upload-chunks|step-keys|seen-ledger))\b/;
 
 export class Copy {
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-mutants-'));
