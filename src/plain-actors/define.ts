@@ -12,12 +12,12 @@ import { callback, flag, positiveNumber } from '../sdk/options/option-values.ts'
 import { checkStepDefaults, replayChecks, schemaCheck } from '../sdk/steps/library.ts';
 import { listItem, withActorCode } from '../sdk/tasks/handler-version.ts';
 import type { Handler, TaskContext } from '../sdk/tasks/handler.ts';
-import { actorKey, type NamedTaskHandle } from '../sdk/tasks/named.ts';
+import { actorKey, callCheckKey, type CallCheck, type NamedTaskHandle } from '../sdk/tasks/named.ts';
 import { intervalCheck } from '../sdk/tasks/reminders.ts';
 import { defineTask } from '../sdk/tasks/task-type.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { actorLoader } from './check.ts';
-import { actorCodeKey, type ActorCode } from './code.ts';
+import { actorCodeKey, boundMethod, modeOfActor, type ActorCode } from './code.ts';
 import { runActor } from './driver.ts';
 import { handleOf } from './handle.ts';
 import type {
@@ -32,6 +32,7 @@ import { actorDefaults } from '../wire/messages/calls.ts';
 import { classesCheck, classesIn } from '../values/errors/error-class.ts';
 import {
   codecFor,
+  isExact,
   markingKey,
   valuesCheck,
   type Marking,
@@ -66,6 +67,10 @@ export function defineActor<
   const handler: Handler = (task, context) => runActor(code, task, context as TaskContext);
   const check: MachineCheck = (session, options) =>
     checkInstances(session, [[type, actorLoader(code)]], options, { readsMessages: true });
+  const checkCall: CallCheck = (message) => {
+    const { json: data, marks } = codecFor(modeOfActor(code), 'message').write(message, 'message');
+    return boundMethod(code, isExact(code) ? { data, exactMarks: marks } : { data, marks });
+  };
   return {
     ...defineTask(type, {
       version,
@@ -76,6 +81,7 @@ export function defineActor<
       listItem(type, withActorCode(type, handler, { version, check, ...hookCodeOf(options, code) }), version),
     [actorKey]: (named: NamedTaskHandle, session: FleetSession) => handleOf(code, named, session),
     [actorCodeKey]: code,
+    [callCheckKey]: checkCall,
     [checkKey]: check,
     [markingKey]: marking,
   } as never;

@@ -1,5 +1,7 @@
 /** Messages that cannot be routed. */
 import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { defineActor } from '../../src/index.ts';
 import { range, sourceSite, toDevice } from './support/source-site.ts';
 
 test('a refused message is kept alone, and its retry routes it again', async () => {
@@ -74,3 +76,31 @@ test('a large refused message is kept, and one that cannot be kept stops the sou
     stop: { text: expect.stringContaining('message 2') },
   });
 });
+
+test.each([undefined, 'exact'])(
+  'a call that its actor would reject as invalid is refused, and kept (values: %s)',
+  async (values) => {
+    const meter = defineActor('meter', {
+      values,
+      state: () => ({ got: [] }),
+      schemas: { add: z.object({ amount: z.string().transform(Number), at: z.date() }) },
+      methods: { add: ({ state }, { amount }) => void state.got.push(amount) },
+    });
+    const site = await sourceSite({ tasks: [meter.handle()] });
+    site.publish([
+      ['add', '1'],
+      ['add', 2],
+      ['ad', '3'],
+      ['add', '4'],
+    ]);
+    const route = ({ json, time }) => {
+      const [type, amount] = json();
+      return { to: { type: meter, name: 'a' }, message: { type, argument: { amount, at: new Date(time) } } };
+    };
+    await site.reader({ route });
+    await site.reaches(4);
+    await site.pass(1_000);
+    expect(await site.fleet.actor(meter, 'a').state()).toEqual({ got: [1, 4] });
+    expect(site.ofType('readings:refused').map(({ error }) => error.code)).toEqual(['INVALID', 'INVALID']);
+  },
+);

@@ -9,6 +9,8 @@ import { traceContextIn } from '../../wire/trace-context.ts';
 import { outgoingOf } from '../steps/kinds/effects.ts';
 import { checkPayload, messageOf } from '../steps/kinds/input.ts';
 import type { RouteItem, SourceDefinition, SourceHost, SourceMessage } from './types.ts';
+import { callCheckKey, type CallCheck } from '../tasks/named.ts';
+import type { Recipient } from '../steps/steps.ts';
 
 export interface Effects {
   readonly starts: NonNullable<Changes['starts']>[number][];
@@ -37,14 +39,19 @@ export async function effectsOf(
       const task = messageOf(item.task, 'task');
       await checkPayload(item.task, task, 'task');
       effects.starts.push({ key: `${message.sequence}.${index}`, task: traced(task, trace), cause });
-    } else
-      effects.sends.push({
-        cause,
-        ...(await outgoingOf(item.to, item.message)),
-        ...(trace && { propagated: trace }),
-      });
+    } else {
+      const outgoing = await outgoingOf(item.to, item.message);
+      await callCheckOf(item.to)?.(item.message);
+      effects.sends.push({ cause, ...outgoing, ...(trace && { propagated: trace }) });
+    }
   }
   return effects;
+}
+
+/** A call that its actor rejects is gone, whereas a refused message is kept for a retry. So a call is checked before it is sent. */
+function callCheckOf(to: Recipient): CallCheck | undefined {
+  const type: unknown = typeof to === 'object' && 'type' in to ? to.type : null;
+  return isRecord(type) ? (Reflect.get(type, callCheckKey) as CallCheck | undefined) : undefined;
 }
 
 function shown({ subject, sequence, time, headers, data }: StreamMessage): SourceMessage {

@@ -75,6 +75,12 @@ export const actorKey: unique symbol = Symbol.for('conclave.actor');
 /** The option under which an actor's handle passes the text of `as` to its named handle. It is the same symbol in every copy of this package. */
 export const callerKey: unique symbol = Symbol.for('conclave.caller');
 
+/** The key of the `CallCheck` of a plain actor's type. It is the same symbol in every copy of this package. */
+export const callCheckKey: unique symbol = Symbol.for('conclave.callCheck');
+
+/** Rejects with `INVALID` if the message names no method, or if the method's schema refuses its argument. */
+export type CallCheck = (message: unknown) => Promise<unknown>;
+
 /** What `defineActor` returns, whose handles are of the type `Handle`. */
 export interface CallableType<Handle> {
   [actorKey](handle: NamedTaskHandle, session: never): Handle;
