@@ -42,8 +42,8 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'a held fleet resends an assignment',
     file: 'src/runtime/leader/dispatch/work-message.ts',
-    find: 'options.isHeld?.() === true ||',
-    replace: '',
+    find: 'options.isHeld?.() === true &&',
+    replace: 'false &&',
     tests: named('an assignment in the backup is not sent to an agent that has outlived the restore'),
   },
   {

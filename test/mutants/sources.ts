@@ -17,6 +17,16 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     tests: of('sources/commits', 'a commit must continue the position'),
   },
   {
+    breaks: 'a hold keeps a source from reading',
+    file: 'src/domain/pauses/pauses.ts',
+    find: 'hold !== null && isSourceTask(task)',
+    replace: 'false',
+    tests: of(
+      'sources/timeouts',
+      'a source reads during the hold after a restore, so its messages come before their timeouts',
+    ),
+  },
+  {
     breaks: 'a paused source commits',
     file: 'src/domain/sources/commits.ts',
     find: 'if (pause === undefined) return null;',

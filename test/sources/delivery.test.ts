@@ -118,7 +118,7 @@ test('step keys and uuids survive a restore and another task of the source', asy
   backup.restore({ hold: true });
   const { fleet } = await sim.joinFleet({ id: 'bob', tasks });
   await sim.pass(30_000);
-  expect((await fleet.tasks({ type: 'order' })).total).toBe(0);
+  expect([(await fleet.tasks({ type: 'order', status: 'pending' })).total, keys]).toEqual([9, []]);
   await fleet.cancel((await fleet.tasks({ type: 'readings' })).tasks[0].id);
   await sim.joinFleet({ id: 'cas', tasks });
   await fleet.resume('*');

@@ -85,7 +85,7 @@ test('a missing stream degrades the health until it is created', async () => {
   const { publish, view, reasons } = await site();
   expect(await view()).toMatchObject({ stream: 'METERS', state: 'waiting', position: null, lag: null });
   expect(await reasons()).toEqual([
-    expect.stringMatching(/^source `readings` is waiting: .*METERS.*To fix: create the stream/),
+    expect.stringMatching(/^source `readings` is waiting: .*METERS.*on ada.*To fix: create the stream/),
   ]);
   await publish(1);
   expect(await reasons()).toEqual([]);
@@ -130,7 +130,9 @@ test('a source that no agent has is reported until it is removed', async () => {
   await agentOf('ada').leave();
   await pass(MINUTE);
   expect(await view()).toMatchObject({ state: 'unassigned', position: 1, lag: null, agent: null });
-  expect(await explained()).toMatch(/unassigned, at sequence 1 of METERS\. It .*handle/);
+  expect(await explained()).toMatch(
+    /unassigned, at sequence 1 of METERS\. It .*handle.*source remove readings/,
+  );
   expect((await reasons()).join()).toContain('readings');
   expect(await fleet.removeSource('readings')).toEqual({});
   expect(await reasons()).toEqual([]);

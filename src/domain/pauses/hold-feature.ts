@@ -1,9 +1,10 @@
-/** How the hold of a restored fleet begins and ends, and the checks that nothing ran meanwhile. */
+/** How the hold of a restored fleet begins and ends, and the checks that only sources ran meanwhile. */
 import type { LedgerEvent } from '../base/events.ts';
 import type { Feature } from '../base/feature.ts';
 import { isEnded, type FleetState } from '../base/state.ts';
 import { EVERYTHING } from '../limits/scopes.ts';
 import { countCleanupFrom } from '../workflows/stops.ts';
+import { isSourceTask } from '../base/source.ts';
 
 /** Call when all work is resumed. A task that was cancelled during the hold could not clean up yet, so its `cleanupMs` counts from now. */
 export function endHold(state: FleetState): void {
@@ -35,7 +36,10 @@ export const holdFeature: Feature<'hold'> = {
   },
   checkHistory: {
     'fleet.held': problemIfHeld,
-    'task.assigned': problemIfHeld,
+    'task.assigned': (state, event) => {
+      const task = state.tasks.peek(event.id);
+      return task !== undefined && isSourceTask(task.spec) ? null : problemIfHeld(state, event);
+    },
     'schedule.ticked': problemIfHeld,
   },
 };

@@ -14,27 +14,29 @@ import { mayHaveNewSeeds } from '../step-keys/choice.ts';
 
 /** `room` returns how many more events fit in the open entry. `placement` must observe the events that `context` emits. */
 export function decidePlacement(context: DecisionContext, placement: Placement, room: () => number): void {
-  const placeAll = (): void => {
-    placement.place(
-      room(),
-      ({ id, agent }) => {
-        // The task's timer may not have been handled yet.
-        const task = context.state.tasks.get(id) as Task;
-        if (!expireIfDue(context, task)) assign(context, placement, task, agent);
-      },
-      context.at,
-    );
-  };
   failOverpriced(context, placement, room);
   takeBackMisplaced(context, placement);
-  placeAll();
+  placePending(context, placement, room);
   // Placement may have left an agent idle, which suits a task that must run alone better than the one it is waiting for.
-  if (takeBackMisplaced(context, placement)) placeAll();
+  if (takeBackMisplaced(context, placement)) placePending(context, placement, room);
   placement.offers.make(context.at, room, (task, agent) => {
     if (expireIfDue(context, task)) return;
     context.emit({ type: 'task.woken', id: task.spec.id, cause: 'offer' });
     assign(context, placement, task, agent);
   });
+}
+
+/** The part of `decidePlacement` that changes no paused task. In a held fleet it assigns only sources. */
+export function placePending(context: DecisionContext, placement: Placement, room: () => number): void {
+  placement.place(
+    room(),
+    ({ id, agent }) => {
+      // The task's timer may not have been handled yet.
+      const task = context.state.tasks.get(id) as Task;
+      if (!expireIfDue(context, task)) assign(context, placement, task, agent);
+    },
+    context.at,
+  );
 }
 
 function assign(context: DecisionContext, { seedSupport }: Placement, task: Task, agent: AgentId): void {

@@ -27,6 +27,7 @@ import { nameRecordOf } from '../workflows/names.ts';
 import { HELD_RESULTS_REMEDY, quoted } from './obstacle-text.ts';
 import { callLabel, currentCallOf } from '../workflows/current-call.ts';
 import { retiredRemedy } from './retirement.ts';
+import { isSourceTask } from '../base/source.ts';
 
 /** Why a pending task waits, or may be waiting, for its data in the value stream. */
 export interface StreamWait {
@@ -49,7 +50,7 @@ export type Facts = Omit<Explanation, 'text'> &
 export function explanationText(facts: Facts): string {
   const { state, task } = facts;
   // Every other text would promise a time or an agent.
-  if (state.hold !== null && task.endedAt === null) return heldText(task);
+  if (state.hold !== null && task.endedAt === null && !isSourceTask(task.spec)) return heldText(task);
   if (isDiverged(facts.task)) return divergedText(facts);
   const deadline = cleanupDeadlineOf(facts.task);
   if (deadline !== null) {

@@ -130,7 +130,7 @@ export function obstaclesOf(
   const { spec } = task;
   const ability = abilityOf(member.profile);
   const found: Obstacle[] = [];
-  if (!canHandle(ability, requirementOf(task))) found.push(handlerText(spec.type));
+  if (!canHandle(ability, requirementOf(task))) found.push(handlerText(requirementOf(task)));
   const missing = missingOf(ability, requirementOf(task));
   if (missing.length > 0) found.push(capabilityText(missing));
   const needed = maxPayloadFor(spec, task.addedTags);

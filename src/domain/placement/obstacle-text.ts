@@ -10,11 +10,14 @@ import { FIRST_VERSION, versionIn, type AnnouncedVersions } from '../versions/ve
 import type { Obstacle, ObstacleKind } from './explanation.ts';
 import type { Requirement } from './pending-task.ts';
 
-export function handlerText(type: string): Obstacle {
+export function handlerText({ type, source }: Requirement): Obstacle {
   return {
     kind: 'handler',
     text: `has no handler for \`${type}\``,
-    remedy: `start it with a handler for \`${type}\`, or one for any type (\`*\`)`,
+    remedy:
+      source === undefined
+        ? `start it with a handler for \`${type}\`, or one for any type (\`*\`)`
+        : `start it with the handler of the source \`${source}\``,
   };
 }
 

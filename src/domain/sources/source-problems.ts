@@ -39,7 +39,8 @@ export function sourceRemedy(
   const retry = commandText(fleet, `retry ${task}`);
   const remedies: Readonly<Record<WaitCause | StopCause, string>> = {
     missing: 'create the stream, or correct `stream` in defineSource',
-    forbidden: "give the connection's NATS user the role `source` for this stream",
+    forbidden:
+      "give the role `source` for this stream to every NATS user that reads it, and give a connection of your own that role's inboxPrefix",
     retention:
       'use a stream with `limits` retention, or the recipe for work queues in the guide "With your NATS streams"',
     unavailable: 'check the stream with `nats stream info`, and the connection to its servers',

@@ -8,7 +8,7 @@
 import type { MemberEvent } from '../../domain/members/apply-member.ts';
 import { DeletionScans } from './archive/deletion-scans.ts';
 import { FailureLog } from './failure-log.ts';
-import { decidePlacement } from '../../domain/placement/decide-placement.ts';
+import { decidePlacement, placePending } from '../../domain/placement/decide-placement.ts';
 import { MailboxWaits } from '../../domain/messages/mailbox-waits.ts';
 import { decideTimer } from '../../domain/fleet/decide-time.ts';
 import type { DecisionContext, Seeding, UnfinishedKind } from '../../domain/base/decision.ts';
@@ -385,8 +385,11 @@ export class Leader {
       this.retention.trimKeys();
       if (hasFollowUps(this.state))
         this.gate.check.ofOwn(() => decideFollowUps(context, () => this.committer.room));
-      if (this.state.hold !== null) return;
       if (this.retention.isFull) return;
+      if (this.state.hold !== null) {
+        placePending(this.context(), this.placement, () => this.committer.room);
+        return;
+      }
       this.room.call();
       this.#mailboxWaits.call(context, () => this.committer.room);
       decidePlacement(this.context(), this.placement, () => this.committer.room);

@@ -34,6 +34,7 @@ import {
 } from './work-items.ts';
 import type { ActorOrder } from './actor-order.ts';
 import type { VersionsOf } from '../../../domain/versions/versions.ts';
+import { isSourceTask } from '../../../domain/base/source.ts';
 
 export interface ComposeOptions extends Pick<InboxCaller, 'bus'> {
   readonly settings: Settings;
@@ -48,7 +49,7 @@ export interface ComposeOptions extends Pick<InboxCaller, 'bus'> {
   readonly versionsOf?: VersionsOf;
   /** Default: the fleet's format. */
   readonly reachableFormat?: () => number;
-  /** Whether assignments must wait, because the fleet is held. Default: false. */
+  /** Whether assignments other than sources must wait, because the fleet is held. Default: false. */
   readonly isHeld?: () => boolean;
   /** Whether the task's recall from the value stream is not committed yet. */
   readonly isRecalling?: (id: TaskId) => boolean;
@@ -121,7 +122,7 @@ function compose(
   const mustWait = (taskId: TaskId): boolean => {
     const task = state.tasks.get(taskId);
     return (
-      options.isHeld?.() === true ||
+      (options.isHeld?.() === true && (task === undefined || !isSourceTask(task.spec))) ||
       taskId === later ||
       // A retried child's result can arrive with the assignment itself.
       (task?.durable?.large !== undefined && featuresOf(member)?.includes('largeValues') !== true) ||

@@ -7,8 +7,8 @@ export function stalledSources(sources: readonly SourceView[]): WorkFinding | nu
     sources.filter(({ state }) => state === worst),
   );
   if (first === undefined) return null;
-  const { name, state, reason = '', remedy = '' } = first;
+  const { name, state, agent, reason = '', remedy = '' } = first;
   const others = rest.length === 0 ? '' : ` (also stalled: ${nameList(rest.map((each) => each.name))})`;
-  const text = `source \`${name}\` ${state === 'stopped' ? 'has stopped' : 'is waiting'}${others}: ${reason}`;
+  const text = `source \`${name}\` ${state === 'stopped' ? 'has stopped' : 'is waiting'}${others}: ${reason}${agent === null ? '' : ` (on ${agent})`}`;
   return { subject: name, count: 1 + rest.length, text, remedy };
 }

@@ -55,15 +55,18 @@ function conditionOf(
   });
   if (source.stop !== null) return { state: 'stopped', ...because(source.stop) };
   const task = state.tasks.peek(source.task);
+  const remove = commandText(fleet, `source remove ${source.name}`);
   if (task === undefined || isEnded(task) || task.status === 'cancelling') {
-    const remove = commandText(fleet, `source remove ${source.name}`);
     const remedy = `restart an agent that has the source to continue from its position, or forget it with ${remove}`;
     return { state: 'stopped', reason: 'its task was cancelled', remedy };
   }
   const pause = pauseOfTask(state, task.spec);
   if (pause !== undefined)
     return { state: 'paused', remedy: `run ${commandText(fleet, `resume ${shellQuoted(pause.name)}`)}` };
-  if (currentAttempt(task)?.end !== null) return { state: 'unassigned' };
+  if (currentAttempt(task)?.end !== null)
+    return announcedStreamsOf(state, source.name).length > 0
+      ? { state: 'unassigned' }
+      : { state: 'unassigned', remedy: `start an agent that has the source, or forget it with ${remove}` };
   const wait = readingOf(task, roster)?.wait;
   // The heartbeat may still tell of a pause that has ended.
   if (wait === undefined || wait.cause === 'paused') return { state: 'reading' };
