@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { assign, createMachine } from 'xstate';
-import { defineActor, defineTask, type Fleet, type JoinOptions } from '../../../src/index.ts';
+import { defineActor, defineTask, type Fleet, type defaultSettings } from '../../../src/index.ts';
 import { sumOf } from '../../../src/lib/sum.ts';
 import { defineMachine } from '../../../src/machines/index.ts';
 import type { Outbound } from '../../../src/sdk/requests/sends.ts';
@@ -246,7 +246,9 @@ export const soakLoads = {
 export const lastingLoads: ReadonlySet<string> = new Set(['accounts', 'archive']);
 
 /** What a load changes in the scaled settings. */
-export const soakSettings: { readonly [Name in keyof typeof soakLoads]?: JoinOptions['settings'] } = {
+export const soakSettings: { readonly [Name in keyof typeof soakLoads]?: Partial<typeof defaultSettings> } = {
+  // 1 GiB at full size. In the default stream, its keys need the whole year to reach their share of the archive.
+  accounts: { valueStreamBytesMax: 1_048_576 },
   // The scaled limit would also bound the archive.
   archive: { endedRunsMax: 1_000_000 },
 };

@@ -5,7 +5,7 @@ import { usedBytesOf } from '../../../src/domain/capacity/capacity.ts';
 import { violations } from '../../../src/domain/checks/invariants.ts';
 import { applyEntry } from '../../../src/domain/fleet/apply.ts';
 import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
-import { ConclaveError, defaultSettings, type JoinOptions } from '../../../src/index.ts';
+import { ConclaveError, defaultSettings } from '../../../src/index.ts';
 import { FleetSession } from '../../../src/sdk/fleet/session.ts';
 import { GENERATED_KEY_HEADER } from '../../../src/wire/messages/headers.ts';
 import { SeededRandom, simulateFleet, type Simulation } from '../../../src/simulation/index.ts';
@@ -68,9 +68,9 @@ export async function soak(
   load: SoakLoad,
   hours: number,
   skipsIdleTime = false,
-  changed: JoinOptions['settings'] = {},
+  changed: Partial<ReturnType<typeof scaledSettings>> = {},
 ): Promise<SoakReport> {
-  const settings = scaledSettings();
+  const settings = { ...scaledSettings(), ...changed };
   const simulation = simulateFleet({ seed: SEED, payloadBytesMax: 65_536, skipsIdleTime });
   const { stream, values } = simulation.world.ledger('default');
   const state = emptyState();
@@ -97,7 +97,7 @@ export async function soak(
     id: 'ada',
     slots: 16,
     tasks: soakHandlers,
-    settings: { ...settings, ...changed },
+    settings,
   });
   const fleet = await simulation.connectFleet({ timeoutMs: CALL_MS });
   const random = new SeededRandom(SEED);
