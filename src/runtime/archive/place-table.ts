@@ -1,6 +1,9 @@
 /**
  * A multimap from 44-bit hashes to positive 31-bit numbers, in about ten bytes for each entry. Twelve bits of a hash choose a shard, and
  * so need no storage. Each shard is a table with linear probing that is resized by itself, so no operation touches all entries at once.
+ *
+ * In a large table, each insertion would miss the processor's caches. So new entries wait in a buffer of their shard, and are inserted
+ * together when that is full or the shard is read.
  */
 
 export const SHARDS = 4_096;
@@ -16,6 +19,9 @@ const LOAD_MIN = 0.72;
 const LOAD_MAX = 0.88;
 const LOAD_RESERVED = 0.8;
 const SPARE_PAIRS = 4;
+/** A table buffers its insertions from this many entries on, and then this many for each shard. The buffers take 16 MiB. */
+export const BUFFERED_FROM = 1_000_000;
+const BUFFER_PAIRS = 512;
 const empty: Shard = { pairs: new Int32Array(0), size: 0 };
 
 export class PlaceTable {
@@ -23,6 +29,8 @@ export class PlaceTable {
   #size = 0;
   /** The number of entries for which room was last reserved. */
   #reserved = 0;
+  /** The pairs that wait for each shard, and their number. Null while the table is small. */
+  #buffers: { readonly pairs: Int32Array; readonly sizes: Uint16Array } | null = null;
 
   /** Whether far fewer entries have come than were expected. `retain` frees their room. */
   get isOversized(): boolean {
@@ -31,7 +39,7 @@ export class PlaceTable {
 
   /** The size of its arrays. */
   get bytes(): number {
-    let bytes = 0;
+    let bytes = this.#buffers?.pairs.byteLength ?? 0;
     for (const { pairs } of this.#shards.values()) bytes += pairs.byteLength;
     return bytes;
   }
@@ -50,17 +58,23 @@ export class PlaceTable {
   }
 
   add(number: number, rest: number, place: number): void {
-    let shard = this.#shards.get(number) ?? empty;
-    if (2 * (shard.size + 1) > LOAD_MAX * shard.pairs.length) {
-      shard = resized(shard);
-      this.#shards.set(number, shard);
-    }
-    insert(shard.pairs, rest, place);
-    shard.size += 1;
     this.#size += 1;
+    if (this.#size < BUFFERED_FROM) {
+      insert(this.#grown(number, 1), rest, place);
+      return;
+    }
+    this.#buffers ??= { pairs: new Int32Array(2 * SHARDS * BUFFER_PAIRS), sizes: new Uint16Array(SHARDS) };
+    const { pairs, sizes } = this.#buffers;
+    const size = sizes[number] ?? 0;
+    const at = 2 * (number * BUFFER_PAIRS + size);
+    pairs[at] = rest;
+    pairs[at + 1] = place;
+    sizes[number] = size + 1;
+    if (size + 1 === BUFFER_PAIRS) this.#flush(number);
   }
 
   placesOf(number: number, rest: number): number[] {
+    this.#flush(number);
     const places: number[] = [];
     const pairs = this.#shards.get(number)?.pairs;
     if (pairs === undefined) return places;
@@ -72,7 +86,10 @@ export class PlaceTable {
   /** Removes the other entries, and frees their memory. It pauses after each shard with the number of entries that it has visited. */
   *retain(isKept: (place: number) => boolean): Generator<number, void> {
     this.#reserved = 0;
-    for (const [number, shard] of this.#shards) {
+    for (let number = 0; number < SHARDS; number += 1) {
+      this.#flush(number);
+      const shard = this.#shards.get(number);
+      if (shard === undefined) continue;
       const { pairs, size } = shard;
       for (let at = 1; at < pairs.length; at += 2) {
         const place = pairs[at] ?? 0;
@@ -86,6 +103,29 @@ export class PlaceTable {
       else this.#shards.set(number, resized(shard));
       yield size;
     }
+  }
+
+  #flush(number: number): void {
+    if (this.#buffers === null) return;
+    const { pairs, sizes } = this.#buffers;
+    const size = sizes[number] ?? 0;
+    if (size === 0) return;
+    const target = this.#grown(number, size);
+    const start = 2 * number * BUFFER_PAIRS;
+    for (let at = start; at < start + 2 * size; at += 2) insert(target, pairs[at] ?? 0, pairs[at + 1] ?? 0);
+    sizes[number] = 0;
+  }
+
+  /** Counts this many more entries in the shard, and returns its pairs, into which the caller must insert them. */
+  #grown(number: number, added: number): Int32Array {
+    let shard = this.#shards.get(number) ?? empty;
+    const size = shard.size + added;
+    if (2 * size > LOAD_MAX * shard.pairs.length) {
+      shard = resized({ pairs: shard.pairs, size });
+      this.#shards.set(number, shard);
+    }
+    shard.size = size;
+    return shard.pairs;
   }
 }
 
