@@ -116,11 +116,13 @@ test('step keys and uuids survive a restore and another task of the source', asy
   sim.hostOf('ada').crash();
   await sim.pass(1_000);
   backup.restore({ hold: true });
-  const { fleet } = await sim.joinFleet({ id: 'bob', tasks });
+  // The task of the backup must not read, so this agent lacks the source.
+  const { fleet } = await sim.joinFleet({ id: 'bob' });
   await sim.pass(30_000);
-  expect([(await fleet.tasks({ type: 'order', status: 'pending' })).total, keys]).toEqual([9, []]);
   await fleet.cancel((await fleet.tasks({ type: 'readings' })).tasks[0].id);
   await sim.joinFleet({ id: 'cas', tasks });
+  await sim.pass(5_000);
+  expect([(await fleet.tasks({ type: 'order', status: 'pending' })).total, keys]).toEqual([9, []]);
   await fleet.resume('*');
   await sim.pass(10_000);
   expect(keys.sort()).toEqual(before);
