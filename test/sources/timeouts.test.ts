@@ -68,7 +68,8 @@ test.each([
   ["the guide's recipe", 'an outage', recipe, ['cancel b', 'ship a']],
 ])('%s, with a payment during %s', async (_, delay, receiverWith, expected) => {
   const { fleet, publish, pass, hostOf, join, effects } = await shop(receiverWith);
-  await (delay === 'a pause' ? fleet.pause('type:orders') : hostOf('ada').crash());
+  if (delay === 'a pause') await fleet.pause('type:orders');
+  else hostOf('ada').crash();
   publish('orders.a.paid');
   await pass(16 * MINUTE);
   await (delay === 'a pause' ? fleet.resume('type:orders') : join('bob'));

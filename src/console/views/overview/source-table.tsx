@@ -42,9 +42,9 @@ export function SourceTable({ status: { sources } }: { readonly status: Status }
     { head: 'Lag', cell: ({ lag }) => (lag === null ? null : count(lag)) },
     {
       head: 'Refused',
-      cell: ({ name, refused, refusedType }) =>
+      cell: ({ name, refused, refused_type }) =>
         refused === 0 ? null : (
-          <a class="accent" href={hrefOf({ view: 'failures', filter: { type: refusedType } })}>
+          <a class="accent" href={hrefOf({ view: 'failures', filter: { type: refused_type } })}>
             {count(refused)}
             <span class="sr"> refused messages of {name}</span>
           </a>
