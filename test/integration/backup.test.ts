@@ -328,14 +328,19 @@ describe('a restore', () => {
     const streams = await managerOf(url);
     const before = await startAgent(url, { settings: { ...impatient, valueGraceMs: 1_000 } });
     const [filled, dir] = [await fill(before, streams), newFolder()];
-    await backUp(url, dir);
+    const made = await answerOf(['backup', dir, '--servers', url]);
     await before.fleet.cancel(filled.id);
     await before.fleet.delete(filled.id);
     await until(async () => (await streams.info(VALUES)).state.messages === 0);
     for (const name of streamNames) await streams.delete(name);
     expect(await restore(url, dir)).toMatchObject(succeeded);
     await expect(before.ended).rejects.toMatchObject({ code: 'LEDGER_BROKEN' });
-    expect((await streams.info(VALUES)).state.first_seq).toBe(1);
+    // An upload that had to start again leaves garbage, which the leader may have purged before the backup.
+    const { first, last } = made.streams.find(({ name }) => name === VALUES);
+    expect((await streams.info(VALUES)).state).toMatchObject({
+      first_seq: first,
+      messages: last - first + 1,
+    });
     await expectContinues(url, filled);
   });
 
