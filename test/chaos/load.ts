@@ -19,6 +19,8 @@ export interface LoadOptions {
   readonly random: SeededRandom;
   readonly tasksPerSecond: number;
   readonly proposalsPerSecond: number;
+  /** Only one in this many workflows with large values is started. */
+  readonly largeValuesDivisor: number;
   readonly tell: (told: PublicEvent) => void;
 }
 
@@ -92,6 +94,7 @@ export function startLoad({
   random,
   tasksPerSecond,
   proposalsPerSecond,
+  largeValuesDivisor,
   tell,
   onRefusal,
 }: LoadOptions): Load {
@@ -207,6 +210,7 @@ export function startLoad({
     await retried(() => instance.send({ type: 'close' }, { idempotencyKey: 'close' }));
   };
   let archivedAt = -Infinity;
+  let archivesDue = 0;
   const turn = (sinceMs: number): void => {
     due = {
       tasks: due.tasks + (tasksPerSecond * sinceMs) / 1_000,
@@ -222,7 +226,7 @@ export function startLoad({
     for (let i = batched; i < room; i++) track(random.next() < WORKFLOW_SHARE ? runWorkflow() : submit(1));
     if (room > 0 && performance.now() - archivedAt >= ARCHIVE_EVERY_MS) {
       archivedAt = performance.now();
-      track(runArchive());
+      if (archivesDue++ % largeValuesDivisor === 0) track(runArchive());
       track(runInstance());
     }
     if (room > 0 || outstanding < OUTSTANDING_MAX) for (let i = 0; i < proposals; i++) track(propose());

@@ -148,6 +148,9 @@ async function run({
     random: random.fork('load'),
     tasksPerSecond,
     proposalsPerSecond: PROPOSALS_PER_SECOND,
+    // A stream that is half full evicts its archived runs, and an evicted order rightly runs again. So a run that archives everything
+    // has the large values of one minute in all, and only the other runs fill the stream.
+    largeValuesDivisor: isEager ? Math.max(1, Math.floor(minutes)) : 1,
     tell: (told) => audit.told(told),
     onRefusal: noteError,
   });
