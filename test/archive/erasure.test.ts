@@ -68,7 +68,7 @@ test('a run whose block could not be read at first', async () => {
 });
 
 test('an archived answer, although its key lives on and is repeated', async () => {
-  const { fleet, holders, passEach, worker, report } = await start({ idempotencyWindowMs: 7 * DAY });
+  const { fleet, holders, passEach, worker, report, ledger } = await start({ idempotencyWindowMs: 7 * DAY });
   const vault = defineActor('vault', {
     state: () => ({}),
     methods: { open: (_, text: string) => `answer-${text}` },
@@ -84,6 +84,10 @@ test('an archived answer, although its key lives on and is repeated', async () =
   await fleet.delete(id);
   await passEach(5, HOUR);
   await expect(open('ann', 'one')).rejects.toMatchObject({ code: 'NOT_FOUND' });
+  const { row } = ledger.entries
+    .flatMap(({ data }) => decodeEntry(data).events)
+    .findLast((event) => event.type === 'archive.recalled' && event.row.kind === 'key');
+  expect(row).not.toHaveProperty('answer');
   await passEach(43, HOUR);
   expect([holders('answer-ann'), await open('bob', 'one'), report().problems]).toEqual([
     [],
