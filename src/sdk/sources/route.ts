@@ -11,6 +11,7 @@ import { checkPayload, messageOf } from '../steps/kinds/input.ts';
 import type { RouteItem, SourceDefinition, SourceHost, SourceMessage } from './types.ts';
 import { callCheckKey, type CallCheck } from '../tasks/named.ts';
 import type { Recipient } from '../steps/steps.ts';
+import { isTaskType } from '../tasks/task-type.ts';
 
 export interface Effects {
   readonly starts: NonNullable<Changes['starts']>[number][];
@@ -51,7 +52,7 @@ export async function effectsOf(
 /** A call that its actor rejects is gone, whereas a refused message is kept for a retry. So a call is checked before it is sent. */
 function callCheckOf(to: Recipient): CallCheck | undefined {
   const type: unknown = typeof to === 'object' && 'type' in to ? to.type : null;
-  return isRecord(type) ? (Reflect.get(type, callCheckKey) as CallCheck | undefined) : undefined;
+  return isTaskType(type) ? (Reflect.get(type, callCheckKey) as CallCheck | undefined) : undefined;
 }
 
 function shown({ subject, sequence, time, headers, data }: StreamMessage): SourceMessage {
