@@ -55,7 +55,7 @@ interface Layout {
 
 /** Records that one round copies at most, so that its event fits into any entry. */
 const COPIES_MAX = 64;
-/** Of the stream's size. Less garbage is never worth copying more than it frees. */
+/** Of the stream's size. Less garbage is never worth copying a pack, or more than it frees. */
 const GARBAGE_SHARE_MIN = 0.02;
 /** Of the stream's size. Copies leave writers at least this much room, unless compaction would then stand still. */
 const WRITERS_SHARE_MIN = 0.1;
@@ -71,7 +71,9 @@ export function planCompaction(state: FleetState, input: CompactionInput): Compa
   const garbage = sumOf(stretches, (each) => each.garbage);
   const wanted = isPressed(input, unreleased, garbage)
     ? stretches.findLast((each) => each.garbage > 0)?.end
-    : cheapestGoal(stretches);
+    : cheapestGoal(
+        garbage > GARBAGE_SHARE_MIN * input.facts.bytesMax ? stretches : beforeLivePack(stretches),
+      );
   let goal = Math.max(wanted ?? 0, Math.min(input.erase ?? 0, input.last));
   let room = roomForCopies(input, unreleased);
   const copies: LiveMessage[] = [];
@@ -92,6 +94,12 @@ export function isPack(live: LiveMessage): live is Pack {
 export function copiedBytesOf(live: LiveMessage): number {
   if ('table' in live) return live.record.length;
   return isPack(live) ? live.liveBytes : live.length;
+}
+
+/** Moving a part costs every replica as much as waking its task, and most parts soon become garbage by themselves. */
+function beforeLivePack(stretches: readonly Stretch[]): readonly Stretch[] {
+  const first = stretches.findIndex(({ source }) => source !== undefined && isPack(source));
+  return first < 0 ? stretches : stretches.slice(0, first);
 }
 
 /** The end of the oldest messages whose garbage exceeds their live bytes by most. No part of that work copies more than it frees. */

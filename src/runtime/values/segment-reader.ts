@@ -9,6 +9,7 @@ import { decodeTrusted } from '../../wire/encoding/msgpack.ts';
 import { BaseCache } from './base-cache.ts';
 import { partIn, type Flaw } from './records.ts';
 import { present } from '../../lib/assert.ts';
+import { CACHED_PART_BYTES_MAX, PartCache } from './part-cache.ts';
 
 /** Returns a message of the stream with this id, or null if it is missing. Throws `Abandoned`. */
 export type MessageSource = (stream: string, sequence: number) => Coroutine<Uint8Array | null>;
@@ -39,6 +40,7 @@ export class SegmentReader {
   /** Oldest first. */
   readonly #cached = new Map<string, Uint8Array>();
   readonly #reading = new Map<string, ((fetched: Fetched) => void)[]>();
+  readonly #retained = new PartCache();
   #bytes = 0;
 
   constructor(source: MessageSource, onFlaw: FlawHandler) {
@@ -63,8 +65,19 @@ export class SegmentReader {
     return items;
   }
 
+  /** Keeps the small parts of a segment for a later read, if their message is cached now. */
+  retain(stream: string, { parts }: Segment): void {
+    for (const part of parts) {
+      if (part.length > CACHED_PART_BYTES_MAX) continue;
+      const data = partIn(this.#cached.get(messageKeyOf(stream, part)) ?? null, part);
+      if (typeof data !== 'string') this.#retained.set(part, data);
+    }
+  }
+
   *#part(stream: string, part: Reference): Coroutine<Uint8Array | Flaw> {
-    const key = `${stream} ${part.sequence}`;
+    const retained = this.#retained.get(part);
+    if (retained !== undefined) return retained;
+    const key = messageKeyOf(stream, part);
     const cached = partIn(this.#cached.get(key) ?? null, part);
     // A cached message may be damaged, and a stream that has lost its end uses those sequences again.
     if (typeof cached !== 'string') return cached;
@@ -95,4 +108,8 @@ export class SegmentReader {
       this.#bytes -= length;
     }
   }
+}
+
+function messageKeyOf(stream: string, { sequence }: Reference): string {
+  return `${stream} ${sequence}`;
 }

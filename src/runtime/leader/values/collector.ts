@@ -36,7 +36,7 @@ import type { DropNotice } from './drop-notice.ts';
 import type { Uploads } from './uploads.ts';
 
 /** Rounds of compaction between two inspections of the stream. */
-const ROUNDS_MAX = 8;
+const ROUNDS_MAX = 32;
 
 /** The copies of one round that the stream has acknowledged. */
 interface Moves {

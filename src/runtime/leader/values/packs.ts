@@ -18,6 +18,8 @@ interface OpenPack {
 
 /** A read fetches a whole pack, so one is filled only up to this size. */
 const PACK_BYTES = 65_536;
+/** A pack with this many bytes and tasks takes no further task. Each pack costs a write to disk, which larger tasks must still share. */
+const SMALL_PACK = { bytes: 16_384, tasks: 16 };
 /** An id in the list of tasks. */
 const LISTED_BYTES = 32;
 const LANES = 4;
@@ -41,9 +43,8 @@ export class PackWriter {
   }
 
   addPart(task: TaskId, chunk: Uint8Array): Reference {
-    const room = Math.min(PACK_BYTES, this.#keeper.recordBytes);
     let pack = this.#packs.at(-1);
-    if (pack === undefined || pack.bytes + LISTED_BYTES * pack.tasks.size + chunk.length > room) {
+    if (pack === undefined || !this.#fits(pack, task, chunk)) {
       pack = { chunks: [], tasks: new Set(), parts: [], bytes: 0 };
       this.#packs.push(pack);
     }
@@ -64,6 +65,12 @@ export class PackWriter {
       const sequence = yield* keeper.write(Buffer.concat([...chunks, list]));
       for (const part of parts) part.sequence = sequence;
     });
+  }
+
+  #fits({ bytes, tasks }: OpenPack, task: TaskId, chunk: Uint8Array): boolean {
+    const total = bytes + LISTED_BYTES * tasks.size + chunk.length;
+    if (total > Math.min(PACK_BYTES, this.#keeper.recordBytes)) return false;
+    return total <= SMALL_PACK.bytes || tasks.size < SMALL_PACK.tasks || tasks.has(task);
   }
 }
 

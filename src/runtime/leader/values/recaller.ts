@@ -114,6 +114,9 @@ export class Recaller {
     const task = state.tasks.get(id);
     if (task?.status !== 'assigned' || 'problem' in outcome) this.#recalling.delete(id);
     if (task?.status !== 'assigned') return;
+    // The task's next move merges this segment, which came in the same pack as its core.
+    const history = task.segments?.findLast(({ kind }) => kind === 'history');
+    if (history !== undefined) this.#keeper.segments.retain(state.valueStream?.id ?? '', history);
     this.#decide((context) => {
       if ('value' in outcome) {
         const { pieces = null, bases = new Map() } = outcome.value ?? {};
