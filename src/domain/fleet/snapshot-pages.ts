@@ -1,5 +1,5 @@
 /**
- * The snapshot of a state with compressed tasks. What grows with their number is immutable, so it is only listed when the snapshot is taken, and
+ * The snapshot of a state with compressed tasks, or with many suspended ones. What grows with their number is immutable, so it is only listed when the snapshot is taken, and
  * goes into pages. A process writes and reads one page at a time, and does other work in between.
  */
 import { broken, Fields } from '../base/fields.ts';
@@ -16,6 +16,7 @@ import { rememberedIn, rememberedRow, taskIn } from './snapshot-rows.ts';
 import { completed, recordsIn, snapshotOf, type Restored } from './snapshot.ts';
 import { isAnonymous } from './task-models.ts';
 import { idOf, readable, TaskTable, type StoredTask } from './task-table.ts';
+import { formatFor } from '../base/format-table.ts';
 
 /** A request key also counts its tasks and receipts, and a compressed task each of these lengths of its difference. */
 const PAGE_ITEMS = 5_000;
@@ -32,7 +33,9 @@ export interface PagedSnapshot {
 
 /** `state` must be between two entries. */
 export function pagedSnapshotOf(state: FleetState, point: { readonly lastHash: string }): PagedSnapshot {
-  if (state.tasks.compressedSize === 0) return { main: snapshotOf(state, point), pages: [] };
+  const hasManySuspended = state.format >= formatFor.coldTasks && state.counts.tasks.suspended > PAGE_ITEMS;
+  if (state.tasks.compressedSize === 0 && !hasManySuspended)
+    return { main: snapshotOf(state, point), pages: [] };
   // Listing all tasks is faster than choosing among them, which must load each from memory. So the pages choose.
   const all = state.tasks.heads();
   const lists = { names: [...state.names.values()], requests: [...state.requests], keys: [...state.keys] };

@@ -162,6 +162,11 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'Idle tasks of this size in all stay in memory beyond `coldAfterMs`, so a small fleet needs no value stream.',
   },
+  warmBytesMax: {
+    unit: 'bytes',
+    reason:
+      'Up to this size of all idle tasks, suspended ones stay in memory while the fleet uses at most half of `keptBytesMax`. If `warmBytes` is given, that is the default. If only `coldAfterMs` is given, the default is 0.',
+  },
   submitTasksMax: { unit: 'tasks', reason: 'Maximum tasks in one submit.' },
   tasksMax: {
     unit: 'tasks',

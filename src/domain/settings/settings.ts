@@ -37,6 +37,7 @@ const defaults = {
   cacheBytesMax: 67_108_864,
   coldAfterMs: 60_000,
   warmBytes: 4_194_304,
+  warmBytesMax: 167_772_160,
   submitTasksMax: 1_000,
   tasksMax: 1_500_000,
   keptBytesMax: 201_326_592,
@@ -89,6 +90,7 @@ export const mayBeZero: ReadonlySet<string> = new Set<Key>([
   'ledgerKeptMs',
   'maxRetries',
   'preemptMargin',
+  'warmBytesMax',
 ]);
 
 /** Each limit on ended runs, and the limit on ended tasks that is its default if that one is given. */
@@ -133,6 +135,8 @@ export function settingsFrom(given: Readonly<Partial<Record<string, unknown>>> =
   for (const [ofRuns, ofTasks] of Object.entries(retentionOfRuns))
     if (values[ofTasks] !== undefined) values[ofRuns] ??= values[ofTasks];
   if (values['endedRunsMax'] === defaults.endedRunsMax) values['isRunsMaxGiven'] = 1;
+  // Whoever sets one of these two has said when idle tasks move.
+  if ('warmBytes' in values || 'coldAfterMs' in values) values['warmBytesMax'] ??= values['warmBytes'] ?? 0;
   const settings = { ...defaults, ...derivedSettings({ ...defaults, ...values }), ...values };
   if (!('valueBytesMax' in values) && 'payloadBytesMax' in values)
     settings.valueBytesMax = Math.min(settings.payloadBytesMax, VALUE_BYTES_MAX);

@@ -9,14 +9,11 @@ import { isHeavy } from '../../../domain/cold/departures.ts';
 import { bytesMaxOf } from '../../../domain/retention/task-retention.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import { present } from '../../../lib/assert.ts';
-import { firstEntry } from '../../../lib/first-entry.ts';
 import { removesTasks } from '../../../domain/archive/moved-tasks.ts';
+import { IdleQueue } from './idle-queue.ts';
 
-interface Idle {
-  /** Ledger time. */
-  readonly since: number;
-  readonly bytes: number;
-}
+/** The idle tasks that may move. */
+type Movable = Pick<IdleQueue, 'bytes' | 'first'>;
 
 export interface Leaver {
   readonly id: TaskId;
@@ -25,11 +22,12 @@ export interface Leaver {
 
 /** What the objects of an idle task weigh beside its values, so that many tiny tasks move too. */
 const IDLE_TASK_BYTES = 2_000;
-/** Above this, idle tasks move at once. A snapshot encodes them without a pause. */
+/** Above this, the idle tasks that may move do so at once. */
 const IDLE_BYTES_MAX = 33_554_432;
 /** Shares of `keptBytesMax`. */
 const IDLE_SHARE = 1 / 8;
 const BACKLOG_SHARE = 1 / 4;
+const PLENTIFUL_SHARE = 0.5;
 const TIGHT_SHARE = 0.6;
 /** While memory is tight, all thresholds are this much lower. */
 const TIGHT_DIVISOR = 8;
@@ -42,9 +40,8 @@ const PAYLOAD_BYTES_MIN = 512;
 export class Candidates {
   readonly #state: FleetState;
   readonly #settings: Settings;
-  /** Suspended tasks and ended runs, longest idle first. */
-  readonly #idle = new Map<TaskId, Idle>();
-  #idleBytes = 0;
+  readonly #suspended = new IdleQueue();
+  readonly #ended = new IdleQueue();
   /** The payload bytes of the tasks at the front of the backlog, which stay. */
   readonly #front = new Map<TaskId, number>();
   #frontBytes = 0;
@@ -67,18 +64,17 @@ export class Candidates {
   }
 
   get idleBytes(): number {
-    return this.#idleBytes;
+    return this.#suspended.bytes + this.#ended.bytes;
   }
 
   /** Whether something must move to save memory, and not only because it has been idle. */
   get isUrgent(): boolean {
-    return this.#urgent.size > 0 || this.#idleBytes > this.#idleBytesMax;
+    return this.#urgent.size > 0 || this.#movable(this.#isPlentiful).bytes > this.#idleBytesMax;
   }
 
   /** Ledger time at which the longest idle task is to move, or null. */
   get nextAt(): number | null {
-    if (this.#idleBytes <= this.#settings.warmBytes) return null;
-    return (firstEntry(this.#idle)?.[1].since ?? 0) + this.#settings.coldAfterMs;
+    return this.#dueAt(this.#movable(this.#isPlentiful));
   }
 
   /** Call after the event has been applied. */
@@ -88,7 +84,7 @@ export class Candidates {
       if (3 * (textIn(payload)?.length ?? 0) >= PAYLOAD_BYTES_MIN) this.#queued(this.#state.tasks.get(id));
     } else if (event.type === 'task.assigned') this.#dequeued(event.id);
     else if (removesTasks(event)) {
-      if (this.#idle.size > 0) for (const id of event.ids) this.#wake(id);
+      if (this.idleBytes > 0) for (const id of event.ids) this.#wake(id);
     } else if (event.type === 'archive.recalled' && event.row.kind === 'run') {
       this.look(present(this.#state.tasks.get(event.row.id), 'a recalled run'), this.#state.at);
     } else if ('id' in event) {
@@ -103,13 +99,12 @@ export class Candidates {
     const { spec, status, durable, cold } = task;
     if (isHeavy(task, this.activeBytes) && !this.#urgent.has(spec.id)) this.#urgent.set(spec.id, false);
     const isIdle = (status === 'suspended' || isEnded(task)) && (cold === undefined || logBytes(task) > 0);
-    if (!isIdle) this.#wake(spec.id);
-    else if (!this.#idle.has(spec.id) && !this.#mayStay(task)) {
-      const saved = durable === undefined ? 0 : durable.savedBytes - durable.movedBytes;
-      const bytes = IDLE_TASK_BYTES + task.valueBytes + saved + logBytes(task);
-      this.#idle.set(spec.id, { since, bytes });
-      this.#idleBytes += bytes;
-    }
+    const queue = status === 'suspended' ? this.#suspended : this.#ended;
+    if (isIdle && queue.has(spec.id)) return;
+    this.#wake(spec.id);
+    if (!isIdle || this.#mayStay(task)) return;
+    const saved = durable === undefined ? 0 : durable.savedBytes - durable.movedBytes;
+    queue.push({ id: spec.id, since, bytes: IDLE_TASK_BYTES + task.valueBytes + saved + logBytes(task) });
   }
 
   /** Removes and returns the tasks that are to move now. Under pressure it goes below the threshold, so that batches are full. */
@@ -118,9 +113,13 @@ export class Candidates {
       this.#urgent.delete(id);
       yield { id, isCooling };
     }
-    const goal = this.#idleBytes > this.#idleBytesMax ? 0.75 * this.#idleBytesMax : Infinity;
-    for (const id of this.#idle.keys()) {
-      if (this.#idleBytes <= goal && (this.nextAt ?? Infinity) > now) return;
+    const isPlentiful = this.#isPlentiful;
+    const goal = this.#movable(isPlentiful).bytes > this.#idleBytesMax ? 0.75 * this.#idleBytesMax : Infinity;
+    for (;;) {
+      const movable = this.#movable(isPlentiful);
+      if (movable.first === null || (movable.bytes <= goal && (this.#dueAt(movable) ?? Infinity) > now))
+        return;
+      const { id } = movable.first;
       this.#wake(id);
       yield { id, isCooling: true };
     }
@@ -135,6 +134,29 @@ export class Candidates {
   #mayStay(task: Task): boolean {
     if (task.isSmallRun !== true || logBytes(task) > SMALL_RUN_BYTES) return false;
     return this.#state.bytes.runs <= SMALL_RUNS_SHARE * bytesMaxOf(this.#state, this.#settings, 'runs');
+  }
+
+  /** Whether suspended tasks stay in memory, however long they have been idle. */
+  get #isPlentiful(): boolean {
+    const { keptBytesMax, warmBytesMax } = this.#settings;
+    return (
+      this.#state.bytes.kept <= PLENTIFUL_SHARE * keptBytesMax &&
+      this.idleBytes <= Math.min(warmBytesMax, keptBytesMax)
+    );
+  }
+
+  /** Ended runs move in any case: they never wake, and their bytes in memory limit how many are kept. */
+  #movable(isPlentiful: boolean): Movable {
+    if (isPlentiful) return this.#ended;
+    const [ended, suspended] = [this.#ended.first, this.#suspended.first];
+    const first = (ended?.since ?? Infinity) < (suspended?.since ?? Infinity) ? ended : suspended;
+    return { bytes: this.idleBytes, first };
+  }
+
+  #dueAt({ bytes, first }: Movable): number | null {
+    return first === null || bytes <= this.#settings.warmBytes
+      ? null
+      : first.since + this.#settings.coldAfterMs;
   }
 
   get #divisor(): number {
@@ -164,8 +186,8 @@ export class Candidates {
   }
 
   #wake(id: TaskId): void {
-    this.#idleBytes -= this.#idle.get(id)?.bytes ?? 0;
-    this.#idle.delete(id);
+    this.#suspended.delete(id);
+    this.#ended.delete(id);
   }
 }
 
