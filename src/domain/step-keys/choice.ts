@@ -8,10 +8,9 @@ import { hasSeed, removeSeed, type WorkflowState } from '../workflows/workflow-s
 
 /** What the choice reads of a task. */
 export interface SeededTask extends Pick<Task, 'keySeed' | 'cold'>, Partial<Pick<Task, 'attempt'>> {
-  readonly durable?: Pick<
-    WorkflowState,
-    'isActor' | 'saved' | 'mailbox' | 'seeded' | 'shown' | 'assignedUpTo'
-  >;
+  readonly durable?:
+    | Pick<WorkflowState, 'isActor' | 'saved' | 'mailbox' | 'seeded' | 'shown' | 'assignedUpTo'>
+    | undefined;
 }
 
 /** Nothing tells an actor from another task until one of them has saved something. */

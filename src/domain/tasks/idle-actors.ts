@@ -29,7 +29,7 @@ export function restartIdleTime(state: FleetState, id: TaskId): void {
   const durable = state.tasks.get(id)?.durable;
   const idleMs = durable?.wake?.idleMs;
   if (durable === undefined || idleMs === undefined) return;
-  if (hasWorkAhead(state, id)) delete durable.idleUntil;
+  if (hasWorkAhead(state, id)) durable.idleUntil = undefined;
   else durable.idleUntil = state.at + idleMs;
 }
 

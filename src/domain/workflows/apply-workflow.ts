@@ -129,7 +129,7 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
   });
   // The keys of an actor belong to its calls.
   if (event.isActor === true && task.keySeed !== undefined) {
-    delete task.keySeed;
+    task.keySeed = undefined;
     addGrowth(state, task, -bytesInSnapshot.keySeed);
   }
 }
@@ -153,8 +153,8 @@ export function endCall(state: FleetState, durable: WorkflowState): void {
     if (value.kind !== recordKinds.machine) removeValue(durable, value);
   if (durable.repairs !== undefined) delete durable.repairs;
   if (durable.hasOnceStep === true) delete durable.hasOnceStep;
-  delete durable.callAt;
-  delete durable.call;
+  if (durable.callAt !== undefined) durable.callAt = undefined;
+  if (durable.call !== undefined) durable.call = undefined;
 }
 
 /** The record of a step's tries passes its errors on: to the next such record, and to the step's result or failure. */
@@ -289,7 +289,7 @@ export function endSuspension(state: FleetState, task: Task): void {
   task.dueAt = null;
   if (task.durable === undefined) return;
   task.durable.wake = task.durable.note = null;
-  if (task.durable.idleUntil !== undefined) delete task.durable.idleUntil;
+  if (task.durable.idleUntil !== undefined) task.durable.idleUntil = undefined;
 }
 
 /** Leaves the task's open children and votes for the leader to cancel. */

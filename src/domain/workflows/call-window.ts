@@ -21,7 +21,7 @@ export function moveCallWindow({ format }: FleetState, task: Task, durable: Work
     kindOf(task) === 'actor' &&
     firstCalls(durable, 1, durable.shown).calls > 0;
   if (hasLeftCalls) durable.window = nextWindow(durable);
-  else if (durable.window !== undefined) delete durable.window;
+  else if (durable.window !== undefined) durable.window = undefined;
 }
 
 /** The number of the last call that the latest attempt is sent. One that resumes a call takes no other. */

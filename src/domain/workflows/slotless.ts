@@ -11,7 +11,7 @@ export function countSlotless({ format }: FleetState, member: Member, task: Task
   if (isListening(task.spec)) add(member, 'listeners', change);
   else if (role === 'promise') add(member, format >= formatFor.slotlessWaits ? 'waits' : 'promises', change);
   else if (task.durable?.hasFreedSlot === true) {
-    delete task.durable.hasFreedSlot;
+    task.durable.hasFreedSlot = undefined;
     add(member, 'waits', -1);
   }
 }
