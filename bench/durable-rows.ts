@@ -24,7 +24,7 @@ import { conversationOf } from './measures/conversation.ts';
 import type { DurablePace, DurableSides } from './measures/durable-turns.ts';
 import type { Finding } from './measures/finding.ts';
 import { leaderCpuOf, MANY_AGENTS, MANY_CLIENTS, manyClientsOf } from './measures/leader-cpu.ts';
-import { manyActorsOf } from './measures/many-actors.ts';
+import { coldMachinesOf, coldSettings, idleActorsOf, idleMachinesOf } from './measures/many-actors.ts';
 import { crossingsOf, delayedOf, roundTripOf } from './measures/network.ts';
 import { roomOf } from './measures/room.ts';
 import { sourceOf } from './measures/source.ts';
@@ -38,8 +38,8 @@ export interface DurableRequest extends DurablePace {
   readonly row: Row;
   readonly contestants: readonly ContestantName[];
   readonly release: Release | null;
-  /** A further release, for workflows only. */
-  readonly workflowRelease: Release | null;
+  /** A further release, if the row has one. */
+  readonly olderRelease: Release | null;
   /** The number of workflows that a fleet has run before its steps are measured. */
   readonly endedRuns: number;
   /** The number of actors that are too many to stay resident. */
@@ -151,7 +151,7 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
     const dbos = await run.rival('dbos', startDbos);
     const temporal = await run.rival('temporal', startTemporal);
     const others = temporal?.forSteps ?? [];
-    const releases = [request.release, request.workflowRelease];
+    const releases = [request.release, request.olderRelease];
     await run.withSides({ releases, restate: {} }, (sides) =>
       workflowsOf({ ...sides, dbos, others }, request),
     );
@@ -162,7 +162,8 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
   actors: async (run, request) => {
     const rival = await run.rival('temporal', startTemporal);
     const temporal = rival?.forCalls ?? null;
-    await run.withSides(besideBoth(request), (sides) => actorCallsOf({ ...sides, temporal }, request));
+    const releases = [request.release, request.olderRelease];
+    await run.withSides({ releases, restate: {} }, (sides) => actorCallsOf({ ...sides, temporal }, request));
     await rival?.close();
     await run.withSides({ agents: 1 }, ({ ours }) => lateCallOf(ours, request));
   },
@@ -171,7 +172,13 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
   'large-statecharts': (run, request) =>
     run.withSides(besideBoth(request), (sides) => eventsOf(sides, 'large', request)),
   'many-statecharts': (run, request) =>
-    run.withSides(besideBoth(request), (sides) => manyActorsOf(sides, request)),
+    run.withSides(besideBoth(request), (sides) => idleMachinesOf(sides, request)),
+  'many-actors': (run, request) =>
+    run.withSides(besideBoth(request), (sides) => idleActorsOf(sides, request)),
+  'cold-statecharts': (run, request) =>
+    run.withSides({ ...besideBoth(request), settings: coldSettings }, (sides) =>
+      coldMachinesOf(sides, request),
+    ),
   'durable-replicas': (run, request) =>
     withCluster((servers) =>
       run.withSides({ servers, pids: [], replicas: 3, restate: { nodes: 3 } }, (sides) =>

@@ -43,7 +43,7 @@ import {
 } from './report/page.ts';
 import { plotOf } from './report/plot.ts';
 import { ceilingRows, summaryRows, type Row } from './rows.ts';
-import { RELEASE, selectionOf, WORKFLOW_RELEASE, type ContestantName } from './selection.ts';
+import { olderReleases, RELEASE, selectionOf, type ContestantName } from './selection.ts';
 
 const selection = selectionOf(process.argv.slice(2));
 const { isShort, isComplete } = selection;
@@ -260,13 +260,13 @@ async function measureGroups({ url, pid }: PrivateServer): Promise<void> {
 async function measureDurable(row: Row): Promise<readonly string[]> {
   // Built here, because the process that measures has no network.
   const release = await ifAsked(RELEASE, () => earlierRelease(RELEASE));
-  const workflowRelease =
-    row === 'workflows' ? await ifAsked(WORKFLOW_RELEASE, () => earlierRelease(WORKFLOW_RELEASE)) : null;
+  const older = olderReleases[row];
+  const olderRelease = older === undefined ? null : await ifAsked(older, () => earlierRelease(older));
   const asked = {
     row,
     contestants: [...selection.contestants],
     release,
-    workflowRelease,
+    olderRelease,
   };
   const results = await measureDurableRow({ ...scale, ...asked });
   for (const reason of results.skipped) console.log(`SKIPPED: ${reason}`);

@@ -24,6 +24,8 @@ export const rows = [
   'statecharts',
   'large-statecharts',
   'many-statecharts',
+  'many-actors',
+  'cold-statecharts',
   'durable-replicas',
   'leader-cpu',
   'many-clients',

@@ -4,13 +4,14 @@ import { ceilingRows, rows, summaryRows, type Row } from './rows.ts';
 
 /** The release that the working tree is compared with. */
 export const RELEASE = '0.6.0';
-/** Workflows are also compared with the last release that had no cold storage, whose steps were the cheapest. */
-export const WORKFLOW_RELEASE = '0.3.0';
+const releases = [RELEASE, '0.5.0', '0.3.0'] as const;
+export type ReleaseVersion = (typeof releases)[number];
+/** These rows are also compared with the release in which they were cheapest, so that small losses do not add up unseen. */
+export const olderReleases: Partial<Record<Row, ReleaseVersion>> = { workflows: '0.3.0', actors: '0.5.0' };
 
 /** `limit` is the same traffic without any logic. */
 export const contestants = [
-  RELEASE,
-  WORKFLOW_RELEASE,
+  ...releases,
   'bullmq',
   'graphile-worker',
   'jetstream',

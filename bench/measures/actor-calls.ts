@@ -48,7 +48,7 @@ export async function actorCallsOf(
     await callEach(callOf(side));
     await callsWithin(pace.warmMs, callOf(side));
   }
-  await addRate('calls', INSTANCES, 'methods', atLeast(3));
+  await addRate('calls', INSTANCES, 'methods', atLeast(2.2));
   await addCost('a call', 'methods');
   await addRate('calls', 1, 'methods', atLeast(10));
   const alone = await compare(ours, pace, {

@@ -1,8 +1,8 @@
-/** Requests to actors that are too many to stay resident: each has been idle for long when its next event comes. */
+/** Requests to actors that are too many to stay resident: most have been idle for long when their next event comes. */
 import { RESIDENT_MS } from '../../src/domain/workflows/cached-values.ts';
 import { getOrMake } from '../../src/lib/get-or-make.ts';
-import { UNDER_WAY, type DurableContestant } from '../contestants/durable.ts';
-import { besideReleases } from '../contestants/release.ts';
+import { callsWithin, type ActorKind, type DurableContestant, UNDER_WAY } from '../contestants/durable.ts';
+import { BESIDE_RELEASE } from '../contestants/release.ts';
 import {
   actorsOf,
   allOf,
@@ -12,71 +12,77 @@ import {
   type DurablePace,
   type DurableSides,
 } from './durable-turns.ts';
-import { findingOf, type Finding } from './finding.ts';
+import { atLeast, findingOf, type Finding, type Target } from './finding.ts';
+import { Visits } from './visits.ts';
+
+/** With these, an instance goes cold as soon as it is idle. Earlier releases have them too. */
+export const coldSettings = { coldAfterMs: 1, warmBytes: 1 };
 
 /** Twice the time for which an idle instance stays resident. A machine that comes round sooner needs more actors. */
 const IDLE_SECONDS_MIN = (2 * RESIDENT_MS) / 1_000;
 
-/** Visits the actors of one contestant round-robin, and goes on in each turn where the last one ended. */
-class RoundRobin {
-  /** The shortest time for which any actor was idle between two events. */
-  idleMsMin = Infinity;
-  readonly #side: DurableContestant;
-  /** The actors in the order of their visits, with the time of their last answer. One is added again only when it has answered. */
-  readonly #queue: { readonly instance: number; readonly answeredAt: number }[];
-  #next = 0;
+type Pace = DurablePace & { readonly actors: number };
 
-  constructor(side: DurableContestant, actors: number) {
-    this.#side = side;
-    this.#queue = Array.from({ length: actors }, (_, instance) => ({ instance, answeredAt: -Infinity }));
-  }
-
-  /** Gives each actor its first event, which creates it. */
-  async createAll(): Promise<void> {
-    const actors = this.#queue.length;
-    const loop = async (): Promise<void> => {
-      while (this.#next < actors) await this.visit();
-    };
-    await Promise.all(Array.from({ length: UNDER_WAY }, loop));
-  }
-
-  readonly visit = async (): Promise<void> => {
-    const actor = this.#queue[this.#next++];
-    if (actor === undefined) throw new Error('there are fewer actors than requests under way');
-    this.idleMsMin = Math.min(this.idleMsMin, performance.now() - actor.answeredAt);
-    await actorsOf(this.#side).request(actor.instance);
-    this.#queue.push({ instance: actor.instance, answeredAt: performance.now() });
-  };
+interface Rate {
+  /** The start of the measure's name. */
+  readonly what: string;
+  readonly order: 'inTurn' | 'atRandom';
+  readonly besideRestate?: Target;
+  readonly besideRelease?: Target;
 }
 
-export async function manyActorsOf(
-  sides: DurableSides,
-  pace: DurablePace & { readonly actors: number },
-): Promise<Finding[]> {
+/** Creates the actors of all contestants. */
+async function populate(sides: DurableSides, pace: Pace, kind: ActorKind) {
+  const visits = new Map<DurableContestant, Visits>();
+  const visitsOf = (side: DurableContestant): Visits =>
+    getOrMake(visits, side, () => new Visits(actorsOf(side, kind), pace.actors));
+  for (const side of allOf(sides)) await visitsOf(side).createAll();
+  const rate = async ({ what, order, besideRestate, besideRelease }: Rate): Promise<readonly Finding[]> => {
+    // Creating an actor runs other code than waking it.
+    for (const side of allOf(sides)) await callsWithin(pace.warmMs, visitsOf(side)[order]);
+    const findings = await compare(sides.ours, pace, {
+      measure: `${what} ${order === 'inTurn' ? 'in turn' : 'in random order'}, ${UNDER_WAY} under way`,
+      unit: kind === 'methods' ? 'calls/s' : 'events/s',
+      turn: (side) => rateOf(visitsOf(side)[order], { ms: pace.turnMs, each: 1 }),
+      beside: [
+        { rival: sides.restate, ...(besideRestate && { target: besideRestate }) },
+        ...sides.releases.map((rival) => ({ rival, target: besideRelease ?? BESIDE_RELEASE })),
+      ],
+    });
+    for (const side of allOf(sides)) await actorsOf(side, kind).check();
+    return findings;
+  };
+  return { visitsOf, rate };
+}
+
+export async function idleMachinesOf(sides: DurableSides, pace: Pace): Promise<Finding[]> {
   const { ours, releases, restate } = sides;
-  const { actors, turnMs, tasksInTurn } = pace;
-  const rounds = new Map<DurableContestant, RoundRobin>();
-  const roundOf = (side: DurableContestant): RoundRobin =>
-    getOrMake(rounds, side, () => new RoundRobin(side, actors));
-  for (const side of allOf(sides)) await roundOf(side).createAll();
-  const many = await compare(ours, pace, {
-    measure: `requests to ${actors} idle statecharts in turn, ${UNDER_WAY} under way`,
-    unit: 'events/s',
-    turn: (side) => rateOf(roundOf(side).visit, { ms: turnMs, each: 1 }),
-    beside: [{ rival: restate }, ...besideReleases(releases)],
-  });
+  const { visitsOf, rate } = await populate(sides, pace, 'small');
+  const what = `requests to ${pace.actors} idle statecharts`;
+  const inTurn = await rate({ what, order: 'inTurn', besideRestate: atLeast(1.2) });
   const alone = await compare(ours, pace, {
     measure: 'one request alone to such a statechart, median',
     unit: 'ms',
-    turn: (side) => medianOf(roundOf(side).visit, Math.ceil(tasksInTurn / 2)),
+    turn: (side) => medianOf(visitsOf(side).inTurn, Math.ceil(pace.tasksInTurn / 2)),
     beside: [restate, ...releases].map((rival) => ({ rival })),
   });
-  for (const side of allOf(sides)) await actorsOf(side).check();
   const idle = findingOf({
     measure: 'shortest time between two requests to such a statechart',
     unit: 's',
-    ours: [roundOf(ours).idleMsMin / 1_000],
+    ours: [visitsOf(ours).idleMsMin / 1_000],
     target: { of: 'ours', is: 'at least', value: IDLE_SECONDS_MIN },
   });
-  return [...many, ...alone, idle];
+  return [...inTurn, ...alone, idle, ...(await rate({ what, order: 'atRandom', besideRestate: atLeast(1) }))];
+}
+
+export async function idleActorsOf(sides: DurableSides, pace: Pace): Promise<readonly Finding[]> {
+  const { rate } = await populate(sides, pace, 'methods');
+  return rate({ what: `calls to ${pace.actors} idle actors`, order: 'atRandom', besideRestate: atLeast(1) });
+}
+
+/** The fleets must have `coldSettings`. */
+export async function coldMachinesOf(sides: DurableSides, pace: Pace): Promise<readonly Finding[]> {
+  const { rate } = await populate(sides, pace, 'small');
+  const what = `requests to ${pace.actors} cold statecharts`;
+  return rate({ what, order: 'atRandom', besideRelease: atLeast(1.5) });
 }
