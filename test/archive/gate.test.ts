@@ -125,19 +125,21 @@ test('an unreadable block holds up only the work that names its runs, and fails 
 });
 
 test("a waiting request is overtaken by all but its sender's requests to the same task", async () => {
-  const { fleet, ask, slowReads, events } = await start();
+  const { fleet, pass, ask, slowReads, events } = await start();
   const { id } = await fleet.submit({ type: 'inbox', name: 'a' });
   await fleet.submit({ type: 'inbox', name: 'b' });
   slowReads(500);
   const to = (name, type) => ({ type: 'inbox', name, message: { type } });
   const toArchived = { ...first, orStart: { payload: 0 }, message: { type: 'archived' } };
-  await Promise.all([
+  const asked = Promise.all([
     ask('api.send', { messages: [toArchived, to('a', 'first')] }),
     ask('api.send', to('a', 'second')),
     ask('api.send', { id, message: { type: 'third' } }),
     ask('api.send', to('b', 'free')),
-    fleet.send(id, { type: 'free' }),
   ]);
+  await pass(100);
+  await fleet.send(id, { type: 'free' });
+  await asked;
   expect(events('task.messaged').map(({ messageType }) => messageType)).toEqual([
     'free',
     'free',
