@@ -37,7 +37,7 @@ export default defineConfig({
     setupFiles: [
       'test/support/seed-properties.ts',
       'test/support/forget-machines.ts',
-      'test/support/quiet-failures.ts',
+      'test/support/held-logs.ts',
       ...(choice === 'timed' ? ['test/support/cpu-time.ts'] : []),
     ],
     // Node loads these directly: the runner would turn every use of an import into a call.
