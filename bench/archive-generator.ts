@@ -76,7 +76,7 @@ function copyOf(template: RunRow, name: string): RunRow {
   return { ...rowOfRun(state, { ...task, spec }), named: { ...present(template.named, 'a name'), name } };
 }
 
-/** A write takes only as many blocks as have room. */
+/** A write takes only as many blocks as have space. */
 async function store(rows: readonly RunRow[]): Promise<void> {
   const left = rows.map((row) => ({ row }));
   while (left.length > 0)

@@ -25,7 +25,7 @@ import type { DurablePace, DurableSides } from './measures/durable-turns.ts';
 import type { Finding } from './measures/finding.ts';
 import { leaderCpuOf, MANY_AGENTS, MANY_CLIENTS, manyClientsOf } from './measures/leader-cpu.ts';
 import { coldMachinesOf, coldSettings, idleActorsOf, idleMachinesOf } from './measures/many-actors.ts';
-import { crossingsOf, delayedOf, roundTripOf } from './measures/network.ts';
+import { hopsOf, delayedOf, roundTripOf } from './measures/network.ts';
 import { roomOf } from './measures/room.ts';
 import { sourceOf } from './measures/source.ts';
 import { openInstancesOf, suspendedOf } from './measures/suspended.ts';
@@ -211,7 +211,7 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
     ),
   crossings: (run, request) =>
     run.withProxy((proxy, options) =>
-      run.withSides({ ...options, agents: 1 }, (sides) => crossingsOf({ ...sides, proxy }, request)),
+      run.withSides({ ...options, agents: 1 }, (sides) => hopsOf({ ...sides, proxy }, request)),
     ),
   conversation: (run, request) => run.withSides({}, ({ ours }) => conversationOf(ours, request)),
   chat: (run, request) => run.withSides({}, ({ ours }) => chatOf(ours, request)),

@@ -157,7 +157,7 @@ async function work(address: string): Promise<void> {
     taskQueue,
     workflowsPath,
     activities: { one: () => Promise.resolve(1) } satisfies Activities,
-    // No actor is replayed for lack of room.
+    // No actor is replayed for lack of capacity.
     maxCachedWorkflows: 2 * INSTANCES,
     maxConcurrentWorkflowTaskExecutions: SLOTS,
     maxConcurrentActivityTaskExecutions: SLOTS,

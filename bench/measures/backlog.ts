@@ -6,7 +6,7 @@ import { findingOf, type Finding } from './finding.ts';
 import { because, withReasons } from './reasons.ts';
 import type { Pace } from './throughput.ts';
 
-/** Room for the backlog and for the measured tasks. */
+/** Capacity for the backlog and for the measured tasks. */
 export const backlogSettings = { tasksMax: 2_000_000 };
 
 export interface Backlogs {

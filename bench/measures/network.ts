@@ -1,4 +1,4 @@
-/** What loopback hides: how often a lone operation crosses the network, and how long it takes when a crossing takes time. */
+/** What loopback hides: how often a lone operation crosses the network, and how long it takes when a hop takes time. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { STEPS, type DurableContestant } from '../contestants/durable.ts';
@@ -36,7 +36,7 @@ export async function delayedOf(sides: DistantSides, fleet: string, pace: Durabl
 }
 
 /** For a fleet of one process. Whatever disturbs an operation only adds time, so the fastest try counts. */
-export async function crossingsOf(sides: DistantSides, { rounds }: DurablePace): Promise<Finding[]> {
+export async function hopsOf(sides: DistantSides, { rounds }: DurablePace): Promise<Finding[]> {
   const { ours, restate, proxy } = sides;
   const operations = [
     { name: 'a lone request', target: 8, run: (side: DurableContestant) => actorsOf(side).request(0) },
@@ -55,8 +55,8 @@ export async function crossingsOf(sides: DistantSides, { rounds }: DurablePace):
     };
     findings.push(
       findingOf({
-        measure: `network crossings of ${name}, with one agent`,
-        unit: 'crossings',
+        measure: `network hops of ${name}, with one agent`,
+        unit: 'hops',
         ours: countOf(ours),
         rival: restate === null ? undefined : { name: restate.name, values: countOf(restate) },
         target: { of: 'ours', is: 'at most', value: target },

@@ -127,7 +127,7 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: Tasks have been waiting for room for ten minutes.
+          summary: Tasks have been waiting for capacity for ten minutes.
           description: The fleet is full. Answer or cancel open tasks; `conclave status` shows how full it is.
       - alert: ConclaveUnhealthy
         expr: max by (job) (conclave_fleet_health{health="unhealthy"}) > 0

@@ -20,7 +20,7 @@ export function recentTurns(messages: readonly ModelMessage[], length: number): 
   for (const given of turnsIn(messages).reverse()) {
     if (given[0]?.role !== 'user') break;
     let turn = asJson(given.map((message) => withParts(message, withoutFile)));
-    // Half of the room is left for the turns before it, if that is possible.
+    // Half of the space is left for the turns before it, if that is possible.
     if (kept.length === 0 && lengthOf(turn) > room)
       turn = fitted(turn, room / 2) ?? fitted(turn, room) ?? fitted(withoutTools(turn), room) ?? turn;
     room -= lengthOf(turn);

@@ -25,7 +25,7 @@ export interface ToolStep {
 /** `failsCall`: the tool has had its effect, but its result is lost. The model must not take that for a failure, and try again. */
 type SavedOutcome = ShownOutcome & { readonly failsCall?: true };
 
-/** Leaves room for the other fields of a step's result. */
+/** Leaves space for the other fields of a step's result. */
 const RESULT_BYTES_MAX = VALUE_BYTES_MAX - 1_024;
 const stepKey = Symbol.for('conclave.ai.step');
 

@@ -12,7 +12,7 @@ export interface Chunk {
 
 /** This many characters fit into a piece even if all need escapes. */
 export const TEXT_LENGTH_MAX = 8_192;
-/** Leaves room for the other fields of a chunk. */
+/** Leaves space for the other fields of a chunk. */
 const VALUE_BYTES_MAX = PIECE_BYTES_MAX - 4_096;
 
 export function fits(json: string): boolean {

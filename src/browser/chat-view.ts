@@ -253,7 +253,7 @@ export class ChatView {
     const key = turn === undefined && state.status === 'failed' ? `${id} unsent` : id;
     if (this.#finished.has(key)) return;
     this.#finished.add(key);
-    // The status has no room for the error of one turn while another goes on.
+    // The status has no space for the error of one turn while another goes on.
     if (state.error !== undefined && state.error !== this.#error) this.report(state.error);
     const end = {
       message: answer?.message ?? { id: `${id}-answer`, role: 'assistant', parts: [] },

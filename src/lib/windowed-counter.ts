@@ -25,7 +25,7 @@ export class WindowedCounter<Bucket> {
     this.#shape = shape;
   }
 
-  /** The bucket to add to. If the time has left the window or there is no room for the key, nobody will read that bucket. */
+  /** The bucket to add to. If the time has left the window or there is no space for the key, nobody will read that bucket. */
   at(time: number, key = ''): Bucket {
     const index = this.#indexOf(time);
     if (this.#last?.index === index && this.#last.key === key) return this.#last.bucket;

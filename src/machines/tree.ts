@@ -26,7 +26,7 @@ import { atEventTime } from './event-time.ts';
 import { collectingEffects } from './action-effects.ts';
 import { codecFor, isExact, messageFields, sendable } from '../values/codec.ts';
 
-/** Leaves room in a key for its unique suffix. */
+/** Leaves capacity in a key for its unique suffix. */
 const KEY_ID_LENGTH_MAX = Math.floor((NAME_LENGTH_MAX - 32) / 2);
 /** More than fit into the stored state. XState copies its children for each new one, so an endless loop must end early. */
 const ACTORS_MAX = 3 * OPEN_CHILDREN_MAX;

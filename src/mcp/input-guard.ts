@@ -7,7 +7,7 @@ import { parseJson } from '../lib/parse/json.ts';
 import { fieldOf } from '../lib/parse/parsed.ts';
 
 export const MESSAGE_BYTES_MAX = 4_194_304;
-/** Leaves room for the envelope around a value of the maximum depth. */
+/** Leaves space for the envelope around a value of the maximum depth. */
 const DEPTH_MAX = 64;
 /** Bytes kept from each end of a refused message, to find its id. */
 const EDGE_BYTES = 256;

@@ -64,7 +64,7 @@ export interface JetStreamError {
 export function faultOf(error: JetStreamError): JetStreamFault {
   const fault = faults[error.err_code] ?? 'other';
   if (fault !== 'noPeers') return fault;
-  // Only the text of a placement error says why servers were passed over. An offline server may have room, so it is tested first. One that
+  // Only the text of a placement error says why servers were passed over. An offline server may have space, so it is tested first. One that
   // has not been heard since the cluster's restart is a "miscellaneous issue".
   if (/offline|miscellaneous/.test(error.description)) return 'peerOffline';
   return error.description.includes('insufficient storage') ? 'noStorage' : fault;

@@ -249,7 +249,7 @@ export class Fleet {
     return summariseType(this.#session, type, options);
   }
 
-  /** Returns the use of memory and of the value stream by type and kind of data, the largest tasks, and the room that is left. */
+  /** Returns the use of memory and of the value stream by type and kind of data, the largest tasks, and the space that is left. */
   storage(): Promise<StorageView> {
     return summariseStorage(this.#session);
   }
@@ -471,7 +471,7 @@ export class Fleet {
 
   /**
    * Sets or replaces the limit of a type (`type:NAME`), a capability (`capability:NAME`), a group (`tenant:acme`), each group of a
-   * kind (`tenant:*`) or all tasks (`*`). `null` removes it. A task starts only when every limit that applies to it has room.
+   * kind (`tenant:*`) or all tasks (`*`). `null` removes it. A task starts only when every limit that applies to it has capacity.
    * Repeating a call has no effect, so every process may declare its limits at start. Throws `INVALID`, or `LIMIT_REACHED` beyond
    * 1,000 limits.
    */

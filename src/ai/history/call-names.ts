@@ -8,7 +8,7 @@ import { digestOf } from '../../wire/encoding/digest.ts';
 import type { CallWork } from './call-work.ts';
 import { turnCallsOf } from './turn-calls.ts';
 
-/** Leaves room in a step's name for the round, a tool's name and a suffix. */
+/** Leaves space in a step's name for the round, a tool's name and a suffix. */
 export const CALL_NAME_LENGTH_MAX = 80;
 
 /** The error for a deployment that has changed which call has a name. */

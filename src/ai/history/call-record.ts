@@ -171,7 +171,7 @@ export class CallRecorder {
   }
 }
 
-/** A fleet may have no room for a larger value, and its refusal would fail the task. */
+/** A fleet may have no space for a larger value, and its refusal would fail the task. */
 function fits(json: string): boolean {
   return Buffer.byteLength(JSON.stringify(json)) <= SAVED_VALUE_BYTES_MAX;
 }

@@ -1,7 +1,7 @@
 /**
  * The steps and waits that belong to one call of the SDK. They are operations of the handler, and not inner steps, because a call must be
  * able to suspend. So this class tracks which code begins them. A replay that skips the call's loop can then still claim their records,
- * and the work that ran beside the call gets its ends in the recorded order.
+ * and the work that ran beside the call gets its outcomes in the recorded order.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { isWait, recordKinds, type StepKind } from '../../domain/workflows/step-kinds.ts';
@@ -25,7 +25,7 @@ export interface FrameOptions {
   readonly signal?: AbortSignal;
   /** Every replay runs this code as part of the handler, so its operations are not the call's. */
   readonly isObserver?: boolean;
-  /** Set when the code runs again for a call that has ended. It gets recorded ends, and can have no effect. */
+  /** Set when the code runs again for a call that has ended. It gets recorded outcomes, and can have no effect. */
   readonly rerun?: {
     /** The names of the calls that it made. */
     readonly calls: readonly string[];
@@ -61,10 +61,10 @@ export class CallWork {
   readonly ended: EndedOperation[] = [];
   /** What those threw, by their index in `ended`. */
   readonly errors = new Map<number, unknown>();
-  /** Whether the latest end came from a record, and no step has run since. An earlier attempt has then been here. */
+  /** Whether the latest outcome came from a record, and no step has run since. An earlier attempt has then been here. */
   isRepeating = false;
   readonly #hold: SuspensionHold;
-  /** For each name, the recorded ends that code which runs again has yet to ask for. */
+  /** For each name, the recorded outcomes that code which runs again has yet to ask for. */
   readonly #claimed = new Map<string, Promise<StepOutcome>[]>();
 
   constructor(journal: LibraryJournal) {
@@ -104,7 +104,7 @@ export class CallWork {
     }
   }
 
-  /** While somebody waits for the call, its plain I/O keeps the attempt from suspending for a wait beside it. */
+  /** While somebody waits for the call, its I/O outside steps keeps the attempt from suspending for a wait beside it. */
   setAwaited(isAwaited: boolean): void {
     this.#hold.setActive(isAwaited);
   }
@@ -131,7 +131,7 @@ export class CallWork {
     this.journal.note(name, json, when, this.scope);
   }
 
-  /** False if a repair has forgotten one of these ends, or if it was a failure that the handler did not go on from. */
+  /** False if a repair has forgotten one of these outcomes, or if it was a failure that the handler did not go on from. */
   areRecorded(operations: readonly EndedOperation[]): boolean {
     return operations.every(([name, kind, use, hasThrown]) => {
       const saved = this.journal.recordOf(name, use);
@@ -140,7 +140,7 @@ export class CallWork {
     });
   }
 
-  /** Claims the records of an ended call. Each promise resolves in the turn of its end, with its record or its error. */
+  /** Claims the records of an ended call. Each promise resolves in the turn of its outcome, with its record or its error. */
   claim(operations: readonly EndedOperation[]): Promise<StepOutcome>[] {
     return operations.map(([name, kind]) => {
       const begin = (): Promise<StepOutcome> =>

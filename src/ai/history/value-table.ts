@@ -40,7 +40,7 @@ export interface Surroundings {
   readonly errors: ReadonlyMap<number, unknown>;
 }
 
-/** A shorter text takes no more room than a reference to it. */
+/** A shorter text takes no more space than a reference to it. */
 const REFERRED_LENGTH_MIN = 40;
 /** Where the SDK puts what it was given. These may hold functions and connections, and a replay has its own. */
 const optionKeys = new Set([

@@ -3,7 +3,7 @@
  *
  * 1. The server's release reads the dumps, and takes their largest message.
  * 2. Enough servers run for the replicas and the placement.
- * 3. The account and the server have room. The fleet's own streams count as free, since they are deleted before a restore.
+ * 3. The account and the server have space. The fleet's own streams count as free, since they are deleted before a restore.
  *
  * What the servers would certainly refuse is thrown. Everything else is returned as a finding.
  */

@@ -10,7 +10,7 @@ import { clipped, type Printable } from '../output/styled.ts';
 export function addStorage(program: Command): void {
   program
     .command('storage')
-    .description('show what uses memory and the value stream, and how much room is left')
+    .description('show what uses memory and the value stream, and how much space is left')
     .action(onFleet(show));
 }
 

@@ -186,7 +186,7 @@ async function hasValueStream({ ports, connect }: Context, ledger: StreamDescrip
   }
 }
 
-/** A fleet works without this stream, so an account that has no room for it only gets a warning. */
+/** A fleet works without this stream, so an account that has no capacity for it only gets a warning. */
 async function addValueStream(context: Context, ledger: StreamDescription): Promise<void> {
   const { request, subjects, connect, warnings } = context;
   const stream = new NatsValueStream({

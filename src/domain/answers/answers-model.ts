@@ -78,7 +78,7 @@ export interface AnswersState {
   readonly openRequests: RequestTable;
   /** The answers that their callers may not have yet. No limit drops one. */
   readonly dueAnswers: AnswerTable;
-  /** The answers that are kept only for a repeat of their idempotency key. The oldest give way. */
+  /** The answers that are kept only for a repeat of their idempotency key. The oldest are evicted. */
   readonly keyedAnswers: AnswerTable;
   /** Ledger time at which to look for expired answers. It is set while `dueAnswers` has any. */
   answersExpireAt: number | null;

@@ -91,7 +91,7 @@ export interface ArchiveState {
   archivedRuns: number;
   archivedKeys: number;
   archiveBytes: number;
-  /** The length of the blocks of runs, which are evicted when anything else needs their room. */
+  /** The length of the blocks of runs, which are evicted when anything else needs their space. */
   archivedRunBytes: number;
   readonly indexRecords: Map<number, IndexRecord>;
   indexRecordsCreated: number;

@@ -13,7 +13,7 @@ export function mayArchive({ format }: Pick<FleetState, 'format'>, { coldAfterMs
   return format >= formatFor.archive && coldAfterMs > 0;
 }
 
-/** For tests: every record is archived as soon as it may be, however much room memory has. */
+/** For tests: every record is archived as soon as it may be, however much space memory has. */
 export function isEager(settings: Settings): boolean {
   return 'archivesEagerly' in settings;
 }

@@ -52,7 +52,7 @@ export interface DecisionContext {
   readonly refusalOfArchived?: (lookups: () => readonly Lookup[]) => Refusal | null;
   /** Gives tasks turns at the reserve of a full fleet. Default: no task gets one. */
   readonly roomQueue?: RoomKeeper;
-  /** Default: no cycle of waits for room in mailboxes is seen. */
+  /** Default: no cycle of waits for capacity in mailboxes is seen. */
   readonly mailboxWaits?: MailboxWaitKeeper;
   /** Default: nobody is warned when a limit drops a run with `once`. */
   readonly onceNames?: OnceNames;
@@ -72,13 +72,13 @@ export interface DecisionContext {
   mayBreak?(bytes?: number): void;
 }
 
-/** What the leader knows of the room that archiving makes in memory. */
+/** What the leader knows of the capacity that archiving makes in memory. */
 export interface ArchiveRoom {
   /** Whether the fleet archives what exceeds memory. If not, the other members mean nothing. */
   readonly isUsable: boolean;
-  /** The ended runs that are about to be archived if their room is needed. */
+  /** The ended runs that are about to be archived if their capacity is needed. */
   readonly leaving: { readonly tasks: number; readonly bytes: number };
-  /** The runs that cannot be archived, oldest first. Null while archiving can make more room than `leaving`. */
+  /** The runs that cannot be archived, oldest first. Null while archiving can make more capacity than `leaving`. */
   droppableRuns(): Iterable<TaskId> | null;
 }
 
@@ -107,13 +107,13 @@ export interface OnceNames {
 /** What a task needs and a full fleet does not have. */
 export type Shortfall = 'bytes' | 'tasks';
 
-/** A report that found no room in a mailbox. Its functions answer for the present state. */
+/** A report that found no capacity in a mailbox. Its functions answer for the present state. */
 export interface MailboxWait {
   readonly attempt: number;
   /** The key of its first recipient's backlog. */
   readonly line: string;
   hasRoom(): boolean;
-  /** The actors that must end their current call before it has room. */
+  /** The actors that must end their current call before it has capacity. */
   blockers(): readonly Task[];
 }
 
@@ -127,7 +127,7 @@ export interface MailboxWaitKeeper {
 export interface RoomKeeper {
   /** Whether tasks wait for bytes, and have not been called yet. */
   readonly hasQueueForBytes?: boolean;
-  /** Whether a task that lacks room may use the reserve. `startsTasks`: its changes add tasks. */
+  /** Whether a task that lacks capacity may use the reserve. `startsTasks`: its changes add tasks. */
   admits(task: Task, lack: Shortfall, startsTasks: boolean, at: number): boolean;
   /** What the task's running attempt was last refused for, if it was. */
   refusedFor(id: TaskId): Shortfall | undefined;
@@ -174,6 +174,6 @@ export function bytesLimitOf(context: DecisionContext): string | null {
 /** What the leader knows of the idle tasks that are still in memory. */
 export interface IdleBacklog {
   readonly bytes: number;
-  /** Only the end of tasks, or a larger stream, can make room for them. Otherwise the stream takes them sooner or later. */
+  /** Only the end of tasks, or a larger stream, can free space for them. Otherwise the stream takes them sooner or later. */
   readonly isStreamFull: boolean;
 }

@@ -256,7 +256,7 @@ interface EventFields extends FeatureEventFields {
     };
   /** One call leaves an actor's mailbox, with its records. `stopped`: the attempt that was taken back for that. Format 6. */
   'task.callDropped': OfTask & Asked & { readonly call: number; readonly stopped?: number };
-  /** Retention removed these ended tasks. `isEarly`: it did so for room in the value stream (format 5). */
+  /** Retention removed these ended tasks. `isEarly`: it did so for space in the value stream (format 5). */
   'tasks.dropped': { readonly ids: readonly TaskId[]; readonly isEarly?: true };
 }
 

@@ -4,7 +4,7 @@ import { formatFor } from './format-table.ts';
 /** A larger saved value goes to the value stream. */
 export const SAVED_VALUE_BYTES_MAX = 262_144;
 const HANDLER_VALUES_MAX = 10_000;
-/** Leaves room for one part beside each of the handler's values, such as the result of a call of the AI SDK. */
+/** Leaves capacity for one part beside each of the handler's values, such as the result of a call of the AI SDK. */
 export const SAVED_VALUES_MAX = 2 * HANDLER_VALUES_MAX;
 /** A task's saved values together with the unread results of its children. */
 const SAVED_BYTES_MAX = 268_435_456;
@@ -13,13 +13,13 @@ const SAVED_BYTES_MAX = 268_435_456;
 export const IN_MEMORY_BYTES_MAX = 16_777_216;
 /** Once a task has this many bytes of unread results in memory, further ones go to the value stream, unless they are small. */
 export const INLINE_RESULTS_BYTES_MAX = 2_097_152;
-/** A value of at most this size is never uploaded to save room, since its reference would be nearly as large. */
+/** A value of at most this size is never uploaded to save capacity, since its reference would be nearly as large. */
 export const SMALL_VALUE_BYTES_MAX = 1_024;
 
 export interface WorkflowBounds {
   /** Of all kinds. The leader enforces this. */
   readonly values: number;
-  /** How many of `values` the journal keeps free for parts. With 0, parts use the room of the handler's values. */
+  /** How many of `values` the journal keeps free for parts. With 0, parts use the capacity of the handler's values. */
   readonly parts: number;
   readonly bytes: number;
 }
@@ -42,7 +42,7 @@ export function tooManyValuesText({ values, parts }: WorkflowBounds): string {
   return `a task keeps at most ${values - parts} saved values; use continueAsNew, or move some of its work into child tasks`;
 }
 
-/** Unread messages that were sent to one task. The ends of its children and votes do not count. */
+/** Unread messages that were sent to one task. The outcomes of its children and votes do not count. */
 export const UNREAD_MAX = 1_000;
 export const UNREAD_BYTES_MAX = 1_048_576;
 /** Messages from tasks that are delayed for one recipient. Beyond this, their senders wait. */

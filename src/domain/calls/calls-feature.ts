@@ -1,4 +1,4 @@
-/** How the ends of calls are counted, and the invariants of the counts. */
+/** How the outcomes of calls are counted, and the invariants of the counts. */
 import { assert, present } from '../../lib/assert.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { requestsTo } from '../answers/answer-tables.ts';

@@ -62,7 +62,7 @@ export interface RejectionGroup {
   spans: RejectionSpan[];
   /** In the order of their latest rejections. A group goes with the last of them. */
   readonly actors: Map<TaskId, ActorRejections>;
-  /** Actors have been left out for lack of room. */
+  /** Actors have been left out for lack of capacity. */
   isPartial: boolean;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Keeps the rejected calls of actors, in groups. When room is short, whoever has most gives way, so a flood of one error does not
+ * Keeps the rejected calls of actors, in groups. When capacity is short, the largest holder loses entries first, so a flood of one error does not
  * displace a reminder that is rejected once a month.
  */
 import { DAY_MS, HOUR_MS } from '../../lib/duration.ts';
@@ -51,7 +51,7 @@ export function forgetRejections({ rejectionGroups: groups }: FleetState, id: Ta
     if (actors.delete(id) && actors.size === 0) groups.delete(cause);
 }
 
-/** Frees the room of old rejections. Readers leave them out by their times, so once an hour is enough. */
+/** Drops old rejections. Readers leave them out by their times, so once an hour is enough. */
 export function sweepRejections(state: FleetState): void {
   const { rejectionGroups: groups, at } = state;
   if (groups.size === 0 || at < state.rejectionsSweptAt + HOUR_MS) return;
@@ -108,7 +108,7 @@ function dropGroup(groups: Groups): void {
   groups.delete([...owners.values()].reduce((a, b) => (b.weight > a.weight ? b : a)).oldest);
 }
 
-/** There is room for more actors than groups, so the largest group has several. */
+/** There is capacity for more actors than groups, so the largest group has several. */
 function dropActor(groups: Groups): void {
   const largest = [...groups.values()].reduce((a, b) => (b.actors.size > a.actors.size ? b : a));
   const [oldest] = largest.actors.keys();

@@ -1,6 +1,6 @@
 /**
  * The capacity rule: when open work fills `keptBytesMax`, new work is refused, and open tasks grow only in turns, until some have ended.
- * Ended tasks give way before that (`src/domain/retention/`), and the turns use a reserve beyond the limit (`reserve.ts`).
+ * Ended tasks are evicted before that (`src/domain/retention/`), and the turns use a reserve beyond the limit (`reserve.ts`).
  */
 import { bytesLimitOf, type DecisionContext, type Shortfall } from '../base/decision.ts';
 import { savedCountOf, type FleetState, type Task } from '../base/state.ts';
@@ -22,7 +22,7 @@ export interface LimitedState {
   readonly settings: Pick<Settings, 'keptBytesMax' | 'tasksMax'>;
 }
 
-/** Bytes that do not give way to new work: all but ended tasks, of which only failed plain tasks count. */
+/** Bytes that are not evicted for new work: all but ended tasks, of which only failed plain tasks count. */
 export function usedBytesOf({ bytes }: FleetState): number {
   return bytes.kept - bytes.ended + bytes.failed;
 }
@@ -63,7 +63,7 @@ export function isReserveLow(fleet: LimitedState): boolean {
 /** Reason for rejecting a new task from a client, or null. */
 export function newWorkLimitOf(context: DecisionContext): string | null {
   const limit = context.refusalOfNew?.() ?? bytesLimitOf(context);
-  // Room that becomes free goes to the tasks that wait for it.
+  // Capacity that becomes free goes to the tasks that wait for it.
   return limit ?? (context.roomQueue?.hasQueueForBytes === true ? shortfallText(context, 'bytes') : null);
 }
 

@@ -10,9 +10,9 @@ import { usedBytesOf, usedTasksOf } from './capacity.ts';
 const WARNING_SHARE = 0.9;
 
 export interface Capacity {
-  /** `used` leaves out the ended tasks that are dropped when their room is needed. */
+  /** `used` leaves out the ended tasks that are dropped when their capacity is needed. */
   readonly limits: readonly { readonly setting: string; readonly used: number; readonly max: number }[];
-  /** Tasks that wait for room. */
+  /** Tasks that wait for capacity. */
   readonly waiting: number;
 }
 

@@ -1,5 +1,5 @@
 /**
- * The bound on results that an agent holds while the value stream has no room. None is forgotten. The agent instead announces the
+ * The bound on results that an agent holds while the value stream has no space. None is forgotten. The agent instead announces the
  * types of their tasks, and placement gives it fewer tasks of these types.
  */
 import type { Member } from '../base/state.ts';

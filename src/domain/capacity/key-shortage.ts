@@ -1,6 +1,6 @@
 /**
  * A caller's own key lives as long as its recipient, which may be for ever. So when keys run short, the type that holds most loses
- * its oldest. Only `state.keysByType` gives way, which has no key of a stored message or of a failed recipient, and no key goes
+ * its oldest. Keys are evicted only from `state.keysByType`, which has no key of a stored message or of a failed recipient, and no key goes
  * within its window. The shares are below those at which a fleet holds timers back or counts as nearly full.
  * A fleet with an archive reaches them only if its keys cannot move there: see `key-archiving.ts`.
  */
@@ -25,7 +25,7 @@ const COUNT_SHARE = 0.85;
 const BYTES_SHARE = 0.7;
 const OWN_BYTES_SHARE = 0.1;
 /**
- * While the largest type has only keys within their window, the others give way. But once they hold only this share of the limit,
+ * While the largest type has only keys within their window, the others lose theirs. But once they hold only this share of the limit,
  * they keep their recent keys, so that a flood of calls to one type does not cost every type its keys.
  */
 const SPARED_SHARE = 0.25;
@@ -120,7 +120,7 @@ function emitDrops(context: DecisionContext, all: readonly string[]): void {
   }
 }
 
-/** The problem of types whose callers' own keys last less than they should. It ends with time, or when the fleet has room again. */
+/** The problem of types whose callers' own keys last less than they should. It ends with time, or when the fleet has capacity again. */
 export function shortLivedKeys(
   fleet: Fleet & LimitsInForce,
   at: number,

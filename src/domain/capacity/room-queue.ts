@@ -1,6 +1,6 @@
 /**
- * The leader's index of the tasks that wait for room. When there is room, or a turn at the reserve, it calls the first of them: work
- * that has begun, the oldest workflow, children before their parents. That order also holds for the value stream, since room that is
+ * The leader's index of the tasks that wait for capacity. When there is capacity, or a turn at the reserve, it calls the first of them: work
+ * that has begun, the oldest workflow, children before their parents. That order also holds for the value stream, since space that is
  * spread over many workflows lets none of them end. But if the first value does not fit there, the smallest may overtake it, so that a large
  * value holds up no other. The index is rebuilt when a term starts.
  */
@@ -22,13 +22,13 @@ import {
 import { hasChildTasks, Reserve, rootOf } from './reserve.ts';
 import { freesStream, isResultHeld, roomWaitOf, waitsForStream } from './room-wait.ts';
 
-/** Tasks that have been called and have not used their room yet. More would only be refused again. */
+/** Tasks that have been called and have not used their capacity yet. More would only be refused again. */
 const CALLED_MAX = 16;
 /** After this time a call no longer counts, and an agent that has not offered its results is asked again. */
 const CALL_MS = 5_000;
 /** Tasks that wait for the value stream take at most this many of the calls, so that they cannot keep the others from being called. */
 const STREAM_CALLED_MAX = 8;
-/** No event announces room in the value stream, so a stream that was found full is looked at again after this time. */
+/** No event announces space in the value stream, so a stream that was found full is looked at again after this time. */
 const STREAM_LOOK_MS = 1_000;
 
 interface Place {
@@ -42,9 +42,9 @@ interface Place {
 export type OfferRequest = Pick<Attempt, 'agent' | 'incarnation' | 'attempt'> & { readonly id: TaskId };
 
 interface StreamRoom {
-  /** Whether the value stream has room for this many bytes. `isEnding`: they are results for which `freesStream` holds. */
+  /** Whether the value stream has space for this many bytes. `isEnding`: they are results for which `freesStream` holds. */
   has(bytes: number, isEnding: boolean): boolean;
-  /** Whether it will have once ended tasks have given way and the garbage is removed, although no open task ends. */
+  /** Whether it will have once ended tasks have been evicted and the garbage is removed, although no open task ends. */
   willHave(bytes: number): boolean;
 }
 
@@ -82,12 +82,12 @@ export class RoomQueue implements RoomKeeper {
     }
   }
 
-  /** Number of tasks that wait for room in memory. */
+  /** Number of tasks that wait for capacity in memory. */
   get size(): number {
     return this.#waiting.size - this.#uploads.size;
   }
 
-  /** Number of tasks that wait for room in the value stream. */
+  /** Number of tasks that wait for space in the value stream. */
   get streamSize(): number {
     return this.#uploads.size;
   }
@@ -153,7 +153,7 @@ export class RoomQueue implements RoomKeeper {
     }
   }
 
-  /** Lets the tasks continue for which there is room. Returns those whose agents must first be asked for their results. */
+  /** Lets the tasks continue for which there is capacity. Returns those whose agents must first be asked for their results. */
   call(context: DecisionContext): OfferRequest[] {
     const requests: OfferRequest[] = [];
     const { at } = context;
@@ -194,8 +194,8 @@ export class RoomQueue implements RoomKeeper {
   }
 
   /**
-   * A result that ends a task without a parent can give way later. Any other value keeps its room until its workflow ends, so it must
-   * leave that room to an older workflow which is only waiting for compaction.
+   * A result that ends a task without a parent can be evicted later. Any other value keeps its space until its workflow ends, so it must
+   * leave that capacity to an older workflow which is only waiting for compaction.
    */
   #mayOvertake(task: Task): boolean {
     const oldest = this.#queues.stream.peek();
@@ -203,7 +203,7 @@ export class RoomQueue implements RoomKeeper {
     return !this.#streamRoom.willHave(this.#uploads.get(oldest.key) ?? 0);
   }
 
-  /** A value that has gone with its agent needs no room, and its task must run again. */
+  /** A value that has gone with its agent needs no capacity, and its task must run again. */
   #releaseLostUploads(): void {
     for (const id of this.#uploads.keys()) {
       const task = this.#fleet.state.tasks.get(id);

@@ -1,5 +1,5 @@
 /**
- * A task whose changes a full fleet has refused waits for room, not for a time. It is `scheduled`, and the name of its last attempt's
+ * A task whose changes a full fleet has refused waits for capacity, not for a time. It is `scheduled`, and the name of its last attempt's
  * error says what it waits for, so a new leader finds it.
  */
 import { currentAttempt, type Task } from '../base/state.ts';
@@ -39,12 +39,12 @@ export function holdsResults(task: Task, { attempt }: { readonly attempt: number
   return task.attempt === attempt && roomWaitOf(task) === 'held';
 }
 
-/** Whether the task began to wait because the value stream had no room. */
+/** Whether the task began to wait because the value stream had no space. */
 export function waitsForStream(task: Task): boolean {
   return roomWaitOf(task) === 'held' && currentAttempt(task)?.error?.name !== roomWaitNames.held;
 }
 
-/** Whether the task's handler has returned, and only its result waits for room. */
+/** Whether the task's handler has returned, and only its result waits for capacity. */
 export function isResultHeld(task: Task): boolean {
   return roomWaitOf(task) === 'held' && currentAttempt(task)?.error?.name === streamWaitNames.result;
 }

@@ -60,7 +60,8 @@ export const coldModel = defineModel<ColdEvents, object>()({
     'segments.recalled': internal(({ id }) => `task ${id} was read from the value stream`),
     'segments.moved': internal(() => 'the value stream was compacted'),
     'logs.shortened': internal(
-      ({ ids }) => `the oldest history and output of ${counted(ids.length, 'task')} gave way to other work`,
+      ({ ids }) =>
+        `the oldest history and output of ${counted(ids.length, 'task')} were evicted for other work`,
     ),
     'edit.merged': {
       ...internal(

@@ -52,7 +52,7 @@ export interface PlanLimits {
   readonly isCooling: boolean;
   /** Saved values that an active task may keep in memory. */
   readonly activeBytes: number;
-  /** Room for the names of stubs in an event. */
+  /** Space for the names of stubs in an event. */
   readonly namesBytes: number;
 }
 
@@ -165,7 +165,7 @@ export function decideDepartures(
     context.emit({ type: 'segments.written', tasks });
 }
 
-/** Cuts the items into lists for one event each, and makes room for each list in an entry. */
+/** Cuts the items into lists for one event each, and frees space for each list in an entry. */
 export function* batchesOf<T>(
   context: DecisionContext,
   items: readonly T[],

@@ -7,7 +7,7 @@ export const JETSTREAM_SILENT =
 
 /** The reason shown when the ledger was opened, so JetStream is on, and an append then gets no answer. A full disk has no other symptom. */
 export const WRITES_UNANSWERED =
-  "JetStream acknowledges no write: if the server's log tells of a full or failing disk, make room or repair it, and restart the server; " +
+  "JetStream acknowledges no write: if the server's log tells of a full or failing disk, free space or repair it, and restart the server; " +
   'in a cluster, a majority of the servers must be running';
 
 /** What to do when the broker has no ledger for a fleet that had one. */

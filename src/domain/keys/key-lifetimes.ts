@@ -305,7 +305,7 @@ function isMessageOpen(
   if (task === undefined) return false;
   if (state.format >= formatFor.callKeys && ended === undefined)
     return !isEnded(task) || isStillNeeded(state, task, number);
-  // One busy recipient must not take the room of all keys of its type.
+  // One busy recipient must not take the capacity of all keys of its type.
   return !isEnded(task) && (task.durable?.numbered ?? 0) - number < KEYED_MESSAGES_KEPT;
 }
 

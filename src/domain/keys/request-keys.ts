@@ -32,7 +32,7 @@ export function rememberedKey({ state, at, settings }: DecisionContext, request:
   return { key, digest, expiresAt, isIdempotency: true, ...(isGenerated && { isGenerated }) };
 }
 
-/** Reason why this key and those of `keyedTasks` tasks would exceed the limit, or null. `capacity/key-shortage.ts` makes room before that. */
+/** Reason why this key and those of `keyedTasks` tasks would exceed the limit, or null. `capacity/key-shortage.ts` frees capacity before that. */
 export function keyLimitOf(
   { state, settings }: DecisionContext,
   { isIdempotency }: Pick<NamedRequest, 'isIdempotency'>,

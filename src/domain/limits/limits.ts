@@ -1,4 +1,4 @@
-/** Which limits apply to a task, and when their windows have room. */
+/** Which limits apply to a task, and when their windows have capacity. */
 import type { FleetLimit, LimitState } from './limits-model.ts';
 import { costOf, scopesOf, type Scoped } from './scopes.ts';
 import { EMPTY_WINDOW, fitsAt, usedIn } from './window.ts';
@@ -20,7 +20,7 @@ export function exceededLimitOf(state: Limited, task: Scoped): FleetLimit | unde
   return limitsOf(state, task).find(({ rate }) => rate !== null && rate.starts < costOf(task));
 }
 
-/** When the limit's window for the scope `counted` has room for `cost`: `now` if it has, and Infinity if it never will. */
+/** When the limit's window for the scope `counted` has capacity for `cost`: `now` if it has, and Infinity if it never will. */
 export function roomAtIn({ rate, windows }: FleetLimit, counted: string, now: number, cost: number): number {
   return rate === null ? now : fitsAt(windows.get(counted) ?? EMPTY_WINDOW, rate, now, cost);
 }

@@ -1,6 +1,6 @@
 /**
- * The tasks whose latest report found no room in a mailbox. The leader keeps them to see cycles of such waits, and to let a task try again
- * as soon as there is room. This is soft state: each task also tries again after a delay, so a new leader learns of every wait.
+ * The tasks whose latest report found no capacity in a mailbox. The leader keeps them to see cycles of such waits, and to let a task try again
+ * as soon as there is capacity. This is soft state: each task also tries again after a delay, so a new leader learns of every wait.
  */
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { DecisionContext, MailboxWait, MailboxWaitKeeper } from '../base/decision.ts';
@@ -59,7 +59,7 @@ export class MailboxWaits implements MailboxWaitKeeper {
       this.#turns.set(key, Math.min(waiting, (this.#turns.get(key) ?? 0) + event.read.length));
   }
 
-  /** Ends the delay of the tasks that have room now. `room` returns how many more events fit into the open entry. */
+  /** Ends the delay of the tasks that have capacity now. `room` returns how many more events fit into the open entry. */
   call(context: DecisionContext, room: () => number): void {
     for (const [key, allowed] of this.#turns) {
       let turns = allowed;

@@ -14,7 +14,7 @@ import type { CarriedFields } from '../base/carried.ts';
 export type DropCause = (typeof dropCauses)[number];
 export const dropCauses = ['ended', 'unheld'] as const;
 
-/** What a message waits for: a holder of the name, or room in the mailbox. */
+/** What a message waits for: a holder of the name, or capacity in the mailbox. */
 export type DelayCause = 'holder' | 'room';
 
 interface Envelope {

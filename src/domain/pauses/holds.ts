@@ -12,16 +12,16 @@ export interface Hold {
   readonly name: string;
   /** What is full: the name, or the task's group if the limit is that of a kind. */
   readonly scope: string;
-  /** The part of the limit that has no room. */
+  /** The part of the limit that has no capacity. */
   readonly kind: 'running' | 'starts';
   readonly used: number;
   readonly max: number;
-  /** Ledger time at which the window has room, or null for `running`, which has room when a handler returns. */
+  /** Ledger time at which the window has capacity, or null for `running`, which has capacity when a handler returns. */
   readonly roomAt: number | null;
 }
 
 /**
- * The limits without room for the task, the one that holds it longest first. `ahead` are pending tasks that go first: one of them
+ * The limits without capacity for the task, the one that holds it longest first. `ahead` are pending tasks that go first: one of them
  * may have reserved a window for its cost.
  */
 export function holdsOf(state: FleetState, task: Task, now: number, ahead: readonly Task[] = []): Hold[] {

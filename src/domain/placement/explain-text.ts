@@ -111,7 +111,7 @@ function offersText(facts: Facts, { offerAt }: DivergenceRecord): string {
   if (pause !== undefined) return `it is offered to no agent while ${pause.name} is paused`;
   if (lackOf(requirementOf(task), presentAbilities(state, facts)) !== null)
     return `it is offered to no agent, and ${pendingText(facts)}`;
-  const again = offerAt > now ? `in ${span(offerAt - now)}` : 'once a capable agent has room';
+  const again = offerAt > now ? `in ${span(offerAt - now)}` : 'once a capable agent has capacity';
   return `it is offered to each agent that has not declined it, and again ${again}`;
 }
 
@@ -203,7 +203,7 @@ function hookText({ task, state }: Facts): string {
   const [open] = state.openHooks.get(id)?.hooks ?? [];
   if (open !== undefined) return `; its onFailure is the open task ${open}`;
   return state.dueHooks.has(id)
-    ? '; its onFailure is submitted once the fleet has room and the payload can be read'
+    ? '; its onFailure is submitted once the fleet has capacity and the payload can be read'
     : '';
 }
 

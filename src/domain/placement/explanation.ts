@@ -68,7 +68,7 @@ export interface Explanation {
   readonly id: TaskId;
   readonly status: TaskStatus;
   readonly text: string;
-  /** Ledger time of the next scheduled step (due time, approval deadline or room in a rate limit), or null. */
+  /** Ledger time of the next scheduled step (due time, approval deadline or capacity in a rate limit), or null. */
   readonly until: number | null;
   /** The limits that hold a pending task; absent if none does. They are not obstacles, since 0.2.0 rejects unknown kinds of those. */
   readonly limits?: readonly Hold[];

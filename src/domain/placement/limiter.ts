@@ -1,7 +1,7 @@
 /**
- * Applies limits, and pauses of groups, to placement. It parks a group that has no room, and wakes it when it may have some.
+ * Applies limits, and pauses of groups, to placement. It parks a group that has no capacity, and wakes it when it may have some.
  *
- * A task that costs more than a window has left reserves the window until it fits. Otherwise cheaper tasks would use up all room
+ * A task that costs more than a window has left reserves the window until it fits. Otherwise cheaper tasks would use up all capacity
  * as it appears, and the task would never start. Tasks of higher priority ignore a reservation.
  */
 import { KeyedHeap } from '../../lib/heap.ts';
@@ -41,7 +41,7 @@ export class Limiter {
   /** By scope. One reservation covers a group's own window and the one that it has under the limit of its kind. */
   readonly #reservations = new Map<string, Reservation>();
   readonly #wakeups = new KeyedHeap<Wakeup>((a, b) => a.at < b.at);
-  /** When the earliest queue that a window held in this pass has room. */
+  /** When the earliest queue that a window held in this pass has capacity. */
   #queueRoomAt = Infinity;
   /** Pending tasks that may cost more than a limit allows. */
   readonly #overpriced: Task[] = [];
@@ -53,7 +53,7 @@ export class Limiter {
     this.#countIfNeeded();
   }
 
-  /** Ledger time at which a window next has room for a task that it holds, or null. */
+  /** Ledger time at which a window next has capacity for a task that it holds, or null. */
   get roomAt(): number | null {
     const at = Math.min(this.#queueRoomAt, this.#wakeups.peek()?.at ?? Infinity);
     return at === Infinity ? null : at;
@@ -98,14 +98,14 @@ export class Limiter {
     }
   }
 
-  /** Whether every `running` limit of the queue has room. */
+  /** Whether every `running` limit of the queue has capacity. */
   hasPlace(queue: Queue): boolean {
     if (this.#running === null) return true;
     for (const scope of scopesOfQueue(queue)) if (this.#isFull(scope, scope)) return false;
     return true;
   }
 
-  /** Whether the bucket's group has room for its first task. If not, parks the bucket. */
+  /** Whether the bucket's group has capacity for its first task. If not, parks the bucket. */
   admitGroup(bucket: Bucket): boolean {
     const { name, kindScope } = bucket.group;
     if (name === null || kindScope === null) return true;
@@ -119,7 +119,7 @@ export class Limiter {
     return false;
   }
 
-  /** Whether every window of the queue has room for this task, its next. */
+  /** Whether every window of the queue has capacity for this task, its next. */
   admitStart(queue: Queue, task: PendingTask): boolean {
     if (this.#state.limits.size === 0) return true;
     let at = this.#now;
@@ -129,7 +129,7 @@ export class Limiter {
     return at <= this.#now;
   }
 
-  /** Whether the limits of the queue leave room for a task of cost 1. Changes nothing. */
+  /** Whether the limits of the queue leave capacity for a task of cost 1. Changes nothing. */
   isOpen(queue: Queue): boolean {
     if (this.#state.limits.size === 0) return true;
     const isFree = (scope: string): boolean =>
@@ -137,7 +137,7 @@ export class Limiter {
     return this.hasPlace(queue) && scopesOfQueue(queue).every(isFree);
   }
 
-  /** Whether the limits leave room for this task, which is in no queue. Changes nothing. */
+  /** Whether the limits leave capacity for this task, which is in no queue. Changes nothing. */
   admits(task: Scoped): boolean {
     return limitsOf(this.#state, task).every(({ name }) => {
       const counted = countedScopeOf(name, task);

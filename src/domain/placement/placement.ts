@@ -127,7 +127,7 @@ export class Placement {
     return this.#waiting.size;
   }
 
-  /** Ledger time at which to place again, because a rate limit then has room or an offer is due; or null. Valid after `place`. */
+  /** Ledger time at which to place again, because a rate limit then has capacity or an offer is due; or null. Valid after `place`. */
   get roomAt(): number | null {
     const [limited, offered] = [this.#limiter.roomAt, this.offers.nextAt];
     return offered === null ? limited : Math.min(limited ?? Infinity, offered);

@@ -3,7 +3,7 @@
  * Tasks that must run alone have separate queues. Within a queue, the tasks of one priority and group form a bucket, oldest first,
  * and the buckets of one priority take turns. Tasks without a group count as one group.
  *
- * A bucket whose group has no room is parked: it keeps its turn, but is not visited until the group is woken.
+ * A bucket whose group has no capacity is parked: it keeps its turn, but is not visited until the group is woken.
  *
  * A task that is no longer pending is skipped when it reaches the top of its bucket. A bucket is compacted after many such
  * removals, so it holds at most about twice as many tasks as are pending.

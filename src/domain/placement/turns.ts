@@ -1,6 +1,6 @@
 /**
  * A queue of items ordered by their `turn`, lowest first. Nearly every item arrives with the highest turn so far and costs O(1)
- * in a list. The others, such as a group that regains room and keeps its place, go into a heap.
+ * in a list. The others, such as a group that regains capacity and keeps its place, go into a heap.
  *
  * An item's turn may grow while it is queued, and an item may be dropped. Both take effect when it reaches the front.
  */

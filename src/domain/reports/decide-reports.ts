@@ -127,7 +127,7 @@ function record(
 }
 
 /**
- * A report on an attempt that has ended with a deferral, and whose agent holds what the fleet had no room for. A held outcome resumes
+ * A report on an attempt that has ended with a deferral, and whose agent holds what the fleet had no capacity for. A held outcome resumes
  * the attempt and ends it in the same entry, so it needs no slot.
  */
 function recordHeld(

@@ -15,7 +15,7 @@ export interface Deferral {
   readonly afterMs: number;
   /** Work to pause for the same time. */
   readonly pause?: string;
-  /** The agent holds results of steps that the fleet had no room for. */
+  /** The agent holds results of steps that the fleet had no capacity for. */
   readonly isHeld?: boolean;
   /** What the agent holds waits for the value stream. `bytes` is the size of the value that was refused. */
   readonly upload?: { readonly bytes: number; readonly isResult: boolean };
@@ -66,7 +66,7 @@ export function defer(
   return null;
 }
 
-/** What the task waits for instead of a time, if the fleet had no room for its changes. */
+/** What the task waits for instead of a time, if the fleet had no capacity for its changes. */
 function roomWaitNameFor(
   context: DecisionContext,
   task: Task,

@@ -11,7 +11,7 @@ import type { Settings } from '../settings/settings.ts';
 import { noteEviction } from './reach.ts';
 import { keptIn, keptRunsMaxOf } from './task-retention.ts';
 
-/** By how much memory exceeds a limit. A number is negative while there is room. */
+/** By how much memory exceeds a limit. A number is negative while there is space. */
 export interface Excess {
   readonly tasks: number;
   readonly bytes: number;
@@ -20,7 +20,7 @@ export interface Excess {
 interface RunExcess extends Excess {
   /** One of the limits is exceeded by more than its slack. */
   readonly isDue: boolean;
-  /** The fleet has room for young results beyond the byte limit. */
+  /** The fleet has space for young results beyond the byte limit. */
   readonly sparesYoung: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** The archive's share of the value stream. Only blocks of runs are evicted for room, because a key must outlast its window. */
+/** The archive's share of the value stream. Only blocks of runs are evicted for space, because a key must outlast its window. */
 import type { Block } from '../archive/archive-model.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { FleetState } from '../base/state.ts';
@@ -9,7 +9,7 @@ import { noteEviction } from './reach.ts';
 const BATCH_BLOCKS_MAX = 128;
 const EVICTED_BYTES = 16;
 
-/** What the archive may hold now. It has only room that nothing else needs, so it never makes the stream count as too small. */
+/** What the archive may hold now. It has only space that nothing else needs, so it never makes the stream count as too small. */
 export function archiveBytesMax({ liveValueBytes, archiveBytes }: FleetState, streamBytes: number): number {
   const others = liveValueBytes - archiveBytes;
   return Math.min(streamShares.archive * streamBytes, streamShares.notice * streamBytes - others);

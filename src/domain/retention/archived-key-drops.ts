@@ -1,4 +1,4 @@
-/** How keys leave the archive for good: when they have expired or, after their window, when the archive needs their room. */
+/** How keys leave the archive for good: when they have expired or, after their window, when the archive needs their space. */
 import { sumOf } from '../../lib/sum.ts';
 import type { Block } from '../archive/archive-model.ts';
 import { hasFixedExpiry, keptKey } from '../archive/archived-keys.ts';
@@ -38,7 +38,7 @@ export function keyBlockDueAt(block: Block, reviewedAt: number): number {
   return unitMs * Math.ceil((reviewedAt - (sinceMs % intervalMs) + intervalMs) / unitMs);
 }
 
-/** The bytes that the archive lacks although it has evicted all runs. Not positive if it has room. */
+/** The bytes that the archive lacks although it has evicted all runs. Not positive if it has space. */
 export function lackedArchiveBytes(state: FleetState, settings: Settings, streamBytes: number): number {
   const free = areKeysUrgent(state, settings) ? FREE_SHARE * streamShares.archive * streamBytes : 0;
   return free - archiveRoom(state, streamBytes);

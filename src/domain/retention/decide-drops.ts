@@ -66,7 +66,7 @@ export function decideOwnDrop(context: DecisionContext, id: TaskId): void {
   if (mayBeDeleted || task.isDeletedAtEnd === true) context.emit({ type: 'erasure.requested', id });
 }
 
-/** Whether `tasks` new tasks from a client would be refused for lack of room. */
+/** Whether `tasks` new tasks from a client would be refused for lack of capacity. */
 export function lacksRoomFor(fleet: LimitedState & Pick<DecisionContext, 'archive'>, tasks: number): boolean {
   const [staying, { keptBytesMax, tasksMax }] = [stayingIn(fleet), fleet.settings];
   return staying.bytes >= keptBytesMax || staying.tasks + tasks > tasksMax;
@@ -104,7 +104,7 @@ export function decideDropForRoom(context: DecisionContext, tasks: number): void
   dropTasks(context, ids);
 }
 
-/** Each batch may go into another entry. `isEarly`: they go to make room in the value stream. */
+/** Each batch may go into another entry. `isEarly`: they go to free space in the value stream. */
 export function dropTasks(context: DecisionContext, ids: readonly TaskId[], isEarly = false): void {
   for (let i = 0; i < ids.length; i += DROP_BATCH_MAX)
     dropBatch(context, ids.slice(i, i + DROP_BATCH_MAX), isEarly);

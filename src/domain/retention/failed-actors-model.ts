@@ -1,6 +1,6 @@
 /**
  * The actors that have failed. Dropping one would free its name, and the next call would start from the initial state as if nothing had
- * happened. So they are in no queue of ended tasks, and take room as open tasks do.
+ * happened. So they are in no queue of ended tasks, and take capacity as open tasks do.
  */
 import { defineModel } from '../base/feature-model.ts';
 import { formatFor } from '../base/format-table.ts';

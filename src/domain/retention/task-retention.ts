@@ -1,5 +1,5 @@
 /**
- * The limits of each queue of ended tasks. Ended tasks have limits of their own, and beyond those only the room that open work leaves
+ * The limits of each queue of ended tasks. Ended tasks have limits of their own, and beyond those only the capacity that open work leaves
  * free. From format 3 on, young results may exceed their byte limit, and a task stays while a client waits for its outcome.
  */
 import { present } from '../../lib/assert.ts';
@@ -23,7 +23,7 @@ export type TaskRetentionSettings = Pick<
 export const FAILED_TASKS_MS = 1_209_600_000;
 /** Failed tasks may take this share of the bytes of ended tasks. */
 const FAILED_BYTES_SHARE = 0.5;
-/** Even a full fleet keeps its latest results, up to this share of `endedTasksBytesMax`, until new work needs the room. */
+/** Even a full fleet keeps its latest results, up to this share of `endedTasksBytesMax`, until new work needs the capacity. */
 const LATEST_BYTES_SHARE = 0.25;
 
 const isNeverAwaited = (): boolean => false;

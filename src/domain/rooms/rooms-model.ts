@@ -1,5 +1,5 @@
 /**
- * The events that actors emit. They are items of a task's log `events`, so they move, give way and are deleted as its history is.
+ * The events that actors emit. They are items of a task's log `events`, so they are moved, evicted and deleted as its history is.
  *
  * Listeners follow a name, which may pass from one actor to the next. So the events of a name are numbered as one series, which its
  * record keeps. The series is forgotten with that record, when the name's last task is dropped. The next series has a higher id.

@@ -75,7 +75,7 @@ export const applySchedule: Feature<'schedules'>['apply'] = {
       wentBackAt: wentBackMs === undefined ? (before?.wentBackAt ?? null) : at,
       wentBackMs: wentBackMs ?? before?.wentBackMs ?? 0,
     };
-    // An end that was converted with the old offset may now lie in the future, where it would cause skips.
+    // An outcome that was converted with the old offset may now lie in the future, where it would cause skips.
     for (const { name, timing, busyUntil } of state.schedules.values())
       if (isCron(timing) && busyUntil > readAt) change(state, name, () => ({ busyUntil: readAt }));
   },

@@ -21,7 +21,7 @@ export const DECIDED_BYTES_PARTS = 12;
 const DROP_PAUSE_MS = 1;
 /** Minimum time between drops while the oldest record is awaited, since each drop has to skip all awaited records. */
 export const BLOCKED_PAUSE_MS = 50;
-/** A result younger than this may use free room beyond the byte limit of ended tasks. */
+/** A result younger than this may use free capacity beyond the byte limit of ended tasks. */
 export const YOUNG_MS = 60_000;
 
 export interface Retention {
@@ -50,7 +50,7 @@ export interface Kept<Id> extends Retention {
   readonly bytesOf: (id: Id) => number;
   /** Bytes that count against `bytesMax`. */
   readonly bytes: () => number;
-  /** Free room that young records may use beyond `bytesMax`; negative if they use too much. Default: they may use none. */
+  /** Free capacity that young records may use beyond `bytesMax`; negative if they use too much. Default: they may use none. */
   readonly spareBytes?: () => number;
   /** An awaited record stays beyond every limit, and no younger one is dropped in its place. Default: none is awaited. */
   readonly isAwaited?: (id: Id) => boolean;

@@ -225,7 +225,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   requestKeysMax: {
     unit: 'keys',
     reason:
-      'Maximum request keys, and maximum idempotency keys in memory. Old keys of messages give way; beyond that, further requests are rejected.',
+      'Maximum request keys, and maximum idempotency keys in memory. Old keys of messages are evicted; beyond that, further requests are rejected.',
   },
   membersMax: {
     unit: 'members',

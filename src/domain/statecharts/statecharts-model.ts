@@ -38,7 +38,7 @@ export interface StoredChart {
 export interface StatechartEvents {
   /** Replaces the shape of that version. A type keeps its `CHART_VERSIONS_MAX` latest stored versions. */
   'statechart.stored': { readonly id: string } & ReportedChart;
-  /** Removes all versions, to make room. */
+  /** Removes all versions, to free capacity. */
   'statechart.dropped': { readonly id: string };
 }
 
@@ -73,7 +73,7 @@ export const statechartsModel = defineModel<StatechartEvents, StatechartState>()
       describe: ({ id }) => ({
         tone: 'plain',
         text: `statechart ${id} was dropped`,
-        detail: 'to make room for another',
+        detail: 'to free capacity for another',
       }),
     },
   },

@@ -24,7 +24,7 @@ function joined(first = none, second = none): readonly string[] {
 
 /**
  * Gives a new task the tags of its parent, starter or predecessor. `apply` copies them, so a wide fan-out writes none to the ledger.
- * In a very deep tree or long chain, the outermost tags and the nearest stay, and those between give way.
+ * In a very deep tree or long chain, the outermost tags and the nearest stay, and those between are evicted.
  */
 export function inheritTags(task: Task, source: Task): void {
   const nearest = ownTagsOf(source);

@@ -27,7 +27,7 @@ const SHORT_MESSAGE_LENGTH = 200;
 export function decideFailureHooks(context: DecisionContext, room: () => number): void {
   const { dueHooks, tasks } = context.state;
   let unread = 0;
-  // A large payload opens another entry, which has room again. This keeps the decision to about the size of one.
+  // A large payload opens another entry, which has capacity again. This keeps the decision to about the size of one.
   let bytesLeft = context.settings.entryBytesMax;
   for (const due of dueHooks.values()) {
     if (room() <= 0 || bytesLeft <= 0 || unread === UNREAD_PAYLOADS_MAX || !admitsHook(context)) return;
@@ -98,7 +98,7 @@ function failureOf(
     ...given({ name: options?.name, parent: parent?.id }),
     ...(payload === null ? { isPayloadLost: true } : given({ inputMarks: options?.inputMarks })),
   };
-  // The payload and the error have each fitted into an entry, and a message holds two entries. This leaves room for the rest.
+  // The payload and the error have each fitted into an entry, and a message holds two entries. This leaves capacity for the rest.
   if (valueBytes(payload) + valueBytes(failure) <= 1.5 * settings.entryBytesMax) return failure;
   const { message, name, code } = error;
   return {

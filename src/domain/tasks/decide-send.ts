@@ -312,7 +312,7 @@ export function hasRoomFor({ task, type, count, bytes }: Delivery): boolean {
     sent + count <= share * UNREAD_MAX && sentBytes + bytes <= share * UNREAD_BYTES_MAX;
   if (fits(1)) return true;
   if (task === null || count > 1 || bytes > UNREAD_BYTES_MAX) return false;
-  // The leader does not know what a running attempt waits for. Its guesses leave room for what a suspended task is known to.
+  // The leader does not know what a running attempt waits for. Its guesses leave capacity for what a suspended task is known to.
   return isAwaited(task, type) ? fits(2) : fits(1.5) && task.status === 'running' && isNewType(task, type);
 }
 

@@ -33,7 +33,7 @@ export function ownExpiryOf(task: Task): number | null {
   const { spec, submittedAt, retriedAt, durable } = task;
   const expiresMs = spec.options?.expiresMs;
   if (expiresMs === undefined || durable?.cleanup !== undefined) return null;
-  // The work is done if only its result waits for room, so the task is treated as one whose attempt still runs.
+  // The work is done if only its result waits for capacity, so the task is treated as one whose attempt still runs.
   const status = isResultHeld(task) ? 'running' : task.status;
   const isWaiting =
     status === 'pending' ||

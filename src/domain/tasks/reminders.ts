@@ -27,7 +27,7 @@ function remindersOf(state: FleetState, task: Task | null | undefined): readonly
   return (task && state.backlogs.get(remindersKeyOf(state, task.spec.id))?.messages) ?? [];
 }
 
-/** The refusal is lasting, because a sender that waited for room might wait for years. `task` is null if it is yet to start. */
+/** The refusal is lasting, because a sender that waited for capacity might wait for years. `task` is null if it is yet to start. */
 export function refusalOfReminders(
   state: FleetState,
   deliveries: readonly { readonly task: Task | null; readonly reminders?: readonly Reminder[] }[],

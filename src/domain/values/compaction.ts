@@ -1,6 +1,6 @@
 /**
  * What compaction does next. Only the oldest messages of the stream can be removed, so garbage behind a live record is freed by copying
- * that record to the end. The original then stays for `valueGraceMs`, so every copy takes room for that long before it frees any.
+ * that record to the end. The original then stays for `valueGraceMs`, so every copy takes space for that long before it frees any.
  */
 import { sumOf } from '../../lib/sum.ts';
 import type { FleetState } from '../base/state.ts';
@@ -57,14 +57,14 @@ interface Layout {
 const COPIES_MAX = 64;
 /** Of the stream's size. Less garbage is never worth copying a pack, or more than it frees. */
 const GARBAGE_SHARE_MIN = 0.02;
-/** Of the stream's size. Copies leave writers at least this much room, unless compaction would then stand still. */
+/** Of the stream's size. Copies leave writers at least this much space, unless compaction would then stand still. */
 const WRITERS_SHARE_MIN = 0.1;
-/** Copies may always take this share of the room that will be free after the grace. */
+/** Copies may always take this share of the space that will be free after the grace. */
 const PROGRESS_SHARE = 0.4;
 /** Covers that a rate varies, and that the purge follows the grace only at the next inspection. */
 const MARGIN = 1.25;
 
-/** The next round, or null if there is nothing to do or no room for it. A round goes as far towards its goal as there is room. */
+/** The next round, or null if there is nothing to do or no space for it. A round goes as far towards its goal as there is space. */
 export function planCompaction(state: FleetState, input: CompactionInput): Compaction | null {
   const { stretches, releasedBytes } = layoutOf(state, input);
   const unreleased = input.facts.bytes - releasedBytes;
@@ -116,8 +116,8 @@ function cheapestGoal(stretches: readonly Stretch[]): number | undefined {
 /**
  * Whether compaction must begin now, at any cost, to prevent a refusal. At worst all the live bytes lie before all the garbage. Copying
  * them then takes several graces, in which nothing is freed and writers go on. With `churn` bytes a grace, that needs
- * `sqrt(2 * churn * needed)` bytes of room, besides the churn that awaits its grace and the room that copies leave for writers.
- * Beginning earlier than that would only copy more often. It begins at half of the spare room at the latest, so that a burst fits too.
+ * `sqrt(2 * churn * needed)` bytes of space, besides the churn that awaits its grace and the space that copies leave for writers.
+ * Beginning earlier than that would only copy more often. It begins at half of the spare space at the latest, so that a burst fits too.
  */
 function isPressed(
   { facts: { bytesMax }, churn }: CompactionInput,
@@ -127,7 +127,7 @@ function isPressed(
   const needed = unreleased - garbage;
   const spare = streamFill.payload * bytesMax - needed;
   const latest = spare - MARGIN * (Math.sqrt(2 * churn * needed) + 2 * churn);
-  // Below this, the further copies that await their grace would take more room than the garbage does.
+  // Below this, the further copies that await their grace would take more space than the garbage does.
   const earliest = Math.sqrt(churn * needed);
   return garbage > Math.max(GARBAGE_SHARE_MIN * bytesMax, Math.min(spare / 2, Math.max(latest, earliest)));
 }
@@ -140,7 +140,7 @@ function roomForCopies({ facts, churn, recordBytes }: CompactionInput, unrelease
   return Math.min(fillMax - bytes, roundBytesOf(facts, recordBytes));
 }
 
-/** The room for one round's copies: a quarter of what is left. They are garbage if the leader dies, and a stream without room is stuck. */
+/** The space for one round's copies: a quarter of what is left. They are garbage if the leader dies, and a stream without space is stuck. */
 export function roundBytesOf(
   { bytes, bytesMax }: Pick<StreamFacts, 'bytes' | 'bytesMax'>,
   recordBytes: number,

@@ -23,7 +23,7 @@ export function withLargeEdit(before: LargeValue, next: TextEdit, outcome: EditO
   return editedValue({ hash, bytes, preview }, { base, text, copies });
 }
 
-/** Otherwise the agent must upload the whole text. A state that has shrunk gives its room in the stream back that way. */
+/** Otherwise the agent must upload the whole text. A state that has shrunk gives its space in the stream back that way. */
 export function isWorthKeepingLarge({ edit, bytes }: LargeValue): boolean {
   return (
     edit === undefined ||

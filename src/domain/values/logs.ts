@@ -46,7 +46,7 @@ export function appendToLog(state: FleetState, task: Task, kind: LogKind, text: 
   addGrowth(state, task, logBytes(task) - before);
 }
 
-/** The lowest number from `from` on that is kept or yet to be appended. A log has holes where it gave way, or a segment was lost. */
+/** The lowest number from `from` on that is kept or yet to be appended. A log has holes where items were evicted, or a segment was lost. */
 export function nextKept(task: Task, kind: LogKind, from: number): number {
   const run = segmentsOf(task, kind).find(
     ({ first, count, parts }) => parts.length > 0 && first + count > from,

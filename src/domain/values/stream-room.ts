@@ -25,7 +25,7 @@ export const streamShares = {
   /** Above this, no parts of tasks move to the stream. */
   segments: 0.72,
   result: 0.8,
-  /** For a result that ends a task with large values. Those can then give way, so open tasks that fill the stream can still end. */
+  /** For a result that ends a task with large values. Those can then be evicted, so open tasks that fill the stream can still end. */
   ending: 0.9,
 } as const;
 
@@ -38,7 +38,7 @@ export const streamFill: Readonly<Record<StreamWriter | 'compaction', number>> =
   segments: 0.92,
   result: 0.95,
   ending: 0.95,
-  /** Leaves room for the broker's own bytes in each message. */
+  /** Leaves space for the broker's own bytes in each message. */
   compaction: 0.98,
 };
 
@@ -49,7 +49,7 @@ export interface StreamLoad extends Pick<StreamFacts, 'bytes' | 'bytesMax'> {
   readonly recordBytes: number;
 }
 
-/** The live bytes that count against the shares. Archived runs do not, because they are evicted for whatever needs their room. */
+/** The live bytes that count against the shares. Archived runs do not, because they are evicted for whatever needs their space. */
 export function neededBytesOf({ liveValueBytes, archivedRunBytes }: FleetState): number {
   return liveValueBytes - archivedRunBytes;
 }
@@ -66,7 +66,7 @@ export function roomOf(
   return { live: share - liveBytes, fill: Math.max(share, fillMax) - bytes };
 }
 
-/** What only the leader knows of the stream's room. */
+/** What only the leader knows of the stream's space. */
 export interface StreamRoom {
   readonly garbageBytes: number;
   readonly maxBytes: number;

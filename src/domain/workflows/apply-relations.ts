@@ -38,7 +38,7 @@ import { moveRequest } from '../answers/answer-tables.ts';
 import type { MessagePlace } from '../base/request-fields.ts';
 import { forgetRequests } from './apply-requests.ts';
 
-/** Length of a child's error message if its parent has no room for the whole error. */
+/** Length of a child's error message if its parent has no capacity for the whole error. */
 const SHORT_ERROR_LENGTH = 200;
 
 /** Is told of each unread message that goes to the next task of a name. */
@@ -115,7 +115,7 @@ export function relateEnded(state: FleetState, task: Task, onPassed: OnPassed, t
   if ((next.dueAt ?? 0) <= state.at) state.waking.add(record.next);
 }
 
-/** Puts the end of this task into its parent's mailbox. */
+/** Puts the outcome of this task into its parent's mailbox. */
 export function tellParent(state: FleetState, task: Task, thrown?: string): void {
   const { id, parent } = task.spec;
   if (parent !== undefined)

@@ -72,7 +72,7 @@ function tellFailure(state: FleetState, request: OpenRequest): void {
 }
 
 /**
- * Until a caller goes on with the failure of its callee, that end stays unread in its mailbox. This takes it back if the callee has been
+ * Until a caller goes on with the failure of its callee, that outcome stays unread in its mailbox. This takes it back if the callee has been
  * retried: the caller gets the answer if there is one, and otherwise waits for it again. Call it only while no handler of the caller runs.
  */
 export function renewAnswer(state: FleetState, caller: Task, listed: Child): void {

@@ -107,7 +107,7 @@ export function renewEnds(state: FleetState, task: Task): void {
     else renewEnd(state, task, child);
 }
 
-/** Reopens a child that has been retried. If it has ended again, the owner gets the new end. */
+/** Reopens a child that has been retried. If it has ended again, the owner gets the new outcome. */
 function renewEnd(state: FleetState, owner: Task, child: Child): void {
   if (
     child.status !== 'failed' ||

@@ -300,7 +300,7 @@ export function abandonChildren(state: FleetState, task: Task): void {
   });
 }
 
-/** Frees the child's key. The task will not hear of its end. */
+/** Frees the child's key. The task will not hear of its outcome. */
 export function giveUp(state: FleetState, durable: WorkflowState, child: Child): void {
   if (child.message !== null) {
     removeMessage(durable, present(durable.mailbox.get(child.message), 'end of child ', child.key));

@@ -2,7 +2,7 @@
  * Finds the request that would leave plain actors waiting for each other for ever. An actor that is in a call takes no other, so whoever
  * has made a request to it waits for all that this call waits for. A workflow or machine can answer while it waits, so a request to one
  * continues no cycle, unless it is for the outcome.
- * Only a new request, or a wait for room in a mailbox, can close a cycle, because a call waits for nothing when it begins, and nor does a
+ * Only a new request, or a wait for capacity in a mailbox, can close a cycle, because a call waits for nothing when it begins, and nor does a
  * new child.
  */
 import type { TaskId } from '../base/ids.ts';

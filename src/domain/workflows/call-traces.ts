@@ -1,7 +1,7 @@
 /**
  * What the history keeps of an ended call besides its argument: the task that sent it, and its steps without their results. Format 7.
  *
- * `apply` makes the trace from the call's records, just before it removes them, so these rules are part of the format. The last ends of a
+ * `apply` makes the trace from the call's records, just before it removes them, so these rules are part of the format. The last outcomes of a
  * call never become records, since the same write would remove them. Its agent reports those as `lastSteps`.
  */
 import { truncated } from '../../lib/cut-text.ts';
@@ -49,7 +49,7 @@ export function lastStepsOf(records: readonly StepRecord<unknown>[]): CallStep[]
   return steps.filter((each) => kept.has(each));
 }
 
-/** Without `lastSteps`, as from an agent before 0.7.0, the records may lack the ends of steps, so none is listed. */
+/** Without `lastSteps`, as from an agent before 0.7.0, the records may lack the outcomes of steps, so none is listed. */
 export function traceOf(
   durable: WorkflowState,
   { number, from: sender }: SentMessage,
@@ -57,7 +57,7 @@ export function traceOf(
 ): CallTrace {
   if (lastSteps === undefined || durable.call !== number) return given({ sender });
   const steps = stepsIn<StoredValue | NoValue>(durable.saved.values(), startOfText);
-  // The agent may have had no room for the end of such a step.
+  // The agent may have had no capacity for the outcome of such a step.
   if (lastSteps.length >= LAST_STEPS_MAX)
     for (const [name, step] of steps) if (step?.status === 'unfinished') steps.set(name, null);
   for (const step of lastSteps) steps.set(step.name, step);

@@ -1,6 +1,6 @@
 /**
- * How a failed child stands to its parent. Until the parent goes on with the failure, the child's end stays unread in its mailbox,
- * and a retry of the child can still take that end back.
+ * How a failed child stands to its parent. Until the parent goes on with the failure, the child's outcome stays unread in its mailbox,
+ * and a retry of the child can still take that outcome back.
  */
 import { toldTicketOf } from '../answers/answers-model.ts';
 import type { TaskId } from '../base/ids.ts';
@@ -25,7 +25,7 @@ export function failedCalleesOf({ openRequests, tasks }: FleetState, { spec, dur
   });
 }
 
-/** Whether the child has been retried since this end. */
+/** Whether the child has been retried since this outcome. */
 export function isOutdated(state: FleetState, end: ChildMessage): boolean {
   const child = end.status === 'failed' ? latestOf(state, end.id) : undefined;
   return child !== undefined && (child.endedAt ?? Infinity) > end.at;

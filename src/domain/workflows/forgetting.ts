@@ -60,7 +60,7 @@ function addBelongings(names: Set<string>, places: readonly Place[]): void {
   for (const owner of names) for (const name of byOwner.get(owner) ?? []) names.add(name);
 }
 
-/** Steps without a journal entry precede all others, in the order of their first save. A plain value follows the ends saved before it. */
+/** Steps without a journal entry precede all others, in the order of their first save. A plain value follows the outcomes saved before it. */
 function placesOf(saved: Saved): Place[] {
   let latest = 0;
   return Array.from(saved.values(), (value, i): Place => {

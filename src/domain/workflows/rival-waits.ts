@@ -4,7 +4,7 @@ import type { DurableValue, WorkflowState } from './workflow-state.ts';
 
 type Saved = WorkflowState['saved'];
 
-/** Whether this is the record of a wait that has no recorded end, and was not given up. */
+/** Whether this is the record of a wait that has no recorded outcome, and was not given up. */
 export function isOpenWait({ kind, journal }: DurableValue): boolean {
   return isWait(kind) && journal !== undefined && (journal.order ?? journal.mark) === undefined;
 }
@@ -17,7 +17,7 @@ export function rivalWaits(saved: Saved, forgotten: ReadonlySet<string>): Durabl
 
 /**
  * The rival sleeps whose time ran out after a restored message had come, and by the ledger time `at`. A running task would have recorded
- * their ends, which `from` would then forget. So it forgets these too.
+ * their outcomes, which `from` would then forget. So it forgets these too.
  */
 export function overdueSleeps(saved: Saved, forgotten: ReadonlySet<string>, at: number): string[] {
   let sentAt = Infinity;

@@ -133,7 +133,7 @@ export function isTypeMarksRecord({ name, kind }: Parameters<typeof isValuesReco
   return kind === recordKinds.part && name === '(marks)';
 }
 
-/** The value of a step's record before its end. The journal entry counts the tries that have failed. */
+/** The value of a step's record before its outcome. The journal entry counts the tries that have failed. */
 export interface TryRecord {
   readonly use: number;
   readonly generation: number;

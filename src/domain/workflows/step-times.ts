@@ -1,6 +1,6 @@
 /**
  * How an event holds the duration and the end of a plain step, which is the most frequent record in a ledger. A time of day takes nine bytes,
- * so the end counts from the assignment of the attempt. With short names, both numbers take no more room than `tookMs` alone.
+ * so the end counts from the assignment of the attempt. With short names, both numbers take no more capacity than `tookMs` alone.
  */
 import { formatFor } from '../base/format-table.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';

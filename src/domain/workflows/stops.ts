@@ -1,6 +1,6 @@
 /**
  * Cancels a tree of tasks from the inside out. When a task begins to clean up, its `awaited` children are cancelled but stay open in
- * its state. It is told of such a child's end only when every descendant that was cancelled with that child has ended too.
+ * its state. It is told of such a child's outcome only when every descendant that was cancelled with that child has ended too.
  *
  * A task in between that has no `cleanupMs` ends before its own children do, and retention may then drop it. So the tree is kept apart
  * from the tasks, in `state.stops`. A record is removed when its task has ended and no record is left below it.

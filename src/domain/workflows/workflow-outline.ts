@@ -45,7 +45,7 @@ interface OwnerAttempt {
   readonly blame?: { readonly step?: string; readonly isStored?: boolean } | undefined;
 }
 
-/** `woken`: the task runs again, and saves the end of the wait with its next step. `unfinished`: the task ended first. */
+/** `woken`: the task runs again, and saves the outcome of the wait with its next step. `unfinished`: the task ended first. */
 export const stepStates = ['done', 'failed', 'running', 'waiting', 'woken', 'unfinished'] as const;
 
 export interface WorkflowStep {
@@ -182,7 +182,7 @@ function timesOf(
       (waitsFor === 'children' && valueLine(saved).includes('"failure":{"id"'));
     const state = mark === 'cancelled' || mark === 'withdrawn' ? 'unfinished' : hasFailed ? 'failed' : 'done';
     if (saved.endedAt !== null) return { state, startedAt, tookMs };
-    // The end of a `send` or a sleep is saved only with the next step.
+    // The outcome of a `send` or a sleep is saved only with the next step.
     if (isDoneOnceStored(kind)) return { state, startedAt, tookMs: null };
     if (waitsFor !== 'time') return open(startedAt);
   }
@@ -194,7 +194,7 @@ function timesOf(
   if (waitsFor === null) return { state: 'done', startedAt: at - (tookMs ?? 0), tookMs };
   const since = numberIn(saved, 'since');
   if (tookMs === null) return open(since ?? at);
-  // The end of a wait is saved with the next step, which may have run for long.
+  // The outcome of a wait is saved with the next step, which may have run for long.
   return { state: 'done', startedAt: since ?? Math.min(at, nextAt) - tookMs, tookMs };
 }
 
@@ -317,7 +317,7 @@ export function notableOf<Member extends Child>(children: readonly Member[], cou
   return children.filter((child) => chosen.has(child));
 }
 
-/** Leaves out the ends of children, which are shown with the children. A failed task keeps the first, since a retry can discard it. */
+/** Leaves out the outcomes of children, which are shown with the children. A failed task keeps the first, since a retry can discard it. */
 export function listedMessages<Message extends { readonly kind: string }>(workflow: {
   readonly status: string;
   readonly messages: readonly Message[];

@@ -19,7 +19,7 @@ export interface WakeCondition {
   readonly at?: number;
   /** Sent messages, by their type. Default `any`. */
   readonly messages?: 'any' | readonly string[];
-  /** The ends of children and votes. Default `any`; `all` waits until none is open. */
+  /** The outcomes of children and votes. Default `any`; `all` waits until none is open. */
   readonly children?: 'any' | 'all' | 'none';
   /** Only of an actor between its calls: it ends when it has been idle for this long. Format 6. */
   readonly idleMs?: number;
@@ -78,7 +78,7 @@ export interface JournalEntry {
   readonly alsoBeside?: string;
   /** The step ran inside the one that `of` names, or the value was saved inside a step. */
   readonly isInner?: true;
-  /** Plain I/O or a timer led to the work while other work was open. Format 5. */
+  /** I/O outside steps or a timer led to the work while other work was open. Format 5. */
   readonly isUnprompted?: true;
   /** A deployment added the work before work that was already recorded. Format 5. */
   readonly isAdded?: true;
@@ -245,7 +245,7 @@ export interface WorkflowEvents {
     readonly divergence?: Decline;
   };
   'task.woken': { readonly id: TaskId; readonly cause: WakeCause };
-  /** A message was sent to the task, which from format 4 on may have failed. The ends of children and votes become messages without an event. */
+  /** A message was sent to the task, which from format 4 on may have failed. The outcomes of children and votes become messages without an event. */
   'task.messaged': CarriedFields &
     CallSeed & {
       readonly id: TaskId;

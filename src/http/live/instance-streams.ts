@@ -1,6 +1,6 @@
 /**
  * The texts of the streams that follow an instance or an actor. Each stream has only its positions, and takes the next text when its
- * client has room for it. So a slow client holds no memory, and delays no other. Streams at the same position share one read.
+ * client has capacity for it. So a slow client holds no memory, and delays no other. Streams at the same position share one read.
  */
 import type { FastifyRequest } from 'fastify';
 import { ConclaveError } from '../../domain/base/errors.ts';

@@ -53,10 +53,10 @@ export const metricList = {
   ),
   conclave_capacity_used_ratio: gauge(
     'fleet',
-    'Share of a limit that is in use, without the ended tasks that give way: keptBytesMax, tasksMax, requestKeysMax, proposalsOpenMax',
+    'Share of a limit that is in use, without the ended tasks that can be evicted: keptBytesMax, tasksMax, requestKeysMax, proposalsOpenMax',
     'setting',
   ),
-  conclave_capacity_waiting_tasks: gauge('fleet', 'Tasks that cannot continue until the fleet has room'),
+  conclave_capacity_waiting_tasks: gauge('fleet', 'Tasks that cannot continue until the fleet has capacity'),
   conclave_history_reach_seconds: gauge(
     'fleet',
     'How far the completed and cancelled runs reach back; absent if none is kept',
@@ -174,9 +174,9 @@ export const metricList = {
   ),
   conclave_task_messages_delayed: gauge(
     'fleet',
-    'Messages from tasks that wait for room in a mailbox, or for a task to hold a name',
+    'Messages from tasks that wait for capacity in a mailbox, or for a task to hold a name',
   ),
-  conclave_tasks_dropped_early_total: counter('fleet', 'Ended tasks dropped for room in the value stream'),
+  conclave_tasks_dropped_early_total: counter('fleet', 'Ended tasks dropped for space in the value stream'),
   conclave_tasks_reassigned_total: counter('fleet', 'Lost attempts whose task was queued again'),
   conclave_task_waiting_seconds: histogram('fleet', 'Ledger time from submission to first assignment', waits),
   conclave_task_run_seconds: histogram(
@@ -187,7 +187,7 @@ export const metricList = {
   conclave_task_oldest_waiting_seconds: gauge('fleet', 'Age of the oldest pending task, or 0'),
   conclave_type_ready_tasks: gauge(
     'fleet',
-    'Pending tasks that no pause holds and for which the limits have room; types beyond the busiest 100 count as other',
+    'Pending tasks that no pause holds and for which the limits have capacity; types beyond the busiest 100 count as other',
     'type',
   ),
   conclave_task_oldest_ready_seconds: gauge('fleet', 'Age of the oldest of those tasks, or 0'),
@@ -267,7 +267,7 @@ export const metricList = {
     'Cost that a rate limit allows in a window; for a kind of groups, per group',
     'limit',
   ),
-  conclave_limit_held_tasks: gauge('fleet', 'Pending tasks for which a limit has no room', 'limit'),
+  conclave_limit_held_tasks: gauge('fleet', 'Pending tasks for which a limit has no capacity', 'limit'),
 
   conclave_proposals: gauge('fleet', 'Retained proposals, by status', 'status'),
   conclave_ballots_total: counter('fleet', 'Ballots cast'),

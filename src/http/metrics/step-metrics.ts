@@ -11,7 +11,7 @@ import { fromJsonText } from '../../wire/encoding/json-text.ts';
 import { OTHER, type Meter } from './metric-values.ts';
 
 const STEPS_MAX = 200;
-/** So that a type whose names never repeat leaves room for the others. */
+/** So that a type whose names never repeat leaves capacity for the others. */
 const STEPS_PER_TYPE_MAX = 40;
 
 type Labels = Readonly<Record<'type' | 'step', string>>;

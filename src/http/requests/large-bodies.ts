@@ -23,7 +23,7 @@ export class LargeBodies {
     if (!raw.destroyed) raw.once('close', this.#hold(bytes));
   }
 
-  /** Like `take`, but waits for room. It is for a response to a write that has happened, which a refusal would make the caller repeat. */
+  /** Like `take`, but waits for space. It is for a response to a write that has happened, which a refusal would make the caller repeat. */
   async takeWhenFree(reply: FastifyReply, bytes: number, signal: AbortSignal): Promise<void> {
     while (this.#bytes + bytes > LARGE_BYTES_MAX) await once(this.#releases, 'release', { signal });
     this.take(reply, bytes);
@@ -42,7 +42,7 @@ export class LargeBodies {
 
   /**
    * Yields what `make` gives, unless that is null. Streams that want the same `key` at the same time get one value, which is made once and
-   * counts once, until the last of them asks for its next item. Waits while there is no room.
+   * counts once, until the last of them asks for its next item. Waits while there is no space.
    */
   async *share<T>(
     { key, bytes, signal }: { readonly key: string; readonly bytes: number; readonly signal: AbortSignal },

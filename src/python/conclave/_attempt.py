@@ -264,7 +264,7 @@ class Attempt:
             except Stale:
                 return
             except ConclaveError as error:
-                # A suspension holds no work, and the room that it lacks comes from tasks that may need this slot.
+                # A suspension holds no work, and the capacity that it lacks comes from tasks that may need this slot.
                 if is_passing(error) and report["kind"] != "suspended":
                     await asyncio.sleep(1)
                 elif report["kind"] in ("failed", "returned"):
@@ -274,7 +274,7 @@ class Attempt:
 
 
 def is_passing(error: ConclaveError) -> bool:
-    """Whether a refusal is the fleet's own trouble, such as a lack of room. That makes work wait, and never fail."""
+    """Whether a refusal is the fleet's own trouble, such as a lack of capacity. That only makes work wait."""
     return error.code not in ("INVALID", "TOO_LARGE", "CONFLICT", "NOT_FOUND", "ALREADY_ENDED")
 
 

@@ -8,7 +8,7 @@ from .errors import RetryLater
 
 class Causes:
     def __init__(self) -> None:
-        #: The ends whose errors the handler has got, by the id of the error.
+        #: The outcomes whose errors the handler has got, by the id of the error.
         self._errors: dict[int, Ordered] = {}
         #: The number of the latest message, while nothing has come of it.
         self._last_message: int | None = None

@@ -2,7 +2,7 @@
 The cancellation or expiry of a task with `cleanup`. It has three stages.
 
 1. It is pending. No ordinary work starts, running steps are stopped, and the leader cancels the children. The handler
-   still gets the ends from before the cancellation, and the results of steps, which its cleanup must know of.
+   still gets the outcomes from before the cancellation, and the results of steps, which its cleanup must know of.
 2. Once no step or child is left, it is recorded as the end of one open operation. So a replay meets it at that place.
 3. It is delivered as asyncio's own cancellation of the handler, which `gather` and `TaskGroup` pass on. A branch that
    this does not reach is cancelled when it has an operation open. What a branch begins after that is its cleanup.

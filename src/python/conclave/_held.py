@@ -1,7 +1,7 @@
 """
 Results of steps that a full fleet has refused. Their attempt has ended with a deferral, because the tasks whose end
-makes room may need its slot. When the leader asks, the commits are sent in order, and the task continues. Lives on the
-loop of the handlers.
+frees capacity may need its slot. When the leader asks, the commits are sent in order, and the task continues. Lives on
+the loop of the handlers.
 """
 
 import asyncio
@@ -39,7 +39,7 @@ class Held:
         return not self._entries and not self._tasks
 
     def keep(self, attempt: Attempt) -> bool:
-        """Whether there is room for the attempt's unstored commits. Call it before the deferral is sent."""
+        """Whether there is capacity for the attempt's unstored commits. Call it before the deferral is sent."""
         self.forget(attempt.id, attempt.number)
         size = size_of(attempt.unstored)
         if self._size + size > _BYTES_MAX:
@@ -55,7 +55,7 @@ class Held:
             self._size -= self._entries.pop(id).size
 
     def offer(self, id: str, number: int) -> None:
-        """The leader has room for this attempt's results. It asks again until it is told that none are left."""
+        """The leader has capacity for this attempt's results. It asks again until it is told that none are left."""
         entry = self._entries.get(id)
         if entry is None or entry.attempt.number != number:
             self._spawn(self._release(id, number))

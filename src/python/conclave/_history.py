@@ -1,6 +1,7 @@
 """
-The records of earlier attempts, and the strict rule: recorded ends are delivered in their recorded order. Until the
-handler has begun every recorded operation, nothing new begins, no new end is delivered, and the handler may not end.
+The records of earlier attempts, and the strict rule: recorded outcomes are delivered in their recorded order. Until the
+handler has begun every recorded operation, nothing new begins, no new outcome is delivered, and the handler may not
+end.
 """
 
 import heapq
@@ -23,7 +24,7 @@ _LANGUAGE: Record = {"name": "(language)", "kind": "part", "value": "python"}
 _ORDERING: Record = {"name": "(asyncio)", "kind": "part", "value": "ordered"}
 #: These are stored with a task's first record.
 FIRST_PARTS = (_LANGUAGE, _ORDERING)
-#: The part with the order of the last end after which the handler's own output is kept.
+#: The part with the order of the last outcome after which the handler's own output is kept.
 OUTPUT_POSITION = "(output)"
 #: Begins the name of the part that outlasts a stored failure, and so shows that `retry --only` has forgotten it.
 FAILURE_NOTE = "(failure at "
@@ -91,7 +92,7 @@ class History:
 
     def _required_among(self, notes: list[Json]) -> list[Recorded]:
         """What the handler must begin, the earliest last."""
-        # After a repair, the code may go another way between the forgotten failure and the step's new end.
+        # After a repair, the code may go another way between the forgotten failure and the step's new outcome.
         repairs = [
             (note["order"], self.recorded[note["name"]].order if note["name"] in self.recorded else math.inf)
             for note in notes
@@ -150,7 +151,7 @@ class History:
         return (operation.is_added or self._is_changed(operation.name)) and self._may_go_early(operation)
 
     def take_claim(self) -> "tuple[Recorded, Operation] | None":
-        """The next recorded end that may be delivered."""
+        """The next recorded outcome that may be delivered."""
         while self._claims and self._claims[0][2].is_closed:
             heapq.heappop(self._claims)
         if not self._claims:
@@ -169,15 +170,17 @@ class History:
         return claim[1], claim[2]
 
     def _may_go_early(self, operation: "Operation", order: float = math.inf) -> bool:
-        """Exempt work may end before its turn, since it may lead to what is missing. It must not beat plain I/O."""
+        """
+        Exempt work may end before its turn, since it may lead to what is missing. It must not beat I/O outside steps.
+        """
         blocker = self._blocker_of(operation, order)
         return operation.is_added or blocker is None or not blocker.is_unprompted
 
     def _blocker_of(self, operation: "Operation", order: float) -> Recorded | None:
         """
-        The missing record for which an end with this order must wait. That is any with an earlier end. Work that had
-        only begun by then counts too where a race could get another winner: if plain I/O has led to either, or if new
-        work may have made a branch longer.
+        The missing record for which an outcome with this order must wait. That is any with an earlier outcome. Work
+        that had only begun by then counts too where a race could get another winner: if I/O outside steps has led to
+        either, or if new work may have made a branch longer.
         """
         if self.missing is None:
             return None

@@ -1,12 +1,13 @@
 """
 Runs one attempt of a workflow.
 
-The handler runs in turns. A turn begins with the delivery of one end, and lasts until none of the handler's tasks has
-a callback scheduled. Only between turns does the journal start new work, choose the next end, or suspend. So the same
-ends in the same order take the handler along the same path, however its tasks are arranged.
+The handler runs in turns. A turn begins with the delivery of one outcome, and lasts until none of the handler's tasks
+has a callback scheduled. Only between turns does the journal start new work, choose the next outcome, or suspend. So
+the same ends in the same order take the handler along the same path, however its tasks are arranged.
 
-Nothing has an effect before every end that the handler has seen is in the ledger. A step's result is stored before it
-is delivered. Any other end is stored with the next write, so that a retry repeats it if the handler raises first.
+Nothing has an effect before every outcome that the handler has seen is in the ledger. A step's result is stored before
+it is delivered. Any other outcome is stored with the next write, so that a retry repeats it if the handler raises
+first.
 
 A step has not ended until its function has. While that of a cancelled step still runs, no other effect begins, and the
 attempt does not end, so a compensation or a retry cannot overtake it.
@@ -61,10 +62,10 @@ class Journal:
         self._causes = Causes()
         #: The names of the operations that the handler has begun.
         self.names: set[str] = set()
-        #: The latest recorded time among the start and the ends that the handler has got, and the highest order.
+        #: The latest recorded time among the start and the outcomes that the handler has got, and the highest order.
         self.time = attempt.start_time
         self.position = 0
-        #: The handler has got no new end yet.
+        #: The handler has got no new outcome yet.
         self.is_replaying = True
         self._is_offer = attempt.durable.get("isDiverged", False)
         #: What the handler has returned, as a report, or raised.
@@ -133,7 +134,7 @@ class Journal:
         finished = self.work.finished.get(operation)
         self.work.close(operation)
         changes = operation.stop(self)
-        # After a plain timer, a replay could get the recorded end before the timer cancels the operation again.
+        # After a plain timer, a replay could get the recorded outcome before the timer cancels the operation again.
         needs_mark = not self.turns.is_prompted and mark == "withdrawn"
         if operation.kind == "step" and (operation.is_running or finished is not None):
             self.work.stopping[operation] = {"mark": mark} if needs_mark else {}
@@ -198,7 +199,7 @@ class Journal:
         return self._go_on(missing)
 
     def _go_on(self, missing: Recorded | None) -> None:
-        """No recorded end is due, so new work may start and end."""
+        """No recorded outcome is due, so new work may start and end."""
         ordered = self.work.ordered
         if missing is None:
             self.saves.release()
@@ -242,7 +243,7 @@ class Journal:
                 each.start(self)
 
     def _order_next(self) -> None:
-        """Gives a place to the earliest new end. Results of steps in a row share a commit."""
+        """Gives a place to the earliest new outcome. Results of steps in a row share a commit."""
         work, now = self.work, self.attempt.now()
         due_at, due = math.inf, None
         for each in work.waiting:
@@ -256,7 +257,7 @@ class Journal:
             del work.finished[operation]
             self._order(operation, end)
             if not end.is_stored_first:
-                # It is delivered already, and a turn has only one end.
+                # It is delivered already, and a turn has only one outcome.
                 return
         if work.ordered or due is None or self.is_ending:
             return
@@ -288,7 +289,7 @@ class Journal:
             self._order(operation, self.work.late.pop(operation))
 
     def _replayed(self, recorded: Recorded, operation: Operation) -> Ordered | None:
-        """What the handler gets for a recorded end. If the code contradicts that, the task diverges instead."""
+        """What the handler gets for a recorded outcome. If the code contradicts that, the task diverges instead."""
         record = recorded.record
         ordered = Ordered.of(operation, record)
         ordered.is_stored = True

@@ -1,4 +1,4 @@
-"""The operations that a handler has begun, and whose ends it has not got, by their state."""
+"""The operations that a handler has begun, and whose outcomes it has not got, by their state."""
 
 import asyncio
 import collections
@@ -13,7 +13,7 @@ from ._wire import Entry, Record
 
 @dataclass(slots=True)
 class Ordered:
-    """An end that has its place in the history, and what the handler gets for it."""
+    """An outcome that has its place in the history, and what the handler gets for it."""
 
     operation: Operation
     record: Record
@@ -38,7 +38,7 @@ class OpenWork:
         self.open: dict[Operation, None] = {}
         #: Those that may not start yet.
         self.held: dict[Operation, None] = {}
-        #: Children and requests for which the task has no room yet, and steps that a draining agent does not begin.
+        #: Children and requests for which the task has no capacity yet, and steps that a draining agent does not begin.
         self.postponed: dict[Operation, None] = {}
         self.waiting: dict[Operation, None] = {}
         self.running: dict[Operation, None] = {}

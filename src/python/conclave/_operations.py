@@ -47,7 +47,7 @@ class End:
     journal: Entry = field(default_factory=lambda: Entry())
     changes: Changes = field(default_factory=lambda: Changes())
     is_failure: bool = False
-    #: It is stored before the handler gets it. Any other end is stored before the next effect.
+    #: It is stored before the handler gets it. Any other outcome is stored before the next effect.
     is_stored_first: bool = False
     writer: Try | None = None
     traceback: TracebackType | None = None
@@ -88,7 +88,7 @@ class Operation:
     is_unprompted = False
     is_added = False
     is_closed = False
-    #: It has a record of its end, which the handler may not have got yet.
+    #: It has a record of its outcome, which the handler may not have got yet.
     has_end = False
 
     def __init__(self, name: str, errors: ErrorClasses = ()) -> None:
@@ -104,7 +104,7 @@ class Operation:
         """Called at its beginning, with its latest record from an earlier attempt."""
 
     def contradiction(self, entry: Entry) -> str | None:
-        """Why it cannot have had the recorded end."""
+        """Why it cannot have had the recorded outcome."""
         return None
 
     def is_under_way(self, mailbox: Mailbox) -> bool:
@@ -257,7 +257,7 @@ class Reply(Operation):
 
 
 class Keyed(Operation):
-    """A child or a request. Its end comes as a message whose key is the operation's name."""
+    """A child or a request. Its outcome comes as a message whose key is the operation's name."""
 
     needs_mail = True
 

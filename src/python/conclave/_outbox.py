@@ -17,7 +17,7 @@ from ._values import Json, size_of
 from ._wire import Changes, Record
 from .errors import ConclaveError
 
-#: Leaves room for one value of the largest inline size in the same entry of the ledger.
+#: Leaves capacity for one value of the largest inline size in the same entry of the ledger.
 _COMMIT_BYTES_MAX = 100_000
 _CHILD_BYTES = 350
 
@@ -119,7 +119,7 @@ class Outbox:
         return self._merged(list(self._changes)) if self._changes else self._completed({}, False)
 
     def take_unstored(self) -> list[Changes]:
-        """The commits that were due when the fleet had no room. Without a step's end, a replay makes them again."""
+        """The commits that were due when the fleet had no capacity. Without a step's end, a replay makes them again."""
         if self._refused is None:
             return []
         first, has_result = self._refused

@@ -69,7 +69,7 @@ def stored_response(response: Any, room: int) -> Json:
 
 
 def stored_headers(headers: Any, room: int) -> dict[str, str]:
-    """The longest are left out if there is no room for all."""
+    """The longest are left out if there is no space for all."""
     pairs = [(str(name), str(value)[:TEXT_LENGTH_MAX]) for name, value in headers.items()]
     kept: dict[str, str] = {}
     for name, value in sorted(pairs, key=lambda pair: len(pair[1])):

@@ -1,7 +1,8 @@
 """
 A step and its tries. A plain step has no record before its end, since that would double its writes. With `cleanup` or
 `at_most_once`, a function is called only after the ledger has the record of its beginning. Whoever finds that record
-without an end must assume that the function was called. Only the attempt that wrote it can know better, and retract it.
+without an outcome must assume that the function was called. Only the attempt that wrote it can know better, and retract
+it.
 """
 
 import asyncio

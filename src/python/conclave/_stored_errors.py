@@ -94,7 +94,7 @@ def _slots_of(error: BaseException) -> Json:
 
 
 class _Marker:
-    """Makes the marks of one error and its causes, which share their room."""
+    """Makes the marks of one error and its causes, which share their space."""
 
     def __init__(self) -> None:
         self._room = _MARKS_LENGTH_MAX if are_marks_stored.get() else 0

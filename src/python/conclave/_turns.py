@@ -18,7 +18,7 @@ class Turns:
         self._context = contextvars.Context()
         self._timer: asyncio.TimerHandle | None = None
         self.is_scheduled = False
-        #: The handler is reacting to its start or to an end, and not to I/O outside steps.
+        #: The handler is reacting to its start or to an outcome, and not to I/O outside steps.
         self.is_prompted = True
         #: The seconds for which the handler has made no progress. Time in which the loop is blocked does not count.
         self.idle_time = 0.0

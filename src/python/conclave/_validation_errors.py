@@ -15,7 +15,7 @@ _PART_LENGTH_MAX = 1024
 
 
 def stored_validation(error: ValidationError, room: int) -> Json:
-    """As many errors as fit into this many characters. Their inputs get only the room that is left."""
+    """As many errors as fit into this many characters. Their inputs get only the space that is left."""
     errors = error.errors(include_url=False)
     lines: list[Json] = []
     for each in errors:

@@ -34,7 +34,7 @@ P = TypeVar("P")
 T = TypeVar("T")
 Arguments = TypeVarTuple("Arguments")
 
-#: Leaves room for the suffixes in the names of a failure and of an answer.
+#: Leaves capacity for the suffixes in the names of a failure and of an answer.
 _NAME_LENGTH_MAX = 200
 
 

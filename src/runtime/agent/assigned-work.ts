@@ -100,7 +100,7 @@ export class AssignedWork {
       cache: this.#cache,
       shortage,
       subject: subjects.agent('report', id),
-      // A third of an entry, which leaves room for a large result and for the leader's own fields.
+      // A third of an entry, which leaves capacity for a large result and for the leader's own fields.
       changesBytesMax: settings.entryBytesMax / 3,
       savedBytesMax,
       drainedMs: () => options.clock.now() - this.#drainedAt,

@@ -96,7 +96,7 @@ export class Directory {
     else if (event.type === 'archive.recalled') this.#forgetIfGone(event.block);
   }
 
-  /** Makes room for the missing summaries. It pauses like `sweep`. */
+  /** Reserves space for the missing summaries. It pauses like `sweep`. */
   reserve(): Generator<number, void> {
     const { blocks } = this.#replica.state;
     return this.#table.reserve(ADDRESSES_PER_ROW * sumOf(this.missing, (id) => blocks.get(id)?.rows ?? 0));

@@ -27,12 +27,12 @@ const empty: Shard = { pairs: new Int32Array(0), size: 0 };
 export class PlaceTable {
   readonly #shards = new Map<number, Shard>();
   #size = 0;
-  /** The number of entries for which room was last reserved. */
+  /** The number of entries for which space was last reserved. */
   #reserved = 0;
   /** The pairs that wait for each shard, and their number. Null while the table is small. */
   #buffers: { readonly pairs: Int32Array; readonly sizes: Uint16Array } | null = null;
 
-  /** Whether far fewer entries have come than were expected. `retain` frees their room. */
+  /** Whether far fewer entries have come than were expected. `retain` frees their space. */
   get isOversized(): boolean {
     return LOAD_RESERVED * (this.#size + SHARDS) < LOAD_MIN * this.#reserved;
   }
@@ -44,7 +44,7 @@ export class PlaceTable {
     return bytes;
   }
 
-  /** Makes room for this many more entries, since growing in small steps would copy each of them five times. It pauses like `retain`. */
+  /** Reserves space for this many more entries, since growing in small steps would copy each of them five times. It pauses like `retain`. */
   *reserve(entries: number): Generator<number, void> {
     if (entries < SHARDS) return;
     this.#reserved = this.#size + entries;

@@ -133,7 +133,7 @@ export class Committer {
     this.#next.set(0, () => this.#send());
   }
 
-  /** Pokes at this ledger time, when a rate limit has room again. Replaces the earlier request; null withdraws it. */
+  /** Pokes at this ledger time, when a rate limit has capacity again. Replaces the earlier request; null withdraws it. */
   pokeAt(at: number | null): void {
     if (at === null || this.#isStopped) this.#later.clear();
     else this.#later.set(Math.max(1, at - this.#options.ledgerNow()), () => this.poke());

@@ -34,7 +34,7 @@ export interface QueriesSource {
   readonly problems?: () => readonly WorkProblem[];
   /** How full the fleet is, according to the leader. Default: not known. */
   readonly capacity?: () => Capacity | undefined;
-  /** The room in the value stream, according to the leader. Default: not known. */
+  /** The space in the value stream, according to the leader. Default: not known. */
   readonly streamRoom?: () => StreamRoom | null;
   /** Recent news for the overview, from a process that follows the ledger continuously. */
   readonly told?: () => Pick<OverviewSources, 'news' | 'heard'>;

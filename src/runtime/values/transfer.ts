@@ -48,7 +48,7 @@ const HALVINGS_MAX = 4;
 const TRY_MS = 3_000;
 const PAUSE_MS_MIN = 50;
 const PAUSE_MS_MAX = 1_000;
-/** Room for the headers and the other fields of a part. */
+/** Space for the headers and the other fields of a part. */
 const ENVELOPE_BYTES = 1_500;
 const UNREADABLE_FIELD = 'value';
 const uploadValidator = validatorFor(UploadReplySchema);

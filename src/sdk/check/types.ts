@@ -8,7 +8,7 @@ import type { TaskHandler } from '../tasks/task-type.ts';
 export type CheckedHandlers = TaskHandler | readonly TaskHandler[] | Readonly<Record<string, AnyHandler>>;
 
 export interface HandlerCheckOptions extends CheckOptions {
-  /** How long one replay may take before its task counts as `undecided`. Default one minute, or more if the task has recorded longer plain I/O. */
+  /** How long one replay may take before its task counts as `undecided`. Default one minute, or more if the task has recorded longer I/O outside steps. */
   readonly taskTimeoutMs?: number | undefined;
   /** Ids of tasks to leave out, and `schedule:NAME` for a schedule. Default none. */
   readonly ignore?: readonly string[] | undefined;

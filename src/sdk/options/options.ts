@@ -153,7 +153,7 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   readonly replicas?: 1 | 3 | undefined;
   /**
    * Byte limit of the ledger, if this agent creates it: at least 16 MiB. JetStream reserves it twice, for the ledger and
-   * for its snapshots. Default 1 GiB, or less if the account has no room. A smaller ledger lowers `keptBytesMax`.
+   * for its snapshots. Default 1 GiB, or less if the account has no capacity. A smaller ledger lowers `keptBytesMax`.
    */
   readonly ledgerBytesMax?: number | undefined;
   /**

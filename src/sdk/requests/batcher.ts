@@ -1,7 +1,7 @@
 /**
  * Batches the calls of one turn of the event loop into one request, in their order, which cuts the cost of each to a third. Each still
  * succeeds or fails independently: a refused batch stores nothing, and its items are then resent one by one. At a limit, items
- * that need the same room wait in line, since thousands of retries would flood the leader.
+ * that need the same capacity wait in line, since thousands of retries would flood the leader.
  */
 import { valueBytes } from '../../domain/base/value-bytes.ts';
 import { errorOf, NOT_DONE, problemOf, type ErrorCode, type Problem } from '../../domain/base/errors.ts';
@@ -95,7 +95,7 @@ export class Batcher<Item, Result> {
     }
   }
 
-  /** Sends ever more items at a time while they fit. If the first of them gets no room in time, neither do those behind it. */
+  /** Sends ever more items at a time while they fit. If the first of them gets no capacity in time, neither do those behind it. */
   async #askInOrder(line: readonly Single<Item, Result>[]): Promise<void> {
     for (let [from, size] = [0, 1]; from < line.length;) {
       const part = line.slice(from, from + size);

@@ -228,7 +228,7 @@ function isUrgent({ isFollowed, ticket, idempotencyKey }: Outbound): boolean {
 
 /** A full mailbox still takes a type that its task waits for, and a reminder does not enter it. */
 function needOf({ message, delayMs, idempotencyKey }: Outbound, { isLasting }: Problem): string | null {
-  // The key may be a repeat, which needs no room. Finding that out is quick only if the refusal is not retried.
+  // The key may be a repeat, which needs no capacity. Finding that out is quick only if the refusal is not retried.
   if (idempotencyKey !== undefined && isLasting === true) return null;
   const type = isRecord(message) ? message['type'] : undefined;
   return delayMs === undefined ? `message ${typeof type === 'string' ? type : ''}` : 'reminder';

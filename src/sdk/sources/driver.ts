@@ -2,7 +2,7 @@
  * One attempt of a source: reads messages, routes them, and commits their effects together with the position.
  *
  * The leader takes or refuses a commit whole. After a refusal the next commit has half as many messages, and after a success twice as
- * many. That finds the one message which is refused for good, and fills whatever room a nearly full fleet has.
+ * many. That finds the one message which is refused for good, and fills whatever capacity a nearly full fleet has.
  */
 import { ConclaveError, errorKinds, type ErrorCode } from '../../domain/base/errors.ts';
 import { REFUSED_IN_ROW_MAX } from '../../domain/base/source.ts';

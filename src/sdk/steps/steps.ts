@@ -111,7 +111,7 @@ export interface StableValues {
   /** `uuid(name)` returns a UUID for this name in this task, or this call of an actor. Only a retry with `fresh` or a successor changes it. */
   readonly uuid: (name: string) => string;
   /**
-   * `now()` returns the time of the start, or of the latest end of a step or wait, in milliseconds like `Date.now()`. It never decreases.
+   * `now()` returns the time of the start, or of the latest outcome of a step or wait, in milliseconds like `Date.now()`. It never decreases.
    * Throws `INVALID` inside a step.
    */
   readonly now: () => number;

@@ -145,7 +145,7 @@ export interface ReminderOptions {
 }
 
 export interface SendOptions extends ReminderOptions {
-  /** A message to the same address with the same key is stored once, until an hour (`idempotencyWindowMs`) after its recipient has ended. Old keys give way when the fleet runs short of them. Default none. */
+  /** A message to the same address with the same key is stored once, until an hour (`idempotencyWindowMs`) after its recipient has ended. Old keys are evicted when the fleet runs short of them. Default none. */
   readonly idempotencyKey?: string | undefined;
 }
 

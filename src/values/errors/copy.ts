@@ -22,7 +22,7 @@ const EXTRA_LENGTH_MAX = 16_384;
 const TEXT_LENGTH_MAX = 8_192;
 const STACK_LENGTH_MAX = 2_048;
 const DEPTH_MAX = 8;
-/** Of one error. Their marks must leave room for the others. */
+/** Of one error. Their marks must leave space for the others. */
 const UNDEFINED_FIELDS_MAX = 64;
 /** Charged for each value, which bounds their number. */
 const VALUE_LENGTH = 8;
@@ -52,7 +52,7 @@ class Copy {
   readonly marks: FieldMark[] = [];
   readonly #isResult: boolean;
   readonly #holders = new Set<unknown>();
-  /** Hidden fields, getters and class instances have room of their own, so that they never displace a plain field. */
+  /** Hidden fields, getters and class instances have space of their own, so that they never displace a plain field. */
   readonly #extraRoom = { left: EXTRA_LENGTH_MAX };
   #room = { left: LENGTH_MAX };
 
@@ -135,7 +135,7 @@ class Copy {
   }
 
   #error(error: object, path: FieldPath): unknown {
-    // Short fields first, so that a large response does not use up the room.
+    // Short fields first, so that a large response does not use up the space.
     const isShort = (key: string): boolean => typeof fieldOf(error, key) !== 'object';
     const own = Object.keys(error).filter((key) => key !== 'stack');
     const keys = [...new Set(['name', 'message', 'code', ...own.filter(isShort), 'cause', 'errors', ...own])];
@@ -231,7 +231,7 @@ class Copy {
     return copy;
   }
 
-  /** Marks may overdraw the room a little, so that the value which used it up still gets its own. */
+  /** Marks may overdraw the space a little, so that the value which used it up still gets its own. */
   #mark(kind: FieldMark[0], path: FieldPath): void {
     this.#extraRoom.left -= VALUE_LENGTH + path.join().length;
     if (this.#extraRoom.left > -TEXT_LENGTH_MAX)

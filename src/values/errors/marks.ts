@@ -68,7 +68,7 @@ export function withMarksApplied(value: object, marks: readonly FieldMark[]): un
     try {
       apply(root, mark);
     } catch {
-      // The value was cut short for lack of room, and stays plain data.
+      // The value was cut short for lack of space, and stays plain data.
     }
   }
   return root.value;

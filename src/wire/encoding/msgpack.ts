@@ -48,7 +48,7 @@ export function* encodeLargeInSteps(
     buffer.set(bytes, length);
     length += bytes.length;
   };
-  // msgpackr writes behind what is there already, unless it needs more room than that leaves.
+  // msgpackr writes behind what is there already, unless it needs more space than that leaves.
   const encoded = (value: unknown): Uint8Array => encodeInto(buffer.subarray(length), value);
   const entries = Object.entries(fields) as [string, unknown][];
   append(headerOf(MAP, entries.length));

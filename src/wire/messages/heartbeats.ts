@@ -150,7 +150,7 @@ export const HeartbeatSchema = Type.Object({
       waiting: Count,
     }),
   ),
-  /** The room in the value stream, if there is one. Leader only. */
+  /** The space in the value stream, if there is one. Leader only. */
   streamRoom: Type.Optional(Type.Object({ garbageBytes: Count, maxBytes: Count, freeBytes: Count })),
   /** Members that send heartbeats but do not answer on their inbox. Leader only. */
   deaf: Type.Optional(Names),

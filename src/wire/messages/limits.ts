@@ -31,8 +31,8 @@ const useFields = {
   active: Count('handlers that run now, including those that outlived their attempt'),
   started: Count('cost started in the current window; 0 without a rate'),
   waiting: Count('pending tasks'),
-  isFull: Flag('there is no room for the oldest pending task or, without one, for a task of cost 1'),
-  roomAt: Nullable(Type.Number(), 'when the window has that room; null if it has, or without a rate'),
+  isFull: Flag('there is no capacity for the oldest pending task or, without one, for a task of cost 1'),
+  roomAt: Nullable(Type.Number(), 'when the window has that capacity; null if it has, or without a rate'),
 };
 
 const GroupUseSchema = Closed({ name: Text('the group'), ...useFields });
@@ -46,7 +46,7 @@ export const LimitViewSchema = Closed({
   by: Nullable(Type.String(), 'who changed it; null if unknown'),
   reason: Nullable(Type.String(), 'why; null if not given'),
   ...useFields,
-  held: Count('pending tasks that have no room: `waiting` while it is full, else 0'),
+  held: Count('pending tasks that have no capacity: `waiting` while it is full, else 0'),
   groups: Nullable(
     Closed({
       total: Count('groups with a running or pending task, or a start in the window'),

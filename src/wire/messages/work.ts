@@ -37,7 +37,7 @@ export const PAUSE_NAME_LENGTH_MAX = 255;
 const RetryLaterSchema = Closed({
   afterMs: Type.Number({ maximum: YEAR_MS }),
   pause: Type.Optional(Text(PAUSE_NAME_LENGTH_MAX)),
-  /** The agent holds commits that were refused for lack of room. The task waits until it has been asked for them. Format 4. */
+  /** The agent holds commits that were refused for lack of capacity. The task waits until it has been asked for them. Format 4. */
   isHeld: Type.Optional(Type.Boolean()),
   /**
    * With `isHeld`: the value stream has not taken a value of `bytes`, and the agent may hold the attempt's outcome too. `isResult`:
@@ -237,7 +237,7 @@ export const InboxSchema = Type.Union([
     cleanup: Type.Optional(Type.Array(Type.Object({ ...ofAttempt, ...CancellationSchema.properties }))),
     /** Running attempts that have new messages to fetch. */
     mail: Type.Optional(Type.Array(Type.Object(ofAttempt))),
-    /** Ended attempts whose held commits the leader has room for. Report them as `saved`, and then the held outcome or `returned`. */
+    /** Ended attempts whose held commits the leader has capacity for. Report them as `saved`, and then the held outcome or `returned`. */
     offer: Type.Optional(Type.Array(Type.Object(ofAttempt))),
     vote: Type.Array(
       Type.Object({

@@ -65,12 +65,12 @@ const AheadSchema = Closed({
 const HoldSchema = Closed({
   name: Text('name of the limit'),
   scope: Text("what is full: the limit's name or, for KIND:*, the task's group"),
-  kind: words(['running', 'starts'], 'the part of the limit that has no room'),
+  kind: words(['running', 'starts'], 'the part of the limit that has no capacity'),
   used: Count('handlers running, or cost started in the window'),
   max: Count('what the limit allows'),
   roomAt: Nullable(
     Type.Number(),
-    'when the window has room; null for running, which has room when a task ends',
+    'when the window has capacity; null for running, which has capacity when a task ends',
   ),
 });
 

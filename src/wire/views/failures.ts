@@ -48,7 +48,7 @@ const RejectedCallsSchema = Described('only in a group of rejected calls, which 
     ),
   ),
   isPartial: Type.Optional(
-    Flag('present if the group had no room for further actors, which `actors` does not count'),
+    Flag('present if the group had no capacity for further actors, which `actors` does not count'),
   ),
 });
 

@@ -142,7 +142,7 @@ export const BusyActorSchema = Closed({
 const perStep = (what: string) => Type.Array(Type.Integer(), described(`for each step: ${what}`));
 
 const TypeHistorySchema = Described(
-  'the task type that was asked for, counted by the minute for the last day; absent if 200 other types take the room',
+  'the task type that was asked for, counted by the minute for the last day; absent if 200 other types take the capacity',
   {
     completed: perStep('tasks that completed'),
     failed: perStep('tasks that failed, even if they were retried later'),

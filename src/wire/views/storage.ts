@@ -39,8 +39,8 @@ export const TaskStorageSchema = Closed({
 
 export const StorageViewSchema = Described("what uses the fleet's memory and its value stream", {
   memory: Described('the state that the leader and each standby hold', {
-    usedBytes: Count('bytes that do not give way to new work'),
-    reclaimableBytes: Count('bytes of ended tasks, which are dropped when their room is needed'),
+    usedBytes: Count('bytes that are not evicted for new work'),
+    reclaimableBytes: Count('bytes of ended tasks, which are dropped when their capacity is needed'),
     maxBytes: FromLeader('keptBytesMax'),
     freeBytes: FromLeader('bytes until new work is refused'),
   }),

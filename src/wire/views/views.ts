@@ -508,7 +508,7 @@ export const StatusViewSchema = Described('fleet status', {
     byStatus: CountsOf(taskStatuses, 'by status'),
     byType: Counts('by type'),
     retries: Count('attempts after the first'),
-    droppedEarly: Type.Optional(Count('ended tasks dropped for room in the value stream; absent if none')),
+    droppedEarly: Type.Optional(Count('ended tasks dropped for space in the value stream; absent if none')),
     completedPerMinute: Type.Number(described('completed in the last minute of ledger time')),
     failedPerMinute: Type.Optional(
       Type.Number(described('failed in the last minute and not retried since; a 0.2.0 leader omits it')),
@@ -558,12 +558,12 @@ export const StatusViewSchema = Described('fleet status', {
       limits: Type.Array(
         Closed({
           setting: Text('the setting that is the limit, such as keptBytesMax'),
-          used: Count('in use, without the ended tasks that give way'),
+          used: Count('in use, without the ended tasks that can be evicted'),
           max: Type.Number(described('the value in force')),
         }),
         described('the limits on what the fleet holds'),
       ),
-      waiting: Count('tasks that cannot continue until there is room'),
+      waiting: Count('tasks that cannot continue until there is capacity'),
     }),
   ),
 });

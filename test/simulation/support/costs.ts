@@ -123,18 +123,18 @@ export interface Conditions {
   /** The operations start at random instead, this many in a second on average. */
   readonly perSecond?: number;
   readonly seed?: number;
-  /** The time of one crossing. Nothing else takes time. */
-  readonly crossingMs?: number;
+  /** The time of one hop. Nothing else takes time. */
+  readonly hopMs?: number;
 }
 
-/** Of all operations together. `crossings` is their mean. */
-export type Cost = Counts & { crossings: number };
+/** Of all operations together. `hops` is their mean. */
+export type Cost = Counts & { hops: number };
 
 export async function costOf(operation: Operation, conditions: Conditions): Promise<Cost> {
-  const { kind, atOnce, perSecond, seed = 1, crossingMs = 0.25 } = conditions;
+  const { kind, atOnce, perSecond, seed = 1, hopMs = 0.25 } = conditions;
   const { world, joinFleet, connectFleet, pass, settled, sleep } = simulateFleet({
     seed,
-    latencyMs: { min: crossingMs, max: crossingMs },
+    latencyMs: { min: hopMs, max: hopMs },
     commitMs: { min: 0, max: 0 },
     skipsIdleTime: false,
   });
@@ -156,7 +156,7 @@ export async function costOf(operation: Operation, conditions: Conditions): Prom
     };
     await settled(Promise.all(Array.from({ length: atOnce }, (_, index) => arrive(index))));
     await pass(WINDOW_MS - (world.now - startedAt));
-    return { ...takeCounts(), crossings: waitedMs / atOnce / crossingMs };
+    return { ...takeCounts(), hops: waitedMs / atOnce / hopMs };
   };
   // The first round starts the instances, and pays for what a fleet does only once, such as creating the value stream.
   await run(1);

@@ -47,7 +47,7 @@ const rows: readonly Row[] = [
 ];
 
 const headings: Readonly<Record<keyof Cost, string>> = {
-  crossings: 'crossings',
+  hops: 'hops',
   messages: 'messages',
   entries: 'entries',
   events: 'events',
@@ -70,24 +70,24 @@ test.each(tables)(
 );
 
 test('the costs under At random are those of the simulation', async () => {
-  const atRandom = { atOnce: 100, perSecond: 200, crossingMs: 1 };
+  const atRandom = { atOnce: 100, perSecond: 200, hopMs: 1 };
   const lineOf = (name: string, kind: string, cells: readonly string[]): string =>
     `${name.padEnd(19)}${kind.padEnd(6)}${cells.map((cell) => cell.padStart(11)).join('')}\n`;
   let table = lineOf('operation', 'fleet', ['alone', 'at random', 'messages', 'entries']);
   for (const { name, operation } of rows.filter((row) => /^(task|workflow.*|request)$/.test(row.name)))
     for (const kind of ['worker', 'single'] as const) {
       const alone = await costOf(operation, { kind, atOnce: 1 });
-      const { crossings, messages, entries } = await costOf(operation, { ...atRandom, kind });
+      const { hops, messages, entries } = await costOf(operation, { ...atRandom, kind });
       const each = [messages, entries].map((count) => (count / atRandom.atOnce).toFixed(2));
-      table += lineOf(name, kind, [String(alone.crossings), crossings.toFixed(1), ...each]);
+      table += lineOf(name, kind, [String(alone.hops), hops.toFixed(1), ...each]);
     }
   expectTable('At random', table);
 });
 
-// A timer on an operation's path would count as a different number of crossings here.
-test('the costs of lone operations depend neither on the seed nor on the time of a crossing', async () => {
+// A timer on an operation's path would count as a different number of hops here.
+test('the costs of lone operations depend neither on the seed nor on the time of a hop', async () => {
   const [{ heading, atOnce, kinds }] = tables;
-  expect(await tableOf(kinds, { atOnce, seed: 2, crossingMs: 0.5 })).toBe(tableUnder(heading));
+  expect(await tableOf(kinds, { atOnce, seed: 2, hopMs: 0.5 })).toBe(tableUnder(heading));
 });
 
 test.each(tables[0].kinds)(
@@ -100,14 +100,14 @@ test.each(tables[0].kinds)(
 );
 
 test.each(tables[0].kinds)('a %s fleet that is given nothing to do costs nothing', async (kind) => {
-  expect(await costOf(() => Promise.resolve(), { kind, atOnce: 1 })).toEqual({ ...noCounts, crossings: 0 });
+  expect(await costOf(() => Promise.resolve(), { kind, atOnce: 1 })).toEqual({ ...noCounts, hops: 0 });
 });
 
 /** Columns have fixed widths, so that a change of one cost changes one line. */
 async function tableOf(kinds: readonly FleetKind[], conditions: Omit<Conditions, 'kind'>): Promise<string> {
   const { atOnce } = conditions;
   // Operations that run at once wait for each other, so only a lone one has a path of its own.
-  const shown = columns.filter((column) => atOnce === 1 || column !== 'crossings');
+  const shown = columns.filter((column) => atOnce === 1 || column !== 'hops');
   const lineOf = (name: string, kind: string, cellOf: (column: keyof Cost) => string): string => {
     const cells = shown.map((column) => cellOf(column).padStart(Math.max(headings[column].length, 7) + 2));
     return `${name.padEnd(19)}${kind.padEnd(6)}${cells.join('')}\n`;

@@ -39,7 +39,7 @@ async function measurer(): Promise<Measure> {
   };
 }
 
-/** The layout is null until the first is ready, and then stays until the next is. A diagram is laid out once, for the room that it first had, so nothing jumps later. */
+/** The layout is null until the first is ready, and then stays until the next is. A diagram is laid out once, for the space that it first had, so nothing jumps later. */
 export function useLayout(diagram: Diagram, room: Extent): { layout: Layout | null; problem: string | null } {
   const [outcome, setOutcome] = useState<{ diagram: Diagram; problem: string | null } | null>(null);
   const hasRoom = room.width > 0 && room.height > 0;

@@ -10,7 +10,7 @@ const GAP = 8;
 /** With more regions, trying every combination of their layouts would take too long. */
 const MIXED_MAX = 6;
 
-/** The scale at which something fills the room. */
+/** The scale at which something fills the space. */
 export function fitOf({ width, height }: Extent, room: Extent): number {
   return Math.min(room.width / Math.max(1, width), room.height / Math.max(1, height));
 }

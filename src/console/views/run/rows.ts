@@ -68,7 +68,7 @@ type Branch = Omit<RunRow, 'depth'> & { readonly below?: readonly Branch[] };
 /** A step with more children shows only `NOTABLE` failed or open ones, until it is unfolded. */
 const GROUP_MAX = 12;
 const NOTABLE = 3;
-/** A longer name would leave no room for the answer. The row's panel has all of it. */
+/** A longer name would leave no space for the answer. The row's panel has all of it. */
 const RECIPIENT_LENGTH_MAX = 24;
 
 const taskStates: Readonly<Record<string, RowState>> = {

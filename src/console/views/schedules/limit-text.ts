@@ -13,7 +13,7 @@ export function ruleOf({ running, starts, per_ms: perMs }: Limit): string {
   return parts.join(' and ');
 }
 
-/** The backlog, and how much room there is or when there will be some. `now` is ledger time. */
+/** The backlog, and how much capacity there is or when there will be some. `now` is ledger time. */
 export function roomOf({ running, starts }: Limit, use: LimitUse, now: number): string {
   const backlog = use.waiting === 0 ? '' : `${count(use.waiting)} waiting; `;
   if (use.room_at !== null && use.room_at > now) return `${backlog}room at ${clock(use.room_at, now)}`;
@@ -26,5 +26,5 @@ export function roomOf({ running, starts }: Limit, use: LimitUse, now: number): 
 
 export function groupsText({ total, full }: NonNullable<Limit['groups']>): string {
   if (total === 0) return 'no active groups';
-  return `${plural(total, 'active group')}, ${full === 0 ? 'all with room' : `${count(full)} at the limit`}`;
+  return `${plural(total, 'active group')}, ${full === 0 ? 'all with capacity' : `${count(full)} at the limit`}`;
 }

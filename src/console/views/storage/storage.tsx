@@ -1,4 +1,4 @@
-/** The storage view: how much room is left in memory and in the value stream, and what uses them. */
+/** The storage view: how much space is left in memory and in the value stream, and what uses them. */
 import { byteSize } from '../../../lib/byte-size.ts';
 import { History } from './history.tsx';
 import { dataKindTitles } from '../../../wire/views/data-kinds.ts';
@@ -34,7 +34,7 @@ function Stores({ use: { memory, stream } }: { readonly use: StorageUse }) {
         free={memory.free_bytes}
         until="new work is refused"
         facts={{
-          'Also kept: ended tasks that give way': memory.reclaimable_bytes,
+          'Also kept: ended tasks that can be evicted': memory.reclaimable_bytes,
           'Limit (keptBytesMax)': memory.max_bytes,
         }}
       />

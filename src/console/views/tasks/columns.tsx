@@ -106,7 +106,7 @@ function columnsOf(shape: Shape): readonly Column<Task>[] {
       isNumber: true,
       cell: ({ submitted_at: at }) => <Age at={at} />,
     },
-    // Runs are followed by their time in a state, and their reasons need the room.
+    // Runs are followed by their time in a state, and their reasons need the space.
     isWide &&
       !hasRuns && {
         head: 'Waited',

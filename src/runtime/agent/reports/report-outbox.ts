@@ -115,7 +115,7 @@ export class ReportOutbox {
 
   /**
    * Call with the tasks of a replica that has just read an entry. A commit that the replica has is stored, which the leader's reply would
-   * say two crossings later. A task that is being stopped waits for that reply, which the leader sends after its abort or notice.
+   * say two hops later. A task that is being stopped waits for that reply, which the leader sends after its abort or notice.
    */
   answerFrom(tasks: FleetState['tasks']): void {
     const stored = this.#reports.settle(({ id, attempt, commit }) => {

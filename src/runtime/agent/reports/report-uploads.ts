@@ -1,6 +1,6 @@
 /**
  * Uploads the large values of a report, which then names the uploads instead. The handler has done its work, so an upload is retried
- * for as long as the leader wants the report. If the value stream has no room or cannot be used, the upload ends with a `StreamRefusal`
+ * for as long as the leader wants the report. If the value stream has no space or cannot be used, the upload ends with a `StreamRefusal`
  * instead, and the report waits in `held-results.ts`, without a slot.
  */
 import { problem, type Problem } from '../../../domain/base/errors.ts';

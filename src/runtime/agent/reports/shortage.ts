@@ -1,7 +1,7 @@
 /**
  * Paces the tasks whose changes the leader refuses for the time being, as when a mailbox is full. They may be older than the work that
- * would make room, and so are assigned first. The more of them there are, the longer each must stay away. When the whole fleet is
- * full, the leader ignores the delay and calls the task when there is room.
+ * would free capacity, and so are assigned first. The more of them there are, the longer each must stay away. When the whole fleet is
+ * full, the leader ignores the delay and calls the task when there is capacity.
  */
 import type { Clock } from '../../../ports.ts';
 

@@ -1,7 +1,7 @@
 /**
  * Sends one attempt's commits in order. Only one is in flight, because the leader recognises a repeat by its number alone. Commits
  * that queue up meanwhile and only save values share the next report. Results of steps that are refused for the time being are kept
- * for `held-results.ts`, and so is any commit that the value stream had no room for.
+ * for `held-results.ts`, and so is any commit that the value stream had no space for.
  */
 import { ConclaveError, errorKinds, errorOf, type Problem } from '../../../domain/base/errors.ts';
 import type { ReportedOutput } from '../../../domain/output/record-output.ts';
@@ -47,7 +47,7 @@ export interface CommitQueueOptions {
   readonly onEmpty: () => void;
 }
 
-/** After so many temporary refusals the attempt gives up its slot, which the work that would make room may need. */
+/** After so many temporary refusals the attempt gives up its slot, which the work that would free capacity may need. */
 const REFUSALS_MAX = 5;
 
 export class CommitQueue {

@@ -1,6 +1,6 @@
 /**
- * What an attempt could not store for lack of room: results of steps in a full fleet, and any commit or outcome with a value that the
- * value stream has not taken. The attempt has ended with a deferral, and holds no slot. When there is room, the leader asks for them.
+ * What an attempt could not store for lack of capacity: results of steps in a full fleet, and any commit or outcome with a value that the
+ * value stream has not taken. The attempt has ended with a deferral, and holds no slot. When there is space, the leader asks for them.
  * The commits are then sent in order, followed by the held outcome, or by a `returned` report that lets the task continue.
  *
  * What waits for the value stream is never forgotten while the leader wants it; `holding.ts` bounds it. Results that wait for memory
@@ -28,7 +28,7 @@ import { isStreamRefusal, type AgentReport, type StreamRefusal } from '../report
 import { given } from '../../../domain/base/fields.ts';
 import type { ReportedOutput } from '../../../domain/output/record-output.ts';
 
-/** The delay of a deferral for the value stream. A leader that can hold the task ignores it, and calls the task when there is room. */
+/** The delay of a deferral for the value stream. A leader that can hold the task ignores it, and calls the task when there is space. */
 export const REFUSED_RETRY_MS = 5_000;
 /** The leader's notice that a task has ended is lost if the leader changes, so the deferrals are repeated at this interval. */
 const REPEAT_MS = 30_000;
@@ -92,7 +92,7 @@ export class HeldResults {
     this.#repeat = new Timeout(options.clock);
   }
 
-  /** Call with an attempt's last report and its task's type. Holds the commits that must wait for room, and returns the report to send. */
+  /** Call with an attempt's last report and its task's type. Holds the commits that must wait for capacity, and returns the report to send. */
   keep(report: AgentReport, { commits, number, streamRefusal }: Unstored, type: string): AgentReport {
     if (commits.length === 0 || this.#options.format() < formatFor.heldResults) return report;
     const { id, attempt } = report;
@@ -144,7 +144,7 @@ export class HeldResults {
     return true;
   }
 
-  /** The leader has room for this attempt's results. */
+  /** The leader has capacity for this attempt's results. */
   offer(id: TaskId, attempt: number): void {
     const held = this.#held.get(id);
     if (held?.attempt !== attempt) this.#options.report({ kind: 'returned', id, attempt });

@@ -1,6 +1,6 @@
 /**
  * Moves records into the archive, one batch at a time: it writes their rows first, and then records those that are still current. While
- * the value stream does not answer, the records stay in memory. Only a fleet that cannot get a stream, or whose stream has no room, drops
+ * the value stream does not answer, the records stay in memory. Only a fleet that cannot get a stream, or whose stream has no space, drops
  * them as a fleet without an archive does.
  */
 import { Abandoned, answerTo, type Coroutine } from '../../../coroutine.ts';
@@ -80,7 +80,7 @@ export class Archiver implements ArchiveRoom {
     for (const source of this.#sources) source.observe(event);
   }
 
-  /** Call when a request lacks room for this many tasks. */
+  /** Call when a request lacks space for this many tasks. */
   wantRoom(tasks: number): void {
     this.#runs.wantRoom(tasks);
     this.schedule();

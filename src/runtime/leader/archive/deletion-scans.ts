@@ -18,7 +18,7 @@ export class DeletionScans {
     return this.#scans.get(keyOf(request))?.scan;
   }
 
-  /** Returns false if there is no room for another scan. Evicting one instead could keep all of them from ever ending. */
+  /** Returns false if there is no space for another scan. Evicting one instead could keep all of them from ever ending. */
   keep(request: BulkMessage, scan: DeletionScan, at: number): boolean {
     const key = keyOf(request);
     if (this.#scans.size >= SCANS_MAX && !this.#scans.has(key)) return false;

@@ -1,4 +1,4 @@
-/** Drops archived keys that have expired, and evicts lasting ones for room. As in memory, nothing goes during the hold after a restore. */
+/** Drops archived keys that have expired, and evicts lasting ones for space. As in memory, nothing goes during the hold after a restore. */
 import type { Coroutine } from '../../../coroutine.ts';
 import type { Block } from '../../../domain/archive/archive-model.ts';
 import { hasFixedExpiry, hasLastingKeys } from '../../../domain/archive/archived-keys.ts';

@@ -1,6 +1,6 @@
 /**
  * Chooses the ended runs that leave memory, oldest first. One that cannot be archived is set aside, and is dropped only when nothing else
- * can make the room. The lists are soft state, so a new leader examines the runs again.
+ * can free the space. The lists are soft state, so a new leader examines the runs again.
  */
 import { Abandoned, type Coroutine } from '../../../coroutine.ts';
 import { isEager, SHORT_STAY_MS, stayMsOf } from '../../../domain/archive/mode.ts';
@@ -63,7 +63,7 @@ export class RunSource implements RowSource {
   readonly #unfit = new IdMap<TaskId, number>();
   readonly #deferred = new IdMap<TaskId, number>();
   #asideBytes = 0;
-  /** The most tasks for which a request has lacked room since the last batch. */
+  /** The most tasks for which a request has lacked space since the last batch. */
   #wanted = 0;
 
   constructor(leader: ArchivingLeader) {
@@ -71,7 +71,7 @@ export class RunSource implements RowSource {
     this.#cold = new ColdReader(() => leader.state, leader.values.keeper.segments);
   }
 
-  /** The room that the next batch is expected to make. New work may use it in advance, and so does not wait for the write. */
+  /** The space that the next batch is expected to make. New work may use it in advance, and so does not wait for the write. */
   get leaving(): Excess {
     const { state, options } = this.#leader;
     const { tasksMax, keptBytesMax } = options.settings;
@@ -81,7 +81,7 @@ export class RunSource implements RowSource {
     };
   }
 
-  /** The runs that cannot be archived, or null while archiving may make more room than is `counted` on already. */
+  /** The runs that cannot be archived, or null while archiving may make more space than is `counted` on already. */
   droppable(counted: Excess): Iterable<TaskId> | null {
     const queuedBytes = this.#leader.state.bytes.runs - this.#asideBytes;
     const hasMore = this.#queued > counted.tasks || (this.#queued > 0 && queuedBytes > counted.bytes);

@@ -42,7 +42,7 @@ export interface Draft {
   readonly versions: AnnouncedVersions | null;
 }
 
-/** `later`: the message has no room for this task's durable state. */
+/** `later`: the message has no capacity for this task's durable state. */
 export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assignment | 'later' {
   const { spec, generation, versions } = task;
   // A task that has saved nothing needs its generation too.

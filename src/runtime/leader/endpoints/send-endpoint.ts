@@ -71,7 +71,7 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
     messages =
       'messages' in body ? body.messages.map((each, i) => read(each, `messages.${i}.`)) : [read(body, '')];
     for (const outgoing of messages) bytes += bytesOfOutgoing(outgoing, leader.state);
-    // Every entry has room for one key.
+    // Every entry has capacity for one key.
     if (messages.length > 1) bytes += sumOf(messages, bytesOfKey);
     checkSize('the request', bytes, entryBytesMaxOf(settings, bus));
   } catch (error) {

@@ -99,7 +99,7 @@ export class ArchiveIndexer {
       load === null ||
       data.length > Math.min(archiveRoom(state, load.bytesMax), roomOf('segments', load).fill)
     )
-      throw new Abandoned('the value stream has no room for an index record');
+      throw new Abandoned('the value stream has no space for an index record');
     const record = yield* keeper.writeRecord(data);
     yield* keeper.commit((context) => {
       const blocks = items.filter((item) => this.#isCurrent(item)).map(([id]) => id);

@@ -45,7 +45,7 @@ export class ArchiveStore {
   readonly #keeper: StreamKeeper;
   /** The calls of `write` that are under way, each with the lowest sequence that it can get. */
   readonly #writes = new Set<{ readonly from: number }>();
-  /** The size of the block for which the archive's share last had no room, or 0. */
+  /** The size of the block for which the archive's share last had no space, or 0. */
   #refusedBytes = 0;
 
   constructor(leader: ValuesLeader, keeper: StreamKeeper) {
@@ -59,7 +59,7 @@ export class ArchiveStore {
     });
   }
 
-  /** Whether a new block has no room, even if all archived runs were evicted. Garbage does not count, since compaction removes it in time. */
+  /** Whether a new block has no space, even if all archived runs were evicted. Garbage does not count, since compaction removes it in time. */
   get isFull(): boolean {
     const { facts } = this.#keeper;
     return facts !== null && archiveRoom(this.#leader.state, facts.bytesMax) < this.#refusedBytes;
@@ -82,8 +82,8 @@ export class ArchiveStore {
   }
 
   /**
-   * Cuts each group, whose rows have one type and kind, into blocks, and writes them for as long as there is room. `decide` then refers to
-   * those that it still wants. Returns after that commit. Throws `Abandoned` if the stream cannot be used, or has room for none.
+   * Cuts each group, whose rows have one type and kind, into blocks, and writes them for as long as there is space. `decide` then refers to
+   * those that it still wants. Returns after that commit. Throws `Abandoned` if the stream cannot be used, or has space for none.
    *
    * With `isRewrite`, each group is what remains of one block, and becomes one block.
    */
@@ -97,7 +97,7 @@ export class ArchiveStore {
     yield* answerTo(keeper.open.bind(keeper));
     const { load, losses } = keeper;
     if (load === null) throw new Abandoned('the value stream cannot be used');
-    // Submits wait for blocks, so the garbage of payloads and segments must leave room for them.
+    // Submits wait for blocks, so the garbage of payloads and segments must leave space for them.
     const room = isRewrite
       ? { share: Infinity, fill: roundBytesOf(load, keeper.recordBytes) }
       : { share: archiveRoom(state, load.bytesMax), fill: roomOf('result', load).fill };
@@ -142,7 +142,7 @@ export class ArchiveStore {
       bytes += block.data.length;
       if (isFirst && share < Infinity) this.#refusedBytes = bytes > share ? bytes : 0;
       if (bytes <= Math.min(share, fill)) yield block;
-      else if (isFirst) throw new Abandoned('the value stream has no room for the archive');
+      else if (isFirst) throw new Abandoned('the value stream has no space for the archive');
       else return;
     }
   }

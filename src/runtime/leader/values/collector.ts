@@ -101,7 +101,7 @@ export class Collector {
     keeper.usage.update(options.clock.now(), { first, liveBytes: state.liveValueBytes, graceMs });
     yield* this.#dropKeptData(bytesMax);
     yield* this.#purge();
-    // A block or an index record that has no room must not keep compaction from making some.
+    // A block or an index record that has no space must not keep compaction from making some.
     yield* attempt(this.#parts.rewriter.pass());
     yield* attempt(this.#parts.indexer.pass());
     for (let round = 0; round < ROUNDS_MAX; round += 1) if (!(yield* this.#compact())) return;
@@ -189,7 +189,7 @@ export class Collector {
    * Copies records, and the live parts of packs into new packs. It adds each finished copy to `moves`, and throws `Abandoned` at the
    * first message that it cannot read intact. A failed read proves nothing: the broker reports a message as missing whenever it cannot
    * load it, and another replica may be sound. So the original keeps its references, which keeps it from being released, and the next
-   * pass reads it again. Later messages wait too, since copying them would take room and free none.
+   * pass reads it again. Later messages wait too, since copying them would take space and free none.
    */
   *#copy(sources: Compaction['copies'], moves: Moves): Coroutine<void> {
     const keeper = this.#keeper;

@@ -1,5 +1,5 @@
 /**
- * Makes the fleet `degraded` before it drops anything for room in the value stream. No margin between two thresholds can promise that,
+ * Makes the fleet `degraded` before it drops anything for space in the value stream. No margin between two thresholds can promise that,
  * since one burst may pass both. So every drop asks `allowsDrops`, which is true only once the notice has stood for a while and the
  * leader has received its own heartbeat with it. That heartbeat is where all other processes get the leader's findings.
  *
@@ -10,16 +10,16 @@ import { roomOf, streamShares } from '../../../domain/values/stream-room.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
 import type { Uploads } from './uploads.ts';
 
-/** How long the notice stands before the first drop, and after the stream was last short of room. */
+/** How long the notice stands before the first drop, and after the stream was last short of space. */
 const NOTICE_MS = 30_000;
-/** The time before the first drop while the live bytes leave no room for values. Their senders retry for 15 s by default. */
+/** The time before the first drop while the live bytes leave no space for values. Their senders retry for 15 s by default. */
 const SHORT_NOTICE_MS = 5_000;
 const CAUSE: LeaderCause = 'value_stream_too_small';
 
 /** In monotonic time. */
 interface Notice {
   readonly since: number;
-  /** When the stream was last found short of room, and its size limit then. */
+  /** When the stream was last found short of space, and its size limit then. */
   readonly shortAt: number;
   readonly bytesMax: number;
 }

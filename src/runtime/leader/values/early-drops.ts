@@ -1,4 +1,4 @@
-/** Makes ended tasks give way in a value stream that is too small. `StreamDrops` chooses them. */
+/** Evicts ended tasks from a value stream that is too small. `StreamDrops` chooses them. */
 import type { Coroutine } from '../../../coroutine.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { StreamDrops, type StreamPressure } from '../../../domain/retention/stream-drops.ts';
@@ -33,7 +33,7 @@ export class EarlyDrops {
     this.#index?.observe(event);
   }
 
-  /** What ended tasks could give up. It is 0 until a pass has found the stream short of room. */
+  /** What ended tasks could give up. It is 0 until a pass has found the stream short of space. */
   droppableBytes(bytesMax: number): number {
     return this.#index?.droppableBytes(bytesMax) ?? 0;
   }

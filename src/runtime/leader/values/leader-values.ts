@@ -145,7 +145,7 @@ export class LeaderValues {
     return hasRoomToRecall({ state, settings: options.settings }, this.idleBacklog);
   }
 
-  /** Whether a result of this size fits beside what cannot give way. */
+  /** Whether a result of this size fits beside what cannot be evicted. */
   willHaveRoomForResult(bytes: number): boolean {
     const { load } = this.keeper;
     return load !== null && bytes <= roomOf('result', load).live + this.#drops.droppableBytes(load.bytesMax);
@@ -178,7 +178,7 @@ export class LeaderValues {
   }
 
   /**
-   * How much of the fleet's memory needs no room made for it. While the mover works, that is all that can move. While only garbage
+   * How much of the fleet's memory needs no space made for it. While the mover works, that is all that can move. While only garbage
    * stops it, that is the idle tasks: they leave once it is purged, and until then their senders wait (`waking-limits.ts`).
    */
   get #movingBytes(): number {

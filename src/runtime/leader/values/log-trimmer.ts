@@ -1,4 +1,4 @@
-/** Makes history, output and events give way before the fleet's memory or its value stream refuses other work. */
+/** Evicts history, output and events before the fleet's memory or its value stream refuses other work. */
 import { sumOf } from '../../../lib/sum.ts';
 import { logBytes } from '../../../domain/base/bytes.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
@@ -21,7 +21,7 @@ const IDS_MAX = 100;
 /** Tasks that one search for segments looks at. Each may have to be decompressed. */
 const SEARCHED_MAX = 2_000;
 
-/** The tasks that may have a tail, in the order in which they give way. Long tails go first, so that a busy task spares the quiet ones. */
+/** The tasks that may have a tail, in the order in which they are evicted. Long tails go first, so that a busy task spares the quiet ones. */
 type Tails = Readonly<Record<'long' | 'short', Set<TaskId>>>;
 
 export class LogTrimmer {
@@ -44,7 +44,7 @@ export class LogTrimmer {
       enlist(tails, state.tasks.get(event.id));
   }
 
-  /** `movingBytes` of the memory in use will move to the stream, so tails give way for those only at the limit itself. */
+  /** `movingBytes` of the memory in use will move to the stream, so tails are evicted for those only at the limit itself. */
   trimTails(context: DecisionContext, movingBytes: number): void {
     const { state, settings } = context;
     const bytesMax = Math.min(settings.keptBytesMax, STUCK_SHARE * settings.keptBytesMax + movingBytes);
@@ -88,7 +88,7 @@ export class LogTrimmer {
         if (freed > excess || ids.length === IDS_MAX) break;
         queue.delete(id);
         const task = state.tasks.get(id);
-        // Other ended tasks give way whole.
+        // Other ended tasks are evicted whole.
         const bytes = task !== undefined && (!isEnded(task) || state.failed.has(id)) ? logBytes(task) : 0;
         if (bytes > 0) ids.push(id);
         freed += bytes / 2;
@@ -118,7 +118,7 @@ function shorten(context: DecisionContext, fields: Omit<EventOf<'logs.shortened'
   context.emit({ type: 'logs.shortened', ...fields });
 }
 
-/** An ended task gives way whole, or not at all. */
+/** An ended task is evicted whole, or not at all. */
 function logSegmentBytes(task: Task | undefined): number {
   if (task !== undefined && isEnded(task)) return 0;
   return sumOf(

@@ -100,7 +100,7 @@ export class Uploads {
     return this.#wanted.size > 0;
   }
 
-  /** For the values that were refused since the last call, the live bytes at which each would fit. Ended tasks give way to them. */
+  /** For the values that were refused since the last call, the live bytes at which each would fit. Ended tasks are evicted for them. */
   takeWanted(): number[] {
     const wanted = [...this.#wanted];
     this.#wanted.clear();

@@ -1,4 +1,4 @@
-/** The leader's part of retention: which results clients wait for, and how results and old keys give way to new work. */
+/** The leader's part of retention: which results clients wait for, and how results and old keys are evicted for new work. */
 import { tasksRemovedBy } from '../../../domain/archive/moved-tasks.ts';
 import type { ArchiveRoom } from '../../../domain/base/decision.ts';
 import { decideDropForRoom, lacksRoomFor } from '../../../domain/retention/decide-drops.ts';
@@ -55,7 +55,7 @@ export class LeaderRetention {
     if (firstOverdueKey(state, this.#eventAt) !== undefined) committer.afterFreshCommit(() => undefined);
   }
 
-  /** Call before an entry is sent. A refused request also makes an entry, so its next try finds the room. */
+  /** Call before an entry is sent. A refused request also makes an entry, so its next try finds the capacity. */
   trimKeys(): void {
     const leader = this.#leader;
     const { clock, settings } = leader.options;

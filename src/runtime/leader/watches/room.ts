@@ -1,4 +1,4 @@
-/** The leader's part of waiting for room: it calls the tasks of the room queue, and tells agents what to do with the results they hold. */
+/** The leader's part of waiting for capacity: it calls the tasks of the capacity queue, and tells agents what to do with the results they hold. */
 import { capacityOf, type Capacity } from '../../../domain/capacity/fullness.ts';
 import { RoomQueue, type OfferRequest } from '../../../domain/capacity/room-queue.ts';
 import { lastRoomWaitOf } from '../../../domain/capacity/room-wait.ts';

@@ -30,7 +30,7 @@ export interface StreamFindings {
 export class StreamHealth {
   readonly #leader: StreamLeader;
   readonly #writers: StreamWriters;
-  /** Null while the stream has room. */
+  /** Null while the stream has space. */
   #holders: StreamHolders | null = null;
 
   constructor(leader: StreamLeader) {
@@ -88,5 +88,5 @@ function shortageText({ liveBytes, bytesMax }: StreamLoad): string {
   const need = `tasks need ${percent(liveBytes / bytesMax)} of its ${byteSize(bytesMax)}`;
   return liveBytes > streamShares.notice * bytesMax
     ? `is too small: ${need}. Ended tasks are dropped early above ${percent(streamShares.ended)}, and the oldest history and output above ${percent(streamShares.logs)}`
-    : `was too small a moment ago, and ${need} now. Ended tasks are dropped early when it lacks room`;
+    : `was too small a moment ago, and ${need} now. Ended tasks are dropped early when it lacks space`;
 }

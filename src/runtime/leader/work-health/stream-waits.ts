@@ -9,7 +9,7 @@ export interface StreamWaits {
   /** The name of the value stream. */
   readonly stream: string;
   readonly state: FleetState;
-  /** Number of tasks that wait for room in it. */
+  /** Number of tasks that wait for space in it. */
   readonly waiting: number;
   readonly holdingOf: HoldingOf;
 }

@@ -193,7 +193,7 @@ function callsView(
     .toReversed()
     .slice(0, actorsListed)
     .map((each) => actorView(tasks.peek(each.id) as Task, each));
-  // The actors get the room that the rest of the group leaves in the reply.
+  // The actors get the space that the rest of the group leaves in the reply.
   const fitting = cut([view, ...listed]).length - 1;
   return { ...view, rejected: { ...rejected, latest: listed.slice(0, Math.max(0, fitting)) } };
 }

@@ -19,7 +19,7 @@ const ofError: ReadonlySet<string> = new Set(['code', 'error']);
 
 /**
  * `now` is ledger time. A span of rejections that reaches into the range of time counts whole. The result is not complete if actors for
- * which a group had no room might match too.
+ * which a group had no capacity might match too.
  */
 export function rejectedCalls(
   state: FleetState,

@@ -16,7 +16,7 @@ const GROUPS_MAX = 200;
 export interface StepGroup {
   readonly type: string;
   readonly status: TaskStatus;
-  /** The folded name, or null for the steps that found no room for a group of their own. */
+  /** The folded name, or null for the steps that found no capacity for a group of their own. */
   readonly step: string | null;
   readonly runs: SortedList<Stay, Membership>;
 }

@@ -81,7 +81,7 @@ function own({ tasks }: FleetState, id: TaskId): void {
   if (task !== undefined && isEnded(task)) tasks.set(id, copyOfTask(task));
 }
 
-/** The ends of a failed task's children still change its durable state, and no event names it. */
+/** The outcomes of a failed task's children still change its durable state, and no event names it. */
 function isShared(task: Task): boolean {
   return isEnded(task) && (task.durable === undefined || task.status !== 'failed');
 }

@@ -49,7 +49,7 @@ export class TypeFigures {
     }
   }
 
-  /** Null if there is no room to count the type. `state` is the latest, and names the actors. */
+  /** Null if there is no capacity to count the type. `state` is the latest, and names the actors. */
   over(
     type: string,
     { from, stepMs, steps }: Record<'from' | 'stepMs' | 'steps', number>,

@@ -21,7 +21,7 @@ interface Room {
 }
 
 /**
- * One item for each retained type. Each type is given all the room of its limits, so types that share a limit can add up to more.
+ * One item for each retained type. Each type is given all the capacity of its limits, so types that share a limit can add up to more.
  * Only a fleet with a pause or a limit has its pending tasks scanned. `now` is ledger time.
  */
 export function readyTasks(catalog: Catalog, now: number): ReadyTasks[] {
@@ -51,7 +51,7 @@ function admitted(
   return { count, oldest };
 }
 
-/** Returns a function that says whether one more task of a type could start, and takes the room that it needs. */
+/** Returns a function that says whether one more task of a type could start, and takes the capacity that it needs. */
 function admission(state: FleetState, running: RunningCounts, now: number): (task: Task) => boolean {
   const rooms = new Map<string, Room>();
   /** By group and capabilities. Null for tasks that are paused. */

@@ -18,7 +18,7 @@ const RECORD_LENGTH = 500;
 type Position = StoredOutputQuery['outputAfter'];
 type Numbered = OutputItem & { readonly index: number };
 
-/** The items of one task's log. Those that gave way or were lost leave holes. */
+/** The items of one task's log. Those that were evicted or lost leave holes. */
 class Items {
   readonly first: number;
   readonly end: number;

@@ -1,6 +1,6 @@
 /**
  * The graceful cancellation of a task with `cleanupMs`. Each branch of the handler gets `Cancelled` once, and what it begins after that is
- * its cleanup. The journal cannot see branches, so it follows causes: an operation belongs to the branch of the end that led to it.
+ * its cleanup. The journal cannot see branches, so it follows causes: an operation belongs to the branch of the outcome that led to it.
  */
 import { hasEffect, isWait, waitOf } from '../../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
@@ -99,7 +99,7 @@ export class GracefulCancellation {
       for (const release of this.#givingUp.values()) release();
   }
 
-  /** Whether code that runs in reaction to this end, or to plain I/O, has already had its `Cancelled`. */
+  /** Whether code that runs in reaction to this outcome, or to I/O outside steps, has already had its `Cancelled`. */
   isCleanup(cause: Operation | null): boolean {
     if (this.#informed === null) return false;
     if (cause === null) return this.#awaited.length > 0;
@@ -168,7 +168,7 @@ export class GracefulCancellation {
     );
   }
 
-  /** Call when the handler gets a `Cancelled`. `cause` is the operation whose end it is reacting to. */
+  /** Call when the handler gets a `Cancelled`. `cause` is the operation whose outcome it is reacting to. */
   thrown(error: unknown, cause: Operation | null): void {
     this.#informed ??= new WeakMap<Operation, Operation>();
     this.#awaitsBefore ??= new Map(Array.from(this.#open, (each) => [each, each.awaits]));

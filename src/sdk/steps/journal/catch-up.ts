@@ -57,7 +57,7 @@ export class LateWork {
     if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
   }
 
-  /** Call for a recorded end. If more messages like its own are unread, a failure or a crash has interrupted the work on a backlog. */
+  /** Call for a recorded outcome. If more messages like its own are unread, a failure or a crash has interrupted the work on a backlog. */
   replayed(operation: Operation, { journal }: SavedValue): void {
     if (!isWait(operation.kind)) return;
     const { messages, at } = this.#parts.attempt;
@@ -66,7 +66,7 @@ export class LateWork {
     operation.lagMs = message !== undefined && this.#unreadTypes.has(message.type) ? at - message.at : 0;
   }
 
-  /** Call for work without a recorded end. What was waiting or pausing, or has been added, was not interrupted. */
+  /** Call for work without a recorded outcome. What was waiting or pausing, or has been added, was not interrupted. */
   begun(operation: Operation): void {
     const { saved, kind, isAdded } = operation;
     const wasWaiting =

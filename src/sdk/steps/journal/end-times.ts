@@ -1,4 +1,4 @@
-/** The time of an end, as `now()` counts it. A new end must get the time that a replay will find in its record. */
+/** The time of an outcome, as `now()` counts it. A new outcome must get the time that a replay will find in its record. */
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { OrderedEnd } from './new-ends.ts';
 

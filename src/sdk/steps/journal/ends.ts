@@ -1,4 +1,4 @@
-/** The ends that every kind of step shares, and what their records give on replay. */
+/** The outcomes that every kind of step shares, and what their records give on replay. */
 import { given } from '../../../domain/base/fields.ts';
 import { recordKinds, isWait } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
@@ -12,7 +12,7 @@ import { restored, storedError } from '../../../values/errors/stored-error.ts';
 /** Upper bound of a stored error's size. */
 const ERROR_BYTES = 40_000;
 
-/** The end of a step, `start` or `send` that threw. */
+/** The outcome of a step, `start` or `send` that threw. */
 export function failedEnd(error: unknown, tries = 1): End {
   const stored = storedError(error);
   const value: FailureRecord = {
@@ -23,14 +23,14 @@ export function failedEnd(error: unknown, tries = 1): End {
   return { outcome: { error }, record, bytes: ERROR_BYTES, stored: 'ifHandled' };
 }
 
-/** The end of a step that its option `signal` has stopped. */
+/** The outcome of a step that its option `signal` has stopped. */
 export function abortedEnd({ reason }: AbortSignal, tries = 1): End {
   const value: FailureRecord = { error: storedError(reason), isAborted: true };
   const record = { value, isFailure: true, ...(tries > 1 && { tries }) } as const;
   return { outcome: { error: reason }, record, bytes: ERROR_BYTES, stored: 'ifHandled' };
 }
 
-/** Call in the turn of a recorded end. A replay has aborted the signal by then, so the step throws the reason itself, and no copy. */
+/** Call in the turn of a recorded outcome. A replay has aborted the signal by then, so the step throws the reason itself, and no copy. */
 export function withCurrentReason(
   outcome: StepOutcome,
   saved: SavedValue,
@@ -49,7 +49,7 @@ export function asCancelled(end: End): End {
     : end;
 }
 
-/** The end of an operation that its signal or the cancellation cuts short. It gives up its children. */
+/** The outcome of an operation that its signal or the cancellation cuts short. It gives up its children. */
 export function interruptedEnd({ kind, wait, abortedSignal }: Operation, error: unknown): End {
   if (abortedSignal !== null && abortedSignal.reason === error) return asCancelled(abortedEnd(abortedSignal));
   if (!isWait(kind)) return asCancelled(failedEnd(error));

@@ -1,6 +1,6 @@
 /**
- * The recorded operations of one scope. Each is an interval on the line of delivered ends: it began after the end `after`, and was itself
- * the end `order`. Two operations ran side by side if their intervals overlap, and only then does their order bind a replay.
+ * The recorded operations of one scope. Each is an interval on the line of delivered outcomes: it began after the outcome `after`, and was itself
+ * the outcome `order`. Two operations ran side by side if their intervals overlap, and only then does their order bind a replay.
  */
 import { hasEffect, isRunningTry, isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
@@ -20,9 +20,9 @@ export interface RecordedWork extends Interval {
   readonly name: string;
   readonly saved: SavedValue;
   readonly isUnprompted: boolean;
-  /** `unclaimed`: the handler has not begun it in this replay. `claimed`: it has, and waits for the recorded end. */
+  /** `unclaimed`: the handler has not begun it in this replay. `claimed`: it has, and waits for the recorded outcome. */
   state: 'unclaimed' | 'claimed' | 'done';
-  /** The last end before its beginning. That has led to it, unless it `isUnprompted`. */
+  /** The last outcome before its beginning. That has led to it, unless it `isUnprompted`. */
   cause: RecordedWork | undefined;
   /** The entries that it has led to. */
   readonly followers: RecordedWork[];
@@ -34,13 +34,13 @@ const EARLIER_SLEEP_ORDER = -0.5;
 export class History {
   /** The number of unclaimed entries. */
   unclaimed = 0;
-  /** The unclaimed entries that have no end. */
+  /** The unclaimed entries that have no outcome. */
   readonly unclaimedOpen = new Set<RecordedWork>();
   readonly hasOpenWaits: boolean = false;
   /** Steps that were running when another record was written, by name and by digest, with the lowest order of such a record. */
   readonly #begun = { names: new Map<string, number>(), digests: new Map<string, number>() };
   readonly #byName = new Map<string, RecordedWork>();
-  /** Steps that have a record of their tries, but no end. They bind no order, and so are not among the entries. */
+  /** Steps that have a record of their tries, but no outcome. They bind no order, and so are not among the entries. */
   readonly #unfinished = new Map<string, RecordedWork>();
   /** Sorted by order. Those that are done are removed from the back. */
   readonly #ends: RecordedWork[] = [];
@@ -87,7 +87,7 @@ export class History {
     }
   }
 
-  /** The order of the first end during which this step is known to have run. If such a step has no end, its attempt was cut off. */
+  /** The order of the first outcome during which this step is known to have run. If such a step has no outcome, its attempt was cut off. */
   begunBy(step: string): number | undefined {
     const { names, digests } = this.#begun;
     const named = names.get(step);
@@ -95,13 +95,13 @@ export class History {
     return listed === undefined ? named : Math.min(listed, named ?? listed);
   }
 
-  /** Whether the end that has led to it has no record, as after `retry --only`. */
+  /** Whether the outcome that has led to it has no record, as after `retry --only`. */
   isOrphan(entry: RecordedWork): boolean {
     return this.#orphans.has(entry);
   }
 
   /** Whether a step that was cut off, and so has no entry, is not among these. */
-  hasCutOffBesides(steps: ReadonlySet<string>): boolean {
+  hasOtherInterruptedStep(steps: ReadonlySet<string>): boolean {
     const { names, digests } = this.#begun;
     if ([...names.keys()].some((name) => !this.#byName.has(name) && !steps.has(name))) return true;
     if (digests.size === 0) return false;
@@ -117,7 +117,7 @@ export class History {
     return this.#entries;
   }
 
-  /** The steps without an end that were not given up, and that the handler has yet to begin. One of their tries may have had its effect. */
+  /** The steps without an outcome that were not given up, and that the handler has yet to begin. One of their tries may have had its effect. */
   get unfinishedSteps(): RecordedWork[] {
     return [...this.#unfinished.values(), ...this.unclaimedOpen].filter(
       ({ state, saved }) => state === 'unclaimed' && saved.kind === recordKinds.try,
@@ -130,7 +130,7 @@ export class History {
     return this.#ends.at(-1)?.order ?? null;
   }
 
-  /** Whether a later end than this has yet to be delivered. Records without a journal entry have no certain order, so any of them counts. */
+  /** Whether a later outcome than this has yet to be delivered. Records without a journal entry have no certain order, so any of them counts. */
   hasEndAfter(order: number): boolean {
     const pending = this.pendingOrder;
     return pending !== null && (order <= 0 || pending > order);
@@ -154,9 +154,9 @@ export class History {
   }
 
   /**
-   * Whether all that the end `from` has led to must have a record. That is so if the handler is known to have got that end, and a later end
+   * Whether all that the outcome `from` has led to must have a record. That is so if the handler is known to have got that outcome, and a later outcome
    * up to the order `to` found no step running. It had got it if other work began after it. The same is true if a wait ended after it,
-   * because a wait ends only when all earlier ends have been delivered.
+   * because a wait ends only when all earlier outcomes have been delivered.
    */
   hasRunPast(from: number, to: number): boolean {
     const quiet = this.#ends.findLast(
@@ -253,7 +253,7 @@ function entryOf(records: StepRecords, name: string, position: number): Recorded
   if (kind === recordKinds.try && records.openUseOf(name, saved) === null) return null;
   const order =
     journal === undefined ? (kind === 'sleep' ? EARLIER_SLEEP_ORDER : position) : (journal.order ?? Infinity);
-  // Release 0.4.0 could number its ends from 1 again after steps without an entry.
+  // Release 0.4.0 could number its outcomes from 1 again after steps without an entry.
   const after = journal === undefined ? order : journal.after < order ? journal.after : 0;
   const isGivenUp = order === Infinity && journal?.mark !== undefined;
   const state = isGivenUp ? 'done' : 'unclaimed';

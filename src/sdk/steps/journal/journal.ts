@@ -220,7 +220,7 @@ export class Journal implements JournalParts {
     return classes;
   }
 
-  /** The later of `start` and the ends that the handler has been given. Throws `INVALID` inside a step. */
+  /** The later of `start` and the outcomes that the handler has been given. Throws `INVALID` inside a step. */
   now(start: number): number {
     const scope = this.scopes.current;
     if (scope !== null) {
@@ -229,7 +229,7 @@ export class Journal implements JournalParts {
       this.attempt.warn(error.message, { isAboutReplay: true });
       throw error;
     }
-    // Without that format, a replay would not be told the times of the ends.
+    // Without that format, a replay would not be told the times of the outcomes.
     if (this.requireFormat(formatFor.recordedTimes, 'now()') !== null)
       throw misuse(`now() needs ledger format ${formatFor.recordedTimes}`, 'CONFLICT');
     return Math.floor(Math.max(start, this.scopes.handler.latestEndAt));

@@ -1,5 +1,5 @@
 /**
- * The journal cannot see plain I/O, so a task may suspend while a branch is still on its way to a step. That branch then wakes the task,
+ * The journal cannot see I/O outside steps, so a task may suspend while a branch is still on its way to a step. That branch then wakes the task,
  * and the next attempt waits for it.
  */
 import { NAME_LENGTH_MAX } from '../../../domain/base/workflow-bounds.ts';
@@ -53,12 +53,12 @@ export class LateBranches {
     });
   }
 
-  /** Call when the handler begins something. `isUnprompted`: it is new, and no end has led to it. */
+  /** Call when the handler begins something. `isUnprompted`: it is new, and no outcome has led to it. */
   begun(name: string, isUnprompted: boolean): void {
     if (name === this.#awaited || isUnprompted) this.stop();
   }
 
-  /** Call when the handler is given an end. */
+  /** Call when the handler is given an outcome. */
   ended(name: string, isNew: boolean): void {
     this.#isOutdated ||= isNew;
     if (this.#awaited !== null && this.#awaited === SIGNAL + name) this.stop();

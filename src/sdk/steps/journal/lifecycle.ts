@@ -33,7 +33,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
   readonly scopes: Scopes;
   readonly postponed: PostponedEnd;
   readonly signalTiming: SignalTiming;
-  /** The handler has got an end that no earlier attempt had. */
+  /** The handler has got an outcome that no earlier attempt had. */
   isLive = false;
   hasRunStep = false;
   /** Set for a method of an actor, whose mistakes reject its call instead of failing the attempt. The listener must see to a call of `returned`. */
@@ -240,7 +240,7 @@ export class Lifecycle implements Supervisor, ScopeListener {
       return;
     }
     const { step, isStored = false } = failures.blame(thrown) ?? {};
-    // The failure's record may still be in the outbox. So may the end of a compensation, which no later attempt will come to store. But a
+    // The failure's record may still be in the outbox. So may the outcome of a compensation, which no later attempt will come to store. But a
     // message of which nothing has come stays unread.
     if (isStored) void (this.#lastMessage === undefined ? outbox.flush() : outbox.beforeEffect());
     else failures.warnOfRetry(thrown);

@@ -1,4 +1,4 @@
-/** The names that an attempt has used, and the room for their records. */
+/** The names that an attempt has used, and the capacity for their records. */
 import { tooManyValuesText, type WorkflowBounds } from '../../../domain/base/workflow-bounds.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { ConclaveError, invalidField, type ErrorCode } from '../../../domain/base/errors.ts';
@@ -17,7 +17,7 @@ import { DIGEST_LENGTH, digestOf } from '../../../wire/encoding/digest.ts';
 import type { Operation, StepTry } from './operation.ts';
 import type { StepRecords } from './records.ts';
 
-/** Leaves room for the suffixes of children's keys and of further values. */
+/** Leaves capacity for the suffixes of children's keys and of further values. */
 const STEP_NAME_LENGTH_MAX = 200;
 /** Optional records are written only up to this share of a task's saved values, so that they take little from a long workflow. */
 const SPARE_SHARE = 0.1;
@@ -62,7 +62,7 @@ export class StepNames {
   readonly #used = new Map<string, Operation | 'save'>();
   /** Records that this attempt adds. */
   readonly #added = new Set<string>();
-  /** Like `#added`, for the parts that have room of their own. */
+  /** Like `#added`, for the parts that have capacity of their own. */
   readonly #addedParts = new Set<string>();
   #keepsEarlierRules: boolean | undefined;
 
@@ -159,7 +159,7 @@ export class StepNames {
     if (!this.#take(name)) throw new ConclaveError('TOO_LARGE', tooManyValuesText(this.#bounds));
   }
 
-  /** Like `reserve`, for a part that may be left out. Returns whether there is room. */
+  /** Like `reserve`, for a part that may be left out. Returns whether there is capacity. */
   reserveSpare(part: string): boolean {
     const { parts } = this.#bounds;
     if (this.#saved.has(part)) return true;
@@ -167,7 +167,7 @@ export class StepNames {
     return this.#records.parts + this.#addedParts.add(part).size <= parts;
   }
 
-  /** The records that use the room of the handler's values. */
+  /** The records that use the capacity of the handler's values. */
   get #count(): number {
     return this.#saved.size + this.#added.size - Math.min(this.#records.parts, this.#bounds.parts);
   }

@@ -1,4 +1,4 @@
-/** The ends that a scope's operations reach in this attempt, on their way to the handler: finished, then ordered, then stored. */
+/** The outcomes that a scope's operations reach in this attempt, on their way to the handler: finished, then ordered, then stored. */
 import { failureName, recordKinds, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { toJsonText } from '../../../wire/encoding/json-text.ts';
 import { reactionName, type FailureRecord, type Failures } from './failures.ts';
@@ -33,7 +33,7 @@ interface Parts {
 }
 
 export class NewEnds {
-  /** The ends that have no order yet, oldest first. */
+  /** The outcomes that have no order yet, oldest first. */
   finished: FinishedEnd[] = [];
   readonly #parts: Parts;
   readonly #onStored: () => void;
@@ -74,7 +74,7 @@ export class NewEnds {
       this.finished = this.finished.filter((each) => each.operation !== operation);
   }
 
-  /** Orders the ends that came before `dueAt`, as far as no message up to their time can be missing. */
+  /** Orders the outcomes that came before `dueAt`, as far as no message up to their time can be missing. */
   orderBefore(dueAt: number, mayPass: (operation: Operation) => boolean, waits: OpenWaits | null): void {
     if (this.finished.length === 0) return;
     const knownUntil = waits?.knownUntil ?? Infinity;
@@ -85,7 +85,7 @@ export class NewEnds {
     this.#orderWhere(({ end }) => end.stored === 'first', waits);
   }
 
-  /** Gives an end its place in the history, and records it unless it is a failure. */
+  /** Gives an outcome its place in the history, and records it unless it is a failure. */
   order({ operation, end, at }: FinishedEnd, waits: OpenWaits | null): void {
     const { work, recorder, outbox, failures } = this.#parts;
     const isResult = end.stored === 'first';
@@ -166,7 +166,7 @@ export class NewEnds {
   }
 
   /**
-   * A step that a crash cuts off has no record, just like one that a deployment adds, but only an added one may overtake recorded ends.
+   * A step that a crash cuts off has no record, just like one that a deployment adds, but only an added one may overtake recorded outcomes.
    * So records list the running steps. `isLasting`: a replay is certain to find this list, so no later record need repeat it.
    */
   #unlistedSteps(isLasting: boolean): string[] {

@@ -69,7 +69,7 @@ export class OpenWaits {
     );
   }
 
-  /** Ledger time up to which no unknown message can end a wait. A later end cannot be ordered yet. */
+  /** Ledger time up to which no unknown message can end a wait. A later outcome cannot be ordered yet. */
   get knownUntil(): number {
     const needsMessages = this.#recorder.isOrdered && this.#some(({ arrivedAt }) => arrivedAt !== undefined);
     return needsMessages ? this.mailbox.completeUntil : Infinity;
@@ -131,7 +131,7 @@ export class OpenWaits {
     return due.sort((a, b) => a.at - b.at);
   }
 
-  /** Sets the timers of an attempt that stays, after `due`. `endedAt` is the time of an end that awaits its order. */
+  /** Sets the timers of an attempt that stays, after `due`. `endedAt` is the time of an outcome that awaits its order. */
   watch(endedAt: number): void {
     if (!this.#recorder.isOrdered || this.mailbox.isFetching) return;
     const next = this.#nextAt;

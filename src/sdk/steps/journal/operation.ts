@@ -21,7 +21,7 @@ export type StepOutcome = { readonly value: unknown } | { readonly error: unknow
 /** How an operation ended in this attempt. */
 export interface End {
   readonly outcome: StepOutcome;
-  /** What is saved, or null if later attempts derive the end from what stays unread. */
+  /** What is saved, or null if later attempts derive the outcome from what stays unread. */
   readonly record: EndRecord | null;
   /** Stored with the record. */
   readonly changes?: Pick<Changes, 'read' | 'cancel' | 'answers' | 'accepted'>;
@@ -31,7 +31,7 @@ export interface End {
    * When the record is stored.
    * - `first`: before the handler gets the outcome.
    * - `beforeEffects`: before the next step runs.
-   * - `lazily`: with the next write, because any attempt would come to the same end. Beside other work it means `beforeEffects`.
+   * - `lazily`: with the next write, because any attempt would come to the same outcome. Beside other work it means `beforeEffects`.
    * - `ifHandled`: only if the handler awaits this failure and goes on.
    */
   readonly stored: 'first' | 'beforeEffects' | 'lazily' | 'ifHandled';
@@ -70,14 +70,14 @@ export interface OpenWait {
   readonly stoppedAt?: () => number;
   /** The record of its beginning, which is not written if it ends at once. */
   readonly beginning?: Pick<Value, 'value' | 'tookMs'>;
-  /** The pause between two tries of a step. Its end is nothing that the handler sees. */
+  /** The pause between two tries of a step. Its outcome is nothing that the handler sees. */
   readonly isPause?: true;
 }
 
 /** How one kind of step does its work. */
 export interface Behaviour {
   readonly kind: StepKind;
-  /** Whether a value without a journal entry, as release 0.3.0 saves it, is an end. Default true. */
+  /** Whether a value without a journal entry, as release 0.3.0 saves it, is an outcome. Default true. */
   readonly hasEnded?: (value: unknown) => boolean;
   /** The outcome that a recorded end gives. */
   readonly replay: (saved: SavedValue, operation: Operation) => StepOutcome | Promise<StepOutcome>;
@@ -111,10 +111,10 @@ export interface Behaviour {
 /**
  * docs/internals/design.md#the-journal has the transitions.
  * - `held`: the handler has begun it, and it has had no effect.
- * - `replaying`: it has a recorded end, which waits for its turn.
+ * - `replaying`: it has a recorded outcome, which waits for its turn.
  * - `running`: its function runs, or it prepares a wait or its outcome.
  * - `waiting`: it waits for a time, a message, children or a vote.
- * - `finished`: it has a new end, which waits for its order, its commit and its turn.
+ * - `finished`: it has a new outcome, which waits for its order, its commit and its turn.
  * - `settled`: the handler has its outcome.
  * - `dropped`: it was given up, and its promise never settles.
  */
@@ -147,7 +147,7 @@ export class Operation implements PromiseUse {
   startedAt = 0;
   /** How much earlier it would have begun, or ended if it has, had an agent been free all the time. See `catch-up.ts`. */
   lagMs = 0;
-  /** Plain I/O or a timer led to it while other work was open. */
+  /** I/O outside steps or a timer led to it while other work was open. */
   isUnprompted = false;
   /** If it `isUnprompted`: the oldest step that was running then. */
   beside: string | undefined;

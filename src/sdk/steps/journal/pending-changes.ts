@@ -31,7 +31,7 @@ export class PendingChanges {
   inFlight = 0;
   readonly #options: PendingChangesOptions;
   #items: Changes[] = [];
-  /** The tries whose ends are among the items. */
+  /** The tries whose outcomes are among the items. */
   readonly #tries: object[] = [];
   #bytes = 0;
   #blocksEffects = false;
@@ -59,7 +59,7 @@ export class PendingChanges {
     this.#blocksEffects ||= urgency === 'beforeEffects';
   }
 
-  /** Call after adding the end of a step. The try's output counts as saved only with the commit that stores that end. */
+  /** Call after adding the outcome of a step. The try's output counts as saved only with the commit that stores that outcome. */
   keepOutputOf(writer: object): void {
     this.#tries.push(writer);
   }
@@ -75,7 +75,7 @@ export class PendingChanges {
       for (const each of tries) attempt.tryEnded(each, 'saved');
       return attempt.commit(changes, isBarrier);
     };
-    // If the earlier commit is refused, this one must not be stored without the ends that led to it.
+    // If the earlier commit is refused, this one must not be stored without the outcomes that led to it.
     const committed = this.#gate?.then(commit) ?? commit();
     let pass = (): void => undefined;
     if (isBarrier) this.#gate = new Promise((resolve) => (pass = resolve));

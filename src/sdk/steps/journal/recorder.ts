@@ -14,7 +14,7 @@ import type { EndRecord, Operation, Value } from './operation.ts';
 import type { PendingChanges } from './pending-changes.ts';
 import { stepDigestOf } from './step-digests.ts';
 
-/** An end's place in the task's history. */
+/** An outcome's place in the task's history. */
 export interface Place {
   readonly order: number;
   /** Ledger time. */

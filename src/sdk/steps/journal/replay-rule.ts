@@ -11,9 +11,9 @@ import type { History, RecordedWork } from './history.ts';
 import type { Operation, StepOutcome, StepTry, Value } from './operation.ts';
 import type { AttemptParts } from './attempt-parts.ts';
 
-/** How long a replay waits for missing work, in case that plain I/O comes before it. */
+/** How long a replay waits for missing work, in case that I/O outside steps comes before it. */
 export const GRACE_MS = 3_000;
-/** Like `GRACE_MS`, if the record says that plain I/O or a timer does. */
+/** Like `GRACE_MS`, if the record says that I/O outside steps or a timer does. */
 export const UNPROMPTED_GRACE_MS = 30_000;
 
 /** One for each attempt. */
@@ -33,7 +33,7 @@ export interface ReplayedScope {
   readonly reject: (operation: Operation, error: unknown) => void;
 }
 
-/** A recorded end that the handler waits for. */
+/** A recorded outcome that the handler waits for. */
 export interface ClaimedEnd {
   readonly entry: RecordedWork;
   readonly operation: Operation;
@@ -47,7 +47,7 @@ export interface ClaimedEnd {
 export type Stall =
   /** Work that a deployment has added may lead to what is missing, so the task may suspend. `until` is a ledger time, or infinite. */
   | { readonly awaits: 'addedWork'; readonly until: number }
-  /** The handler may be busy with plain I/O. `endStall` follows after `ms`, unless that is infinite. */
+  /** The handler may be busy with I/O outside steps. `endStall` follows after `ms`, unless that is infinite. */
   | { readonly awaits: 'handler'; readonly ms: number };
 
 /** A sign that the replay has left the recorded path, which the rest of the replay may resolve. */
@@ -63,7 +63,7 @@ export interface ReplayRule {
   readonly history: History;
   /** The highest order that has been delivered, apart from those of added work. */
   readonly position: number;
-  /** Whether the code waits for a recorded end. */
+  /** Whether the code waits for a recorded outcome. */
   readonly hasClaims: boolean;
   /** Whether the code may be on a wrong path, so that a `save` must wait. */
   readonly isInDoubt: boolean;
@@ -76,7 +76,7 @@ export interface ReplayRule {
 
   /** Any operation, before the calls below. `record` is the name of its record. Returns the error that ends the attempt instead. */
   began(operation: Operation, record: string, cause: Operation | 'start' | null): Error | null;
-  /** An operation that has a record. Returns the claim if that record is an end of this scope. */
+  /** An operation that has a record. Returns the claim if that record is an outcome of this scope. */
   beganRecorded(operation: Operation, record: string, isPrompted: boolean): ClaimedEnd | null;
   /** An operation that has no record. */
   beganNew(operation: Operation): void;
@@ -89,7 +89,7 @@ export interface ReplayRule {
 
   // What it gets.
 
-  /** The recorded end to deliver next, or null if there is none or all are held back. */
+  /** The recorded outcome to deliver next, or null if there is none or all are held back. */
   next(): ClaimedEnd | null;
   /** The claim that `next` has returned is about to be delivered. */
   take(claim: ClaimedEnd): void;
@@ -97,16 +97,16 @@ export interface ReplayRule {
   delivered(operation: Operation, order: number): void;
   /** The operation is settled or dropped. */
   closed(operation: Operation): void;
-  /** Whether a new end of this operation must wait for recorded work. */
+  /** Whether a new outcome of this operation must wait for recorded work. */
   blocks(operation: Operation): boolean;
-  /** Whether a new end of this operation may be delivered during a stall. */
+  /** Whether a new outcome of this operation may be delivered during a stall. */
   mayPass(operation: Operation): boolean;
 
   // When it cannot go on. `next` has returned null.
 
   /** Null unless the replay is stalled. Then it has those of the new `ends`, earliest first, that `blocks`. */
   blockedAmong(ends: () => Operation[]): Operation[] | null;
-  /** `waiting`: the blocked operations, and then those whose new ends wait behind them. */
+  /** `waiting`: the blocked operations, and then those whose new outcomes wait behind them. */
   stall(waiting: readonly Operation[], now: number): Stall;
   /** The handler has had its time. Returns the error that ends the attempt, or null if another turn gets further. */
   endStall(waiting: readonly Operation[]): Error | null;
@@ -133,7 +133,7 @@ export interface ReplayRule {
   // What the kinds of step and the libraries suspect.
 
   doubt(doubt: Doubt): void;
-  /** The handler is to get a recorded end that its code rules out. `what` says why. */
+  /** The handler is to get a recorded outcome that its code rules out. `what` says why. */
   ruledOut(record: string, what: string): void;
   /** The code is to get the stored failure of a step as this error. */
   restoredFailure(operation: Operation, saved: SavedValue, error: unknown): void;

@@ -1,5 +1,5 @@
 /**
- * `save`: a value that the handler manages itself. It has no end in the history. A replay passes every earlier `save` again, and readers must
+ * `save`: a value that the handler manages itself. It has no outcome in the history. A replay passes every earlier `save` again, and readers must
  * not see the value go back, so those are held, and only the last of each name is written, if it differs.
  */
 import { toJsonText } from '../../../wire/encoding/json-text.ts';
@@ -18,7 +18,7 @@ export class Saves {
     this.#handler = handler;
   }
 
-  /** Returns the record to commit now, or null if the value is held or already stored. `isLive`: this attempt has delivered a new end. */
+  /** Returns the record to commit now, or null if the value is held or already stored. `isLive`: this attempt has delivered a new outcome. */
   add(
     name: string,
     value: unknown,

@@ -1,6 +1,6 @@
 /**
- * Runs the operations of one scope, which is the handler or one try of a step. It works in turns: a turn delivers at most one end, and the
- * next turn comes when the scope's code has reacted as far as it can without waiting. Recorded ends come first, as its `ReplayRule` allows. New
+ * Runs the operations of one scope, which is the handler or one try of a step. It works in turns: a turn delivers at most one outcome, and the
+ * next turn comes when the scope's code has reacted as far as it can without waiting. Recorded outcomes come first, as its `ReplayRule` allows. New
  * ones follow in the order of their ledger times, and get their place in the history before the code sees them.
  */
 import { recordKinds } from '../../../domain/workflows/step-kinds.ts';
@@ -32,7 +32,7 @@ export interface JournalParts extends AttemptParts {
   readonly mode: ReplayMode;
 }
 
-/** An end as it is delivered, recorded or new. */
+/** An outcome as it is delivered, recorded or new. */
 export interface Delivery {
   readonly operation: Operation;
   readonly outcome: StepOutcome;
@@ -53,9 +53,9 @@ export interface ScopeListener {
 
 /** Why the scope's code is running. */
 interface Reaction {
-  /** The operation whose end it is reacting to, `start` before the first turn, and null if only plain I/O can make it go on. */
+  /** The operation whose outcome it is reacting to, `start` before the first turn, and null if only I/O outside steps can make it go on. */
   readonly cause: Operation | 'start' | null;
-  /** When plain I/O made it go on, and whether work was open then. */
+  /** When I/O outside steps made it go on, and whether work was open then. */
   unprompted?: { readonly at: number; readonly isBesideWork: boolean };
 }
 
@@ -67,7 +67,7 @@ export class ScopeSequencer {
   /** The highest order that has been delivered. */
   delivered: number;
   deliveries = 0;
-  /** The latest ledger time among the ends that have been delivered. */
+  /** The latest ledger time among the outcomes that have been delivered. */
   latestEndAt = 0;
   /** Grows whenever something has happened. */
   changes = 0;
@@ -82,7 +82,7 @@ export class ScopeSequencer {
   #openCount = 0;
   /** How many of the open operations are background waits. */
   #backgroundCount = 0;
-  /** The wait that is due and works out its end. No other end may come before it. */
+  /** The wait that is due and works out its outcome. No other outcome may come before it. */
   #resuming: DueWait | null = null;
   #saving = 0;
   #isScheduled = false;
@@ -149,7 +149,7 @@ export class ScopeSequencer {
     this.schedule();
   }
 
-  /** Gives the operation its recorded end, in its turn. */
+  /** Gives the operation its recorded outcome, in its turn. */
   replayEnd(operation: Operation, name: string, saved: SavedValue): void {
     operation.state = 'replaying';
     operation.hasRecordedEnd = true;
@@ -167,7 +167,7 @@ export class ScopeSequencer {
     else known(outcome);
   }
 
-  /** Runs an operation that has no recorded end, as soon as it may have an effect. */
+  /** Runs an operation that has no recorded outcome, as soon as it may have an effect. */
   run(operation: Operation): void {
     const { name, kind, saved } = operation;
     if (saved === undefined) this.replay?.beganNew(operation);
@@ -178,7 +178,7 @@ export class ScopeSequencer {
     this.#lateWork.begun(operation);
     this.#ends.begun(operation);
     // A wait that has begun only goes on waiting. Added work lets the replay go first, which may raise a doubt.
-    // So does a step with a signal, which the handler may abort after one of the recorded ends.
+    // So does a step with a signal, which the handler may abort after one of the recorded outcomes.
     const mustWait =
       (saved === undefined || kind === 'step') &&
       (operation.isAdded ||
@@ -233,7 +233,7 @@ export class ScopeSequencer {
 
   /**
    * Takes no turn until a `save` is answered. A replay skips that write, so its duration must not decide a race, and the code after it
-   * has the same cause as the code before it. Other code that runs meanwhile was led there by plain I/O.
+   * has the same cause as the code before it. Other code that runs meanwhile was led there by I/O outside steps.
    */
   async pauseFor(save: Promise<void>): Promise<void> {
     const reaction = this.#reaction;
@@ -327,7 +327,7 @@ export class ScopeSequencer {
     this.schedule();
   }
 
-  /** Delivers the earliest new end that the replay allows, or else decides what to wait for. */
+  /** Delivers the earliest new outcome that the replay allows, or else decides what to wait for. */
   #advance(): void {
     const { replay, waits } = this;
     const due = this.#lateWork.notHeld(waits?.due(this.#isBusy) ?? [], waits?.mailbox);
@@ -382,14 +382,14 @@ export class ScopeSequencer {
     }
   }
 
-  /** New work is held by a doubt, which only plain I/O or a running step can still resolve. */
+  /** New work is held by a doubt, which only I/O outside steps or a running step can still resolve. */
   #awaitResolution(): void {
     if (!this.#hasWaited(this.#ends.hasRunningStep ? UNPROMPTED_GRACE_MS : GRACE_MS)) this.#watch();
     else void this.#parts.work.fail(this.replay?.refusal(this.#firstHeld), this.#scope?.operation);
   }
 
   #rest(waits: OpenWaits): void {
-    // With background waits alone, the handler is busy with plain I/O.
+    // With background waits alone, the handler is busy with I/O outside steps.
     const isBusy = this.#isBusy || this.#openCount === this.#backgroundCount;
     if (isBusy || !this.#hasWaited(this.replay?.graceBeside(waits.operations) ?? 0)) this.#watch();
     else this.#listener.idle?.(waits.conditions());
@@ -501,7 +501,7 @@ export class ScopeSequencer {
     if (cancel.length > 0) this.#parts.outbox.add({ cancel }, 'soon');
   }
 
-  /** The operation stops waiting, or working out the end of its wait. */
+  /** The operation stops waiting, or working out the outcome of its wait. */
   #leave(operation: Operation): void {
     this.waits?.remove(operation);
     if (this.#resuming?.operation === operation) this.#resuming = null;

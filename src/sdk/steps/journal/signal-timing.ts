@@ -12,7 +12,7 @@ const RECORD_NAME = '(signal aborted)';
 interface AbortRecord {
   /** Ledger time of the cancellation. A task that has expired may be retried, and then cancelled. */
   readonly at: number;
-  /** The id of the operation whose end the handler had got last, or null if it had got none. */
+  /** The id of the operation whose outcome the handler had got last, or null if it had got none. */
   readonly after: string | null;
 }
 
@@ -30,7 +30,7 @@ export class SignalTiming {
     this.#recorded = recorded?.at === cancellation?.at ? recorded : undefined;
   }
 
-  /** Call for each end that the handler gets. */
+  /** Call for each outcome that the handler gets. */
   delivered(operation: Operation): void {
     this.#latest = operation;
   }

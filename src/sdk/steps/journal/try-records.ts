@@ -1,5 +1,5 @@
 /**
- * The record that a step has before its end. It counts the tries that have failed, and may say that a try is running. A plain step has
+ * The record that a step has before its outcome. It counts the tries that have failed, and may say that a try is running. A plain step has
  * none, because that would double its writes. So if a crash cuts a plain step off, the next attempt does not know that it had begun.
  */
 import { formatFor } from '../../../domain/base/format-table.ts';

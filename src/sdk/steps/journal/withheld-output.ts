@@ -14,7 +14,7 @@ export function noteBeginning(
   attempt.isReplaying = !isNew;
 }
 
-/** What came before an end has been written. `order` is that of a recorded end, and null for a new one. */
+/** What came before an outcome has been written. `order` is that of a recorded outcome, and null for a new one. */
 export function noteDelivery(
   attempt: WorkflowAttempt,
   { replay }: ScopeSequencer,

@@ -12,7 +12,7 @@ import { bytesOf } from './parts.ts';
 import { receive } from './waits.ts';
 import { checkSent, codecFor, sendable } from '../../../values/codec.ts';
 
-/** Leaves room for the suffixes in the names of its answers. */
+/** Leaves capacity for the suffixes in the names of its answers. */
 const NAME_LENGTH_MAX = 190;
 
 export function accept(journal: Journal, name: string, options?: ReceiveOptions): Promise<unknown> {

@@ -36,13 +36,13 @@ export interface SavedCall {
   readonly failure?: ChildFailure;
   /** See `call.ts`. */
   readonly digests?: string;
-  /** All its children were submitted as `awaited`, so the leader reports their ends after a cancellation too. */
+  /** All its children were submitted as `awaited`, so the leader reports their outcomes after a cancellation too. */
   readonly awaitsChildren?: true;
 }
 
 /** Below the limit of one value, however large an entry may be. */
 const PART_BYTES_MAX = 131_072;
-/** The room for the whole errors of all children of one call. */
+/** The space for the whole errors of all children of one call. */
 const THROWN_LENGTH_MAX = 1_048_576;
 
 export class CallRecord {
@@ -86,7 +86,7 @@ export class CallRecord {
     return { since: this.#since, count, submitted, ...parts, ...more, ...given({ digests, awaitsChildren }) };
   }
 
-  /** Every attempt must derive the same outcome from an end, so each child has a fixed share of the room for whole errors. */
+  /** Every attempt must derive the same outcome from an end, so each child has a fixed share of the space for whole errors. */
   readonly outcomeOf = ({ id, status, result, exactMarks: marks, error }: ChildEnd): SavedOutcome => {
     if (status === 'completed')
       return marks === undefined ? { id, status, result } : { id, status, result, marks };
@@ -124,7 +124,7 @@ export class CallRecord {
     }
   }
 
-  /** Splits the ends into runs that each fit into one part. A large one is a run by itself. */
+  /** Splits the outcomes into runs that each fit into one part. A large one is a run by itself. */
   #runsOf(ends: readonly ChildEnd[]): ChildEnd[][] {
     const bytesMax = Math.min(PART_BYTES_MAX, this.#journal.attempt.changesBytesMax);
     const runs: ChildEnd[][] = [];

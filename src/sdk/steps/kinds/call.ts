@@ -116,7 +116,7 @@ async function run(call: Call, operation: Operation, allChildren: () => Promise<
     const due = journal.cancelledAt(operation) === null ? dueOf(call, record) : [];
     const children =
       all === null ? await childrenOf(call, due, record.submitted) : due.map((i) => all[i] as Child);
-    // Another call may have taken the room while the schemas were awaited.
+    // Another call may have taken the capacity while the schemas were awaited.
     const room = OPEN_CHILDREN_MAX - journal.mailbox.open.size;
     if (operation.isOpen) submit(call, operation, record, { children: children.slice(0, room), due });
     await journal.park(operation, waitOf(call, operation, record));
@@ -132,7 +132,7 @@ function mayAwait({ journal: { attempt, definition }, cancellable }: Call): bool
   return canBeCancelled && attempt.reachableFormat >= formatFor.awaitedChildren;
 }
 
-/** Saves the outcomes so far, so that the leader does not keep the ends of every round as messages. */
+/** Saves the outcomes so far, so that the leader does not keep the outcomes of every round as messages. */
 async function storeRound(call: Call, operation: Operation, record: CallRecord): Promise<void> {
   const ends = endsOf(call, record);
   // A failure stays unread, so that a retry of its child can still replace it.
@@ -158,7 +158,7 @@ function changeOf({ name, tasks }: Call, { count, digests }: CallRecord): Error 
   return change === null ? null : changed(`call ${name} now has ${change}`, { kind: 'call', name });
 }
 
-/** The positions of the children to submit now. One is missing if an operator's retry has dropped its end. */
+/** The positions of the children to submit now. One is missing if an operator's retry has dropped its outcome. */
 function dueOf(call: Call, record: CallRecord): number[] {
   const { children, open } = call.journal.mailbox;
   const missing = indexes(record.outcomes.length, record.submitted).filter(
@@ -207,7 +207,7 @@ function bytesOfChild(child: Child): number {
   return bytesOf(child) + (payload instanceof EncodedValue ? payload.text.length : 0);
 }
 
-/** It is due when the children that are open have ended, and it is done or has room for more. */
+/** It is due when the children that are open have ended, and it is done or has capacity for more. */
 function waitOf(call: Call, operation: Operation, record: CallRecord): OpenWait {
   const { children, open } = call.journal.mailbox;
   const keys = indexes(record.outcomes.length, record.submitted).map((i) => keyOf(call, i));

@@ -25,7 +25,7 @@ export function deadlineOf(
   return until ?? (oldest() === undefined ? since + timeoutMs : undefined);
 }
 
-/** Call when a wait gives its recorded end. Code that cannot expect that end may still go on from it as the run did, and is refused otherwise. */
+/** Call when a wait gives its recorded outcome. Code that cannot expect that outcome may still go on from it as the run did, and is refused otherwise. */
 export function checkRecordedEnd(
   { attempt, scopes }: Journal,
   name: string,

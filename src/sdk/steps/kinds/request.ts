@@ -1,5 +1,5 @@
 /**
- * `request` sends a message once, as `send` does, and then waits for the answer, which comes like the end of a child. `outcome` is a
+ * `request` sends a message once, as `send` does, and then waits for the answer, which comes like the outcome of a child. `outcome` is a
  * request without a message, which the end of its task answers.
  */
 import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
@@ -28,7 +28,7 @@ import { codecFor } from '../../../values/codec.ts';
 /** The record of a request that has no answer yet. */
 interface Waiting {
   readonly until?: number;
-  /** It waits until the task has room for another open request. */
+  /** It waits until the task has capacity for another open request. */
   readonly isUnsent?: true;
 }
 
@@ -157,7 +157,7 @@ function awaitAnswer(
   });
 }
 
-/** Returns the failure if the leader refuses the request, or its time is up before there is room for it. */
+/** Returns the failure if the leader refuses the request, or its time is up before there is capacity for it. */
 async function sent(
   journal: Journal,
   operation: Operation,
@@ -184,7 +184,7 @@ async function sent(
       beginning: { value: { ...waiting, isUnsent: true } },
     });
     if (until <= journal.attempt.now()) return timedOut(key, question);
-    // If a timeout has made the room, the leader learns of that with its failure.
+    // If a timeout has freed the capacity, the leader learns of that with its failure.
     journal.failures.storeHandled(null);
   }
   // A fetch for another wait may bring the answer before the commit is acknowledged.

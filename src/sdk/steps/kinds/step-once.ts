@@ -1,6 +1,6 @@
 /**
  * A step with `atMostOnce`. Its function is called only after the ledger has acknowledged the record of its beginning. Whoever finds that
- * record without an end must assume that the function was called, and throws `Interrupted`. Only the attempt that wrote the record can
+ * record without an outcome must assume that the function was called, and throws `Interrupted`. Only the attempt that wrote the record can
  * know better, and then retracts it.
  */
 import { failureName, type TryRecord } from '../../../domain/workflows/step-kinds.ts';

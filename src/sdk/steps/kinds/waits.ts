@@ -104,7 +104,7 @@ function timeIsUp({ saved }: Operation): End['stored'] {
   return saved === undefined ? 'beforeEffects' : 'lazily';
 }
 
-/** The end of a `receive` without a journal entry: the message, or the name of the value that holds a large one. */
+/** The outcome of a `receive` without a journal entry: the message, or the name of the value that holds a large one. */
 type EarlierEnd = { readonly message: unknown; readonly isTimedOut?: true } | { readonly part: string };
 
 const isType = (type: unknown): boolean => typeof type === 'string' && type.length <= NAME_LENGTH_MAX;
@@ -246,7 +246,7 @@ async function arrival(
   return oldest();
 }
 
-/** An open `receive` that could take the same message, and that another end has overtaken. */
+/** An open `receive` that could take the same message, and that another outcome has overtaken. */
 function rivalOf(
   journal: Journal,
   { deliveries }: Operation,

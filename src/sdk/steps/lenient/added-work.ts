@@ -45,7 +45,7 @@ export class AddedWork {
     return this.before([missing]).some(isOpenWait);
   }
 
-  /** Whether the end with this order has led to an added wait that is still open. */
+  /** Whether the outcome with this order has led to an added wait that is still open. */
   hasWaitAfter(order: number): boolean {
     return this.all.some(({ operation, position }) => position === order && isWait(operation.kind));
   }

@@ -29,7 +29,7 @@ export class ChangedOrder {
     this.#history = history;
   }
 
-  /** Call when the handler begins an operation, in reaction to the end `cause`. */
+  /** Call when the handler begins an operation, in reaction to the outcome `cause`. */
   begun(operation: Operation, cause: Operation | null): void {
     if (this.#history.unclaimed === 0 || this.#hasWarned) return;
     const { kind, name, isAdded } = operation;

@@ -45,7 +45,7 @@ export class ChangedPaths {
       );
   }
 
-  /** Call when the handler is to get a recorded end that its code rules out. `what` says why. */
+  /** Call when the handler is to get a recorded outcome that its code rules out. `what` says why. */
   expectSameReaction(name: string, what: string): void {
     const end = this.#history.get(name);
     if (end !== undefined && end.followers.length > 0)
@@ -94,7 +94,7 @@ function repetitionOf({ kind }: Operation, replaced: string): string {
   return `submits tasks like those that ${replaced} has already submitted`;
 }
 
-/** Whether the handler has gone on from this end as the run did. */
+/** Whether the handler has gone on from this outcome as the run did. */
 function hasGoneOn({ followers }: RecordedWork): boolean {
   return followers.some((each) => isClaimed(each) || isSkipped(each));
 }

@@ -1,7 +1,7 @@
 /**
  * Notices that changed code has given a race another winner, although the handler goes on with recorded work. That happens if the same
- * step follows both branches, as in `const winner = await race; await step('log', …)`. The record of that step names the end that led to
- * it, its cause. If the end of another branch leads to it now, that branch has won instead.
+ * step follows both branches, as in `const winner = await race; await step('log', …)`. The record of that step names the outcome that led to
+ * it, its cause. If the outcome of another branch leads to it now, that branch has won instead.
  *
  * The next item of a pool also follows whichever worker is free first. There the winner does not matter, so pools are left out.
  */
@@ -14,7 +14,7 @@ export class ChangedWinners {
   readonly #history: History;
   readonly #added: AddedWork;
   readonly #divergence: Doubts;
-  /** Recorded work that the handler began before its cause was delivered, with the end that led to it instead. */
+  /** Recorded work that the handler began before its cause was delivered, with the outcome that led to it instead. */
   readonly #early = new Map<RecordedWork, RecordedWork>();
 
   constructor(history: History, added: AddedWork, divergence: Doubts) {
@@ -23,7 +23,7 @@ export class ChangedWinners {
     this.#divergence = divergence;
   }
 
-  /** Call when the end of `prompt` leads the handler to the recorded work `entry`. */
+  /** Call when the outcome of `prompt` leads the handler to the recorded work `entry`. */
   began(entry: RecordedWork, prompt: RecordedWork): void {
     const { cause } = entry;
     if (cause === undefined || cause === prompt || entry.isUnprompted) return;
@@ -33,7 +33,7 @@ export class ChangedWinners {
       this.#doubt(cause, prompt, () => false);
   }
 
-  /** Call before delivering a recorded end. If its followers have begun without it, a losing branch may have become shorter. */
+  /** Call before delivering a recorded outcome. If its followers have begun without it, a losing branch may have become shorter. */
   delivering(end: RecordedWork): void {
     if (this.#early.size === 0) return;
     for (const follower of end.followers) {
@@ -49,7 +49,7 @@ export class ChangedWinners {
     this.#divergence.doubt(what, winner, isResolved);
   }
 
-  /** Whether two ends are in different branches, and `next` is not the next item of a pool. */
+  /** Whether two outcomes are in different branches, and `next` is not the next item of a pool. */
   #areRivals(one: RecordedWork, other: RecordedWork, next: RecordedWork): boolean {
     const [first, second] = [lineOf(one), lineOf(other)];
     if (first.has(other) || second.has(one)) return false;

@@ -1,5 +1,5 @@
 /**
- * Notices that a replay takes another path than the run that it repeats. Delivering a recorded end has no effect outside, so a replay may
+ * Notices that a replay takes another path than the run that it repeats. Delivering a recorded outcome has no effect outside, so a replay may
  * try an order that was not recorded. What the handler does next shows whether that has changed a decision. Each sign that it has is a
  * doubt, which the rest of the replay may resolve. While a doubt is open, nothing new runs and the task does not complete.
  */
@@ -8,9 +8,9 @@ import { markDivergence, type NamedOperation } from '../../../runtime/agent/atte
 import { isClaimed, operationOf, stepOf, type RecordedWork } from '../journal/history.ts';
 import type { Doubt } from '../journal/replay-rule.ts';
 
-/** An end that was delivered although work which had run beside it was missing. */
+/** An outcome that was delivered although work which had run beside it was missing. */
 export interface Overtaking {
-  /** The step or wait whose end it was. */
+  /** The step or wait whose outcome it was. */
   readonly by: string;
   /** The missing work that may have won a race against it. */
   readonly rivals: readonly RecordedWork[];
@@ -22,7 +22,7 @@ export class Doubts {
   #unconfirmed: Overtaking[] = [];
   /** For each rival that is still missing, what has overtaken it. */
   readonly #overtaken = new Map<RecordedWork, string>();
-  /** Rivals that the handler reached in reaction to a later end, as the workers of a smaller pool do. */
+  /** Rivals that the handler reached in reaction to a later outcome, as the workers of a smaller pool do. */
   readonly #reordered = new Set<RecordedWork>();
   #beginnings = 0;
 
@@ -60,7 +60,7 @@ export class Doubts {
 
   /**
    * Call when the handler begins recorded work, which normally confirms that it is on the recorded path. `prompt` is what led to it: the
-   * end of work that a deployment added, another end, or plain I/O.
+   * outcome of work that a deployment added, another outcome, or I/O outside steps.
    */
   beganRecorded(entry: RecordedWork, prompt: 'added' | 'end' | 'none'): void {
     this.#beginnings += 1;
@@ -90,7 +90,7 @@ export class Doubts {
         this.#doubtOrder(rival, by, () => [rival, ...rival.followers].every(isClaimed));
   }
 
-  /** Call before delivering an end that led to further work. If it now leads to nothing, another branch has taken its place as the winner. */
+  /** Call before delivering an outcome that led to further work. If it now leads to nothing, another branch has taken its place as the winner. */
   expectReaction(end: RecordedWork, missing: RecordedWork): void {
     const before = this.#beginnings;
     this.doubt(
@@ -100,9 +100,9 @@ export class Doubts {
     );
   }
 
-  /** Call when a plain timer leads to the new work `by` before this end is delivered. The timer has won no race if the end leads to what it did before. */
+  /** Call when a plain timer leads to the new work `by` before this outcome is delivered. The timer has won no race if the outcome leads to what it did before. */
   expectFollowers(end: RecordedWork, by: string): void {
-    const what = `plain I/O or a timer led to ${by} before the replay reached the end of ${stepOf(end)}`;
+    const what = `I/O outside steps or a timer led to ${by} before the replay reached the end of ${stepOf(end)}`;
     this.doubt(
       what,
       { ...end, isUnprompted: true },
@@ -122,7 +122,7 @@ export class Doubts {
 
   #doubtOrder(rival: RecordedWork, by: string, isResolved: () => boolean): void {
     const what = rival.isUnprompted
-      ? `plain I/O or a timer led to ${stepOf(rival)} before ${by} ended, and the replay did not reach it in time`
+      ? `I/O outside steps or a timer led to ${stepOf(rival)} before ${by} ended, and the replay did not reach it in time`
       : `${stepOf(rival)} ended before ${by}, and the replay does not reach it in that order`;
     this.doubt(what, rival, isResolved);
   }

@@ -1,8 +1,8 @@
 /**
  * Decides which end of a scope may be delivered while recorded work remains. `lenient-rule.ts` adds the warnings and refusals.
  *
- * The rule: an end is delivered only when the handler has begun all recorded work that ran beside it, and has got the earlier ends of that
- * work. Unchanged code always gets there. If changed code does not, the replay stalls, and an end must overtake the missing work.
+ * The rule: an outcome is delivered only when the handler has begun all recorded work that ran beside it, and has got the earlier outcomes of that
+ * work. Unchanged code always gets there. If changed code does not, the replay stalls, and an outcome must overtake the missing work.
  */
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
 import { Heap } from '../../../lib/heap.ts';
@@ -46,7 +46,7 @@ export class Replay {
   #isReleased = false;
   /** The order of the latest delivery that was not of added work. */
   #lastOrder = 0;
-  /** Of the latest delivery: its name, its record if it has one, and whether that was of its end. */
+  /** Of the latest delivery: its name, its record if it has one, and whether that was of its outcome. */
   #lastName = '';
   #lastEntry: RecordedWork | undefined;
   #wasReplayed = false;
@@ -82,7 +82,7 @@ export class Replay {
   /** Whether an earlier attempt got further than the handler has now. */
   isBehind(now: number): boolean {
     const { history } = this;
-    // The order of added work says nothing of its place in the code, so the latest other end counts.
+    // The order of added work says nothing of its place in the code, so the latest other outcome counts.
     if (!this.#wasReplayed && now >= (this.#added.latest?.until ?? Infinity)) return false;
     return history.hasEndAfter(this.#lastOrder) || this.#hasOpenAhead;
   }
@@ -92,7 +92,7 @@ export class Replay {
     return this.#hasMissedMore ? [...this.#missed] : null;
   }
 
-  /** Call when the handler begins an operation that has a record. Returns the claim if that record is an end of this scope. */
+  /** Call when the handler begins an operation that has a record. Returns the claim if that record is an outcome of this scope. */
   beganRecorded(operation: Operation, name: string, isPrompted: boolean): ClaimedEnd | null {
     const isEnd = operation.state === 'replaying';
     const entry = this.history.claim(name, isEnd ? 'claimed' : 'done');
@@ -164,12 +164,12 @@ export class Replay {
     this.#added.remove(operation);
   }
 
-  /** The recorded end to deliver next, or null if there is none or all are held back. */
+  /** The recorded outcome to deliver next, or null if there is none or all are held back. */
   next(): ClaimedEnd | null {
     const first = this.#claims.peek();
     if (first === undefined || this.#isFree(first)) return first ?? null;
     // Work that an earlier deployment added comes later in the history, and may lead to what is missing. Release 0.4.0 did not mark it, so
-    // any later work is tried that began in the place of an earlier end. `take` has the handler's reaction checked then.
+    // any later work is tried that began in the place of an earlier outcome. `take` has the handler's reaction checked then.
     const claims = [...this.#claims.values()];
     const missing = this.#missingFor(first.operation, first.entry.order);
     const gaps = new Set(missing.filter(({ order }) => order < first.entry.order).map(({ after }) => after));
@@ -199,7 +199,7 @@ export class Replay {
     }
     const allMissing = entry.followers.length === 0 ? [] : this.#missingFor(operation, entry.order);
     const [missing] = allMissing;
-    // What the end had led to may now wait for added work that began with it.
+    // What the outcome had led to may now wait for added work that began with it.
     const mayWait = this.#added.all.some((each) => each.operation.deliveries <= operation.deliveries);
     if (
       missing !== undefined &&
@@ -225,7 +225,7 @@ export class Replay {
     this.#added.remove(operation);
   }
 
-  /** Whether a new end of this operation must wait for recorded work. */
+  /** Whether a new outcome of this operation must wait for recorded work. */
   blocks(operation: Operation): boolean {
     if (this.#overtakers.has(operation)) return false;
     return (
@@ -234,12 +234,12 @@ export class Replay {
     );
   }
 
-  /** Whether a new end of this operation may be delivered while others are blocked. */
+  /** Whether a new outcome of this operation may be delivered while others are blocked. */
   mayPass(operation: Operation): boolean {
     return this.#overtakers.has(operation) || (operation.isAdded && !this.blocks(operation));
   }
 
-  /** `blocked`: the operations with a new end that `blocks`, earliest first, and then those that wait behind them. There must be one, or a claim. */
+  /** `blocked`: the operations with a new outcome that `blocks`, earliest first, and then those that wait behind them. There must be one, or a claim. */
   stall(blocked: readonly Operation[], now: number): Stall {
     const { operation, order } = this.#nextOvertaker(blocked);
     const missing = this.#missingFor(operation, order);
@@ -248,13 +248,13 @@ export class Replay {
     return until > now ? { awaits: 'addedWork', until } : { awaits: 'handler', ms: this.#graceFor(missing) };
   }
 
-  /** Ends a stall: lets one end pass the work that is missing, and has the handler's reaction checked. Returns a warning for the first end that does so. */
+  /** Ends a stall: lets one outcome pass the work that is missing, and has the handler's reaction checked. Returns a warning for the first outcome that does so. */
   overtake(blocked: readonly Operation[]): string | null {
     const { operation, order, entry } = this.#nextOvertaker(blocked);
     const missing = this.#missingFor(operation, order).filter((each) => !isSkipped(each));
     const earlier = missing.filter((each) => each.order < order);
     const hasAddedWait = this.#added.hasWait;
-    // If nothing else remains of the run, it was waiting for this end, which therefore has lost no race.
+    // If nothing else remains of the run, it was waiting for this outcome, which therefore has lost no race.
     const wasAwaited =
       isWait(operation.kind) &&
       !hasAddedWait &&
@@ -310,7 +310,7 @@ export class Replay {
     this.#isReleased = true;
   }
 
-  /** Whether the next recorded end waits for work to which a plain timer, or plain I/O, has yet to lead. */
+  /** Whether the next recorded outcome waits for work to which a plain timer, or I/O outside steps, has yet to lead. */
   get #isDelayedByTimer(): boolean {
     const first = this.#claims.peek();
     return (
@@ -326,7 +326,7 @@ export class Replay {
   }
 
   /**
-   * Added work may go before recorded ends, in case that it leads to what they miss. But if a deployment has removed a step that was cut
+   * Added work may go before recorded outcomes, in case that it leads to what they miss. But if a deployment has removed a step that was cut
    * off, the rest of that step's branch looks added too, and may win a race that it had lost. So the passed ends must still lead to what
    * they did before.
    */
@@ -334,7 +334,7 @@ export class Replay {
     const { latest } = this.#added;
     if (latest === undefined || latest.isCertain || this.#isInner) return;
     const passed = [...this.#claims.values()].filter(({ entry }) => entry.followers.length > 0);
-    if (passed.length === 0 || !this.history.hasCutOffBesides(this.#listed)) return;
+    if (passed.length === 0 || !this.history.hasOtherInterruptedStep(this.#listed)) return;
     for (const { entry } of passed)
       this.divergence.doubt(
         `the replay goes on with ${name} before it has reached the end of ${stepOf(entry)}`,
@@ -355,12 +355,12 @@ export class Replay {
     const { entry, operation } = claim;
     if (this.#overtakers.has(operation)) return true;
     const missing = this.#missingFor(operation, entry.order);
-    // Work that the code no longer has must not hold back an end that may have won a race, or new work could pass it meanwhile.
+    // Work that the code no longer has must not hold back an outcome that may have won a race, or new work could pass it meanwhile.
     const missesOnlyRemoved = missing.length > 0 && missing.every(isSkipped);
     if (missesOnlyRemoved && entry.followers.length > 0 && this.#insertedBeside(claim, []) === undefined)
       return true;
     if (missing.some((each) => each.order < entry.order || this.#awaitsTimer(each))) return false;
-    // Added work must not let another branch win by being slow, so it goes first. But if it stands in place of work that this end
+    // Added work must not let another branch win by being slow, so it goes first. But if it stands in place of work that this outcome
     // has beaten, it must not win by being quick.
     if (this.#insertedBeside(claim, missing) !== undefined)
       return missing.length > 0 && entry.followers.length > 0;
@@ -370,7 +370,7 @@ export class Replay {
   /** Open work that a deployment has added in another branch, at a point that this claim's work had run past. */
   #insertedBeside({ entry, operation }: ClaimedEnd, missing: readonly RecordedWork[]): Operation | undefined {
     if (this.#isInner || this.#isReleased || operation.isAdded) return undefined;
-    // Work that began after a cancellation has no record either. It only throws, and must not do so before the recorded ends.
+    // Work that began after a cancellation has no record either. It only throws, and must not do so before the recorded outcomes.
     const additions =
       missing.length > 0
         ? this.#added.before(missing)
@@ -381,12 +381,12 @@ export class Replay {
     return additions.find((each) => each.operation.deliveries > operation.deliveries)?.operation;
   }
 
-  /** The added work that an end waits for, given what is missing for it. */
+  /** The added work that an outcome waits for, given what is missing for it. */
   #awaitedFor(missing: readonly RecordedWork[]): Addition[] {
     return missing.length === 0 ? this.#added.all : this.#added.before(missing);
   }
 
-  /** Whether this is added work that no recorded end must precede. */
+  /** Whether this is added work that no recorded outcome must precede. */
   #goesFirst(operation: Operation): boolean {
     const first = this.#claims.peek();
     if (first === undefined || !this.#added.has(operation)) return this.#added.has(operation);
@@ -395,7 +395,7 @@ export class Replay {
     );
   }
 
-  /** The unclaimed work that holds back the end of this operation, which has or would get this order. */
+  /** The unclaimed work that holds back the outcome of this operation, which has or would get this order. */
   #missingFor(operation: Operation, order: number): RecordedWork[] {
     const { after, saved, isAdded, startedAt } = operation;
     const isNew = order === Infinity && saved?.journal === undefined && !this.#repeated.has(operation);

@@ -1,7 +1,7 @@
 /** The missing records whose followers the handler has begun. That shows that the code no longer has them in their place. */
 import type { RecordedWork } from '../journal/history.ts';
 
-/** False if plain I/O had led to the follower, which may therefore belong to another branch. */
+/** False if I/O outside steps had led to the follower, which may therefore belong to another branch. */
 const certainties = new WeakMap<RecordedWork, boolean>();
 
 export function isSkipped(entry: RecordedWork): boolean {

@@ -29,8 +29,8 @@ export interface LibraryJournal {
   replay(): ReplayPlace | null;
 
   /**
-   * Saves JSON text that has no place among the ends, as a record of the kind `part`. `step` is the step that it belongs to. A retry from
-   * an earlier step forgets it. Nothing is saved if the attempt is ending, the task has no room left, or the fleet cannot reach format 4,
+   * Saves JSON text that has no place among the outcomes, as a record of the kind `part`. `step` is the step that it belongs to. A retry from
+   * an earlier step forgets it. Nothing is saved if the attempt is ending, the task has no capacity left, or the fleet cannot reach format 4,
    * so a library must work without any of its notes.
    */
   note(name: string, json: string, when: NoteTime, step: EnclosingStep | null): void;
@@ -39,7 +39,7 @@ export interface LibraryJournal {
   observe(observer: WorkObserver): void;
 
   /**
-   * Begins a step or wait in place of code that this replay skips. It must have a recorded end. The promise settles in the turn of that
+   * Begins a step or wait in place of code that this replay skips. It must have a recorded outcome. The promise settles in the turn of that
    * end, with the record or the recorded error, so work that ran beside it keeps its order.
    */
   claim(name: string, kind: StepKind): Promise<SavedValue>;
@@ -71,7 +71,7 @@ export interface EnclosingStep {
 export interface ReplayPlace {
   /** The highest order that the handler has been given. The record of work that began here has it as `after`. */
   readonly position: number;
-  /** Whether the handler has yet to get a later recorded end. */
+  /** Whether the handler has yet to get a later recorded outcome. */
   hasLaterEnd(): boolean;
   /** Whether the handler has begun all recorded work. */
   readonly isCaughtUp: boolean;
@@ -119,7 +119,7 @@ export type WorkVerdict =
   | {
       readonly action: 'proceed';
       readonly signal?: AbortSignal | undefined;
-      /** Called before the code that awaits the work gets its end, and never if the work is given up. */
+      /** Called before the code that awaits the work gets its outcome, and never if the work is given up. */
       readonly onEnd?: (end: WorkEnd) => void;
     }
   /** Nothing begins. The code gets the outcome that it would get from this record, which `claim` has given, or gets this error. */
@@ -136,11 +136,11 @@ export interface WorkEnd {
   readonly hasFailed: boolean;
   /** Which use of its name it was, from 1. */
   readonly use: number;
-  /** The end came from a record, and no function of a step has run for it. */
+  /** The outcome came from a record, and no function of a step has run for it. */
   readonly isReplayed: boolean;
 }
 
-/** Keeps the attempt from suspending for a wait while a library's code does plain I/O on the way to its next step. */
+/** Keeps the attempt from suspending for a wait while a library's code does I/O outside steps on the way to its next step. */
 export interface SuspensionHold {
   /** Either value starts its time again. */
   setActive(isActive: boolean): void;
@@ -149,7 +149,7 @@ export interface SuspensionHold {
 }
 
 export interface ActorCall {
-  /** After `end`: the steps whose ends no stored record shows. */
+  /** After `end`: the steps whose outcomes no stored record shows. */
   lastSteps(): CallStep[];
   /** Whether a wait has fetched messages that came after the assignment. Those do not wake the task once it has suspended. */
   hasFetched(): boolean;
@@ -158,7 +158,7 @@ export interface ActorCall {
   /** Treats this error as a mistake of the method. */
   abandon(error: unknown): void;
   /**
-   * Call when the method has returned or thrown. Gives up the losers of races, finishes the work that nobody awaits, and leaves the end of
+   * Call when the method has returned or thrown. Gives up the losers of races, finishes the work that nobody awaits, and leaves the outcome of
    * the attempt to the caller. Resolves with the first recorded work that a lenient replay has left out, or null. Never settles if the
    * attempt suspends or fails instead.
    */

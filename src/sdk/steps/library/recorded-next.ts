@@ -9,7 +9,7 @@ export function hasBegun({ records, names }: Journal, record: string): boolean {
 }
 
 /**
- * The names of the records that the handler has yet to begin, and that followed the latest end directly. Steps in a row at the start of a
+ * The names of the records that the handler has yet to begin, and that followed the latest outcome directly. Steps in a row at the start of a
  * task have no position, so the record that was saved after the last begun one counts too. Work that a deployment added is passed over.
  */
 export function recordedNext(journal: Journal): string[] {

@@ -1,5 +1,5 @@
 /**
- * The strict rule for a check before a deployment. It holds all work that has no recorded end, and delivers no new end. Where the strict
+ * The strict rule for a check before a deployment. It holds all work that has no recorded outcome, and delivers no new outcome. Where the strict
  * rule would let such work go on, this one tells its listener instead. It diverges exactly as the strict rule does.
  */
 import type { NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
@@ -18,13 +18,13 @@ export interface CheckListener {
 }
 
 export class CheckingRule extends StrictRule {
-  /** Why the code rules out a recorded end that the handler gets, for the first such end. */
+  /** Why the code rules out a recorded outcome that the handler gets, for the first such outcome. */
   contradiction: string | undefined;
   readonly #listener: CheckListener;
   readonly #exemptions: Exemptions;
-  /** The operations without a recorded end that the strict rule would let go on while the replay is behind. */
+  /** The operations without a recorded outcome that the strict rule would let go on while the replay is behind. */
   readonly #added: Operation[] = [];
-  /** The recorded ends that the handler has begun and not got. */
+  /** The recorded outcomes that the handler has begun and not got. */
   readonly #claims = new Set<ClaimedEnd>();
 
   constructor(scope: ReplayedScope, exemptions: Exemptions, listener: CheckListener) {
@@ -53,7 +53,7 @@ export class CheckingRule extends StrictRule {
     return false;
   }
 
-  /** It never catches up, so the sequencer blocks every new end. */
+  /** It never catches up, so the sequencer blocks every new outcome. */
   override isBehind(): boolean {
     return true;
   }

@@ -11,7 +11,7 @@ import type { AttemptParts } from '../journal/attempt-parts.ts';
 
 /** Before the order of a stored failure. `retry --only` forgets the failure and keeps the note, which is the only trace of that repair. */
 const FAILURE_PREFIX = '(failure at ';
-/** How long an attempt had run when plain I/O or a timer led to work beside other work. */
+/** How long an attempt had run when I/O outside steps or a timer led to work beside other work. */
 const PLAIN_WAIT_NAME = '(longest plain I/O)';
 /** Changed code holds its slot for this long before it counts as diverged. */
 const PLAIN_WAIT_MS_MAX = 600_000;
@@ -55,7 +55,7 @@ export class Notes {
   }
 }
 
-/** How long a replay waits for plain I/O that comes before a record. */
+/** How long a replay waits for I/O outside steps that comes before a record. */
 export function plainWaitMsOf(records: StepRecords): number {
   return UNPROMPTED_GRACE_MS + ((records.get(PLAIN_WAIT_NAME)?.value as number | undefined) ?? 0);
 }
@@ -68,7 +68,7 @@ export function formerRecipientOf(operation: Operation, records: StepRecords): s
   return noted === recipient ? undefined : noted;
 }
 
-/** The work that began after a failure which a repair has forgotten, and before that step had its new end. The code may now go another way. */
+/** The work that began after a failure which a repair has forgotten, and before that step had its new outcome. The code may now go another way. */
 export function redirectedIn(
   entries: readonly RecordedWork[],
   { history, parts }: ReplayedScope,

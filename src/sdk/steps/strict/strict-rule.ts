@@ -1,8 +1,8 @@
 /**
- * `replay: 'strict'`: recorded ends are delivered in their recorded order. Until the handler has begun every recorded operation, nothing
- * new begins, no new end is delivered, and the handler may not end.
+ * `replay: 'strict'`: recorded outcomes are delivered in their recorded order. Until the handler has begun every recorded operation, nothing
+ * new begins, no new outcome is delivered, and the handler may not end.
  *
- * Unchanged code always gets there, because no record depends on an end that has none. Time decides only that the code has diverged.
+ * Unchanged code always gets there, because no record depends on an outcome that has none. Time decides only that the code has diverged.
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import { isWait, recordKinds } from '../../../domain/workflows/step-kinds.ts';
@@ -51,9 +51,9 @@ export class StrictRule implements ReplayRule {
   /** The records that may come at any place. */
   readonly #unordered = new Set<RecordedWork>();
   readonly #claims = new Heap<ClaimedEnd>((a, b) => a.entry.order < b.entry.order);
-  /** The open operations, without background waits. The value is true if plain I/O or a timer has led to one in this attempt. */
+  /** The open operations, without background waits. The value is true if I/O outside steps or a timer has led to one in this attempt. */
   readonly #open = new Map<Operation, boolean>();
-  /** The open operations without a recorded end that go on although the replay is behind. */
+  /** The open operations without a recorded outcome that go on although the replay is behind. */
   readonly #passing = new Set<Operation>();
   /** A branch has work that the recorded run did not have at this place. */
   #hasNewWork = false;
@@ -205,7 +205,7 @@ export class StrictRule implements ReplayRule {
     const { work, records } = this.#scope.parts;
     const passing = [...this.#passing].filter((each) => this.mayPass(each));
     const hasEnded = this.#end !== undefined;
-    // A handler that waits for nothing of the journal's is busy with plain I/O, however long that takes.
+    // A handler that waits for nothing of the journal's is busy with I/O outside steps, however long that takes.
     const isBusy = !hasEnded && (this.#open.size === 0 || work.isExpected?.() === true);
     if (isBusy || passing.some(({ state }) => state !== 'waiting'))
       return { awaits: 'handler', ms: Infinity };
@@ -221,13 +221,13 @@ export class StrictRule implements ReplayRule {
     if (this.stall().awaits === 'addedWork') return null;
     const missing = this.missing as RecordedWork;
     const expected = operationOf(missing);
-    // Either new work, or recorded work whose end must wait.
+    // Either new work, or recorded work whose outcome must wait.
     const open = [...this.#open.keys()];
     const other =
       open.find(({ state }) => state === 'held') ?? open.find(({ state }) => state === 'replaying');
     const instead =
       other === undefined || this.#end !== undefined ? null : { kind: other.kind, name: other.name };
-    const delay = missing.isUnprompted ? ', to which plain I/O or a timer had led' : '';
+    const delay = missing.isUnprompted ? ', to which I/O outside steps or a timer had led' : '';
     const what = `the handler ${conductOf(this.#end, instead)} without reaching ${expected.kind} ${expected.name}${delay}${this.#lossOfError}`;
     return diverged(what, expected, instead, this.#end);
   }
@@ -279,7 +279,7 @@ export class StrictRule implements ReplayRule {
   }
 
   ruledOut(_record: string, _what: string): void {
-    // A running task goes on with its recorded end, and the wait logs a warning. It diverges only if it then misses a record.
+    // A running task goes on with its recorded outcome, and the wait logs a warning. It diverges only if it then misses a record.
   }
 
   restoredFailure({ name }: Operation, saved: SavedValue, error: unknown): void {
@@ -299,8 +299,8 @@ export class StrictRule implements ReplayRule {
   }
 
   /**
-   * The missing record for which an end with this order must wait. That is any with an earlier end. Work that had only begun by then counts
-   * too where a race could get another winner: if plain I/O has led to it, or if new work may have made its branch longer.
+   * The missing record for which an outcome with this order must wait. That is any with an earlier outcome. Work that had only begun by then counts
+   * too where a race could get another winner: if I/O outside steps has led to it, or if new work may have made its branch longer.
    */
   #blockerOf({ after, isUnprompted }: Operation, order: number): RecordedWork | undefined {
     if (!this.isInDoubt) return undefined;
@@ -320,7 +320,7 @@ export class StrictRule implements ReplayRule {
     return undefined;
   }
 
-  /** Exempt work may end before its turn, since it may lead to what is missing. But it must not beat plain I/O that it had lost to. */
+  /** Exempt work may end before its turn, since it may lead to what is missing. But it must not beat I/O outside steps that it had lost to. */
   #mayGoEarly(operation: Operation, order: number): boolean {
     return operation.isAdded || this.#blockerOf(operation, order)?.isUnprompted !== true;
   }

@@ -5,7 +5,7 @@ import type { Operation, StepTry } from '../journal/operation.ts';
 
 const NAMED_MAX = 5;
 
-/** `deliveries` is the number of ends that the handler has got. Work cannot have lost a race if none was delivered since it began. */
+/** `deliveries` is the number of outcomes that the handler has got. Work cannot have lost a race if none was delivered since it began. */
 export function warningOfUnawaited(losers: readonly Operation[], deliveries: number): string | null {
   const slips = losers.filter((each) => each.deliveries === deliveries);
   if (slips.length === 0) return null;

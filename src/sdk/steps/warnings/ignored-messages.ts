@@ -5,14 +5,14 @@
 import type { Operation } from '../journal/operation.ts';
 
 export class IgnoredMessages {
-  /** The waits that another end had overtaken when their message came, each with how often it had been awaited by then. */
+  /** The waits that another outcome had overtaken when their message came, each with how often it had been awaited by then. */
   readonly #waits = new Map<Operation, number>();
 
   add(wait: Operation): void {
     this.#waits.set(wait, wait.awaits);
   }
 
-  /** Call when the handler begins work, or returns, in reaction to this end. */
+  /** Call when the handler begins work, or returns, in reaction to this outcome. */
   actedOn(cause: Operation | null): void {
     if (cause !== null) this.#waits.delete(cause);
   }

@@ -45,7 +45,7 @@ function delayOf({ kind, name, lagMs }: Operation): string | null {
     : null;
 }
 
-/** A wait that has begun late takes its full time, which may be days, so the end that was due at `at` cannot wait for it. */
+/** A wait that has begun late takes its full time, which may be days, so the outcome that was due at `at` cannot wait for it. */
 function delayOfTimer({ kind, name, lagMs, wait }: Operation, at: number): string | null {
   const { until = Infinity } = wait ?? {};
   const wasDue = lagMs >= REPORTED_LAG_MS_MIN && wait?.isDate !== true && until > at && until - lagMs < at;
