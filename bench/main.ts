@@ -351,7 +351,9 @@ if (selection.hasSummary) {
   writeFileSync('README.md', withSection(readFileSync('README.md', 'utf8'), 'summary', headlines));
 }
 const written = isComplete ? document : join(folder, 'performance.md');
-writeFileSync(written, withSection(withSummary, 'results', pageOf(report)));
+const inOwnTables = (['actors', 'source', ...ceilingRows] as const).flatMap((row) => byRow.get(row) ?? []);
+const rest = isComplete ? findings.filter((finding) => !inOwnTables.includes(finding)) : findings;
+writeFileSync(written, withSection(withSummary, 'results', pageOf({ ...report, findings: rest })));
 console.log(`\n${[outputOf(report), ...profilesOf(findings)].join('\n\n')}\n\n${seconds()} s`);
 // A measure that has been renamed would otherwise be published as not measured.
 for (const { label, row, measure } of summaryRows) {

@@ -10,7 +10,7 @@ export interface Result {
   readonly rival_name: string | null;
   /** The bare limit: the same traffic without any logic. */
   readonly limit: number | null;
-  /** Our value divided by the rival's or, without a rival, by the baseline that the measure names. */
+  /** How many times better ours is than the rival's value or, without a rival, than the baseline that the measure names. */
   readonly ratio: number | null;
   readonly target: string | null;
   readonly reached: boolean | null;
@@ -26,7 +26,7 @@ export interface Finding {
   readonly reasons: readonly string[];
 }
 
-/** A bound on our own value or on the ratio. */
+/** A bound on our own value, or on that value divided by the rival's. */
 export interface Target {
   readonly of: 'ours' | 'ratio';
   readonly is: 'at least' | 'at most';
@@ -53,6 +53,7 @@ export function findingOf(measured: Measured): Finding {
   const ratios = measured.ratios ?? (rival === undefined ? [] : ratiosOf(ours, rival.values));
   const own = spreadOf(ours);
   const ratio = ratios.length === 0 ? null : spreadOf(ratios);
+  const advantage = ratio === null ? null : advantageOf(ratio, unit);
   return {
     result: {
       measure,
@@ -61,14 +62,24 @@ export function findingOf(measured: Measured): Finding {
       rival: rival === undefined ? null : rounded(quantile(rival.values, 0.5)),
       rival_name: rival?.name ?? null,
       limit: limit === undefined ? null : rounded(quantile(limit, 0.5)),
-      ratio: ratio === null ? null : rounded(ratio.median),
+      ratio: advantage === null ? null : rounded(advantage.median),
       target: target === undefined ? null : textOf(target, unit),
       reached: target === undefined ? null : isReached(target, own.median, ratio?.median),
     },
     goal: target === undefined ? null : goalOf(target, own.median, ratio?.median),
-    spread: { ours: own, ratio },
+    spread: { ours: own, ratio: advantage },
     reasons: [],
   };
+}
+
+/** More is better only for a rate. */
+export function isRate(unit: string): boolean {
+  return unit.endsWith('/s');
+}
+
+/** Inverts the ratio of two times or sizes, so that a larger ratio is better in every row. */
+function advantageOf(ratio: Spread, unit: string): Spread {
+  return isRate(unit) ? ratio : { median: 1 / ratio.median, least: 1 / ratio.most, most: 1 / ratio.least };
 }
 
 function isReached({ of, is, value }: Target, ours: number, ratio: number | undefined): boolean | null {
@@ -83,6 +94,9 @@ function goalOf({ of, value }: Target, ours: number, ratio: number | undefined):
 }
 
 function textOf({ of, is, value }: Target, unit: string): string {
-  const sign = is === 'at least' ? '≥' : '≤';
-  return of === 'ratio' ? `ratio ${sign} ${value}` : `${sign} ${value} ${unit}`;
+  const isInverted = of === 'ratio' && !isRate(unit);
+  const sign = (is === 'at least') === isInverted ? '≤' : '≥';
+  return of === 'ratio'
+    ? `ratio ${sign} ${isInverted ? rounded(1 / value) : value}`
+    : `${sign} ${value} ${unit}`;
 }

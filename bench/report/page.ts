@@ -1,6 +1,6 @@
 /** The results as Markdown: for the generated sections of docs/internals/performance.md, and for the terminal. */
 import { isReleaseName } from '../contestants/release.ts';
-import type { Finding } from '../measures/finding.ts';
+import { isRate, type Finding } from '../measures/finding.ts';
 import { rounded, type Spread } from '../measures/figures.ts';
 import { summaryRows } from '../rows.ts';
 
@@ -51,7 +51,7 @@ export function ceilingsOf(report: Report): string {
   return [tableOf(head, rows), originOf(report)].join('\n\n');
 }
 
-/** All rows that concern a user. */
+/** The rows that concern a user. */
 export function pageOf(report: Report): string {
   return [
     originOf(report),
@@ -131,7 +131,7 @@ function rowOf(finding: Finding): readonly string[] {
   const { result, spread } = finding;
   const { measure, unit, ours, rival, rival_name: name, limit } = result;
   const share =
-    limit === null ? '' : ` (${Math.round((unit === 'tasks/s' ? ours / limit : limit / ours) * 100)} %)`;
+    limit === null ? '' : ` (${Math.round((isRate(unit) ? ours / limit : limit / ours) * 100)} %)`;
   return [
     measure,
     unit,

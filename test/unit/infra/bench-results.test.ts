@@ -38,6 +38,13 @@ it.each<[Target, boolean]>([
   expect(findingOf({ ...measured, rival, target }).result.reached).toBe(isReached);
 });
 
+it('gives a shorter time the larger ratio', () => {
+  const target: Target = { of: 'ratio', is: 'at most', value: 1.25 };
+  const { result, spread } = findingOf({ ...measured, unit: 'ms', rival, target });
+  expect(result).toMatchObject({ ratio: 0.5, target: 'ratio ≥ 0.8', reached: false });
+  expect(spread.ratio).toEqual({ median: 1 / 2, least: 1 / 3, most: 1 / 2 });
+});
+
 it('gives no verdict when the rival is missing', () => {
   const { result } = findingOf({ ...measured, target: atLeast(2) });
   expect(result).toMatchObject({ rival: null, ratio: null, reached: null });
