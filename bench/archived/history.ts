@@ -4,7 +4,7 @@
  */
 import { defaultSettings } from 'conclave';
 import { connect } from 'nats';
-import { execFile, type ChildProcess } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -104,14 +104,14 @@ export function measureHistory(asked: ReadonlySet<string>): Promise<void> {
     const unarchived = { ...settings, endedRunsMax: IN_MEMORY };
     await site.start(unarchived);
     await shop.order(IN_MEMORY);
-    const { samples: empty } = await sample(shop, unarchived, asked);
+    const empty = await sample(shop, unarchived, asked);
     await site.stop();
     await site.start(settings);
     const more = WORKFLOWS - IN_MEMORY;
     report(`${figure(more)} more workflows, while archiving`, `${figure(await shop.order(more))} a second`);
     const generated = await fill(shop);
-    const { samples: full, leader } = await sample(shop, settings, asked);
-    if (!compare(empty, full)) await reportProfile('the leader', leader, () => shop.order(ROUND_RUNS));
+    const full = await sample(shop, settings, asked);
+    compare(empty, full);
     if (asked.has('rates')) await measureRepeats(site, generated);
     if (asked.has('leader')) await measureStart(shop);
     if (asked.has('deletion')) await measureDeletion(shop);
@@ -154,12 +154,8 @@ async function fill(shop: Shop): Promise<Range> {
   return { from, to: shop.next };
 }
 
-/** Starts new processes, so that both stages are measured alike. Also returns the agent that leads afterwards. */
-async function sample(
-  shop: Shop,
-  given: AgentSettings,
-  asked: ReadonlySet<string>,
-): Promise<{ samples: Samples; leader: ChildProcess }> {
+/** Starts new processes, so that both stages are measured alike. */
+async function sample(shop: Shop, given: AgentSettings, asked: ReadonlySet<string>): Promise<Samples> {
   const { site } = shop;
   await site.stop();
   let leader = await site.start(given);
@@ -168,13 +164,16 @@ async function sample(
   const samples: Samples = new Map();
   const note = (measure: string, value: number): unknown =>
     samples.set(measure, [...(samples.get(measure) ?? []), value]);
-  for (let round = 0; asked.has('rates') && round < ROUNDS; round += 1) {
-    note('five-step workflows a second', await shop.order(ROUND_RUNS));
-    const tasks = 5 * ROUND_RUNS;
-    note(
-      'plain tasks a second',
-      tasks / (await secondsOf(() => runTasks(site.fleet, tasks, () => ({ type: 'plain' })))),
-    );
+  const tasks = 5 * ROUND_RUNS;
+  const runPlain = () => runTasks(site.fleet, tasks, () => ({ type: 'plain' }));
+  if (asked.has('rates')) {
+    for (let round = 0; round < ROUNDS; round += 1) {
+      note('five-step workflows a second', await shop.order(ROUND_RUNS));
+      note('plain tasks a second', tasks / (await secondsOf(runPlain)));
+    }
+    const who = `a leader with ${figure(await site.archivedRuns())} archived runs`;
+    await reportProfile(`${who}, under workflows`, leader, () => shop.order(ROUND_RUNS));
+    await reportProfile(`${who}, under plain tasks`, leader, runPlain);
   }
   for (let round = 0; asked.has('fail-over') && round < ROUNDS; round += 1) {
     const standby = await site.startElectable(given);
@@ -189,23 +188,20 @@ async function sample(
     );
     leader = standby;
   }
-  return { samples, leader };
+  return samples;
 }
 
-/** Returns whether all ranges overlap. */
-function compare(empty: Samples, full: Samples): boolean {
+function compare(empty: Samples, full: Samples): void {
   const rangeOf = (values: readonly number[]): string =>
     `${figure(Math.min(...values))} to ${figure(Math.max(...values))}`;
-  const overlaps = Array.from(full, ([measure, values]) => {
+  for (const [measure, values] of full) {
     const others = empty.get(measure) ?? [];
     const isMet = Math.min(...values) <= Math.max(...others) && Math.min(...others) <= Math.max(...values);
     report(measure, `${rangeOf(values)}; without an archive ${rangeOf(others)}`, {
       text: 'the ranges overlap',
       isMet,
     });
-    return isMet;
-  });
-  return overlaps.every(Boolean);
+  }
 }
 
 /** Repeats orders from all over the archive. Throws if one of them makes a new task. */
