@@ -46,6 +46,8 @@ x-conclave: &conclave
     # Matches infra/nats; agents cannot query this server setting.
     CONCLAVE_FSYNC: always
     CONCLAVE_LOG: info
+    # A larger young generation means fewer garbage collections.
+    NODE_OPTIONS: --max-semi-space-size=64
   depends_on:
     nats-a: { condition: service_healthy }
     nats-b: { condition: service_healthy }

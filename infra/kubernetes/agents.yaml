@@ -71,6 +71,9 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            # A larger young generation means fewer garbage collections.
+            - name: NODE_OPTIONS
+              value: --max-semi-space-size=64
           envFrom:
             - configMapRef: { name: fleet }
             - secretRef: { name: nats-login }
