@@ -2,8 +2,9 @@
  * Runs before every test file. Many tests cause warnings on purpose, and their agents have the default logger. Its lines are held back,
  * and printed only after a test that has failed. A logger that a test passes is not affected.
  */
+import fs from 'node:fs';
 import pino from 'pino';
-import { afterEach } from 'vitest';
+import { afterEach, vi } from 'vitest';
 import { processWide } from '../../src/lib/process-wide.ts';
 
 const LINES_MAX = 200;
@@ -17,7 +18,8 @@ function hold(line: string): boolean {
 
 pino.destination = (options) => {
   const stream = destination(options);
-  if (options?.dest === process.stderr.fd) stream.write = hold;
+  // A test that watches the writes gets the lines itself.
+  if (options?.dest === process.stderr.fd && !vi.isMockFunction(fs.writeSync)) stream.write = hold;
   return stream;
 };
 
