@@ -79,8 +79,8 @@ export const actorLifetimes: readonly Mutant[] = [
     rule: ends,
     breaks: 'an actor with a reminder ends',
     file: 'src/domain/tasks/idle-actors.ts',
-    find: 'if (hasWorkAhead(state, id)) delete',
-    replace: 'if (false) delete',
+    find: 'if (hasWorkAhead(state, id)) durable',
+    replace: 'if (false) durable',
     tests: idle('is not idle while it has a reminder, and counts anew when that is cancelled'),
   },
   {

@@ -37,7 +37,13 @@ describe('a value must be a number above 0', () => {
     const zeroes = (Object.keys(defaultSettings) as (keyof Settings)[]).filter(
       (key) => !fieldsOf({ [key]: 0 }).includes(`settings.${key}`),
     );
-    expect(zeroes.sort()).toEqual(['coldAfterMs', 'ledgerKeptMs', 'maxRetries', 'preemptMargin']);
+    expect(zeroes.sort()).toEqual([
+      'coldAfterMs',
+      'ledgerKeptMs',
+      'maxRetries',
+      'preemptMargin',
+      'warmBytesMax',
+    ]);
   });
 });
 

@@ -55,11 +55,12 @@ test.each<[string, number[], Partial<CompactionInput>, object | null]>([
   ['everything is garbage', times(10, -10), {}, { upTo: 10, copies: [] }],
   ['everything is live', times(10, 80_000), {}, null],
   ['garbage comes first', [-10, -10, 10], {}, { upTo: 2, copies: [] }],
-  ['half is garbage', [10, 10, -20], {}, { upTo: 3, copies: [1, 2] }],
+  ['half is garbage', [20_000, 20_000, -40_000], {}, { upTo: 3, copies: [1, 2] }],
+  ['that is too little to move a pack', [-10, 10, 10, -20], {}, { upTo: 1, copies: [] }],
   ['many tiny messages lie behind a large one', [100_000, ...times(40, -1)], {}, null],
   ['an earlier leader wrote them', [100_000, ...times(40, -1)], { sizes: new Map() }, null],
   ['garbage before it would pay for that copy', [-200_000, 100_000, -1], {}, { upTo: 1, copies: [] }],
-  ['one large message lies behind many tiny ones', [1, 1, 1, -100], {}, { upTo: 4, copies: [1, 2, 3] }],
+  ['one large message lies behind many tiny ones', [1, 1, 1, -100_000], {}, { upTo: 4, copies: [1, 2, 3] }],
   ['less than half is garbage, and there is room', [...times(5, 100_000), -150_000], {}, null],
   [
     'garbage has half of the spare room',
@@ -69,7 +70,7 @@ test.each<[string, number[], Partial<CompactionInput>, object | null]>([
   ],
   ['it is written fast', [50_000, 450_000, -150_000], { churn: 30_000 }, { upTo: 1, copies: [1] }],
   ['a deleted task is to be erased', [10, 10, -1, 10], { erase: 3 }, { upTo: 3, copies: [1, 2] }],
-  ['an upload is in progress', [10, -10, -10, -10, 10], { last: 3 }, { upTo: 3, copies: [1] }],
+  ['an upload is in progress', [10, -20_000, -20_000, -10, 10], { last: 3 }, { upTo: 3, copies: [1] }],
 ])('compaction when %s', (_, sizes, input, expected) => {
   const { write, plan } = model();
   for (const size of sizes) write(Math.abs(size), size > 0);
