@@ -33,7 +33,9 @@ export function sharesOf({ nodes, samples = [], timeDeltas = [] }: Profiler.Prof
     nodes.map(({ id, callFrame: { functionName, url } }) => [
       id,
       // Exclude the profiler's own overhead.
-      url === '' && functionName === 'dispatch' ? '(idle)' : functionName || '(anonymous)',
+      url === 'node:inspector' || (url === '' && functionName === 'dispatch')
+        ? '(idle)'
+        : functionName || '(anonymous)',
     ]),
   );
   const times = new Map<string, number>();

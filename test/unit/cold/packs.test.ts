@@ -5,7 +5,7 @@ import { PackWriter, tasksInPack } from '../../../src/runtime/leader/values/pack
 import { SegmentReader, unreadableNow } from '../../../src/runtime/values/segment-reader.ts';
 import { encodeMsgpack } from '../../../src/wire/encoding/msgpack.ts';
 
-function resultOf(steps) {
+function resultOf(steps): unknown {
   let result;
   run(steps, (value) => (result = value));
   return result;
