@@ -7,6 +7,7 @@ import { noAddresses, RequestQueue } from '../../src/runtime/leader/requests/req
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { foreignAgent } from '../simulation/support/foreign-agent.ts';
 import { archiveFleet } from './support/fleet.ts';
+import { UNREAD_MAX } from '../../src/domain/base/workflow-bounds.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -203,6 +204,22 @@ test('a slow recall refuses only its own report, and a late copy of that commit 
   expect(await report(commit(1))).toMatchObject({ answers: ['refused'] });
   expect(await report(commit(2))).toMatchObject({ answers: ['recorded'] });
   expect(charges).toEqual([0]);
+});
+
+test('a late copy of a commit that a full mailbox has refused does not send its message twice', async () => {
+  const { fleet, report, commit, pass, events } = await withForeignAgent();
+  const to = { type: 'unserved', name: 'box' };
+  const full = await fleet.submit(to);
+  await Promise.all(Array.from({ length: UNREAD_MAX }, () => full.send('filler')));
+  const send = (number) =>
+    report({ ...commit(number), changes: { sends: [{ to, message: { type: 'once' } }] } });
+  expect(await send(1)).toMatchObject({ refusals: [{ code: 'LIMIT_REACHED' }] });
+  await full.cancel();
+  await fleet.submit(to);
+  await send(1);
+  expect(await send(2)).toMatchObject({ answers: ['recorded'] });
+  await pass(1_000);
+  expect(events('task.messaged').filter(({ messageType }) => messageType === 'once')).toHaveLength(1);
 });
 
 test('the repeat of a recorded commit is not refused, but a result that needs an unreadable run is', async () => {

@@ -117,7 +117,7 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'a late copy of a refused commit is stored',
     file: 'src/runtime/leader/gate/gate.ts',
-    find: 'this.#refusedCommits.add(report);',
+    find: 'this.#refusedCommits.add(report, answer);',
     replace: ';',
     tests: slow,
   },

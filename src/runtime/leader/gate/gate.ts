@@ -100,9 +100,12 @@ export class Gate {
 
   /** Runs the decision about one report of a request. That asks `refusalOf` for what its changes name. */
   decideReport(report: Report, decide: () => ReportAnswer): ReportAnswer {
-    if (report.kind === 'saved' && this.#refusedCommits.has(report)) return notYet;
+    if (report.kind !== 'saved') return this.check.ofRequest([], decide);
+    const earlier = this.#refusedCommits.refusalOf(report);
+    if (earlier !== null) return earlier;
     const answer = this.check.ofRequest([], decide);
-    if (report.kind === 'saved' && answer === notYet) this.#refusedCommits.add(report);
+    if (typeof answer !== 'string' && answer.problem.code === 'LIMIT_REACHED')
+      this.#refusedCommits.add(report, answer);
     return answer;
   }
 
