@@ -33,12 +33,17 @@ export const ignoredSettings = {
   resendMs: 500,
 };
 
+/** A program of 0.6.0 that lists every setting lacks this one. */
+const ADDED = 'warmBytesMax';
+
 /** Every setting that a program may name. See docs/reference/limits.md. */
-export type PublicSettings = Settings & Readonly<typeof ignoredSettings>;
+export type PublicSettings = Omit<Settings, typeof ADDED> &
+  Partial<Pick<Settings, typeof ADDED>> &
+  Readonly<typeof ignoredSettings>;
 /** Settings that are left out have their defaults. */
 export type GivenPublicSettings = { readonly [Name in keyof PublicSettings]?: number | undefined };
 
-export const publicDefaults: PublicSettings = { ...defaultSettings, ...ignoredSettings };
+export const publicDefaults: Required<PublicSettings> = { ...defaultSettings, ...ignoredSettings };
 
 type Given = Readonly<Partial<Record<string, unknown>>>;
 
@@ -80,13 +85,15 @@ function isSpreadDefault(name: string, given: Given): boolean {
   if (given[name] !== defaultSettings[name as keyof Settings]) return false;
   // The limits of runs follow only a limit of tasks that the program has changed.
   if (Object.entries(retentionOfRuns).flat().includes(name) && isSpread(given)) return true;
+  // Likewise, `warmBytesMax` follows only a changed value of the other two.
+  if (['coldAfterMs', 'warmBytes', 'warmBytesMax'].includes(name)) return isSpread(given);
   // Either release may be meant, so keep proposals for the longer of the two times.
   if (name === 'decidedProposalsMs') return Number(given['endedTasksMs']) > defaultSettings.endedTasksMs;
   return ['endedTasksBytesMax', 'decidedProposalsBytesMax', 'retryBackoffMsMax'].includes(name);
 }
 
 function isSpread(given: Given): boolean {
-  return Object.keys(publicDefaults).every((name) => name in given);
+  return Object.keys(publicDefaults).every((name) => name in given || name === ADDED);
 }
 
 function isPositive(value: unknown): boolean {

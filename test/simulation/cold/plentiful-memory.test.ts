@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
 import { pagedSnapshotOf } from '../../../src/domain/fleet/snapshot-pages.ts';
 import { MINUTE, SECOND, throughPages, valueFleet } from '../support/value-fleet.ts';
+import { effectiveSettings, publicDefaults } from '../../../src/compat/settings.ts';
 
 const KEPT = 2_000_000;
 const tasks = { wait: (_, { receive }) => receive('go') };
@@ -38,6 +39,11 @@ test.each([
 ])('with the settings %j, some of a hundred waiting tasks go cold: %s', async (settings, isMoved) => {
   const { areCold } = await waiting(100, settings);
   expect(areCold().includes(true)).toBe(isMoved);
+});
+
+test('a setting has the same meaning beside spread defaults', () => {
+  for (const given of [{}, { coldAfterMs: SECOND }, { warmBytes: 1 }])
+    expect(effectiveSettings({ ...publicDefaults, ...given })).toEqual(effectiveSettings(given));
 });
 
 test('above half of the memory, those that have waited longest move', async () => {
