@@ -22,7 +22,7 @@ const probe: Handler = ({ payload }) => {
 };
 
 describe.skipIf(hasNoBrowser)('the page of a workflow', () => {
-  const { open, call, join } = withVisitor(['--agents', '1']);
+  const { open, call, join, excuse } = withVisitor(['--agents', '1']);
 
   test('shows steps, children and messages, now and in the past', async () => {
     await join({ id: 'soc', capabilities: ['soc'], tasks: { triage, probe } });
@@ -132,6 +132,8 @@ describe.skipIf(hasNoBrowser)('the page of a workflow', () => {
     const page = await open(`#/tasks/${id}`);
     const panel = page.getByRole('complementary');
     await panel.getByRole('button', { name: 'Delete' }).click();
+    // A refresh of the panel may reach the server after the deletion, and before its reply has closed the panel.
+    excuse(new RegExp(`status of 404 .*/tasks/${id}`));
     await page.getByRole('alertdialog').getByRole('button', { name: 'Delete the task' }).click();
     await panel.waitFor({ state: 'detached' });
     expect(await call('tasks?name=n-1')).toMatchObject({ total: 0 });
