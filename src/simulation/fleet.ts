@@ -41,7 +41,7 @@ export interface SimulatedFleetOptions {
 export class SimulatedFleet implements Victims {
   readonly world: SimulatedWorld;
   readonly name: string;
-  readonly settings: PublicSettings;
+  readonly settings: Required<PublicSettings>;
   /** The running nodes, by host. */
   readonly nodes = new Map<string, FleetNode>();
   /** Agents that have ended, by host: the error code, or null after a graceful leave. */
