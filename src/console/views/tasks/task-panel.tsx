@@ -297,7 +297,7 @@ function ChartLink({ task }: { readonly task: Task }) {
   );
 }
 
-/** The limits that hold a task, and when each will have space. */
+/** The limits that hold a task, and when each will have capacity. */
 export function Holds({ limits = [] }: { readonly limits: Explanation['limits'] | undefined }) {
   if (limits.length === 0) return null;
   const now = shownAt.value;

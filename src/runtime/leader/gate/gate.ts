@@ -20,7 +20,7 @@ import { getOrMake } from '../../../lib/get-or-make.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { LookupCheck } from './lookup-check.ts';
 import { Recalls, tooManyRecalls, type RecallingLeader } from './recalls.ts';
-import { RefusedCommits } from './refused-commits.ts';
+import { RefusedCommits } from '../requests/refused-commits.ts';
 import type { Report, ReportAnswer } from '../../../domain/reports/decide-reports.ts';
 import type { ArchiveRow } from '../../../domain/archive/rows.ts';
 
