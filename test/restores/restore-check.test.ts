@@ -66,7 +66,7 @@ test('a check and a restore refuse a target without room, before any upload', as
   const { dir, reserved } = await backedUp();
   for (const [limits, text] of [
     [{ store: reserved - 1 }, 'raise its max_file_store'],
-    [{ account: `max_file: ${reserved - 1}` }, 'the account has room for'],
+    [{ account: `max_file: ${reserved - 1}` }, 'the account has capacity for'],
     [{ account: 'max_streams: 2' }, 'raise its max_streams'],
     [{ account: 'disk_max_stream_bytes: 100MB' }, 'the account allows 100 MiB for each'],
   ]) {

@@ -192,7 +192,7 @@ function checkLimits(target: Target, account: Json, replicas: number): Finding[]
   const streamsFree = limits.streamsFree + freed.length;
   if (wanted.length > streamsFree)
     throw refusal(
-      `the backup has ${wanted.length} streams, and the account has room for ${streamsFree}: raise its max_streams`,
+      `the backup has ${wanted.length} streams, and the account has capacity for ${streamsFree}: raise its max_streams`,
     );
   const tooLarge = wanted.find((stream) => reservedBy(stream) > limits.streamBytesMax);
   if (tooLarge !== undefined)
@@ -205,7 +205,7 @@ function checkLimits(target: Target, account: Json, replicas: number): Finding[]
   const [reserved, room] = [total(wanted, reservedBy), Math.max(0, limits.bytesMax - reservedByOthers)];
   if (reserved > room)
     throw refusal(
-      `the streams reserve ${byteSize(reserved)} for each replica, and the account has room for ${byteSize(room)}: ${remedy}`,
+      `the streams reserve ${byteSize(reserved)} for each replica, and the account has capacity for ${byteSize(room)}: ${remedy}`,
     );
   // The usage that a cluster reports can be some seconds old.
   const used = limits.bytesUsed - total(freed, storedBy) + total(wanted, storedBy);
@@ -227,7 +227,7 @@ async function checkStore({ job, wanted, existing }: Target): Promise<Finding[]>
     return [{ unchecked: `the max_file_store of the servers: a replica reserves ${byteSize(reserved)}` }];
   if (hasRoom || added <= 0) return [];
   throw refusal(
-    `the streams reserve ${byteSize(reserved)}, and the server has no room for that: raise its max_file_store`,
+    `the streams reserve ${byteSize(reserved)}, and the server has no capacity for that: raise its max_file_store`,
   );
 }
 

@@ -74,7 +74,7 @@ function factsAbout(view: StatusView): Fact[] {
       : [
           [
             'dropped early',
-            `${counted(tasks.droppedEarly, 'ended task')}, for room in the value stream`,
+            `${counted(tasks.droppedEarly, 'ended task')}, to free space in the value stream`,
           ] as const,
         ]),
     ...(view.history === undefined ? [] : [['history', historyText(view.history)] as const]),

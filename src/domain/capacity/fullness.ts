@@ -55,7 +55,7 @@ export function fullFleet(
   const isFull = waiting > 0 || used >= max;
   const isOfKeys = isArchiveFullOfKeys && (setting === 'requestKeysMax' || setting === 'keptBytesMax');
   const waiters =
-    waiting === 0 ? '' : `, and ${counted(waiting, 'task')} cannot continue until there is room`;
+    waiting === 0 ? '' : `, and ${counted(waiting, 'task')} cannot continue until there is capacity`;
   return {
     subject: setting,
     count: near.length,

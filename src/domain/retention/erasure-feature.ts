@@ -41,7 +41,7 @@ export function decideDeletions(context: DecisionContext, tasks: readonly Task[]
   if (unreported !== undefined)
     return refused(
       'LIMIT_REACHED',
-      `the failure hook of task ${unreported.spec.id} waits for room in the fleet, or for the value stream; retry later`,
+      `the failure hook of task ${unreported.spec.id} waits for capacity in the fleet, or for the value stream; retry later`,
     );
   dropAnswersOf(
     context,

@@ -196,7 +196,7 @@ function relations(settings: Settings, isGiven: (name: Key) => boolean): FieldPr
     [
       'endedTasksMax',
       settings.endedTasksMax + slackOf(settings.endedTasksMax) < settings.tasksMax,
-      'must be at least 5 % below tasksMax, to leave room for open tasks',
+      'must be at least 5 % below tasksMax, to leave capacity for open tasks',
     ],
     [
       'keptBytesMax',
@@ -212,7 +212,7 @@ function relations(settings: Settings, isGiven: (name: Key) => boolean): FieldPr
     [
       'keptBytesMax',
       settings.keptBytesMax > 1.05 * (settings.endedTasksBytesMax + settings.decidedProposalsBytesMax),
-      'must be at least 5 % above endedTasksBytesMax plus decidedProposalsBytesMax, to leave room for open work',
+      'must be at least 5 % above endedTasksBytesMax plus decidedProposalsBytesMax, to leave capacity for open work',
     ],
     [
       'endedTasksBytesMax',

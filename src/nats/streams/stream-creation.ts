@@ -141,7 +141,7 @@ function bytesMaxOf(info: Json): number {
 function warnIfSmall(log: NatsLog, stream: string, bytesMax: number): void {
   if (bytesMax >= LEDGER_BYTES_DEFAULT) return;
   const message =
-    `JetStream has no room for a ledger of ${mebibytes(LEDGER_BYTES_DEFAULT)}, so this one has ${mebibytes(bytesMax)} ` +
+    `JetStream has no capacity for a ledger of ${mebibytes(LEDGER_BYTES_DEFAULT)}, so this one has ${mebibytes(bytesMax)} ` +
     'and the fleet retains less; set ledgerBytesMax to choose the size of a new ledger';
   log.warn({ stream, bytesMax }, message);
 }

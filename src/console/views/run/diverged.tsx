@@ -31,7 +31,7 @@ export function Diverged({ run, of }: { readonly run: RunTree; readonly of: NonN
           <dt>Last declined by</dt>
           <dd>{agent}</dd>
           <dt>Next offer</dt>
-          <dd>when an agent joins, or {offerAt > now ? `at ${clock(offerAt, now)}` : 'has room'}</dd>
+          <dd>when an agent joins, or {offerAt > now ? `at ${clock(offerAt, now)}` : 'has a free slot'}</dd>
         </dl>
         <p class="dim message">{message}</p>
       </section>

@@ -76,7 +76,7 @@ export class EarlyDrops {
     const remedy = `enlarge it to twice the live bytes plus six times the churn, which is what is written within valueGraceMs and not kept, with \`nats stream edit ${subjects.valueStream} --max-bytes\`, or keep fewer ended tasks`;
     log.warn(
       { liveBytes: this.#leader.state.liveValueBytes, churnBytes: this.#keeper.usage.churn, bytesMax },
-      `ended tasks have been dropped early, for room in the value stream; ${remedy}`,
+      `ended tasks have been dropped early, to free space in the value stream; ${remedy}`,
     );
   }
 }
