@@ -186,14 +186,14 @@ model: ## check the ledger protocol with the Spin model checker
 bench_selection = --rows '$(ROWS)' --with '$(WITH)' --rounds '$(ROUNDS)'
 setup_rivals = if [[ '$(WITH)' =~ ^$$|bullmq|graphile|jetstream|etcd|restate|dbos|temporal ]]; then infra/scripts/setup-rivals.sh $(1); fi
 
-bench: build ## compare with other systems, and update bench/results.json and the docs (an hour; ROWS, WITH, ROUNDS)
+bench: build ## compare with other systems, and update bench/results.json and the docs (two hours; ROWS, WITH, ROUNDS)
 	@$(call setup_rivals,all)
-	node dist/bench/main.js $(bench_selection)
+	node --no-memory-reducer dist/bench/main.js $(bench_selection)
 	@$(bin)/oxfmt README.md docs/guides/scaling.md docs/internals/performance.md bench/results.json
 
 bench-short: build ## check that every benchmark runs, without meaningful figures (minutes; ROWS, WITH, ROUNDS)
 	@$(call setup_rivals)
-	env -u NODE_EXTRA_CA_CERTS node dist/bench/main.js --short $(bench_selection)
+	env -u NODE_EXTRA_CA_CERTS node --no-memory-reducer dist/bench/main.js --short $(bench_selection)
 
 bench-million: build ## check that memory stays flat over five million tasks (minutes; TASKS)
 	node dist/bench/million.js

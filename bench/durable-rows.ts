@@ -31,6 +31,7 @@ import { sourceOf } from './measures/source.ts';
 import { openInstancesOf, suspendedOf } from './measures/suspended.ts';
 import { workflowDefaultsOf } from './measures/workflow-defaults.ts';
 import { eventsOf, replicatedOf, workflowsOf } from './measures/workflows.ts';
+import { inheritedFlags } from './processes.ts';
 import type { Row } from './rows.ts';
 import type { ContestantName } from './selection.ts';
 
@@ -64,7 +65,13 @@ export interface DurableResults {
 const ROLE = 'durable-rows';
 
 export async function measureDurableRow(request: DurableRequest): Promise<DurableResults> {
-  const own = [process.execPath, fileURLToPath(import.meta.url), ROLE, JSON.stringify(request)];
+  const own = [
+    process.execPath,
+    ...inheritedFlags,
+    fileURLToPath(import.meta.url),
+    ROLE,
+    JSON.stringify(request),
+  ];
   const [command = '', ...words] = [...isolatingPrefix(), ...own];
   const child = spawn(command, words, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   const answers: DurableResults[] = [];

@@ -328,7 +328,7 @@ const others = [...warm]
   .map(({ name }) => name)
   .filter((name) => name !== 'Conclave' && !isReleaseName(name));
 const settings = [
-  `${PROCESSES} processes that do ${SLOTS} jobs at once each; ${scale.warmMs / 1_000} s of work for each contestant first; turns of ${scale.turnMs} ms: one to warm up, then ${scale.rounds}`,
+  `${PROCESSES} processes that do ${SLOTS} jobs at once each; at least ${scale.warmMs / 1_000} s of work for each contestant first; turns of ${scale.turnMs} ms: one to warm up, then ${scale.rounds}`,
   `Conclave on nats-server ${server.version} with \`sync_interval: always\`; beside ${[...new Set([...others, ...elections, ...engines])].join('; ') || 'nobody'}`,
 ];
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };

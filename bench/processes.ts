@@ -2,13 +2,19 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 
+/**
+ * When a process is idle, V8's memory reducer collects the shapes of short-lived objects, and with them the optimised code that uses them.
+ * A contestant is idle while the others have their turns, so `make bench` turns the reducer off, and its children inherit that.
+ */
+export const inheritedFlags = process.execArgv.filter((flag) => flag === '--no-memory-reducer');
+
 /** Resolves when the child is ready. If the child fails, this process fails too, because the measurement would never finish. */
 export async function startProcess(
   program: string,
   words: readonly string[],
   nodeFlags: readonly string[] = [],
 ): Promise<ChildProcess> {
-  const child = fork(program, words, { execArgv: [...nodeFlags] });
+  const child = fork(program, words, { execArgv: [...inheritedFlags, ...nodeFlags] });
   child.once('exit', failIfCrashed);
   await once(child, 'message');
   return child;

@@ -76,9 +76,10 @@ export const summaryRows: readonly SummaryRow[] = [
     measure: /^requests .* replicas$/,
   },
   {
-    label: 'requests to machines too many to stay resident',
+    label: 'requests to idle machines, in random order',
     row: 'many-statecharts',
-    measure: /^requests to \d+ idle/,
+    measure: /^requests to \d+ idle .* in random order/,
+    isInReadme: true,
   },
   { label: 'one task alone', row: 'latency', measure: /^one task alone.* median$/, isInReadme: true },
   { label: 'one request alone', row: 'statecharts', measure: /^one event alone.* median$/ },

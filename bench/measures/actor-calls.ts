@@ -2,7 +2,6 @@
 import type { DurableConclave } from '../contestants/durable-conclave.ts';
 import {
   callEach,
-  callsWithin,
   INSTANCES,
   UNDER_WAY,
   type ActorKind,
@@ -10,7 +9,15 @@ import {
 } from '../contestants/durable.ts';
 import { besideReleases } from '../contestants/release.ts';
 import { cpuBesideReleases } from './cpu-time.ts';
-import { actorsOf, allOf, compare, rateOf, type DurablePace, type DurableSides } from './durable-turns.ts';
+import {
+  actorsOf,
+  allOf,
+  compare,
+  rateOf,
+  warmCalls,
+  type DurablePace,
+  type DurableSides,
+} from './durable-turns.ts';
 import { inTurns } from './figures.ts';
 import { atLeast, atMost, findingOf, type Finding, type Target } from './finding.ts';
 import { loneRequest } from './workflows.ts';
@@ -46,7 +53,7 @@ export async function actorCallsOf(
   };
   for (const side of all) {
     await callEach(callOf(side));
-    await callsWithin(pace.warmMs, callOf(side));
+    await warmCalls(callOf(side), pace);
   }
   await addRate('calls', INSTANCES, 'methods', atLeast(2.2));
   await addCost('a call', 'methods');

@@ -45,6 +45,11 @@ export function actorsOf({ name, actors }: DurableContestant, kind: ActorKind = 
   return found;
 }
 
+/** A call to an actor runs far more code than a plain task, and a fleet on two cores needs three times as long to optimise it. */
+export async function warmCalls(call: Call, { warmMs }: DurablePace): Promise<void> {
+  await callsWithin(3 * warmMs, call);
+}
+
 export async function rateOf(
   call: Call,
   { ms, each }: { readonly ms: number; readonly each: number },

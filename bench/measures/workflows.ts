@@ -16,6 +16,7 @@ import {
   compare,
   medianOf,
   rateOf,
+  warmCalls,
   type DurableLoad,
   type DurablePace,
   type DurableSides,
@@ -59,9 +60,9 @@ export function loneRequest({ tasksInTurn }: DurablePace, kind: ActorKind = 'sma
   };
 }
 
-/** Divides `warmMs` between workflows and requests. */
+/** Runs workflows and requests for `warmMs` each. */
 export async function warmUp(side: DurableContestant, { warmMs }: DurablePace): Promise<void> {
-  for (const load of [manyWorkflows, manyRequests]) await load({ turnMs: warmMs / 2 }).turn(side);
+  for (const load of [manyWorkflows, manyRequests]) await load({ turnMs: warmMs }).turn(side);
 }
 
 export async function workflowsOf(
@@ -106,7 +107,7 @@ export async function workflowsOf(
 
 export async function eventsOf(sides: DurableSides, size: ActorSize, pace: DurablePace): Promise<Finding[]> {
   const { ours, releases, restate } = sides;
-  for (const side of allOf(sides)) await callsWithin(pace.warmMs, actorsOf(side, size).request);
+  for (const side of allOf(sides)) await warmCalls(actorsOf(side, size).request, pace);
   const many = await compare(ours, pace, {
     ...manyRequests(pace, size),
     beside: [{ rival: restate, target: atLeast(3) }, ...besideReleases(releases)],
