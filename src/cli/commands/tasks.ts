@@ -410,7 +410,10 @@ function divergedFacts({ diverged }: TaskView, now: number): Fact[] {
     ['diverged', `${ago(since, now)}; last declined by ${agent}`],
     ...place,
     ['reason', clipped(message, 400)],
-    ['next offer', `when an agent joins, or ${offerAt > now ? `in ${duration(offerAt - now)}` : 'has a free slot'}`],
+    [
+      'next offer',
+      `when an agent joins, or ${offerAt > now ? `in ${duration(offerAt - now)}` : 'has a free slot'}`,
+    ],
   ];
 }
 
