@@ -91,7 +91,7 @@ test("the fleet's own streams count as free, and others do not", async () => {
     const streams = await managerOf(url);
     await streams.delete(streamNames[0]);
     await streams.add({ name: 'other', max_bytes: 1_000 });
-    expect(await check(dir, url)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('room') });
+    expect(await check(dir, url)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('capacity') });
   }
 });
 
