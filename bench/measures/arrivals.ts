@@ -3,9 +3,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { present } from '../../src/lib/assert.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { callsWithin, STEP_WAIT_MS, STEPS, type DurableContestant } from '../contestants/durable.ts';
+import { COST_BESIDE_RELEASE } from '../contestants/release.ts';
 import { allOf, compare, type DurablePace } from './durable-turns.ts';
 import { quantile } from './figures.ts';
-import { atMost, type Finding } from './finding.ts';
+import type { Finding } from './finding.ts';
 import { DELAY_MS, type DistantSides } from './network.ts';
 
 const PER_SECOND = 200;
@@ -56,7 +57,7 @@ export async function arrivalsOf(sides: DistantSides, pace: DurablePace): Promis
       }),
       beside: [
         { rival: restate },
-        ...releases.map((rival) => (hasTarget ? { rival, target: atMost(0.7) } : { rival })),
+        ...releases.map((rival) => (hasTarget ? { rival, target: COST_BESIDE_RELEASE } : { rival })),
       ],
     });
     findings.push(...found);
