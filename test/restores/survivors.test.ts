@@ -2,6 +2,7 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { cleanUpAfterAll } from '../support/clean-up.ts';
 import { tally } from '../support/tally-machine.ts';
+import { until } from '../support/until.ts';
 import { account, startStage, tasks } from './support/restore-stage.ts';
 import { commands, survivors } from './support/survivors.ts';
 
@@ -41,6 +42,12 @@ async function change({ fleet, ids }, { type, amounts, elections, reaching }) {
   return { type, amounts, sequence: await sequenceOf(fleet) };
 }
 
+/** A server that is still reading the ledger tells its clients to try later. */
+async function whenReady(http) {
+  await until(async () => (await (await fetch(`${http.url}/readyz`)).json()).ready);
+  return http;
+}
+
 async function startFleet(restore) {
   const stage = await startStage(restore);
   const leader = await stage.agent('leader', { priority: 9 });
@@ -61,7 +68,7 @@ async function startFleet(restore) {
     isMarked: restore.tool === 'conclave',
     http: await stage.serve(),
     /** A server that has started after the restore. */
-    fresh: () => (fresh ??= stage.serve()),
+    fresh: () => (fresh ??= stage.serve().then(whenReady)),
   };
 }
 

@@ -5,6 +5,7 @@
  * A row begins after the backup. At its first `yield`, it waits for the changes that the restore will discard, and at its second for the
  * restore and the changes that follow. `changes` has both. Those of the backup are a deposit of 500, the number 500 and the line `500`.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import { expect, vi } from 'vitest';
 import { remoteActor } from '../../../src/browser/index.ts';
@@ -20,7 +21,17 @@ import { account } from './restore-stage.ts';
 
 const STATE = '/coordination/tasks/state?task_type=account&name=alice';
 
-const eventually = (check) => vi.waitFor(check, { timeout: PATIENCE_MS, interval: 100 });
+let latestTurn = Promise.resolve();
+
+/**
+ * The checks of all rows take turns, which keeps each turn of the event loop short. The proxy runs in this process, and Node accepts one
+ * connection in a turn. With long turns, every dial would time out in the proxy's backlog, and no survivor could reconnect.
+ */
+function eventually(check) {
+  const inTurn = () => (latestTurn = latestTurn.then(() => delay(10))).then(check);
+  return vi.waitFor(inTurn, { timeout: PATIENCE_MS, interval: 100 });
+}
+
 const becomes = (read, expected) => eventually(async () => expect(await read()).toEqual(expected));
 const get = async ({ url }, path, headers = {}) => (await fetch(url + path, { headers })).json();
 const errorOf = (promise) =>
