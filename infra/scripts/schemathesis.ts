@@ -3,7 +3,6 @@
  * into `.local` where Python is; elsewhere this says SKIPPED and why.
  */
 import { execa } from 'execa';
-import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { joinFleet, startHttpServer } from '../../src/index.ts';
 import { startPrivateServer } from '../../src/nats/server/private-server.ts';
@@ -20,8 +19,10 @@ else process.stdout.write(`SKIPPED: ${problem}\n`);
 
 /** Returns why it cannot be installed, or null. */
 async function install(): Promise<string | null> {
-  if (existsSync(`${folder}/bin/st`)) return null;
-  const made = await execa('python3', ['-m', 'venv', folder], { reject: false });
+  // A virtual environment has its path in its programs, so they no longer start once the checkout has moved.
+  const tried = await execa(`${folder}/bin/st`, ['--version'], { reject: false });
+  if (!tried.failed) return null;
+  const made = await execa('python3', ['-m', 'venv', '--clear', folder], { reject: false });
   if (made.failed) return 'there is no python3 with venv here';
   const pip = [
     `${folder}/bin/pip`,
