@@ -26,5 +26,5 @@ export function roomOf({ running, starts }: Limit, use: LimitUse, now: number): 
 
 export function groupsText({ total, full }: NonNullable<Limit['groups']>): string {
   if (total === 0) return 'no active groups';
-  return `${plural(total, 'active group')}, ${full === 0 ? 'all with capacity' : `${count(full)} at the limit`}`;
+  return `${plural(total, 'active group')}, ${full === 0 ? 'none' : count(full)} at the limit`;
 }
