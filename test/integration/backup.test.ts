@@ -33,7 +33,7 @@ import { root } from '../support/docs.ts';
 import { olderServer } from '../support/older-servers.ts';
 import { startPermittedServer } from '../support/permitted-server.ts';
 import { backUpStream, restoreStream } from '../support/stream-backup.ts';
-import { until } from '../support/until.ts';
+import { PATIENCE_MS, until } from '../support/until.ts';
 
 const [SNAPSHOTS, LEDGER, VALUES] = streamNames;
 const older = olderServer('CONCLAVE_OLDER_NATS_SERVER');
@@ -204,7 +204,7 @@ describe('a backup', () => {
     await agent.leave();
     const { seq, data } = await streams.getMessage(LEDGER, { last_by_subj: '_conclave.default.ledger' });
     const nc = await connect({ servers: url });
-    await nc.request('_conclave.default.ledger', data).finally(() => nc.close());
+    await nc.request('_conclave.default.ledger', data, { timeout: PATIENCE_MS }).finally(() => nc.close());
     expect(await backUp(url, dir)).toMatchObject(
       refused(`entry ${seq + 1} of the ledger does not continue the hash chain`),
     );

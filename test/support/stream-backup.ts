@@ -2,6 +2,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, createInbox, type Msg, type NatsConnection } from 'nats';
+import { PATIENCE_MS } from './until.ts';
 
 /** The stream description that a backup returns and a restore requires. */
 interface Description {
@@ -10,6 +11,7 @@ interface Description {
 }
 
 const CHUNK_BYTES = 131_072;
+const patiently = { timeout: PATIENCE_MS };
 
 export function backUpStream(url: string, stream: string, folder: string): Promise<void> {
   return connected(url, async (nc) => {
@@ -38,8 +40,8 @@ export function restoreStream(url: string, folder: string): Promise<void> {
       { config, state },
     );
     for (let at = 0; at < data.length; at += CHUNK_BYTES)
-      await nc.request(subject, data.subarray(at, at + CHUNK_BYTES));
-    valueIn(await nc.request(subject));
+      await nc.request(subject, data.subarray(at, at + CHUNK_BYTES), patiently);
+    valueIn(await nc.request(subject, '', patiently));
   });
 }
 
@@ -50,7 +52,7 @@ async function connected(url: string, use: (nc: NatsConnection) => Promise<void>
 }
 
 async function ask<T>(nc: NatsConnection, what: string, body: object): Promise<T> {
-  return valueIn(await nc.request(`$JS.API.STREAM.${what}`, JSON.stringify(body))) as T;
+  return valueIn(await nc.request(`$JS.API.STREAM.${what}`, JSON.stringify(body), patiently)) as T;
 }
 
 function valueIn(answer: Msg): unknown {
