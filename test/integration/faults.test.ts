@@ -1,4 +1,5 @@
 /** Real processes on a real nats-server that die, freeze or lose their broker. */
+import { connect } from 'nats';
 import { expect, test, vi, type TestContext } from 'vitest';
 import type { EventType, LedgerEvent } from '../../src/domain/base/events.ts';
 import { connectFleet, verifyLedger, type Fleet, type TaskHandle } from '../../src/index.ts';
@@ -244,6 +245,26 @@ async function untilAllAreHeard(client: Fleet): Promise<void> {
   }
 }
 
+/**
+ * A successor ranks only the standbys that it has heard within two of their intervals, and a busy machine can stall one for longer.
+ * So these agents announce a long interval. Once the server has passed that on, an agent that has just restarted hears it too.
+ */
+async function prolongHeartbeats(
+  { servers, fleet, agents }: Running,
+  members: readonly Member[],
+): Promise<void> {
+  const nc = await connect({ servers });
+  try {
+    for (const { id } of members) {
+      agents.get(id)?.announceSilence(2 * PATIENCE_MS);
+      for await (const heartbeat of nc.subscribe(`conclave.${fleet}.agent.heartbeat.${id}`))
+        if (heartbeat.json<{ intervalMs: number }>().intervalMs >= PATIENCE_MS) break;
+    }
+  } finally {
+    await nc.close();
+  }
+}
+
 // The next in rank claims 100 ms after the best, so on a real machine either may win. The simulation shows that the best does.
 test.concurrent('after each kill of the leader, its successor has ranked the best survivor first', async (context) => {
   const members = [4, 3, 2, 1].map((rank) => ({ id: `agent_${rank}`, priority: rank * 10 }));
@@ -253,10 +274,12 @@ test.concurrent('after each kill of the leader, its successor has ranked the bes
     await untilAllAreHeard(client);
     const { leader } = await client.status();
     const killed = members.find(({ id }) => id === leader)!;
+    const survivors = members.filter((each) => each !== killed);
+    await prolongHeartbeats(running, survivors);
     agents.get(killed.id)?.signal('SIGKILL');
     await untilLeaderIsNot(client, killed.id);
     const { candidates } = (await client.status()).election;
-    expect(candidates[0]?.id).toBe(members.find((each) => each !== killed)?.id);
+    expect(candidates[0]?.id).toBe(survivors[0]?.id);
     await running.start(killed);
   }
 });

@@ -250,6 +250,7 @@ function run(real) {
     if (message === 'arm') isArmed = true;
     if (message === 'release') release();
     if (message === 'leave') node.leave();
+    if (message.silenceMs !== undefined) node.worker.heartbeatTimer.announce(message.silenceMs);
     if (message.wallSkewMs !== undefined) wallSkewMs = message.wallSkewMs;
   });
   process.on('disconnect', () => die());

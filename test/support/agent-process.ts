@@ -62,6 +62,8 @@ export interface AgentProcess {
   tell(message: 'arm' | 'release' | 'leave'): void;
   /** From now on its wall clock is ahead by this much. */
   setWallSkew(ms: number): void;
+  /** Unless it leads, its heartbeats announce from now on that the next may be this much later than usual. */
+  announceSilence(ms: number): void;
   /** Null if it is ahead of the ledger or has ended. */
   copy(): Promise<Copy | null>;
   signal(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void;
@@ -134,6 +136,7 @@ export function launchAgent(
     problem: () => problem,
     tell: send,
     setWallSkew: (wallSkewMs) => send({ wallSkewMs }),
+    announceSilence: (silenceMs) => send({ silenceMs }),
     copy: () => copyIn(child),
     signal: (signal) => child.kill(signal),
   };
