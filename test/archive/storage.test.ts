@@ -1,4 +1,4 @@
-/** Blocks and index records in the value stream: loading, compaction, room, damage and loss. */
+/** Blocks and index records in the value stream: loading, compaction, capacity, damage and loss. */
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { Directory } from '../../src/runtime/archive/directory.ts';

@@ -156,7 +156,7 @@ async function cutServers(
   };
 }
 
-/** A server that cannot write disables JetStream, so it is restarted once there is room, as an operator would do. */
+/** A server that cannot write disables JetStream, so it is restarted once there is free space, as an operator would do. */
 async function fillDisk({ links, disks, servers }: Stage, server: ServerName): Promise<Undo> {
   const free = await links?.fill(disks[server]);
   return async () => {

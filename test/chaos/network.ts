@@ -44,7 +44,7 @@ const ip = async (...words: readonly string[]): Promise<void> => {
 const HUB = 'hub';
 const NETWORK = '10.77.0';
 const DISK_BYTES = 384 * 1024 ** 2;
-/** The room that a disk keeps when it is shrunk. It cannot shrink below its contents, and its server is still writing. */
+/** The free space that a disk keeps when it is shrunk. It cannot shrink below its contents, and its server is still writing. */
 const SPARE_BYTES = 32 * 1024 ** 2;
 
 /** Must run in private namespaces. Mounts over `/run`, where `ip` keeps its state. */

@@ -73,7 +73,7 @@ describe('limits', () => {
     const { connectFleet, world, pass } = await fleetWith({ ledgerFullShare: 0.01 });
     world.ledger('default').limitBytes(1_000_000);
     await pass(6_000);
-    // It gives up before a snapshot has made room.
+    // It gives up before a snapshot has freed space.
     const fleet = await connectFleet({ timeoutMs: 100 });
     await fleet.submit({ type: 'other', payload: 'x'.repeat(20_000) });
     await expect(fleet.submit(echo)).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
@@ -123,7 +123,7 @@ describe('retention', () => {
     const { fleet, pass } = await fleetWith({ ...small, endedTasksBytesMax: 40_000 });
     for (let i = 0; i < 20; i += 1)
       await (await fleet.submit({ ...echo, payload: 'x'.repeat(5_000) })).result();
-    // For their first minute, results may use free room beyond the limit.
+    // For their first minute, results may use free capacity beyond the limit.
     await pass(65_000);
     expect((await fleet.tasks()).total).toBeLessThanOrEqual(8);
   });

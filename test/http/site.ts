@@ -149,7 +149,7 @@ async function end(url: string, { servers, agents, fleets }: Started): Promise<v
   if (fleets.length > 0) await forget(url, fleets.splice(0));
 }
 
-/** Each ledger reserves room at the broker. */
+/** Each ledger reserves storage at the broker. */
 async function forget(url: string, fleets: readonly string[]): Promise<void> {
   const nc = await connect({ servers: url });
   const manager = await nc.jetstreamManager({ timeout: PATIENCE_MS });

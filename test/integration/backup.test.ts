@@ -40,7 +40,7 @@ const older = olderServer('CONCLAVE_OLDER_NATS_SERVER');
 
 const backUp = (url, dir, ...more) => conclave(['backup', dir, '--servers', url, ...more]);
 const restore = (url, dir, ...more) => conclave(['restore', dir, '--servers', url, ...more]);
-/** The answer that ends an upload. The check of the server's room gets one of the same type, with an error. */
+/** The answer that ends an upload. The check of the server's capacity gets one of the same type, with an error. */
 const uploaded = /stream_create_response","config/;
 const succeeded = { exitCode: 0 };
 const refused = (text, exitCode = 1) => ({ exitCode, stderr: expect.stringMatching(text) });

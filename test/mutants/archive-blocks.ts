@@ -1,4 +1,4 @@
-/** The rules of the archive's blocks, directory and room. */
+/** The rules of the archive's blocks, directory and capacity. */
 import { of, type Mutant, type Tests } from './mutant.ts';
 
 const unit = (title: string): Tests => of('archive/directory', title);

@@ -83,7 +83,7 @@ describe('the mailbox of an actor in a long call is full', () => {
     const texts = times(BACKLOG + 5);
     await one.send('stall', MINUTE);
     for (const _ of times(15)) await one.send('note', { text: 'fill', bulk });
-    // This call needs room at `two` when `two` could go on, and has not tried again yet.
+    // This call needs capacity at `two` when `two` could go on, and has not tried again yet.
     await one.send('pass', { name: 'two', asks: true });
     await fill(one);
     await two.send('pass', { name: 'one', texts });

@@ -7,7 +7,7 @@ import { actorFleet, counterWith } from '../simulation/support/actor-fleet.ts';
 import { outcomesOf, TooLate } from '../simulation/support/request-fleet.ts';
 import { MINUTE, SECOND } from '../simulation/support/value-fleet.ts';
 
-/** Each gives an actor whose method `go` also gets `io`, which stands for plain I/O. */
+/** Each gives an actor whose method `go` also gets `io`, which stands for I/O outside steps. */
 const hosts = {
   'a fleet': async (go) => {
     const { one, sleep } = await actorFleet({ go: (context) => go(context, (ms = 1) => sleep(20 * ms)) });

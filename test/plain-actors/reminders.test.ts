@@ -212,7 +212,7 @@ describe('the reminders of a method', () => {
     };
     const { one, pass, entries } = await actorFleet({ make }, { settings: { keptBytesMax: 400_000 } });
     await Promise.all(times(150).map((i) => one.call('make', i)));
-    // There is room only when the first answers have expired.
+    // There is capacity only when the first answers have expired.
     expect(entries.at(-1).at - entries[0].at).toBeGreaterThan(MINUTE);
     await pass(10 * SECOND);
     expect(await one.state()).toEqual({ count: 150 });

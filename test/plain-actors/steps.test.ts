@@ -191,7 +191,7 @@ test('a full fleet delays calls, and neither rejects one nor repeats its step', 
   const answers = await Promise.all(times(150).map((i) => one.call('make', i % 3 === 0)));
   expect(answers).toEqual(times(150).map((i) => textOf(7_000, i + 1)));
   expect(steps).toBe(50);
-  // There is room only when the first answers have expired.
+  // There is capacity only when the first answers have expired.
   expect(entries.at(-1).at - entries[0].at).toBeGreaterThan(MINUTE);
 });
 

@@ -1,4 +1,4 @@
-/** A source whose recipients or fleet have no room. */
+/** A source whose recipients or fleet have no capacity. */
 import { expect, test } from 'vitest';
 import { defineActor, defineWorkflow, DoNotRetry } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';

@@ -67,7 +67,7 @@ const agentVerbs: readonly AgentOperation[] = [
   'report',
   'ballot',
 ];
-/** The broker's message limit, less room for headers. */
+/** The broker's message limit, less the space for headers. */
 const BYTES_MAX = 1_000_000;
 const oddIds = ['x'.repeat(64), 'ü', '__proto__', 'a$b', 'constructor'];
 

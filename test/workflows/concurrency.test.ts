@@ -1,4 +1,4 @@
-/** Steps and waits side by side: races, losers, work that is not awaited, plain I/O between steps, and changed code. */
+/** Steps and waits side by side: races, losers, work that is not awaited, I/O outside steps, and changed code. */
 import { reasonOfDivergence } from '../simulation/support/divergence.ts';
 import { getEventListeners } from 'node:events';
 import { describe, expect, test } from 'vitest';

@@ -80,8 +80,8 @@ function lackOfRoom(state: FleetState, sender: Task, sends: readonly AddressedMe
 }
 
 /**
- * The actors that must end their current call before this task can send. The answer is worked out from the present state, so a wait that
- * room has ended counts no more, even before its task has tried again.
+ * The actors that must end their current call before this task can send. The answer is worked out from the present state, so a recipient
+ * that has capacity again no longer counts, even before the task has tried again.
  */
 function recipientsBlocking(state: FleetState, task: Task, sends: readonly AddressedMessage[]): Task[] {
   return sends.flatMap((outgoing) => {

@@ -42,7 +42,7 @@ export function overdueSchedules(state: FleetState, at: number): WorkFinding | n
     count: names.length,
     text: `these schedules cannot submit their task: ${nameList(names)}`,
     remedy:
-      "free room if the fleet is at tasksMax, keptBytesMax or proposalsOpenMax; otherwise update the leader's Node.js, which may not know the time zone",
+      "free some capacity if the fleet is at tasksMax, keptBytesMax or proposalsOpenMax; otherwise update the leader's Node.js, which may not know the time zone",
   };
 }
 

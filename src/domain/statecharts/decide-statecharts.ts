@@ -14,7 +14,7 @@ import {
 
 /** During a deployment, agents run two shapes of one version. The replaced one may return only after this long. */
 const REPLACED_MS = 60_000;
-/** Shapes outlive their tasks, so they must leave a small fleet room for work. */
+/** Shapes outlive their tasks, so they must leave a small fleet capacity for work. */
 const KEPT_BYTES_SHARE = 0.05;
 
 /** Charts that one new shape may displace. */

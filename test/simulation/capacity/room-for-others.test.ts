@@ -1,4 +1,4 @@
-/** What gives way when the value stream or the memory is nearly full, and what the fleet says about it. */
+/** What is evicted when the value stream or the memory is nearly full, and what the fleet says about it. */
 import { describe, expect, test } from 'vitest';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import type { Handler } from '../../../src/index.ts';

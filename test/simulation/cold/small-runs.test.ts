@@ -59,13 +59,13 @@ test('small runs are compressed in place, read the same, and stay when the value
 
   const compressed = state.tasks.heads().filter((each) => each instanceof CompressedTask);
   expect(compressed.length).toBeGreaterThan(100);
-  // The estimate must not promise more room than compression gives.
+  // The estimate must not promise more capacity than compression gives.
   for (const task of compressed) {
     expect(taskBytes(readable(task))).toBeGreaterThan(task.difference.length);
     expect(taskBytes(readable(task))).toBeLessThan(300);
   }
 
-  // Open tasks fill the stream beyond the share at which ended ones give way. Dropping these would free nothing.
+  // Open tasks fill the stream beyond the share at which ended ones are evicted. Dropping these would free nothing.
   for (const salt of [1, 2, 3, 4]) await fleet.submit({ type: 'nobody', payload: textOf(285_000, salt) });
   await pass(15 * SECOND);
   expect(state.liveValueBytes).toBeGreaterThan(1_100_000);

@@ -1,4 +1,4 @@
-/** History and output in the value stream, and how they give way when memory or the stream is short. */
+/** History and output in the value stream, and how they are evicted when memory or the stream is short. */
 import { expect, test } from 'vitest';
 import { createMachine } from 'xstate';
 import type { TaskId } from '../../../src/domain/base/ids.ts';

@@ -73,7 +73,7 @@ test.each([5, 150])(
   'a stream that is full of live data keeps memory within its reserve: %i messages at once',
   async (atOnce) => {
     const { fleet, shelf, pass, peak, sendToAll, state } = await coldListeners(150);
-    // As if other data took the rest: what the woken tasks free does not make room for them.
+    // As if other data took the rest: what the woken tasks free is not enough for them.
     shelf.contents!.bytesMax = 1_000;
     await pass(10 * SECOND);
     await sendToAll(atOnce);

@@ -1,4 +1,4 @@
-/** How long the idempotency keys of calls live, and which give way when keys run short. */
+/** How long the idempotency keys of calls live, and which are evicted when keys run short. */
 import { describe, expect, test } from 'vitest';
 import { defineActor } from '../../../src/index.ts';
 import { GENERATED_KEY_HEADER } from '../../../src/wire/messages/headers.ts';

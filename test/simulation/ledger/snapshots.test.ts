@@ -175,7 +175,7 @@ test('the oldest tasks are dropped when the retained tasks would not fit in a sn
   expect(first).toBeGreaterThan(1);
   expectTwoKept(snapshots.complete);
   expect(stage.ledger.counts.outcomes.completed).toBe(120);
-  // Young results may use free room for a minute.
+  // Young results may use free capacity for a minute.
   await stage.run(65_000);
   expect(stage.ledger.bytes.ended).toBeLessThanOrEqual(21_000 + 5_000);
   expect(stage.checker.problems).toEqual([]);

@@ -1,4 +1,4 @@
-/** Attempts whose large values the value stream has no room for. They wait without a slot, and nothing that they did is repeated. */
+/** Attempts whose large values do not fit in the value stream. They wait without a slot, and nothing that they did is repeated. */
 import { describe, expect, test } from 'vitest';
 import { assign, createMachine } from 'xstate';
 import type { Handler } from '../../../src/index.ts';

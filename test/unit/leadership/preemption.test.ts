@@ -1,4 +1,4 @@
-/** When a leader gives way to a better one. */
+/** When a leader hands over to a better one. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
@@ -11,7 +11,7 @@ const policy = { preemptMargin: 2, preemptTenureMs: 60_000 };
 const preemption: PreemptionState = { since: 0, outscored: 0 };
 const look = (now: number, best: number | null): PreemptionInput => ({ now, own: 1, best });
 
-/** Times at which a leader gives way; each time another term begins. */
+/** Times at which a leader hands over; each time another term begins. */
 function givenWay(looks: readonly PreemptionInput[], settings = policy): number[] {
   let present = preemption;
   return looks.flatMap((each) => {

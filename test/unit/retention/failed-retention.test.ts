@@ -1,4 +1,4 @@
-/** Retention from format 3 on: failed tasks have limits of their own, and young results use free room. */
+/** Retention from format 3 on: failed tasks have limits of their own, and young results use free capacity. */
 import { expect, test } from 'vitest';
 import { decideRetry } from '../../../src/domain/tasks/decide-retry.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';

@@ -1,4 +1,4 @@
-/** Ended runs have limits of their own, and give way to open work. */
+/** Ended runs have limits of their own, and are evicted for open work. */
 import { expect, test } from 'vitest';
 import { effectiveSettings, publicDefaults } from '../../../src/compat/settings.ts';
 import { usedBytesOf } from '../../../src/domain/capacity/capacity.ts';

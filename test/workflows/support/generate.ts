@@ -33,7 +33,7 @@ const KINDS = [
   'try',
   'try',
 ] as const;
-/** Far below the ten seconds that running steps get after a failure, and the time that a replay waits for plain I/O. */
+/** Far below the ten seconds that running steps get after a failure, and the time that a replay waits for I/O outside steps. */
 const SHORT_MS = 600;
 
 const sequence = (...nodes: Node[]): Node => ({ kind: 'sequence', nodes });

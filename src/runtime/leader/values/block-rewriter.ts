@@ -29,7 +29,7 @@ export class BlockRewriter {
     this.#store = store;
   }
 
-  /** Rewrites the blocks of which half is dead. That can wait, so it leaves the last room to compaction. Throws `Abandoned`. */
+  /** Rewrites the blocks of which half is dead. That can wait, so it leaves the last free space to compaction. Throws `Abandoned`. */
   *pass(): Coroutine<void> {
     const keeper = this.#keeper;
     const due = [...this.#leader.state.blocks.values()].filter(
