@@ -50,6 +50,12 @@ const releases = {
     index: 'dist/lib/index.cjs',
     command: 'dist/lib/command.cjs',
   },
+  '0.7.0': {
+    commit: '774067ed',
+    build: ['rolldown/bin/cli.mjs', '-c', 'rolldown.config.ts'],
+    index: 'dist/lib/index.cjs',
+    command: 'dist/lib/command.cjs',
+  },
 } as const;
 
 /** The release whose tests and declarations `test/previous` checks against the working tree. */

@@ -170,6 +170,11 @@ export const formatTable = [
       boundedKeyExpiry: 'a bound on the keys that one entry renews or removes',
     },
   },
+  {
+    format: 8,
+    release: '0.8.0',
+    adds: {},
+  },
 ] as const satisfies readonly FormatRow[];
 
 type Row = (typeof formatTable)[number];

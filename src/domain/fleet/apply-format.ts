@@ -20,6 +20,7 @@ const conversions: Readonly<Record<FormatNumber, readonly ((state: FleetState) =
   5: [countPromisesAsWaits],
   6: [],
   7: [],
+  8: [],
 };
 
 export function applyFormatRaised(state: FleetState, event: EventOf<'format.raised'>): void {
