@@ -1,4 +1,5 @@
 /** Requests and event streams with a task token. They are repeated through outages, and the token is renewed. */
+import { doubledMs } from '../lib/backoff.ts';
 import { TASK_TOKEN_PREFIX } from '../lib/task-token-prefix.ts';
 
 export interface RemoteOptions {
@@ -300,7 +301,8 @@ function retryable(cause: unknown, signal: AbortSignal): RemoteError {
 
 /** With jitter, so that the pages of a restarted server do not all return at once. */
 export async function backOff(failures: number, signal: AbortSignal): Promise<void> {
-  const delayMs = Math.min(DELAY_MS_MAX, FIRST_DELAY_MS * 2 ** failures) * (0.5 + Math.random() / 2);
+  const fullMs = doubledMs({ doublings: failures, baseMs: FIRST_DELAY_MS, maxMs: DELAY_MS_MAX });
+  const delayMs = fullMs * (0.5 + Math.random() / 2);
   let timer: ReturnType<typeof setTimeout> | undefined;
   const delay = new Promise((resolve) => {
     timer = setTimeout(resolve, delayMs);

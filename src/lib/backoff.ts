@@ -3,6 +3,15 @@
  * Delays are never close to zero, and clients do not retry in lockstep.
  */
 
+/** Backoff without jitter, for a caller that retries alone or adds its own. `doublings` counts from 0. */
+export function doubledMs(of: {
+  readonly doublings: number;
+  readonly baseMs: number;
+  readonly maxMs: number;
+}): number {
+  return Math.min(of.maxMs, of.baseMs * 2 ** Math.min(of.doublings, 30));
+}
+
 /** `failures` counts from 1. `randomness` is in [0, 1). */
 export function backoffMs(of: {
   failures: number;
@@ -10,7 +19,7 @@ export function backoffMs(of: {
   maxMs: number;
   randomness: number;
 }): number {
-  const full = Math.min(of.maxMs, of.baseMs * 2 ** Math.min(of.failures - 1, 30));
+  const full = doubledMs({ doublings: of.failures - 1, baseMs: of.baseMs, maxMs: of.maxMs });
   return Math.round(full / 2 + (full / 2) * of.randomness);
 }
 

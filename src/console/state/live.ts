@@ -3,6 +3,7 @@
  * keeps its data, and reconnects.
  */
 import { computed, signal } from '@preact/signals';
+import { doubledMs } from '../../lib/backoff.ts';
 import { hangUp, mustLogIn } from '../api/request.ts';
 import type { Overview } from '../api/shapes.ts';
 import { closeSocket, openSocket } from '../api/socket.ts';
@@ -40,7 +41,7 @@ let heardAt = Date.now();
 /** When the latest overview arrived. */
 let shownAt = heardAt;
 const seenTerm = new SeenTerm();
-let pauseMs = RETRY_MS;
+let failures = 0;
 let retry: ReturnType<typeof setTimeout> | undefined;
 let retryAt = 0;
 let isWelcome: () => Promise<boolean>;
@@ -64,7 +65,7 @@ export function listen(ask: () => Promise<boolean>): void {
 /** Reconnects at once and resets the backoff. */
 export function reconnect(): void {
   clearTimeout(retry);
-  pauseMs = RETRY_MS;
+  failures = 0;
   void connect();
 }
 
@@ -103,7 +104,7 @@ function end(ended: Link | null): void {
 
 function heard(message: Message): void {
   heardAt = Date.now();
-  pauseMs = RETRY_MS;
+  failures = 0;
   outage.value = null;
   if (message.kind === 'overview') {
     shownAt = heardAt;
@@ -130,8 +131,9 @@ function look(): void {
 
 function lost(): void {
   link = null;
+  const pauseMs = doubledMs({ doublings: failures, baseMs: RETRY_MS, maxMs: RETRY_MS_MAX });
   const jittered = pauseMs * (0.75 + Math.random() / 2);
-  pauseMs = Math.min(2 * pauseMs, RETRY_MS_MAX);
+  failures += 1;
   retryAt = Date.now() + jittered;
   if (outage.value !== null) outage.value = { ...outage.value, retryAt };
   retry = setTimeout(() => void connect(), jittered);

@@ -2,6 +2,7 @@
  * A core NATS subscription that restores itself. The library resubscribes after a reconnect; this file resubscribes after the
  * broker rejects the subscription, since permissions can change. Handler exceptions are logged (see ../log.ts).
  */
+import { doubledMs } from '../../lib/backoff.ts';
 import type { Subscription } from '../../ports.ts';
 import type { NatsConnection, NatsMessage } from '../connection/client.ts';
 import { logRefusedSubscription } from '../connection/refusal-log.ts';
@@ -17,7 +18,7 @@ export function keepSubscribed(
 ): Subscription {
   const { nc, subject, log } = to;
   let isClosed = false;
-  let waitMs = retryWaitMs;
+  let refusals = 0;
   let timer: NodeJS.Timeout | undefined;
   let current: ReturnType<NatsConnection['subscribe']> | undefined;
 
@@ -34,8 +35,8 @@ export function keepSubscribed(
   const refused = (error: Error): void => {
     logRefusedSubscription(nc, log, subject, reasonOf(error));
     clearTimeout(timer);
-    timer = setTimeout(open, waitMs);
-    waitMs = Math.min(waitMs * 2, retryWaitMsMax);
+    timer = setTimeout(open, doubledMs({ doublings: refusals, baseMs: retryWaitMs, maxMs: retryWaitMsMax }));
+    refusals += 1;
   };
 
   open();

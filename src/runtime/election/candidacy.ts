@@ -2,6 +2,7 @@
  * Ranks a process in an election: its rivals and their scores, whether it comes first, and how long it waits for higher-ranked
  * candidates. The ranking is only advisory; a claim must still win the compare-and-set on the ledger.
  */
+import { doubledMs } from '../../lib/backoff.ts';
 import type { Candidate, ElectionCause } from '../../domain/base/events.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
 import { outranks, ranked } from '../../domain/leadership/score.ts';
@@ -34,7 +35,7 @@ export class Candidacy {
   readonly #options: CandidacyOptions;
   /** Earliest time of the next claim, after backoff. */
   #nextClaimAt = 0;
-  #backoffMs = BACKOFF_MS;
+  #doublings = 0;
 
   constructor(options: CandidacyOptions) {
     this.#options = options;
@@ -85,8 +86,9 @@ export class Candidacy {
     if (cause !== 'leader.gone' && cause !== 'leader.silent') return;
     const now = this.#options.clock.now();
     const isQuiet = now - this.#nextClaimAt > BACKOFF_MS_MAX;
-    this.#backoffMs = isQuiet ? BACKOFF_MS : Math.min(BACKOFF_MS_MAX, this.#backoffMs * 2);
-    this.#nextClaimAt = now + this.#backoffMs;
+    this.#doublings = isQuiet ? 0 : this.#doublings + 1;
+    this.#nextClaimAt =
+      now + doubledMs({ doublings: this.#doublings, baseMs: BACKOFF_MS, maxMs: BACKOFF_MS_MAX });
   }
 
   /** The live electable members in the ledger, except the last leader and those that it ordered to sleep. */

@@ -7,6 +7,7 @@
  *   below the stream's first sequence.
  * I8  Sequences in errors and reads are used only to decide whether the entry is ours.
  */
+import { doubledMs } from '../../lib/backoff.ts';
 import { assert, assertNever } from '../../lib/assert.ts';
 import { JETSTREAM_SILENT } from '../../domain/health/ledger-fault-text.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
@@ -64,8 +65,8 @@ export class Appender {
   #write: Write | null = null;
   /** Monotonic time at which the connection was lost; null while connected. */
   #disconnectedSince: number | null;
-  /** Delay before the next reconnect. Doubles until the write ends. */
-  #pauseMs = RETRY_MS;
+  /** Reconnects since the last write ended. Each doubles the delay before the next. */
+  #reconnects = 0;
   /** Why no connection could be opened. */
   #connectFault: string | null = null;
   /** Why the latest append failed, or the next one would fail. */
@@ -299,15 +300,16 @@ export class Appender {
     this.#disconnectedSince = this.#options.clock.now();
     this.onAvailability(false);
     connection.close();
-    this.#options.clock.setTimeout(() => this.#connect(), this.#pauseMs);
-    this.#pauseMs = Math.min(REOPEN_MS_MAX, this.#pauseMs * 2);
+    const pauseMs = doubledMs({ doublings: this.#reconnects, baseMs: RETRY_MS, maxMs: REOPEN_MS_MAX });
+    this.#options.clock.setTimeout(() => this.#connect(), pauseMs);
+    this.#reconnects += 1;
   }
 
   #finish(outcome: WriteOutcome): void {
     const write = this.#write;
     if (write === null) return;
     this.abandon();
-    this.#pauseMs = RETRY_MS;
+    this.#reconnects = 0;
     // A resolved sequence shows that the ledger is usable.
     if (outcome !== 'unresolved') this.#appendFault.over();
     write.done(outcome);

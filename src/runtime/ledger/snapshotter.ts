@@ -9,6 +9,7 @@
  *   older one is proven to belong to this stream. A valid snapshot is dropped only if two valid ones are newer, by sequence and
  *   name, so the newest two survive concurrent drops by several processes.
  */
+import { doubledMs } from '../../lib/backoff.ts';
 import { erasedBefore } from '../../domain/retention/erasure-feature.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { LedgerConnection, StoredSnapshot, TimerHandle } from '../../ports.ts';
@@ -292,7 +293,11 @@ export class Snapshotter {
     if (reason === null) this.#failures = 0;
     else if (!this.#isClosed) {
       this.#failures += 1;
-      const pauseMs = Math.min(PAUSE_MS_MAX, settings.snapshotLookMs * 2 ** this.#failures);
+      const pauseMs = doubledMs({
+        doublings: this.#failures,
+        baseMs: settings.snapshotLookMs,
+        maxMs: PAUSE_MS_MAX,
+      });
       this.#notBefore = clock.now() + pauseMs;
       log.warn({ reason, againInMs: pauseMs }, 'the ledger could not be compacted');
     }

@@ -3,6 +3,7 @@
  * repeated, so a transfer survives lost messages and a change of leader.
  */
 import { hash as hashOf } from 'node:crypto';
+import { doubledMs } from '../../lib/backoff.ts';
 import { errorKinds, problem, type Problem } from '../../domain/base/errors.ts';
 import type { LargeValue } from '../../domain/base/stored-value.ts';
 import { UPLOAD_FIELD } from '../../domain/values/upload-fields.ts';
@@ -147,7 +148,7 @@ function* ask<T>(
   };
   const request = { subject, headers, data: encode(body, 'msgpack'), timeoutMs: TRY_MS };
   const since = clock.now();
-  for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(PAUSE_MS_MAX, 2 * pauseMs)) {
+  for (let doublings = 0; ; doublings += 1) {
     const stop = channel.stoppedBy();
     if (stop !== null) return { kind: 'failed', problem: stop };
     const outcome = yield* answerTo<RequestOutcome>((done) => void bus.request(request, done));
@@ -155,6 +156,7 @@ function* ask<T>(
     if (heard.kind === 'answer') return { kind: 'done', value: heard.value };
     const why = problemIn(heard);
     const triedMs = clock.now() - since;
+    const pauseMs = doubledMs({ doublings, baseMs: PAUSE_MS_MIN, maxMs: PAUSE_MS_MAX });
     if (
       !errorKinds[why.code].isRetryable ||
       triedMs + pauseMs >= channel.patienceMs ||

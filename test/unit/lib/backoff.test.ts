@@ -1,7 +1,7 @@
 /** Delays between tries: they grow, are bounded, and no two clients keep step. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { backoffMs, patienceMs } from '../../../src/lib/backoff.ts';
+import { backoffMs, doubledMs, patienceMs } from '../../../src/lib/backoff.ts';
 
 const given = fc.record({
   failures: fc.integer({ min: 1, max: 2_000 }),
@@ -56,4 +56,9 @@ it('a long wait polls at the normal rate first, then backs off up to a bound', (
   );
   expect(waits.slice(29, 34)).toEqual([200, 300, 600, 1_200, 1_500]);
   expect(waits.at(-1)).toBe(1_500);
+});
+
+it('without jitter, the delay doubles from the base and stays at the maximum', () => {
+  const delays = [0, 1, 2, 3, 5_000].map((doublings) => doubledMs({ doublings, baseMs: 250, maxMs: 1_500 }));
+  expect(delays).toEqual([250, 500, 1_000, 1_500, 1_500]);
 });
