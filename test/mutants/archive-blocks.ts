@@ -84,9 +84,9 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'a block is sealed before it is recorded',
-    file: 'src/runtime/leader/values/leader-values.ts',
-    find: 'this.archive.lowestSequence,',
-    replace: '',
+    file: 'src/runtime/leader/values/collector.ts',
+    find: 'keeper.writes.sealableUpTo',
+    replace: 'Infinity',
     tests: storage('no seal overtakes a block that is still to be recorded'),
   },
   {

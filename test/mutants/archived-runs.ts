@@ -56,8 +56,8 @@ export const archivedRuns: readonly Mutant[] = [
     rule,
     breaks: 'a failed write makes retention drop runs',
     file: 'src/runtime/leader/archive/archiver.ts',
-    find: 'hasStream ? values.archive.isFull :',
-    replace: 'hasStream ? true :',
+    find: '? values.archive.isFull',
+    replace: '? true',
     tests: of('archive/run-limits', 'while the stream takes no write, submits wait and no run is dropped'),
   },
   {

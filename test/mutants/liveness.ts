@@ -110,8 +110,8 @@ export const liveness: readonly Mutant[] = [
     rule: '6, back-off',
     breaks: 'claims on suspicion do not back off',
     file: 'src/runtime/election/candidacy.ts',
-    find: 'this.#nextClaimAt = now + this.#backoffMs;',
-    replace: '',
+    find: 'doubledMs({ doublings: this.#doublings, baseMs: BACKOFF_MS, maxMs: BACKOFF_MS_MAX })',
+    replace: '0',
     tests: of('unit/leadership/candidacy', 'repeated claims on suspicion back off, up to 30 s'),
   },
   {

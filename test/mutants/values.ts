@@ -15,6 +15,9 @@ const unreadable = of(
 );
 const survey = 'src/runtime/leader/values/loss-survey.ts';
 const uploads = 'src/runtime/leader/values/uploads.ts';
+const writes = 'src/runtime/leader/values/stream-writes.ts';
+const leases = (title: string): Tests => of('unit/values/stream-writes', title);
+const writers = (title: string): Tests => of('simulation/values/stream-writers', title);
 
 const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
@@ -248,6 +251,55 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     find: "return 'largeValues';",
     replace: 'return null;',
     tests: large('an agent that has not announced the feature gets no large payload'),
+  },
+  {
+    breaks: 'a lease covers a message only after its acknowledgement',
+    file: writes,
+    find: 'this.#access.lastNamed() + 1',
+    replace: 'Infinity',
+    tests: writers('no seal overtakes %s whose acknowledgement is late'),
+  },
+  {
+    breaks: 'a lease expects its acknowledgements in order',
+    file: writes,
+    find: 'if (this.#inFlight === 0) ',
+    replace: '',
+    tests: leases('no order of writes, answers and ends exposes a message of a held lease'),
+  },
+  {
+    breaks: 'the ledger refers to the messages of a revoked lease',
+    file: writes,
+    find: ' || lease.isRevoked',
+    replace: '',
+    tests: writers('a copy that the stream has lost does not replace its original'),
+  },
+  {
+    breaks: 'a lease outlasts its failed writer, and stops compaction',
+    file: writes,
+    find: 'lease.end();',
+    replace: '',
+    tests: leases('a writer that %s leaves only garbage'),
+  },
+  {
+    breaks: 'a lease survives records that are given up',
+    file: keeper,
+    find: 'this.writes.revokeAll();',
+    replace: "if (type === 'values.lost') this.writes.revokeAll();",
+    tests: writers('an upload is repeated after the accepted loss of %s'),
+  },
+  {
+    breaks: 'an upload with a revoked lease is used',
+    file: uploads,
+    find: ' && !upload.lease.isRevoked',
+    replace: '',
+    tests: writers('an upload is repeated after the accepted loss of %s'),
+  },
+  {
+    breaks: 'an expired upload keeps a lease',
+    file: uploads,
+    find: 'upload.lease.end();\n    this.#uploads.delete',
+    replace: 'this.#uploads.delete',
+    tests: stream('collects an upload that no submit uses, which must then be repeated'),
   },
 ];
 

@@ -283,7 +283,6 @@ export class Leader {
     this.#formatWatch.close();
     this.#alarm.close();
     this.listIndex.close();
-    this.archiver.close();
     this.values.close();
     this.#failureLog?.flush();
   }

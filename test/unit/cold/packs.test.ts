@@ -13,17 +13,17 @@ function resultOf(steps): unknown {
 
 function packed(count, bytes) {
   const messages = [];
-  const writer = new PackWriter({
-    recordBytes: 262_144,
+  const writer = new PackWriter(262_144);
+  const stream = {
     *write(data) {
       return yield (done) => done(messages.push(data));
     },
-  });
+  };
   const segments = Array.from({ length: count }, (_, i) => ({
     kind: 'history',
     parts: writer.add(`t-${i}`, Buffer.from(encodeMsgpack([i, 'é'.repeat(bytes / 2)]))),
   }));
-  resultOf(writer.write());
+  resultOf(writer.write(stream));
   return { messages, segments };
 }
 

@@ -19,7 +19,7 @@ import {
 } from '../../../domain/retention/archive-limits.ts';
 import { BLOCKED_PAUSE_MS } from '../../../domain/settings/retention.ts';
 import { sumOf } from '../../../lib/sum.ts';
-import { Timeout } from '../../messaging/timeout.ts';
+import type { BackgroundLoop } from '../values/background-loop.ts';
 import type { WrittenBlock } from '../values/archive-store.ts';
 import type { Leaving, RowSource } from './row-source.ts';
 import { RunSource, type ArchivingLeader } from './run-source.ts';
@@ -28,9 +28,6 @@ import { KeySource } from './key-source.ts';
 
 /** Records can become due without a commit, so a fleet that archives looks this often. */
 const LOOK_MS = 1_000;
-/** After a failure the pause doubles from the first to the second. A stream that exists is tried at least as often as it is inspected. */
-const PAUSE_MS_MIN = 250;
-const PAUSE_MS_MAX = 300_000;
 /** A fleet that has never had a stream counts as one without it after this many requests in a row have gone unanswered. */
 const OPENINGS_MAX = 6;
 /** An upper bound on a descriptor without its type, in an entry. */
@@ -44,10 +41,9 @@ export class Archiver implements ArchiveRoom {
   readonly #runs: RunSource;
   readonly #sources: readonly RowSource[];
   readonly #keyAgeing: KeyAgeing;
-  readonly #timer: Timeout;
-  /** `paused`: after a failure, or a pass that found nothing. `unusable`: the same, and retention meanwhile drops what exceeds memory. */
-  #phase: 'free' | 'busy' | 'paused' | 'unusable' = 'free';
-  #failures = 0;
+  readonly #loop: BackgroundLoop;
+  /** The loop pauses after a lasting failure, and retention meanwhile drops what exceeds memory. */
+  #isUnusable = false;
   /** The stream cannot be created. */
   #isRefused = false;
   /** The last batch has failed for a cause that may pass, and its records are still due. */
@@ -56,7 +52,12 @@ export class Archiver implements ArchiveRoom {
   constructor(leader: ArchivingLeader, onUnusable: () => void) {
     this.#leader = leader;
     this.#onUnusable = onUnusable;
-    this.#timer = new Timeout(leader.options.clock);
+    this.#loop = leader.values.keeper.loop({
+      name: 'archiving',
+      pass: () => this.#pass(),
+      onPassed: (hasFreed) => this.#passed(hasFreed),
+      onFailed: (backoffMs) => this.#failed(backoffMs),
+    });
     this.#runs = new RunSource(leader);
     this.#sources = [this.#runs, new KeySource(leader)];
     this.#keyAgeing = new KeyAgeing(leader);
@@ -64,7 +65,7 @@ export class Archiver implements ArchiveRoom {
 
   /** Whether what exceeds memory is archived, now or once the stream answers again. */
   get isUsable(): boolean {
-    return this.#phase !== 'unusable' && mayArchive(this.#leader.state, this.#leader.options.settings);
+    return !this.#isUnusable && mayArchive(this.#leader.state, this.#leader.options.settings);
   }
 
   get leaving(): Excess {
@@ -94,58 +95,39 @@ export class Archiver implements ArchiveRoom {
     if (hasTooManyArchived(state, options.settings) && !leader.requestQueue.isSettling)
       leader.whileLeading('retention', () => decideArchivedDrop(leader.context()));
     this.#keyAgeing.schedule();
-    if (this.#phase !== 'free' || !this.isUsable) return;
+    if (!this.#loop.isFree || !this.isUsable) return;
     if (this.#sources.some((source) => source.isDue())) {
-      this.#phase = 'busy';
-      this.#timer.set(0, () =>
-        leader.guard('archiving', () =>
-          leader.values.keeper.run(this.#pass(), (outcome) =>
-            typeof outcome === 'boolean' ? this.#passed(outcome) : this.#failed(),
-          ),
-        ),
-      );
+      this.#loop.runSoon();
       return;
     }
     this.#isStalled = false;
-    if ((state.blocks.size > 0 || isEager(options.settings)) && !this.#timer.isSet) this.#lookLater();
-  }
-
-  close(): void {
-    this.#keyAgeing.close();
-    this.#timer.clear();
+    if ((state.blocks.size > 0 || isEager(options.settings)) && this.#loop.isIdle) this.#lookLater();
   }
 
   #lookLater(): void {
-    this.#timer.set(LOOK_MS, () => this.schedule());
-  }
-
-  #pause(phase: 'paused' | 'unusable', ms: number, then: () => void): void {
-    if (this.#leader.phase === 'over') return;
-    this.#phase = phase;
-    this.#timer.set(ms, () => {
-      this.#phase = 'free';
-      then();
-    });
-    if (phase === 'unusable') this.#onUnusable();
+    this.#loop.schedule(LOOK_MS, () => this.schedule());
   }
 
   #passed(hasFreed: boolean): void {
-    this.#failures = 0;
     this.#isStalled = false;
-    this.#phase = 'free';
     if (hasFreed) this.schedule();
-    else this.#pause('paused', BLOCKED_PAUSE_MS, () => this.#lookLater());
+    else this.#loop.pause(BLOCKED_PAUSE_MS, () => this.#lookLater());
   }
 
-  #failed(): void {
-    const { state, options, values } = this.#leader;
-    this.#failures += 1;
+  #failed(backoffMs: number): void {
+    const { state, phase, values } = this.#leader;
+    if (phase === 'over') return;
     const hasStream = state.valueStream !== null;
-    const isLasting = hasStream ? values.archive.isFull : this.#isRefused || this.#failures >= OPENINGS_MAX;
+    const isLasting = hasStream
+      ? values.archive.isFull
+      : this.#isRefused || this.#loop.failures >= OPENINGS_MAX;
     this.#isStalled = !isLasting;
-    const msMax = hasStream ? options.settings.snapshotLookMs : PAUSE_MS_MAX;
-    const ms = Math.min(msMax, PAUSE_MS_MIN * 2 ** this.#failures);
-    this.#pause(isLasting ? 'unusable' : 'paused', ms, () => this.schedule());
+    this.#isUnusable = isLasting;
+    this.#loop.pause(backoffMs, () => {
+      this.#isUnusable = false;
+      this.schedule();
+    });
+    if (isLasting) this.#onUnusable();
   }
 
   /** Returns whether any record has left memory. */

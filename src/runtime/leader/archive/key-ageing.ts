@@ -53,10 +53,6 @@ export class KeyAgeing {
     if (lacksRoom || state.blocksCreated > this.#seenBlocks) this.#timer.scheduleAt(0);
   }
 
-  close(): void {
-    this.#timer.close();
-  }
-
   #mayDrop({ kind }: Block): boolean {
     return kind === 'key' && this.#leader.state.hold === null;
   }

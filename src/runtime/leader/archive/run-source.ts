@@ -36,7 +36,6 @@ import type { Gate } from '../gate/gate.ts';
 export interface ArchivingLeader extends ValuesLeader {
   readonly values: Pick<LeaderValues, 'keeper' | 'archive'>;
   readonly gate: Pick<Gate, 'isWanted'>;
-  guard(what: string, run: () => void): void;
 }
 
 /** A run as it was when its row was begun. */

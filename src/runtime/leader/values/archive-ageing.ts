@@ -54,7 +54,6 @@ export class Ageing {
   }
 
   close(): void {
-    this.#timer.close();
     this.#retry.clear();
   }
 

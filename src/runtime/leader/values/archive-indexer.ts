@@ -1,7 +1,4 @@
-/**
- * Writes index records, so that a process can load its directory without reading every block. The collector runs it between compactions,
- * so no seal can overtake one of its writes.
- */
+/** Writes index records, so that a process can load its directory without reading every block. It runs in the collector's loop. */
 import type { Block } from '../../../domain/archive/archive-model.ts';
 import { indexRecordOf } from '../../../domain/archive/index-records.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
@@ -94,19 +91,21 @@ export class ArchiveIndexer {
 
   *#write(items: readonly IndexItem[]): Coroutine<void> {
     const [keeper, { state }] = [this.#keeper, this.#leader];
-    const [{ load, losses }, data] = [keeper, encodeMsgpack(items)];
+    const [{ load }, data] = [keeper, encodeMsgpack(items)];
     if (
       load === null ||
       data.length > Math.min(archiveRoom(state, load.bytesMax), roomOf('segments', load).fill)
     )
       throw new Abandoned('the value stream has no space for an index record');
-    const record = yield* keeper.writeRecord(data);
-    yield* keeper.commit((context) => {
-      const blocks = items.filter((item) => this.#isCurrent(item)).map(([id]) => id);
-      if (blocks.length === 0 || losses !== keeper.losses) return;
-      context.mayBreak?.(blocks.length * ID_BYTES);
-      context.emit({ type: 'archive.indexed', record, summaries: items.length, blocks });
-      decideEvictions(context, archiveBytesMax(state, load.bytesMax));
+    yield* keeper.writes.store({
+      write: (writer) => writer.writeRecord(data),
+      refer: (context, record) => {
+        const blocks = items.filter((item) => this.#isCurrent(item)).map(([id]) => id);
+        if (blocks.length === 0) return;
+        context.mayBreak?.(blocks.length * ID_BYTES);
+        context.emit({ type: 'archive.indexed', record, summaries: items.length, blocks });
+        decideEvictions(context, archiveBytesMax(state, load.bytesMax));
+      },
     });
   }
 

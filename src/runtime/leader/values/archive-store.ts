@@ -7,12 +7,13 @@ import { archiveBytesMax, archiveRoom, decideEvictions } from '../../../domain/r
 import { roundBytesOf } from '../../../domain/values/compaction.ts';
 import { roomOf } from '../../../domain/values/stream-room.ts';
 import { sumOf } from '../../../lib/sum.ts';
-import { Abandoned, answerTo, inLanes, type Coroutine } from '../../../coroutine.ts';
+import { Abandoned, inLanes, type Coroutine } from '../../../coroutine.ts';
 import { encodeBlock, encodeRow } from '../../../wire/encoding/block.ts';
 import { ArchiveReader } from '../../archive/reader.ts';
 import { BLOCK_ROWS_MAX, summaryOf } from '../../archive/summary.ts';
 import { ArchiveIndexer } from './archive-indexer.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
+import type { RecordWriter } from './stream-writes.ts';
 
 interface Item {
   readonly row: ArchiveRow;
@@ -43,8 +44,6 @@ export class ArchiveStore {
   readonly indexer: ArchiveIndexer;
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
-  /** The calls of `write` that are under way, each with the lowest sequence that it can get. */
-  readonly #writes = new Set<{ readonly from: number }>();
   /** The size of the block for which the archive's share last had no space, or 0. */
   #refusedBytes = 0;
 
@@ -63,11 +62,6 @@ export class ArchiveStore {
   get isFull(): boolean {
     const { facts } = this.#keeper;
     return facts !== null && archiveRoom(this.#leader.state, facts.bytesMax) < this.#refusedBytes;
-  }
-
-  /** No message below this is written and not yet recorded. */
-  get lowestSequence(): number {
-    return Math.min(...Array.from(this.#writes, ({ from }) => from));
   }
 
   /** Whether the row is small enough for a block. */
@@ -92,27 +86,21 @@ export class ArchiveStore {
     decide: (context: DecisionContext, blocks: WrittenBlock<T>[]) => void,
     { isRewrite = false } = {},
   ): Coroutine<void> {
-    const [keeper, { state, phase }] = [this.#keeper, this.#leader];
-    if (phase !== 'leading') throw new Abandoned('the term is ending');
-    yield* answerTo(keeper.open.bind(keeper));
-    const { load, losses } = keeper;
-    if (load === null) throw new Abandoned('the value stream cannot be used');
-    // Submits wait for blocks, so the garbage of payloads and segments must leave space for them.
-    const room = isRewrite
-      ? { share: Infinity, fill: roundBytesOf(load, keeper.recordBytes) }
-      : { share: archiveRoom(state, load.bytesMax), fill: roomOf('result', load).fill };
-    const pending = { from: (state.valueStream?.last ?? 0) + 1 };
-    this.#writes.add(pending);
-    try {
-      const blocks = yield* this.#store(this.#within(room, this.#encode(groups, isRewrite)));
-      if (losses !== keeper.losses) throw new Abandoned('the value stream has lost messages');
-      yield* keeper.commit((context) => {
+    const [keeper, { state }] = [this.#keeper, this.#leader];
+    const isStored = yield* keeper.writes.store({
+      write: (writer, stream) => {
+        // Submits wait for blocks, so the garbage of payloads and segments must leave space for them.
+        const room = isRewrite
+          ? { share: Infinity, fill: roundBytesOf(stream, keeper.recordBytes) }
+          : { share: archiveRoom(state, stream.bytesMax), fill: roomOf('result', stream).fill };
+        return this.#writeBlocks(writer, this.#within(room, this.#encode(groups, isRewrite)));
+      },
+      refer: (context, blocks, { bytesMax }) => {
         decide(context, blocks);
-        decideEvictions(context, archiveBytesMax(state, load.bytesMax));
-      });
-    } finally {
-      this.#writes.delete(pending);
-    }
+        decideEvictions(context, archiveBytesMax(state, bytesMax));
+      },
+    });
+    if (!isStored) throw new Abandoned('the value stream has lost messages');
   }
 
   get #blockBytesMax(): number {
@@ -120,14 +108,17 @@ export class ArchiveStore {
   }
 
   /** Each block is encoded only when a lane is free, so the leader answers requests between them. */
-  *#store<T extends Item>(encoded: IterableIterator<EncodedBlock<T>>): Coroutine<WrittenBlock<T>[]> {
-    const [keeper, { genesis }] = [this.#keeper, this.#leader.state];
+  *#writeBlocks<T extends Item>(
+    writer: RecordWriter,
+    encoded: IterableIterator<EncodedBlock<T>>,
+  ): Coroutine<WrittenBlock<T>[]> {
+    const { genesis } = this.#leader.state;
     const blocks: WrittenBlock<T>[] = [];
     let begun = 0;
     yield* inLanes(encoded, LANES, function* ({ items, data }) {
       const [position, summary] = [begun, summaryOf(genesis, rowsOf(items))];
       begun += 1;
-      blocks[position] = { items, summary, record: yield* keeper.writeRecord(data) };
+      blocks[position] = { items, summary, record: yield* writer.writeRecord(data) };
     });
     return blocks;
   }

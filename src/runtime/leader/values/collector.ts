@@ -19,8 +19,9 @@ import {
 import { neededBytesOf, streamShares } from '../../../domain/values/stream-room.ts';
 import type { Move } from '../../../domain/values/values-model.ts';
 import { Abandoned, attempt, type Coroutine } from '../../../coroutine.ts';
-import { Timeout } from '../../messaging/timeout.ts';
+import type { BackgroundLoop } from './background-loop.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
+import type { RecordWriter } from './stream-writes.ts';
 import { PackWriter, tasksInPack } from './packs.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Task } from '../../../domain/base/state.ts';
@@ -43,6 +44,8 @@ interface Moves {
   readonly records: Move[];
   readonly parts: PartMove[];
   readonly archive: ArchiveMove[];
+  /** Whether these are all that the round has planned. */
+  isComplete: boolean;
 }
 
 export interface CollectorParts {
@@ -53,41 +56,31 @@ export interface CollectorParts {
   readonly trimmer: LogTrimmer;
   readonly indexer: ArchiveIndexer;
   readonly rewriter: BlockRewriter;
-  /** The lowest message that is written and may yet be referred to. */
-  readonly lowestUnrecorded: () => number;
 }
 
 export class Collector {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
   readonly #parts: CollectorParts;
-  /** Null until the fleet has a value stream. */
-  #timer: Timeout | null = null;
+  readonly #loop: BackgroundLoop;
 
   constructor(leader: ValuesLeader, parts: CollectorParts) {
     this.#leader = leader;
     this.#keeper = parts.keeper;
     this.#parts = parts;
+    // A failure needs no handling: the keeper has noted it, and the next pass tries again.
+    const again = (): void => this.#loop.schedule(leader.options.settings.snapshotLookMs);
+    this.#loop = parts.keeper.loop({
+      name: 'compaction',
+      pass: () => this.#pass(),
+      onPassed: again,
+      onFailed: again,
+    });
   }
 
   /** Call once the fleet has a value stream. */
   start(): void {
-    if (this.#timer !== null) return;
-    this.#timer = new Timeout(this.#leader.options.clock);
-    this.#schedule(0);
-  }
-
-  close(): void {
-    this.#timer?.clear();
-  }
-
-  #schedule(ms: number): void {
-    const leader = this.#leader;
-    if (leader.phase === 'over') return;
-    this.#timer?.set(ms, () => {
-      // The keeper has noted a failure, and the next pass tries again.
-      this.#keeper.run(this.#pass(), () => this.#schedule(leader.options.settings.snapshotLookMs));
-    });
+    if (this.#loop.isIdle) this.#loop.runSoon();
   }
 
   *#pass(): Coroutine<void> {
@@ -152,13 +145,14 @@ export class Collector {
     return releases.length === 0 && first > 0 && first <= released ? released : null;
   }
 
-  /** Returns false if there was nothing to do. */
+  /** Runs one round. Returns false if there was nothing to do, or the round could not be finished. */
   *#compact(): Coroutine<boolean> {
     const [keeper, { state }] = [this.#keeper, this.#leader];
     const { facts } = keeper;
     if (facts === null) return false;
     const { sizes, churn } = keeper.usage;
-    const last = Math.min(facts.last, this.#parts.lowestUnrecorded() - 1);
+    this.#parts.uploads.forgetExpired();
+    const last = Math.min(facts.last, keeper.writes.sealableUpTo);
     const { recordBytes } = keeper;
     const plan = planCompaction(state, {
       facts,
@@ -169,20 +163,25 @@ export class Collector {
       erase: valuesToErase(state),
     });
     if (plan === null) return false;
-    yield* keeper.commit((context) => decideSeal(context, plan.upTo));
-    const moves: Moves = { records: [], parts: [], archive: [] };
-    try {
-      yield* this.#copy(plan.copies, moves);
-      keeper.usage.copied(sumOf(plan.copies, copiedBytesOf));
-    } finally {
-      yield* keeper.commit((context) => {
+    const moves: Moves = { records: [], parts: [], archive: [], isComplete: false };
+    const isStored = yield* keeper.writes.store({
+      // The copies that were made before a failure are recorded too.
+      write: (writer) => attempt(this.#sealAndCopy(plan, writer, moves)),
+      refer: (context) => {
         decideMoves(context, moves.records);
         decidePartMoves(context, moves.parts, keeper.eventBytes);
         decideArchiveMoves(context, moves.archive);
         decideRelease(context);
-      });
-    }
-    return true;
+      },
+    });
+    return isStored && moves.isComplete;
+  }
+
+  *#sealAndCopy({ upTo, copies }: Compaction, writer: RecordWriter, moves: Moves): Coroutine<void> {
+    yield* this.#keeper.commit((context) => decideSeal(context, upTo));
+    yield* this.#copy(copies, writer, moves);
+    this.#keeper.usage.copied(sumOf(copies, copiedBytesOf));
+    moves.isComplete = true;
   }
 
   /**
@@ -191,14 +190,14 @@ export class Collector {
    * load it, and another replica may be sound. So the original keeps its references, which keeps it from being released, and the next
    * pass reads it again. Later messages wait too, since copying them would take space and free none.
    */
-  *#copy(sources: Compaction['copies'], moves: Moves): Coroutine<void> {
+  *#copy(sources: Compaction['copies'], writer: RecordWriter, moves: Moves): Coroutine<void> {
     const keeper = this.#keeper;
-    const writer = new PackWriter(keeper);
+    const packs = new PackWriter(keeper.recordBytes);
     const buffered: { id: TaskId; from: Reference; to: Reference }[] = [];
     try {
       for (const source of sources) {
         if ('table' in source) {
-          yield* this.#copyArchived(source, moves);
+          yield* this.#copyArchived(source, writer, moves);
           continue;
         }
         const { sequence } = source;
@@ -207,16 +206,16 @@ export class Collector {
             this.#partsIn(sequence, tasksInPack(pack)),
           );
           for (const { id, part, data } of parts)
-            buffered.push({ id, from: part, to: writer.addPart(id, data) });
+            buffered.push({ id, from: part, to: packs.addPart(id, data) });
         } else {
           for (const { data } of yield* keeper.readIntact(sequence, () => [{ part: source }])) {
-            const to = yield* keeper.write(data);
+            const to = yield* writer.write(data);
             moves.records.push({ hash: source.value, index: source.index, from: sequence, to });
           }
         }
       }
     } finally {
-      yield* writer.write();
+      yield* packs.write(writer);
       const placeOf = ({ sequence, offset }: Reference): PartMove['to'] => ({ sequence, offset });
       for (const { id, from, to } of buffered) moves.parts.push({ id, from: placeOf(from), to: placeOf(to) });
     }
@@ -226,7 +225,7 @@ export class Collector {
    * An index record is dropped instead, and later rebuilt, if it is unreadable or has the hashes of rows that are gone. So it never
    * stops compaction, and the hashes of deleted names leave the stream.
    */
-  *#copyArchived({ table, id, record }: ArchiveRecord, moves: Moves): Coroutine<void> {
+  *#copyArchived({ table, id, record }: ArchiveRecord, writer: RecordWriter, moves: Moves): Coroutine<void> {
     const { state } = this.#leader;
     if (state[table].get(id)?.record.sequence !== record.sequence) return;
     if (table === 'blocks' && (yield* this.#parts.rewriter.rewrite(id))) return;
@@ -237,7 +236,7 @@ export class Collector {
         [...state.blocks.values()].some((block) => block.indexedIn === id && hasDeadRows(block)));
     const data = isStale ? null : yield* this.#keeper.read(record);
     if (data instanceof Uint8Array)
-      moves.archive.push({ table, id, from: record.sequence, to: yield* this.#keeper.write(data) });
+      moves.archive.push({ table, id, from: record.sequence, to: yield* writer.write(data) });
     else if (index === undefined) throw new Abandoned(`block ${id} cannot be read`);
     else yield* this.#parts.indexer.drop(id);
   }

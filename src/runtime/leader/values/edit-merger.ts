@@ -7,15 +7,20 @@ import { createHash } from 'node:crypto';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
-import { uploadedValue, type EditedValue, type Reference } from '../../../domain/base/stored-value.ts';
+import {
+  uploadedValue,
+  type EditedValue,
+  type Reference,
+  type UploadedValue,
+} from '../../../domain/base/stored-value.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { decideMerge, editedStateOf } from '../../../domain/cold/merged-edits.ts';
 import { roomOf } from '../../../domain/values/stream-room.ts';
-import { Abandoned, answerTo, type Coroutine } from '../../../coroutine.ts';
-import { digestOf } from '../../../wire/encoding/digest.ts';
-import { Timeout } from '../../messaging/timeout.ts';
+import { Abandoned, type Coroutine } from '../../../coroutine.ts';
+import type { BackgroundLoop } from './background-loop.ts';
 import { placeOfValue } from './places.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
+import type { RecordWriter, UsableStream } from './stream-writes.ts';
 import { readPart } from './value-parts.ts';
 
 interface KeptEdit {
@@ -39,18 +44,19 @@ const HOLDERS_AT_ONCE = 1_000;
 export class EditMerger {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
-  readonly #timer: Timeout;
+  readonly #loop: BackgroundLoop;
   readonly #edits = new Map<TaskId, KeptEdit>();
   #bytes = 0;
-  #isMerging = false;
-  #losses = 0;
-  /** No message below this is written and not yet recorded. */
-  lowestSequence = Infinity;
 
   constructor(leader: ValuesLeader, keeper: StreamKeeper) {
     this.#leader = leader;
     this.#keeper = keeper;
-    this.#timer = new Timeout(leader.options.clock);
+    this.#loop = keeper.loop({
+      name: 'merging edits',
+      pass: () => this.#mergeBest(),
+      onPassed: (hasTried) => this.#schedule(hasTried ? 0 : IDLE_MS),
+      onFailed: () => this.#schedule(IDLE_MS),
+    });
     if (leader.state.format >= formatFor.largeEdits) keeper.run(this.#survey(), () => undefined);
   }
 
@@ -61,15 +67,10 @@ export class EditMerger {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     const { type } = event;
-    if (type === 'values.lost' || type === 'values.givenUp') this.#losses += 1;
-    else if (type === 'task.saved' && this.#leader.state.values.size + this.#edits.size > 0)
+    if (type === 'task.saved' && this.#leader.state.values.size + this.#edits.size > 0)
       this.#measure(event.id);
     else if (type === 'edit.merged' || type === 'task.retried') this.#measure(event.id);
     else if (type === 'tasks.dropped' && this.#edits.size > 0) for (const id of event.ids) this.#forget(id);
-  }
-
-  close(): void {
-    this.#timer.clear();
   }
 
   get #now(): number {
@@ -106,59 +107,41 @@ export class EditMerger {
   }
 
   #schedule(ms: number): void {
-    if (this.#isMerging || this.#timer.isSet || this.#leader.phase === 'over') return;
-    if (this.#isAbove(MERGED_SHARE)) this.#timer.set(ms, () => this.#mergeBest());
+    if (this.#loop.isIdle && this.#isAbove(MERGED_SHARE)) this.#loop.schedule(ms);
   }
 
-  #mergeBest(): void {
+  /** Returns false if no edit is due. */
+  *#mergeBest(): Coroutine<boolean> {
     const now = this.#now;
     let best: [TaskId, KeptEdit] | undefined;
     for (const each of this.#edits)
       if (each[1].notBefore <= now && each[1].gain > (best?.[1].gain ?? 0)) best = each;
-    if (best === undefined || !this.#isAbove(MERGED_SHARE)) {
-      this.#schedule(IDLE_MS);
-      return;
-    }
-    best[1].notBefore = now + RETRY_MS;
-    this.#isMerging = true;
-    this.#keeper.run(this.#merge(best[0]), (failed) => {
-      this.#isMerging = false;
-      this.lowestSequence = Infinity;
-      this.#schedule(failed === undefined ? 0 : IDLE_MS);
+    if (best === undefined || !this.#isAbove(MERGED_SHARE)) return false;
+    const [id, edit] = best;
+    edit.notBefore = now + RETRY_MS;
+    yield* this.#keeper.writes.store({
+      write: (writer, stream) => this.#writeText(id, writer, stream),
+      refer: (context, written) => decideMerge(context, id, written),
     });
+    return true;
   }
 
-  *#merge(id: TaskId): Coroutine<undefined> {
-    const [keeper, { state }] = [this.#keeper, this.#leader];
-    if (this.#leader.phase !== 'leading') throw new Abandoned();
-    yield* answerTo(keeper.open.bind(keeper));
-    const [{ facts, load }, losses] = [keeper, this.#losses];
-    const stored = editedStateOf(state.tasks.peek(id));
+  *#writeText(id: TaskId, writer: RecordWriter, stream: UsableStream): Coroutine<UploadedValue | null> {
+    const stored = editedStateOf(this.#leader.state.tasks.peek(id));
     if (stored === undefined) {
       this.#forget(id);
-      return;
+      return null;
     }
-    if (facts === null || load === null) throw new Abandoned();
-    const { live, fill } = roomOf('payload', load);
+    const { live, fill } = roomOf('payload', stream);
     if (stored.bytes > Math.min(live, fill)) throw new Abandoned();
     const text = yield* this.#textOf(stored);
-    if (text === null) return;
-    this.lowestSequence = (state.valueStream?.last ?? 0) + 1;
+    if (text === null) return null;
+    const { recordBytes } = this.#keeper;
     const records: Reference[] = [];
-    for (let from = 0; from < text.length; from += keeper.recordBytes) {
-      const data = text.subarray(from, from + keeper.recordBytes);
-      records.push({
-        sequence: yield* keeper.write(data),
-        offset: 0,
-        length: data.length,
-        hash: digestOf(data),
-      });
-    }
+    for (let from = 0; from < text.length; from += recordBytes)
+      records.push(yield* writer.writeRecord(text.subarray(from, from + recordBytes)));
     const { hash, bytes, preview } = stored;
-    const written = uploadedValue({ hash, bytes, preview, stream: facts.id, records });
-    yield* keeper.commit((context) => {
-      if (losses === this.#losses) decideMerge(context, id, written);
-    });
+    return uploadedValue({ hash, bytes, preview, stream: stream.id, records });
   }
 
   /** Null unless it can be read and matches the hash that the agent gave. Equal hashes share their records, also between tasks. */

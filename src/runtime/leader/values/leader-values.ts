@@ -122,13 +122,6 @@ export class LeaderValues {
       trimmer: this.#trimmer,
       indexer: this.archive.indexer,
       rewriter: new BlockRewriter(leader, this.keeper, this.archive),
-      lowestUnrecorded: () =>
-        Math.min(
-          this.uploads.lowestSequence,
-          this.archive.lowestSequence,
-          this.#merger?.lowestSequence ?? Infinity,
-          this.#mover?.lowestSequence ?? Infinity,
-        ),
     });
   }
 
@@ -207,21 +200,16 @@ export class LeaderValues {
     this.bases.observe(event);
     this.recaller?.observe(event);
     if (type === 'values.opened') this.#collector.start();
-    if (type === 'values.givenUp') this.keeper.damage.clear();
+    this.keeper.observe(event);
     if (type !== 'values.lost') return;
-    this.keeper.reset();
-    this.uploads.clear();
     this.#states.clear();
     this.#statesBytes = 0;
   }
 
   close(): void {
-    this.#mover?.close();
     this.recaller?.close();
-    this.#merger?.close();
     this.#ageing?.close();
     this.payloads.close();
-    this.#collector.close();
     this.keeper.close();
   }
 

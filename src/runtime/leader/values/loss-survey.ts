@@ -158,11 +158,16 @@ export class LossSurvey {
     const spread = Array.from({ length: WITNESSES + 1 }, (_, i) =>
       Math.round(first + (i * (last - first)) / WITNESSES),
     );
-    // A stream of one message has no other that could be read.
-    const others = first === last ? [yield* this.#keeper.write(Uint8Array.of(0))] : spread;
-    for (const sequence of new Set([this.#oldestRead, ...others]))
-      if (sequence < Infinity && !this.#missing.has(sequence) && (yield* this.#read(sequence)) !== null)
-        return;
+    const lease = this.#keeper.writes.lease();
+    try {
+      // A stream of one message has no other that could be read.
+      const others = first === last ? [yield* lease.write(Uint8Array.of(0))] : spread;
+      for (const sequence of new Set([this.#oldestRead, ...others]))
+        if (sequence < Infinity && !this.#missing.has(sequence) && (yield* this.#read(sequence)) !== null)
+          return;
+    } finally {
+      lease.end();
+    }
     throw cannotRead('it returns no other message of the stream');
   }
 

@@ -9,12 +9,13 @@ import {
   type WrittenPlan,
 } from '../../../domain/cold/departures.ts';
 import { roomOf } from '../../../domain/values/stream-room.ts';
-import { Abandoned, answerTo, inLanes, type Coroutine } from '../../../coroutine.ts';
-import { Timeout } from '../../messaging/timeout.ts';
+import { Abandoned, inLanes, type Coroutine } from '../../../coroutine.ts';
+import type { BackgroundLoop } from './background-loop.ts';
 import { Candidates, type Leaver } from './candidates.ts';
 import { PackWriter } from './packs.ts';
 import { readSources, writeSegments } from './plan-segments.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
+import type { RecordWriter, UsableStream } from './stream-writes.ts';
 
 const BATCH_TASKS_MAX = 1_000;
 const BATCH_BYTES = 4_194_304;
@@ -22,32 +23,28 @@ const BATCH_BYTES = 4_194_304;
 const LANES = 8;
 /** Tasks that move because of their age wait this long for others. */
 const LINGER_MS = 1_000;
-/** After a failure the pause doubles from the first to the second. A stream that exists is tried at least as often as it is inspected. */
-const PAUSE_MS_MIN = 250;
-const PAUSE_MS_MAX = 300_000;
 
 export class Mover {
   readonly #leader: ValuesLeader;
   readonly #keeper: StreamKeeper;
   readonly #candidates: Candidates;
-  readonly #timer: Timeout;
-  /** `paused`: after a failure. `lingering`: until the longest idle task is due. */
-  #phase: 'free' | 'lingering' | 'busy' | 'paused' = 'free';
-  #failures = 0;
-  #losses = 0;
-  /** No message below this is written and not yet recorded. */
-  lowestSequence = Infinity;
+  readonly #loop: BackgroundLoop;
 
   constructor(leader: ValuesLeader, keeper: StreamKeeper) {
     this.#leader = leader;
     this.#keeper = keeper;
     this.#candidates = new Candidates(leader.state, leader.options.settings);
-    this.#timer = new Timeout(leader.options.clock.ledgerClock ?? leader.options.clock);
+    this.#loop = keeper.loop({
+      name: 'moving tasks',
+      usesLedgerTime: true,
+      pass: () => this.#pass(),
+      onPassed: () => this.schedule(),
+    });
   }
 
   /** Whether its last batch could not be written. */
   get isStuck(): boolean {
-    return this.#failures > 0;
+    return this.#loop.failures > 0;
   }
 
   /** Bytes of idle tasks that are still in memory, including what their objects weigh. */
@@ -58,65 +55,58 @@ export class Mover {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     this.#candidates.observe(event);
-    if (event.type === 'values.lost' || event.type === 'values.givenUp') this.#losses += 1;
   }
 
   /** Call after each commit. */
   schedule(): void {
-    const { state, options, phase } = this.#leader;
-    if (this.#phase === 'busy' || this.#phase === 'paused' || phase === 'over') return;
-    if (this.#candidates.isUrgent) this.#after('busy', 0);
+    const { state, options } = this.#leader;
+    if (!this.#loop.isFree) return;
+    if (this.#candidates.isUrgent) this.#loop.runSoon();
     // Age alone is no reason to raise the format.
-    else if (this.#phase === 'free' && state.format >= formatFor.coldTasks) {
+    else if (this.#loop.isIdle && state.format >= formatFor.coldTasks) {
       const { nextAt } = this.#candidates;
-      if (nextAt !== null) this.#after('lingering', Math.max(0, nextAt - options.ledgerNow()) + LINGER_MS);
+      if (nextAt !== null) this.#loop.schedule(Math.max(0, nextAt - options.ledgerNow()) + LINGER_MS);
     }
   }
 
-  close(): void {
-    this.#timer.clear();
-  }
-
-  #after(phase: 'lingering' | 'busy' | 'paused', ms: number): void {
-    this.#phase = phase;
-    this.#timer.set(ms, () => {
-      this.#phase = 'busy';
-      this.#keeper.run(this.#pass(), (failed) => this.#passed(failed === undefined));
-    });
-  }
-
-  #passed(isDone: boolean): void {
-    const { state, options, phase } = this.#leader;
-    this.lowestSequence = Infinity;
-    this.#failures = isDone ? 0 : this.#failures + 1;
-    this.#phase = 'free';
-    const msMax = state.valueStream === null ? PAUSE_MS_MAX : options.settings.snapshotLookMs;
-    if (isDone || phase === 'over') this.schedule();
-    else this.#after('paused', Math.min(msMax, PAUSE_MS_MIN * 2 ** this.#failures));
-  }
-
-  *#pass(): Coroutine<undefined> {
+  *#pass(): Coroutine<void> {
     const [keeper, candidates] = [this.#keeper, this.#candidates];
     const { state, options } = this.#leader;
     if (!candidates.isUrgent && (candidates.nextAt ?? Infinity) > options.ledgerNow()) return;
-    if (this.#leader.phase !== 'leading') throw new Abandoned();
-    yield* answerTo(keeper.open.bind(keeper));
-    const { facts, load } = keeper;
-    if (facts === null || load === null) throw new Abandoned();
-    const { live, fill } = roomOf('segments', load);
+    const taken: Leaver[] = [];
+    try {
+      yield* keeper.writes.store({
+        write: (writer, stream) => this.#writeBatch(writer, stream, taken),
+        refer: (context, written) => decideDepartures(context, written, keeper.eventBytes),
+      });
+    } finally {
+      for (const each of taken)
+        if (!state.tasks.isCompressed(each.id) && this.#planOf(each) !== null) candidates.giveBack(each);
+    }
+  }
+
+  #planOf({ id, isCooling }: Leaver): [Task, Plan] | null {
+    const { state } = this.#leader;
+    const task = state.tasks.get(id);
+    const limits = {
+      isCooling,
+      activeBytes: this.#candidates.activeBytes,
+      namesBytes: this.#keeper.eventBytes / 2,
+    };
+    const plan = task === undefined ? null : planDeparture(state, task, limits);
+    return task === undefined || plan === null ? null : [task, plan];
+  }
+
+  /** Adds each candidate that it takes to `taken`, so that the caller can give it back after a failure. */
+  *#writeBatch(writer: RecordWriter, stream: UsableStream, taken: Leaver[]): Coroutine<WrittenPlan[]> {
+    const [keeper, candidates] = [this.#keeper, this.#candidates];
+    const { state, options } = this.#leader;
+    const { live, fill } = roomOf('segments', stream);
     const room = Math.min(live, fill);
     if (room <= 0) throw new Abandoned();
-    this.lowestSequence = (state.valueStream?.last ?? 0) + 1;
-    const [losses, writer] = [this.#losses, new PackWriter(keeper)];
-    const taken: Leaver[] = [];
+    const packs = new PackWriter(keeper.recordBytes);
     const written: WrittenPlan[] = [];
-    const eventBytes = keeper.eventBytes;
-    const planOf = ({ id, isCooling }: Leaver): [Task, Plan] | null => {
-      const task = state.tasks.get(id);
-      const limits = { isCooling, activeBytes: candidates.activeBytes, namesBytes: eventBytes / 2 };
-      const plan = task === undefined ? null : planDeparture(state, task, limits);
-      return task === undefined || plan === null ? null : [task, plan];
-    };
+    const planOf = this.#planOf.bind(this);
     function* plans(): Generator<[Task, Plan]> {
       const seen = new Set<string>();
       for (const candidate of candidates.take(options.ledgerNow())) {
@@ -127,21 +117,14 @@ export class Mover {
         const isFirst = !seen.has(candidate.id);
         seen.add(candidate.id);
         if (isFirst) yield planned;
-        if (taken.length >= BATCH_TASKS_MAX || writer.bytes >= Math.min(BATCH_BYTES, room)) return;
+        if (taken.length >= BATCH_TASKS_MAX || packs.bytes >= Math.min(BATCH_BYTES, room)) return;
       }
     }
-    try {
-      yield* inLanes(plans(), LANES, function* ([task, wanted]) {
-        const older = yield* readSources(task, wanted, (segment) => keeper.segments.read(facts.id, segment));
-        written.push(writeSegments(wanted, older, { writer, format: state.format }));
-      });
-      yield* writer.write();
-      yield* keeper.commit((context) => {
-        if (losses === this.#losses) decideDepartures(context, written, eventBytes);
-      });
-    } finally {
-      const isCompressed = ({ id }: Leaver): boolean => state.tasks.isCompressed(id);
-      for (const each of taken) if (!isCompressed(each) && planOf(each) !== null) candidates.giveBack(each);
-    }
+    yield* inLanes(plans(), LANES, function* ([task, wanted]) {
+      const older = yield* readSources(task, wanted, (segment) => keeper.segments.read(stream.id, segment));
+      written.push(writeSegments(wanted, older, { writer: packs, format: state.format }));
+    });
+    yield* packs.write(writer);
+    return written;
   }
 }

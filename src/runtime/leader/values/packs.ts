@@ -6,7 +6,7 @@ import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Reference } from '../../../domain/base/stored-value.ts';
 import { inLanes, type Coroutine } from '../../../coroutine.ts';
 import { digestOf } from '../../../wire/encoding/digest.ts';
-import type { StreamKeeper } from './stream-keeper.ts';
+import type { RecordWriter } from './stream-writes.ts';
 
 interface OpenPack {
   readonly chunks: Uint8Array[];
@@ -25,17 +25,17 @@ const LISTED_BYTES = 32;
 const LANES = 4;
 
 export class PackWriter {
-  readonly #keeper: Pick<StreamKeeper, 'recordBytes' | 'write'>;
+  readonly #recordBytes: number;
   readonly #packs: OpenPack[] = [];
   bytes = 0;
 
-  constructor(keeper: Pick<StreamKeeper, 'recordBytes' | 'write'>) {
-    this.#keeper = keeper;
+  constructor(recordBytes: number) {
+    this.#recordBytes = recordBytes;
   }
 
   /** Cuts the data into parts that fit into a message. The references are complete after `write`. */
   add(task: TaskId, data: Uint8Array): Reference[] {
-    const { recordBytes } = this.#keeper;
+    const recordBytes = this.#recordBytes;
     const parts: Reference[] = [];
     for (let from = 0; from < data.length; from += recordBytes)
       parts.push(this.addPart(task, data.subarray(from, from + recordBytes)));
@@ -58,18 +58,17 @@ export class PackWriter {
   }
 
   /** Throws `Abandoned`. */
-  *write(): Coroutine<void> {
-    const keeper = this.#keeper;
+  *write(writer: RecordWriter): Coroutine<void> {
     yield* inLanes(this.#packs.values(), LANES, function* ({ chunks, tasks, parts }) {
       const list = Buffer.from(`\n${[...tasks].join(' ')}`);
-      const sequence = yield* keeper.write(Buffer.concat([...chunks, list]));
+      const sequence = yield* writer.write(Buffer.concat([...chunks, list]));
       for (const part of parts) part.sequence = sequence;
     });
   }
 
   #fits({ bytes, tasks }: OpenPack, task: TaskId, chunk: Uint8Array): boolean {
     const total = bytes + LISTED_BYTES * tasks.size + chunk.length;
-    if (total > Math.min(PACK_BYTES, this.#keeper.recordBytes)) return false;
+    if (total > Math.min(PACK_BYTES, this.#recordBytes)) return false;
     return total <= SMALL_PACK.bytes || tasks.size < SMALL_PACK.tasks || tasks.has(task);
   }
 }

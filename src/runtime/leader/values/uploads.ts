@@ -10,10 +10,10 @@ import { firstCharacters } from '../../../lib/cut-text.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Incoming, Unavailable } from '../../../ports.ts';
 import type { Coroutine } from '../../../coroutine.ts';
-import { digestOf } from '../../../wire/encoding/digest.ts';
 import { OVERFLOW_BYTES_MIN, type UploadMessage, type UploadReply } from '../../../wire/messages/values.ts';
 import { partBytesWithin } from '../../values/transfer.ts';
 import { unusable, type StreamKeeper, type ValuesLeader } from './stream-keeper.ts';
+import type { Lease } from './stream-writes.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { uploadedValue, type Reference, type UploadedValue } from '../../../domain/base/stored-value.ts';
 import { jsonHashes, uploadedTexts } from '../requests/uploaded-texts.ts';
@@ -33,6 +33,8 @@ interface Upload {
   readonly bytes: number;
   readonly hash: UploadHash;
   readonly records: Reference[];
+  /** Ends at its first use. A retry may come after a seal, and must then upload the value again. */
+  readonly lease: Lease;
   received: number;
   /** Received, and not yet acknowledged by the stream. */
   pending: Buffer;
@@ -43,7 +45,6 @@ interface Upload {
   readonly waiting: Incoming[];
   /** Set once all of it is stored. */
   value: UploadedValue | null;
-  isUsed: boolean;
   /** The state counts its bytes, or is about to. */
   isRecorded: boolean;
   expiresAt: number;
@@ -73,14 +74,6 @@ export class Uploads {
     this.#keeper = keeper;
   }
 
-  /** The lowest sequence of an upload that is still wanted. Sealing it would only make its sender start again. */
-  get lowestSequence(): number {
-    let lowest = Infinity;
-    for (const { records, isUsed } of this.#current())
-      if (!isUsed) lowest = Math.min(lowest, records[0]?.sequence ?? Infinity);
-    return lowest;
-  }
-
   /** The largest value that could be uploaded, as far as the leader knows the stream. */
   get valueBytesMax(): number {
     return Math.min(this.#listableBytesMax, streamShares.value * (this.#keeper.facts?.bytesMax ?? Infinity));
@@ -90,7 +83,8 @@ export class Uploads {
   take(from: Uploader, id: string): UploadedValue | null {
     const upload = this.#find(keyOf(from, id));
     if (upload === undefined || upload.value === null) return null;
-    upload.isUsed = upload.isRecorded = true;
+    upload.lease.end();
+    upload.isRecorded = true;
     upload.expiresAt = this.#now + IDLE_MS;
     return upload.value;
   }
@@ -107,8 +101,9 @@ export class Uploads {
     return wanted;
   }
 
-  clear(): void {
-    this.#uploads.clear();
+  /** An upload has no timer, so its lease lasts until it is found to have expired. */
+  forgetExpired(): void {
+    for (const key of this.#uploads.keys()) this.#find(key);
   }
 
   /** `held` is the same value, if the sender's task has it already. */
@@ -145,14 +140,16 @@ export class Uploads {
     return Math.min(this.#keeper.recordBytes, fitting);
   }
 
-  /** Forgets an upload that has expired, or that the seal has overtaken. */
+  /** Forgets an upload that has expired, or that the seal or a loss has overtaken. */
   #find(key: string): Upload | undefined {
     const upload = this.#uploads.get(key);
     if (upload === undefined) return undefined;
     const sealed = this.#leader.state.valueStream?.sealed ?? Infinity;
     const isOver = upload.expiresAt <= this.#now || (upload.records[0]?.sequence ?? Infinity) <= sealed;
-    if (isOver) this.#uploads.delete(key);
-    return isOver ? undefined : upload;
+    if (!isOver && !upload.lease.isRevoked) return upload;
+    upload.lease.end();
+    this.#uploads.delete(key);
+    return undefined;
   }
 
   #current(): Upload[] {
@@ -188,7 +185,7 @@ export class Uploads {
       sumOf(this.#current(), (each) => (each.parts === null ? 0 : each.bytes)) > TEXTS_BYTES_MAX
     )
       return busy;
-    if (this.#uploads.size >= UPLOADS_MAX) this.#current();
+    if (this.#uploads.size >= UPLOADS_MAX) this.forgetExpired();
     const refusal = held === null ? this.#refusalOfRoom(from, bytes) : null;
     if (refusal !== null || facts === null || this.#uploads.size >= UPLOADS_MAX) return refusal ?? busy;
     this.#uploads.set(key, {
@@ -197,13 +194,13 @@ export class Uploads {
       bytes,
       hash: new UploadHash(),
       records: [...(held?.records ?? [])],
+      lease: this.#keeper.writes.lease(held?.records[0]?.sequence),
       received: held?.bytes ?? 0,
       pending: NOTHING,
       preview: '',
       parts: keepsText ? [] : null,
       waiting: [],
       value: held,
-      isUsed: false,
       isRecorded: held !== null,
       expiresAt: this.#now + (held === null ? IDLE_MS : UNUSED_MS),
     });
@@ -311,10 +308,10 @@ export class Uploads {
     const isWhole = upload.received === upload.bytes;
     while (upload.pending.length >= (isWhole ? 1 : recordBytes)) {
       const data = upload.pending.subarray(0, recordBytes);
-      const sequence = yield* this.#keeper.write(data);
+      const record = yield* upload.lease.writeRecord(data);
       if (upload.records.length === 0)
         upload.preview = firstCharacters(data.toString('utf8', 0, 8 * PREVIEW_LENGTH), PREVIEW_LENGTH);
-      upload.records.push({ sequence, offset: 0, length: data.length, hash: digestOf(data) });
+      upload.records.push(record);
       upload.pending = upload.pending.length === data.length ? NOTHING : upload.pending.subarray(data.length);
     }
     if (!isWhole || upload.value !== null) return;
