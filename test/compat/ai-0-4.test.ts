@@ -9,13 +9,12 @@ import { scriptedModel, text, toolCall } from '../ai/support/scripted-model.ts';
 import { question, toolOf, valuesOf } from '../ai/support/ways.ts';
 import { withServer } from '../support/nats-server.ts';
 import { oldRelease } from '../support/old-release.ts';
-import { PATIENCE_MS } from '../support/until.ts';
+import { PATIENCE_MS, patiently } from '../support/until.ts';
 
 const release = await oldRelease('0.4.0');
 const server = withServer();
 const current = { ...currentMain, ...currentAi };
 const load = (name: string) => createRequire(release?.index ?? '')(name);
-const patiently = { timeout: PATIENCE_MS };
 
 /** The model calls the tools that a question names, one in each round, and then repeats their results. */
 function modelOfQuestions() {

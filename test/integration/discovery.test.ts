@@ -15,7 +15,7 @@ import type { Heartbeat } from '../../src/wire/messages/heartbeats.ts';
 import { conclave } from '../support/command.ts';
 import { startJsonAgent } from '../support/json-agent.ts';
 import { withServer } from '../support/nats-server.ts';
-import { PATIENCE_MS } from '../support/until.ts';
+import { PATIENCE_MS, patiently } from '../support/until.ts';
 
 const server = withServer();
 const json = JSONCodec<Heartbeat>();
@@ -55,7 +55,6 @@ async function all<T>(found: Promise<AsyncIterable<T>>): Promise<T[]> {
 /** For questions to one instance. */
 const askingOne = (): ServiceClient =>
   nc.services.client({ strategy: RequestStrategy.Count, maxMessages: 1, maxWait: PATIENCE_MS });
-const patiently = { timeout: PATIENCE_MS };
 
 /** The command listens only for a moment, so on a slow machine it can miss an agent. */
 async function fleetsListed(): Promise<unknown> {

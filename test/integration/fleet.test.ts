@@ -4,13 +4,12 @@ import { expect, test } from 'vitest';
 import { connectFleet, DoNotRetry, verifyLedger, type JoinOptions } from '../../src/index.ts';
 import { elsewhere, withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
-import { PATIENCE_MS } from '../support/until.ts';
+import { patiently } from '../support/until.ts';
 
 const server = withServer();
 const text = StringCodec();
 const { join, client, stranger, freshName } = withFleets(server);
 
-const patiently = { timeout: PATIENCE_MS };
 const quick = { retryBackoffMs: 10, leaveGraceMs: 200 };
 
 test('the first agent leads, and its fleet completes a task and decides a proposal', async () => {

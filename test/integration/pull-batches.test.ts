@@ -10,9 +10,9 @@ import { realRandom } from '../../src/nats/random.ts';
 import type { SendRequest } from '../../src/nats/streams/jetstream-api.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { withServer } from '../support/nats-server.ts';
+import { patiently } from '../support/until.ts';
 
 const server = withServer();
-const patiently = { timeout: 30_000 };
 const BUSY = 200;
 
 async function following({

@@ -4,11 +4,10 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
 import { apiSubjects } from '../../src/wire/operations.ts';
 import { withServer } from '../support/nats-server.ts';
-import { PATIENCE_MS } from '../support/until.ts';
+import { PATIENCE_MS, patiently } from '../support/until.ts';
 
 const server = withServer();
 const text = StringCodec();
-const patiently = { timeout: PATIENCE_MS };
 let agent: Agent;
 let fleet: Fleet;
 let hand: NatsConnection;

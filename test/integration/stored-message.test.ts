@@ -4,9 +4,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { dataOf, objectAt, readOutcome, splitStoredMessage } from '../../src/nats/streams/jetstream-api.ts';
 import { withServer } from '../support/nats-server.ts';
 import { noise } from '../conformance/waiting.ts';
+import { patiently } from '../support/until.ts';
 
 const server = withServer();
-const patiently = { timeout: 30_000 };
 
 test.each([
   [100, false],

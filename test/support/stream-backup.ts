@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, createInbox, type Msg, type NatsConnection } from 'nats';
-import { PATIENCE_MS } from './until.ts';
+import { patiently } from './until.ts';
 
 /** The stream description that a backup returns and a restore requires. */
 interface Description {
@@ -11,7 +11,6 @@ interface Description {
 }
 
 const CHUNK_BYTES = 131_072;
-const patiently = { timeout: PATIENCE_MS };
 
 export function backUpStream(url: string, stream: string, folder: string): Promise<void> {
   return connected(url, async (nc) => {
