@@ -25,7 +25,7 @@ KIND ?= $(COURSE)
 REQUESTS ?= 10000
 MESSAGES ?= 20000
 MINUTES ?= 5
-# For `bench` and `bench-short`, ROWS selects rows, as in ROWS=batches,single. WITH selects contestants: 0.6.0, 0.5.0, 0.3.0, bullmq,
+# For `bench` and `bench-short`, ROWS selects rows, as in ROWS=batches,single. WITH selects contestants: 0.7.0, 0.5.0, 0.3.0, bullmq,
 # graphile-worker, jetstream, etcd, restate, dbos, temporal and limit. Both default to all.
 # For `bench-backup`, ROWS selects payloads. For `bench-memory`, it selects payloads, `machines` or `conversations`.
 # For `bench-archive`, it selects from bytes, keys, keys-paced, kept, rates, fail-over, leader, deletion and backup.
@@ -102,7 +102,7 @@ test-long: build dist/lib/index.d.cts ## run the other tests of CI: chaos, long 
 	@infra/scripts/setup-chromium.sh
 	TESTS=long $(vitest)
 
-test-previous: build ## run the previous release's tests of workflows, actors, machines, AI and examples against the working tree (minutes; FILES)
+test-previous: build $(venv)/.conclave-stamp ## run the previous release's tests of TypeScript and Python programs against the working tree (minutes; FILES)
 	node --import ./test/support/typescript.mjs test/previous/run.ts $(VITEST_FLAGS) $(FILES)
 
 test-release: build ## run what CI leaves to a release: the package, commands, browsers, other versions, limits, deployment files, test-previous, schemathesis and bench-short

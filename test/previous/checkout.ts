@@ -31,9 +31,13 @@ export async function assembleCheckout(commit: string): Promise<string> {
 function addMovedExports(folder: string): void {
   for (const [former, files] of Object.entries(movedImports)) {
     mkdirSync(dirname(join(folder, former)), { recursive: true });
-    for (const [file, names] of Object.entries(files)) {
-      const line = `export { ${names.join(', ')} } from './${relative(dirname(former), file)}';\n`;
-      appendFileSync(join(folder, former), line);
-    }
+    for (const [file, names] of Object.entries(files))
+      appendFileSync(join(folder, former), `${reExport(former, file, names.join(', '))}\n`);
   }
+}
+
+function reExport(former: string, file: string, names: string): string {
+  if (!file.endsWith('.py')) return `export { ${names} } from './${relative(dirname(former), file)}';`;
+  const module = relative('src/python', file).replace(/\.py$/, '').replaceAll('/', '.');
+  return `from ${module} import ${names}`;
 }

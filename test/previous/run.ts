@@ -1,12 +1,11 @@
 /** `make test-previous`: runs the previous release's tests of users' programs against the working tree. It takes the arguments of vitest. */
-import { relative } from 'node:path';
-import { parseCLI, startVitest, type TestModule } from 'vitest/node';
+import { parseCLI } from 'vitest/node';
 import { commitOf, PREVIOUS_RELEASE } from '../support/old-release.ts';
 import { assembleCheckout } from './checkout.ts';
 import { exceptions } from './exceptions.ts';
-import { problemsOf, type FileResult } from './verdict.ts';
-
-const folders = ['test/workflows', 'test/plain-actors', 'test/machines', 'test/ai', 'examples'];
+import { runPytest } from './run-pytest.ts';
+import { runVitest } from './run-vitest.ts';
+import { problemsOf } from './verdict.ts';
 
 const commit = await commitOf(PREVIOUS_RELEASE);
 if (commit !== null) {
@@ -23,32 +22,13 @@ if (commit !== null) {
 }
 
 async function problemsIn(checkout: string): Promise<string[]> {
-  process.chdir(checkout);
   const { filter, options } = parseCLI(['vitest', 'run', ...process.argv.slice(2)]);
-  const include = folders.map((folder) => `${folder}/**/*.test.ts`);
-  const vitest = await startVitest('test', filter, { ...options, include, watch: false });
-  const allFiles = (await vitest.globTestSpecifications()).map(({ moduleId }) =>
-    relative(checkout, moduleId),
-  );
-  const unhandled = messagesOf(vitest.state.getUnhandledErrors() as Error[]);
+  // Python comes first, because vitest changes this process's environment.
+  const runs = [await runPytest(checkout, filter), await runVitest(checkout, filter, options)];
+  const results = runs.flatMap((run) => run.results);
+  const allFiles = runs.flatMap((run) => run.allFiles);
   return [
-    ...problemsOf(vitest.state.getTestModules().map(resultOf), exceptions, allFiles),
-    ...unhandled.map((message) => `unhandled error: ${message}`),
+    ...problemsOf(results, exceptions, allFiles),
+    ...runs.flatMap((run) => run.unhandled).map((message) => `unhandled error: ${message}`),
   ];
-}
-
-function resultOf(module: TestModule): FileResult {
-  return {
-    file: module.relativeModuleId,
-    errors: [module, ...module.children.allSuites()].flatMap((suite) => messagesOf(suite.errors())),
-    tests: [...module.children.allTests()].map((test) => {
-      const { state, errors = [] } = test.result();
-      return { name: test.fullName, state, errors: messagesOf(errors) };
-    }),
-  };
-}
-
-/** A test may throw something that has no message. */
-function messagesOf(errors: readonly { readonly message?: string }[]): string[] {
-  return errors.map(({ message }) => message ?? 'no message');
 }

@@ -2,7 +2,7 @@
 
 export interface TestException {
   readonly file: string;
-  /** The test's full name, with ` > ` after the name of each suite. */
+  /** The test's full name, with ` > ` after the name of each suite. In Python, its name and parameters as pytest prints them. */
   readonly test: string;
   /** A part of the error's message, so that the entry excuses no other failure of the test. */
   readonly error: string;
@@ -19,6 +19,14 @@ export interface FileResult {
     readonly state: 'passed' | 'failed' | 'skipped' | 'pending';
     readonly errors: readonly string[];
   }[];
+}
+
+export interface RunResult {
+  readonly results: readonly FileResult[];
+  /** Includes the files that were not selected. */
+  readonly allFiles: readonly string[];
+  /** Errors that belong to no file. */
+  readonly unhandled: readonly string[];
 }
 
 /** One line for each failure that is not listed, and for each stale exception. `allFiles` includes the files that were not selected. */

@@ -6,5 +6,4 @@ export const privateTypes = ['FleetState', 'Mark', 'NodeCharts'];
 /** The reason for each allowed break, by the start of its line in the test's output. The test also fails for an entry that is not needed. */
 export const exceptions: Readonly<Record<string, string>> = {
   'conclave VERSION:': 'Its type is the literal version.',
-  'conclave ExactMethodContext.carried:': 'It comes from MethodContext, which is documented as open.',
 };
