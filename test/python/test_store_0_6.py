@@ -1,34 +1,24 @@
 """The workflows that a Python worker of release 0.6.0 left open continue, and repeat no saved step."""
 
-import json
-import subprocess
-
 import pytest
 import store_0_6
 from store_0_6 import LARGE, Declined, Go, Order, order_of, ran
-from support import PATIENCE, ROOT, Cluster, result, shown, until
+from stores import continued_fleet, steps_made, unpacked
+from support import result, shown, until
 
 import conclave
 
 
 @pytest.fixture(scope="module")
 def store(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("store")
-    subprocess.run(["tar", "-xzf", ROOT / "test/compat/stores/store-python-ddfabb39.tar.gz", "-C", folder], check=True)
-    return folder
+    return unpacked("ddfabb39", tmp_path_factory.mktemp("store"))
 
 
 @pytest.fixture(scope="module")
 def fleet(store):
-    with Cluster(store) as cluster:
-        cluster.agent("leader", program="store-agent.mjs")
-        with (
-            cluster.worker(store_0_6.app, fleet="python", slots=20),
-            conclave.blocking.connect(cluster.url, fleet="python", timeout=PATIENCE) as fleet,
-        ):
-            cluster.command("retry", fleet.find("failed", "failed").id, "--fleet", "python")
-            yield fleet
-        cluster.command("verify", "--fleet", "python")
+    with continued_fleet(store, store_0_6.app) as (cluster, fleet):
+        cluster.command("retry", fleet.find("failed", "failed").id, "--fleet", "python")
+        yield fleet
 
 
 def finish(run):
@@ -81,6 +71,6 @@ def test_versions_and_changed_code(fleet):
 def test_only_open_steps_run_again_and_keep_their_keys(fleet, store):
     results = [result(fleet.find(name, name)) for name in ["killed", "failed", "trier"]]
     assert results == [["made", "opened"], ["made", "opened"], None]
-    made = dict(map(json.loads, (store / "made.jsonl").read_text().splitlines()))
+    made = steps_made(store)
     again = {step: ran[step] for step in made if step in ran}
     assert again == {step: made[step] for step in ["killed bank", "failed bank", "trier flaky"]}

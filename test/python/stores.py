@@ -1,0 +1,32 @@
+"""Opens the Python stores of earlier releases."""
+
+import contextlib
+import json
+import subprocess
+
+from support import PATIENCE, ROOT, Cluster
+
+import conclave
+
+
+def unpacked(commit, folder):
+    subprocess.run(["tar", "-xzf", ROOT / f"test/compat/stores/store-python-{commit}.tar.gz", "-C", folder], check=True)
+    return folder
+
+
+@contextlib.contextmanager
+def continued_fleet(store, app):
+    """Gives the cluster and a client while a worker runs the app, and then verifies the ledger."""
+    with Cluster(store) as cluster:
+        cluster.agent("leader", program="store-agent.mjs")
+        with (
+            cluster.worker(app, fleet="python", slots=20),
+            conclave.blocking.connect(cluster.url, fleet="python", timeout=PATIENCE) as fleet,
+        ):
+            yield cluster, fleet
+        cluster.command("verify", "--fleet", "python")
+
+
+def steps_made(store):
+    """What was noted of each step that ran before the store was closed."""
+    return dict(map(json.loads, (store / "made.jsonl").read_text().splitlines()))
