@@ -1,6 +1,7 @@
 /** Works with an older leader, which rejects fields that it does not know: versions before 0.4.0, marks before 0.5.0, `carried` before 0.7.0. */
 import { ConclaveError } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
+import type { FeatureText } from '../wire/operations.ts';
 
 /** The fields that a request cannot do without, and their names in an error. */
 const essentialFields = { minVersion: 'the version of a task type (minVersion)', carried: 'carried' };
@@ -9,9 +10,7 @@ const essentialFields = { minVersion: 'the version of a task type (minVersion)',
 export function withoutNewerFields(request: object, error: unknown): object | null {
   const isRejected = (name: string): boolean => rejectsField(error, name) && has(request, name);
   for (const [name, what] of Object.entries(essentialFields)) {
-    if (!isRejected(name)) continue;
-    const message = `${what} is not supported by the leader, which runs an older release: upgrade the electable agents`;
-    throw new ConclaveError('CONFLICT', message, { cause: error });
+    if (isRejected(name)) throw needsUpgrade(what, error);
   }
   const unknown = ['machineVersion', 'propagated', ...markFields].filter(isRejected);
   return unknown.length > 0 ? withoutFields(request, unknown) : null;
@@ -19,10 +18,21 @@ export function withoutNewerFields(request: object, error: unknown): object | nu
 
 /** The field may be in an item of a list, or in the task that a message starts. */
 export function rejectsField(error: unknown, name: string): boolean {
+  return unknownFieldsIn(error).some((path) => path.split('.').at(-1) === name);
+}
+
+/** The paths of the fields that the leader has rejected as unknown. */
+export function unknownFieldsIn(error: unknown): string[] {
   const fields = error instanceof ConclaveError ? error.fields : [];
-  return fields.some(
-    ({ field, message }) => field.split('.').at(-1) === name && message.startsWith('is unknown'),
-  );
+  return fields.filter(({ message }) => message.startsWith('is unknown')).map(({ field }) => field);
+}
+
+export function needsUpgrade(feature: FeatureText, cause: unknown): ConclaveError {
+  const message =
+    typeof feature === 'string'
+      ? `${feature} is not supported by the leader, which runs an older release: upgrade the electable agents`
+      : feature.message;
+  return new ConclaveError('CONFLICT', message, { cause });
 }
 
 export const markFields = ['inputMarks', 'eventMarks'];

@@ -1,6 +1,5 @@
 /** The tools that send a message or a request to a task, call an actor, and read its state. */
 import { randomUUID } from 'node:crypto';
-import { explainOlderRequest } from '../compat/older-leader.ts';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { Unanswered } from '../sdk/client.ts';
 import { actorDefaults, actorStateFrom, messageOfCall, rejectionView } from '../wire/messages/calls.ts';
@@ -100,11 +99,7 @@ export function cancelReminderTool({ send }: Grants): Tool {
     gives: shapeOf(Closed({ isCancelled: Flag('false if there is no such reminder') }), new Map()),
     run: async ({ ask }, { reminder, ...to }) => {
       await checkRecipient(ask, send, to);
-      return ask('cancelReminder', { ...to, cancelReminder: reminder, key: randomUUID() }).catch(
-        (error: unknown) => {
-          throw explainOlderRequest(error);
-        },
-      );
+      return ask('cancelReminder', { ...to, cancelReminder: reminder, key: randomUUID() });
     },
   });
 }
@@ -157,7 +152,7 @@ async function store(
   try {
     return (await ask('send', { ...outgoing, idempotencyKey: keyOf(chosen) })) as ReceiptView;
   } catch (error) {
-    if (!(error instanceof ConclaveError) || error.code !== 'NOT_FOUND') throw explainOlderRequest(error);
+    if (!(error instanceof ConclaveError) || error.code !== 'NOT_FOUND') throw error;
     throw new ConclaveError(error.code, error.message.replace(/; send with orStart.*/, ''));
   }
 }

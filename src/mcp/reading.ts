@@ -13,7 +13,6 @@ import { unmatchedNames, warningsField, type NamedChoice } from '../wire/validat
 import { pageWithinBudget } from './budget.ts';
 import { latestTask, outlineOf } from './workflows.ts';
 import { receivedValue } from '../wire/encoding/json-text.ts';
-import { explainOlderList } from '../compat/older-leader.ts';
 
 /** Below the one-minute timeout that clients apply to a tool call. */
 export const WAIT_MS = 50_000;
@@ -80,8 +79,6 @@ export const findTasks = toolOf({
           ...(archived === true && { archived }),
           order: 'newest',
           limit: size,
-        }).catch((error: unknown) => {
-          throw explainOlderList(error);
         }),
       ),
     ),

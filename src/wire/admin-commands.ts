@@ -1,6 +1,6 @@
 /**
- * The admin commands that act on one agent or on a class of work. Each row defines the NATS endpoint, the HTTP routes and the CLI
- * command. Repeating a command succeeds and changes nothing.
+ * The admin commands that act on one agent or on a class of work. Each row defines the HTTP routes and the CLI command of the
+ * operation with its name. Repeating a command succeeds and changes nothing.
  */
 
 export interface AdminCommand {

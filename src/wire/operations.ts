@@ -1,14 +1,15 @@
 /**
  * The operations that clients can request from the leader, one row each. Subjects, endpoints and the types of requests and replies
  * derive from the row. The leader, the SDK, HTTP, the command and MCP fail to compile until each implements the operation or states
- * why it does not. Admin commands are in `src/wire/admin-commands.ts`.
+ * why it does not. Admin commands have a further row in `src/wire/admin-commands.ts`.
  *
  * Most operations have a subject of their own, `api.<name>`. The others are sent to the subject of a related operation, so that
  * existing NATS permissions cover them, and one field of the request tells them apart.
  */
+import { CALL_WITH_CALLER } from '../domain/base/actor-tasks.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
-import { adminSubjects } from './admin-commands.ts';
+import type { adminSubjects } from './admin-commands.ts';
 import {
   validatorFor,
   replyValidatorFor,
@@ -91,22 +92,41 @@ interface Messages {
   readonly answers: TSchema;
 }
 
+type Release = `${number}.${number}.${number}`;
+
+/** What a user is told if the leader is too old: the subject of "… is not supported by the leader", or a whole message. */
+export type FeatureText = string | { readonly message: string };
+
+/** A field of a request that a leader before `since` rejects as unknown. */
+export interface NewerField {
+  readonly field: string;
+  readonly since: Release;
+  readonly feature: FeatureText;
+  /** The field also counts in an item of a list, and in the task that a message starts. */
+  readonly isNested?: true;
+}
+
+interface OperationSpec extends Messages {
+  /** The first release whose leader serves the operation. */
+  readonly since: Release;
+  /** The fields of later releases whose rejection becomes `CONFLICT`. If a leader rejects several, the error names the first. */
+  readonly newerFields?: readonly NewerField[];
+}
+
 /** An operation with a subject of its own. Its flags also hold for the operations that share the subject. */
-interface OwnSubjectSpec extends Messages {
+interface OwnSubjectSpec extends OperationSpec {
   /** The form of the request that carries several items, and the field that only this form has. */
   readonly batch?: { readonly field: string; readonly asks: TSchema };
   /** The operation changes nothing. */
   readonly isRead?: true;
   /** The reply can be as large as a NATS message, so clients wait longer before each retry. */
   readonly hasLargeReply?: true;
-  /** Release 0.2.0 lacks it, and so do its permission files. */
-  readonly isNew?: true;
   /** The handler decodes and validates the request itself. */
   readonly isValidatedByHandler?: true;
 }
 
 /** An operation that is sent to the subject of another. */
-interface SharedSubjectSpec extends Messages {
+interface SharedSubjectSpec extends OperationSpec {
   /** A request on `subject` is for this operation if its `field` is present, is absent, or has the value `true`. */
   readonly via: {
     readonly subject: ApiSubject;
@@ -115,6 +135,8 @@ interface SharedSubjectSpec extends Messages {
     /** A field that the request must also lack. */
     readonly without?: string;
   };
+  /** A leader before `since` rejects `via.field`, which becomes `CONFLICT`. With null, the caller gets the leader's `INVALID`. */
+  readonly feature: FeatureText | null;
 }
 
 const IdSchema = Type.Object({ id: Id });
@@ -143,24 +165,35 @@ const LimitAnswerSchema = Type.Object({ name: Type.String() });
 
 const order = { asks: AdminSchema, answers: Type.Object({ id: AdminSchema.properties.id }) };
 
+const SNAPSHOT_WAITS = 'waiting for the snapshots of an instance';
+
 const withOwnSubject = {
   submit: {
+    since: '0.1.0',
     asks: Type.Union([SubmittedTaskSchema, SubmitManySchema]),
     answers: Type.Union([Type.Object({ ids: Type.Array(Id) }), IdSchema]),
     isValidatedByHandler: true,
   },
-  task: { asks: OneTaskSchema, answers: TaskViewSchema, isRead: true, hasLargeReply: true },
-  tasks: { asks: TasksSchema, answers: TasksPageSchema, isRead: true, hasLargeReply: true },
+  task: { since: '0.1.0', asks: OneTaskSchema, answers: TaskViewSchema, isRead: true, hasLargeReply: true },
+  tasks: {
+    since: '0.1.0',
+    newerFields: [{ field: 'archived', since: '0.7.0', feature: 'listing the archive' }],
+    asks: TasksSchema,
+    answers: TasksPageSchema,
+    isRead: true,
+    hasLargeReply: true,
+  },
   failures: {
+    since: '0.3.0',
     asks: FailuresSchema,
     answers: FailuresViewSchema,
     isRead: true,
     hasLargeReply: true,
-    isNew: true,
   },
-  types: { asks: TypesSchema, answers: TypesViewSchema, isRead: true, isNew: true },
-  explain: { asks: ByIdSchema, answers: ExplanationViewSchema, isRead: true },
+  types: { since: '0.3.0', asks: TypesSchema, answers: TypesViewSchema, isRead: true },
+  explain: { since: '0.1.0', asks: ByIdSchema, answers: ExplanationViewSchema, isRead: true },
   cancel: {
+    since: '0.1.0',
     asks: CancelSchema,
     answers: Type.Object({
       id: Id,
@@ -168,6 +201,13 @@ const withOwnSubject = {
     }),
   },
   retry: {
+    since: '0.1.0',
+    newerFields: [
+      { field: 'call', since: '0.6.0', feature: 'dropping a call' },
+      { field: 'only', since: '0.5.0', feature: 'a retry of only one step' },
+      { field: 'dryRun', since: '0.5.0', feature: 'the dry run of a retry' },
+      { field: 'from', since: '0.4.0', feature: 'a retry from a step' },
+    ],
     asks: RetrySchema,
     answers: Type.Object({
       id: Id,
@@ -176,6 +216,7 @@ const withOwnSubject = {
     }),
   },
   outcomes: {
+    since: '0.1.0',
     asks: OutcomesSchema,
     answers: Type.Object({
       outcomes: Type.Array(Type.Union([OutcomeViewSchema, Type.Null()])),
@@ -186,6 +227,15 @@ const withOwnSubject = {
     hasLargeReply: true,
   },
   send: {
+    since: '0.3.0',
+    newerFields: [
+      { field: 'values', since: '0.6.0', feature: "a type with values: 'exact'", isNested: true },
+      { field: 'as', since: '0.6.0', feature: CALL_WITH_CALLER, isNested: true },
+      { field: 'everyMs', since: '0.6.0', feature: 'a reminder that repeats' },
+      { field: 'delayMs', since: '0.5.0', feature: 'a reminder' },
+      { field: 'ticket', since: '0.5.0', feature: 'a request with an answer' },
+      { field: 'isFollowed', since: '0.4.0', feature: SNAPSHOT_WAITS },
+    ],
     asks: SendOneSchema,
     batch: { field: 'messages', asks: SendManySchema },
     answers: Type.Union([
@@ -200,22 +250,34 @@ const withOwnSubject = {
         receipts: Type.Array(Type.Object({ ...ReceiptSchema.properties, ticket: Type.Optional(Ticket) })),
       }),
     ]),
-    isNew: true,
   },
   workflow: {
+    since: '0.3.0',
     asks: WorkflowSchema,
     answers: WorkflowViewSchema,
     isRead: true,
     hasLargeReply: true,
-    isNew: true,
   },
-  propose: { asks: ProposeSchema, answers: IdSchema },
-  proposal: { asks: ByIdSchema, answers: ProposalViewSchema, isRead: true, hasLargeReply: true },
-  proposals: { asks: ProposalsSchema, answers: ProposalsPageSchema, isRead: true, hasLargeReply: true },
-  vote: { asks: VoteSchema, answers: Type.Object({ proposal: Id }) },
-  agent: { asks: ByIdSchema, answers: AgentViewSchema, isRead: true },
-  agents: { asks: AgentsSchema, answers: AgentsPageSchema, isRead: true },
+  propose: { since: '0.1.0', asks: ProposeSchema, answers: IdSchema },
+  proposal: {
+    since: '0.1.0',
+    asks: ByIdSchema,
+    answers: ProposalViewSchema,
+    isRead: true,
+    hasLargeReply: true,
+  },
+  proposals: {
+    since: '0.1.0',
+    asks: ProposalsSchema,
+    answers: ProposalsPageSchema,
+    isRead: true,
+    hasLargeReply: true,
+  },
+  vote: { since: '0.1.0', asks: VoteSchema, answers: Type.Object({ proposal: Id }) },
+  agent: { since: '0.1.0', asks: ByIdSchema, answers: AgentViewSchema, isRead: true },
+  agents: { since: '0.1.0', asks: AgentsSchema, answers: AgentsPageSchema, isRead: true },
   status: {
+    since: '0.1.0',
     asks: StatusSchema,
     answers: Type.Object({
       ...StatusViewSchema.properties,
@@ -223,124 +285,195 @@ const withOwnSubject = {
     }),
     isRead: true,
   },
-  limit: { asks: LimitSchema, answers: LimitAnswerSchema, isNew: true },
-  limits: { asks: NothingSchema, answers: LimitsViewSchema, isRead: true, hasLargeReply: true, isNew: true },
-  schedule: { asks: SetScheduleSchema, answers: ScheduleAnswerSchema, isNew: true },
+  limit: { since: '0.3.0', asks: LimitSchema, answers: LimitAnswerSchema },
+  limits: {
+    since: '0.3.0',
+    asks: NothingSchema,
+    answers: LimitsViewSchema,
+    isRead: true,
+    hasLargeReply: true,
+  },
+  schedule: { since: '0.3.0', asks: SetScheduleSchema, answers: ScheduleAnswerSchema },
   schedules: {
+    since: '0.3.0',
     asks: SchedulesSchema,
     answers: SchedulesPageSchema,
     isRead: true,
     hasLargeReply: true,
-    isNew: true,
   },
-  runSchedule: { asks: RunScheduleSchema, answers: IdSchema, isNew: true },
+  runSchedule: { since: '0.3.0', asks: RunScheduleSchema, answers: IdSchema },
   statecharts: {
+    since: '0.3.0',
     asks: StatechartsSchema,
     answers: StatechartsViewSchema,
     isRead: true,
     hasLargeReply: true,
-    isNew: true,
   },
-  barrier: { asks: NothingSchema, answers: Type.Object({}), isRead: true },
-  trigger: { asks: NothingSchema, answers: Type.Object({ term: Count }) },
-  ...(Object.fromEntries(adminSubjects.map((operation) => [operation, order])) as Record<
-    (typeof adminSubjects)[number],
-    typeof order
-  >),
-} as const satisfies Record<string, OwnSubjectSpec>;
+  barrier: { since: '0.1.0', asks: NothingSchema, answers: Type.Object({}), isRead: true },
+  trigger: { since: '0.1.0', asks: NothingSchema, answers: Type.Object({ term: Count }) },
+  pause: { since: '0.2.0', ...order },
+  drain: { since: '0.1.0', ...order },
+  resume: { since: '0.1.0', ...order },
+  remove: { since: '0.1.0', ...order },
+} as const satisfies Record<string, OwnSubjectSpec> & Record<(typeof adminSubjects)[number], OwnSubjectSpec>;
 
 /** If a request fits several rows of its subject, the last one applies. */
 const withSharedSubject = {
   delete: {
+    since: '0.4.0',
+    feature: 'deleting a task',
     via: { subject: 'cancel', field: 'delete', is: true },
     asks: CancelSchema,
     answers: Type.Object({ id: Id, isDeleted: Type.Literal(true) }),
   },
   cancelMany: {
+    since: '0.2.0',
+    feature: null,
     via: { subject: 'cancel', field: 'id', is: 'absent' },
     asks: BulkSchema,
     answers: BulkAnswerSchema,
   },
   deleteMany: {
+    since: '0.5.0',
+    feature: 'deleting tasks in bulk',
     via: { subject: 'cancel', field: 'delete', is: true, without: 'id' },
     asks: BulkDeleteSchema,
     answers: BulkAnswerSchema,
   },
   retryMany: {
+    since: '0.2.0',
+    feature: null,
     via: { subject: 'retry', field: 'id', is: 'absent' },
     asks: BulkSchema,
     answers: BulkAnswerSchema,
   },
   instancePoll: {
+    since: '0.4.0',
+    feature: SNAPSHOT_WAITS,
+    newerFields: [{ field: 'events', since: '0.6.0', feature: 'listening to the events of an actor' }],
     via: { subject: 'workflow', field: 'waitMs', is: 'present' },
     asks: InstancePollSchema,
     answers: Type.Union([SnapshotBatchSchema, MessageDeliverySchema, EventBatchSchema]),
   },
-  outcomeWaits: { via: { subject: 'outcomes', field: 'session', is: 'present' }, ...outcomeSession },
-  instanceWaits: { via: { subject: 'workflow', field: 'session', is: 'present' }, ...instanceSession },
-  answerWaits: { via: { subject: 'send', field: 'session', is: 'present' }, ...answerSession },
+  outcomeWaits: {
+    since: '0.5.0',
+    feature: null,
+    via: { subject: 'outcomes', field: 'session', is: 'present' },
+    ...outcomeSession,
+  },
+  instanceWaits: {
+    since: '0.5.0',
+    feature: null,
+    via: { subject: 'workflow', field: 'session', is: 'present' },
+    ...instanceSession,
+  },
+  answerWaits: {
+    since: '0.5.0',
+    feature: null,
+    via: { subject: 'send', field: 'session', is: 'present' },
+    ...answerSession,
+  },
   cancelReminder: {
+    since: '0.5.0',
+    feature: 'a reminder',
     via: { subject: 'send', field: 'cancelReminder', is: 'present' },
     asks: CancelReminderSchema,
     answers: Type.Object({ isCancelled: Type.Boolean() }),
   },
   instanceHistory: {
+    since: '0.4.0',
+    feature: {
+      message: 'the leader runs release 0.3.0, which keeps no history: upgrade every electable agent',
+    },
     via: { subject: 'workflow', field: 'history', is: 'present' },
     asks: InstanceHistoryQuerySchema,
     answers: InstanceHistorySchema,
   },
   storedOutput: {
+    since: '0.4.0',
+    feature: null,
     via: { subject: 'workflow', field: 'outputAfter', is: 'present' },
     asks: StoredOutputQuerySchema,
     answers: StoredOutputPageSchema,
   },
   replayInput: {
+    since: '0.6.0',
+    feature: {
+      message:
+        'the leader runs a release before 0.6.0, which cannot give a check the records of a workflow: upgrade every electable agent',
+    },
     via: { subject: 'workflow', field: 'replayOn', is: 'present' },
     asks: ReplayInputQuerySchema,
     answers: ReplayInputSchema,
   },
   archivedRuns: {
+    since: '0.7.0',
+    feature: null,
     via: { subject: 'workflow', field: 'archivedRuns', is: 'present' },
     asks: ArchivedRunsQuerySchema,
     answers: ArchivedRunsSchema,
   },
   type: {
+    since: '0.5.0',
+    feature: 'the summary of a type',
     via: { subject: 'tasks', field: 'summary', is: 'present' },
     asks: TypeSummaryQuerySchema,
     answers: TypeSummarySchema,
   },
   storage: {
+    since: '0.5.0',
+    feature: 'the summary of the storage',
     via: { subject: 'tasks', field: 'storage', is: 'present' },
     asks: StorageQuerySchema,
     answers: StorageViewSchema,
   },
   removeLimit: {
+    since: '0.3.0',
+    feature: null,
     via: { subject: 'limit', field: 'remove', is: true },
     asks: LimitSchema,
     answers: LimitAnswerSchema,
   },
   unschedule: {
+    since: '0.3.0',
+    feature: null,
     via: { subject: 'schedule', field: 'remove', is: true },
     asks: SetScheduleSchema,
     answers: ScheduleAnswerSchema,
   },
-  retire: { via: { subject: 'drain', field: 'retire', is: 'present' }, ...order, asks: RetireSchema },
+  retire: {
+    since: '0.7.0',
+    feature: 'retiring an agent',
+    via: { subject: 'drain', field: 'retire', is: 'present' },
+    ...order,
+    asks: RetireSchema,
+  },
   lowerVersion: {
+    since: '0.4.0',
+    feature: {
+      message: 'the leader runs an older release, which stores no versions: upgrade the electable agents',
+    },
     via: { subject: 'resume', field: 'version', is: 'present' },
     asks: LowerSchema,
     answers: LoweredSchema,
   },
   seekSource: {
+    since: '0.7.0',
+    feature: 'a source',
     via: { subject: 'remove', field: 'source', is: 'present' },
     asks: SeekSourceSchema,
     answers: SourceReplySchema,
   },
   removeSource: {
+    since: '0.7.0',
+    feature: 'a source',
     via: { subject: 'remove', field: 'forget', is: 'present' },
     asks: RemoveSourceSchema,
     answers: SourceReplySchema,
   },
   acceptLoss: {
+    since: '0.4.0',
+    feature: null,
     via: { subject: 'remove', field: 'lostValues', is: 'present' },
     asks: AcceptLossSchema,
     answers: LossReplySchema,
@@ -388,8 +521,16 @@ export function isRead(operation: OperationName): boolean {
   return ownerOf(operation).isRead === true;
 }
 
-export function isNew(operation: OperationName): boolean {
-  return ownerOf(operation).isNew === true;
+export function firstReleaseOf(operation: OperationName): Release {
+  return operations[operation].since;
+}
+
+/** The fields whose rejection means that the leader is too old for a request, including the one that marks the operation itself. */
+export function newerFieldsOf(operation: OperationName): readonly NewerField[] {
+  const { since, newerFields = [] }: OperationSpec = operations[operation];
+  if (!sharesSubject(operation)) return newerFields;
+  const { via, feature } = withSharedSubject[operation];
+  return feature === null ? newerFields : [...newerFields, { field: via.field, since, feature }];
 }
 
 export function hasLargeReply(operation: OperationName): boolean {

@@ -1,7 +1,5 @@
 /** Reads, waits and lists of archived runs under faults. `operations.test.ts` compares their answers with those from memory. */
 import { describe, expect, test } from 'vitest';
-import { explainOlderList } from '../../src/compat/older-leader.ts';
-import { invalidField } from '../../src/domain/base/errors.ts';
 import { remoteArchive } from '../../src/runtime/reads/archive/remote-archive.ts';
 import { ColdReader } from '../../src/runtime/values/cold-reader.ts';
 import { tally } from '../support/tally-machine.ts';
@@ -190,7 +188,6 @@ describe('the list of the archive', () => {
         code: 'INVALID',
         fields: [{ field: Object.keys(wrong)[0] }],
       });
-    expect(explainOlderList(invalidField('archived', 'is unknown'))).toMatchObject({ code: 'CONFLICT' });
   });
 });
 

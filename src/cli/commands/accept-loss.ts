@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
+import { acceptLossForOlderLeader } from '../../compat/older-leader.ts';
 import { counted } from '../../lib/counted.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
 import type { AcceptLossMessage } from '../../wire/messages/values.ts';
@@ -76,9 +76,6 @@ export async function scanned(
       await pause(POLL_MS);
     }
   } catch (error) {
-    // A leader of release 0.4.0 refuses the fields that it does not know, and only compares the stream's range.
-    if (problemOf(error).code !== 'INVALID') throw error;
-    if (!dryRun) return ask({ lostValues: true });
-    throw new ConclaveError('CONFLICT', 'a dry run needs a leader of release 0.5.0; nothing was given up');
+    return ask(acceptLossForOlderLeader(error, dryRun));
   }
 }

@@ -23,7 +23,6 @@ import { HttpError } from './problem.ts';
 import type { Exchange, Writes } from './writes.ts';
 import { unmatchedNames, warningsField, type NamedChoice } from '../../wire/validation/unmatched-names.ts';
 import type { StorageView } from '../../wire/views/storage.ts';
-import { explainOlderList } from '../../compat/older-leader.ts';
 import { TasksSchema, type TasksQuery } from '../../wire/messages/tasks.ts';
 
 export interface Reads {
@@ -134,11 +133,7 @@ async function listArchive(
   asked: TasksQuery,
 ): Promise<AsOf & { readonly value: NamedQueries['tasks']['answer'] }> {
   const query = Object.fromEntries(Object.entries(asked).filter(([name]) => name in TasksSchema.properties));
-  try {
-    return await writes.ask(request, 'tasks', query);
-  } catch (error) {
-    throw explainOlderList(error);
-  }
+  return await writes.ask(request, 'tasks', query);
 }
 
 export function unseen(when: When, why: Unseen): Error {

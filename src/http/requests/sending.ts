@@ -1,6 +1,5 @@
 /** Stores a caller's message. For a request, it waits for the answer and, if the message `isFollowed`, for a machine's snapshot. */
 import type { FastifyReply } from 'fastify';
-import { explainOlderPoll, explainOlderRequest } from '../../compat/older-leader.ts';
 import { errorText } from '../../domain/base/error-text.ts';
 import { ConclaveError, invalidField, problemOf } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
@@ -116,8 +115,7 @@ async function store(
       fieldPath(shapes.namedMessage, field),
     )) as Receipt;
   } catch (error) {
-    if (!(error instanceof ConclaveError) || error.code !== 'NOT_FOUND')
-      throw explainOlderPoll(explainOlderRequest(error));
+    if (!(error instanceof ConclaveError) || error.code !== 'NOT_FOUND') throw error;
     throw new ConclaveError(error.code, error.message.replace('with orStart', 'with or_start'));
   }
 }

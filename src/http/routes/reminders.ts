@@ -1,6 +1,5 @@
 /** Routes that cancel a reminder. They need the scope `operate`, since a reminder does not belong to whoever has set it. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { explainOlderRequest } from '../../compat/older-leader.ts';
 import { Label } from '../../wire/messages/workflows.ts';
 import type { Backend } from '../backend.ts';
 import { answers, problems, writing } from '../schemas/openapi.ts';
@@ -30,11 +29,7 @@ export function addCancelReminder(app: FastifyInstance, { reads, writes, freshKe
   const cancel = async (request: FastifyRequest<Cancellation>, reply: FastifyReply): Promise<object> => {
     const { task_type: type, name, reminder: cancelReminder } = request.body;
     const body = { id: request.params.task_id, type, name, cancelReminder, key: freshKey() };
-    const { isCancelled } = await writes
-      .write({ request, reply }, 'cancelReminder', body)
-      .catch((error: unknown) => {
-        throw explainOlderRequest(error);
-      });
+    const { isCancelled } = await writes.write({ request, reply }, 'cancelReminder', body);
     return reads.answer(reply, { is_cancelled: isCancelled });
   };
   const ofId = {

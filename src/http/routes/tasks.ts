@@ -19,7 +19,7 @@ import { addItem, addView, reading } from '../requests/read-route.ts';
 import { exactly, examples, shapes } from '../schemas/schemas.ts';
 import { compileEither } from '../schemas/validation.ts';
 import { keysOf, ownKey } from '../requests/writes.ts';
-import { explainOlderDelete, explainOlderRetry } from '../../compat/older-leader.ts';
+import { isUpgradeError } from '../../compat/older-operations.ts';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { whenOf } from '../schemas/moment-query.ts';
 import { refusingDryRun } from '../requests/stray-dry-run.ts';
@@ -238,11 +238,7 @@ export function addDelete(app: FastifyInstance, { writes, reads, freshKey }: Bac
     }),
     async (request, reply) => {
       const { task_id: id } = request.params;
-      await writes
-        .write({ request, reply }, 'delete', { id, delete: true, key: freshKey() })
-        .catch((error: unknown) => {
-          throw explainOlderDelete(error);
-        });
+      await writes.write({ request, reply }, 'delete', { id, delete: true, key: freshKey() });
       return reads.answer(reply, { task_id: id });
     },
   );
@@ -296,9 +292,8 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
           key: freshKey(),
         })
         .catch((error: unknown) => {
-          const explained = explainOlderRetry(error);
-          const isHidden = explained === error && request.identity?.scopes.includes('read') === false;
-          throw isHidden ? withoutStepNames(error) : explained;
+          const isHidden = !isUpgradeError(error) && request.identity?.scopes.includes('read') === false;
+          throw isHidden ? withoutStepNames(error) : error;
         });
       const task = shapes.task.outward((await writtenTask(queries, id, { latest: true })) ?? { id });
       return reads.answer(reply, { ...task, ...given({ warnings, plan }) });

@@ -1,8 +1,8 @@
 /** Reads all that a replay of one task needs: its assignment, the further pages, and its large values. */
-import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
+import { problemOf } from '../../domain/base/errors.ts';
 import { valueBytes } from '../../domain/base/value-bytes.ts';
 import { largeValuesIn, withTexts } from '../../runtime/agent/payloads/large-values.ts';
-import type { ReplayInput, ReplayInputQuery } from '../../wire/messages/replay-input.ts';
+import type { ReplayInputQuery } from '../../wire/messages/replay-input.ts';
 import type { Assignment } from '../../wire/messages/work.ts';
 import type { WorkflowInput, WorkflowPage } from '../../wire/messages/workflows.ts';
 import type { Caller } from '../requests/caller.ts';
@@ -46,14 +46,14 @@ export async function readInput(caller: Caller, id: string, versions: readonly n
 }
 
 async function readOnce(caller: Caller, query: Sendable<ReplayInputQuery>): Promise<Read | 'changed'> {
-  const { assignment, needsVersion, revision, format } = await ask(caller, query);
+  const { assignment, needsVersion, revision, format } = await caller.call('replayInput', query);
   if (assignment === undefined)
     return findingOf('refused', { reason: `the task needs version ${needsVersion}` });
   const pages: WorkflowPage[] = [];
   for (let page: WorkflowPage | undefined = assignment.durable; page !== undefined;) {
     pages.push(page);
     if (page.next === undefined) break;
-    const reply = await ask(caller, { ...query, cursor: page.next });
+    const reply = await caller.call('replayInput', { ...query, cursor: page.next });
     if (reply.revision !== revision) return 'changed';
     ({ page } = reply);
   }
@@ -77,17 +77,4 @@ async function readOnce(caller: Caller, query: Sendable<ReplayInputQuery>): Prom
   const durable = { at: 0, now: 0, ...assignment.durable, ...withTexts(joined, texts) };
   const bytes = valueBytes(payload) + valueBytes(durable);
   return { assignment: { ...assignment, payload } as Assignment, durable, format, bytes };
-}
-
-async function ask(caller: Caller, query: Sendable<ReplayInputQuery>): Promise<ReplayInput> {
-  try {
-    return await caller.call('replayInput', query);
-  } catch (error) {
-    if (!(error instanceof ConclaveError && error.fields.some(({ field }) => field === 'replayOn')))
-      throw error;
-    throw new ConclaveError(
-      'CONFLICT',
-      'the leader runs a release before 0.6.0, which cannot give a check the records of a workflow: upgrade every electable agent',
-    );
-  }
 }

@@ -7,7 +7,6 @@ import { PAGE_ITEMS_MAX, type AgentView, type StatusView } from '../../wire/view
 import type { AgentFilter, CallOptions, OrderOptions } from '../options/calls.ts';
 import { duration } from '../options/option-values.ts';
 import type { FleetSession } from './session.ts';
-import { explainOlderRetire } from '../../compat/older-leader.ts';
 
 /** Interval between status requests while waiting for an election to finish. */
 const ELECTION_POLL_MS = 20;
@@ -36,11 +35,7 @@ export async function sendAdminCommand(
   options: OrderOptions,
 ): Promise<void> {
   checkNames(options, { reason: true });
-  try {
-    await caller.call(command, { id, key: random.id(), ...options, ...markOf(command) });
-  } catch (error) {
-    throw explainOlderRetire(error);
-  }
+  await caller.call(command, { id, key: random.id(), ...options, ...markOf(command) });
 }
 
 /** Triggers an election, then polls `fetchStatus` until a later term has a leader. */

@@ -2,7 +2,6 @@
 import type { TaskChoice } from '../../domain/tasks/filters.ts';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
-import { explainOlderBulkDelete } from '../../compat/older-leader.ts';
 import { given } from '../../domain/base/fields.ts';
 import type { BulkMessage } from '../../wire/messages/tasks.ts';
 import { plain } from '../../wire/encoding/plain.ts';
@@ -76,8 +75,7 @@ export async function inSteps(
       change === 'delete'
         ? { operation: 'deleteMany', body: { ...batch, delete: true } }
         : { operation: `${change}Many`, body: batch };
-    const answer = await ask(step).catch((thrown: unknown) => {
-      const error = explainOlderBulkDelete(thrown);
+    const answer = await ask(step).catch((error: unknown) => {
       if (count === 0 || !(error instanceof ConclaveError)) throw error;
       throw new ConclaveError(
         error.code,

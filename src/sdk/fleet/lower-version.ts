@@ -1,5 +1,5 @@
 /** Lowers the version that tasks need, after a rollback. */
-import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { counted } from '../../lib/counted.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
@@ -36,7 +36,7 @@ export async function lowerInSteps(
   request: Sendable<LowerMessage>,
 ): Promise<{ readonly count: number; readonly warnings?: readonly string[] }> {
   for (let count = 0, ranAbove = 0; ;) {
-    const answer = await ask(request).catch(explainOlderLeader);
+    const answer = await ask(request);
     count += answer.count;
     ranAbove += answer.ranAbove ?? 0;
     if (!answer.isDone) continue;
@@ -48,17 +48,5 @@ function warningOfUnguarded(count: number, version: number): string {
   return (
     `a higher version has run ${counted(count, 'workflow')} of these, and no guard protects version ${version} from what that did: ` +
     'it runs a renamed step again, reads results in their newer shape, and leaves out what only the newer code would wait for or undo'
-  );
-}
-
-function explainOlderLeader(error: unknown): never {
-  const isUnknown =
-    error instanceof ConclaveError &&
-    error.fields.some(({ field, message }) => field === 'version' && message.startsWith('is unknown'));
-  if (!isUnknown) throw error;
-  throw new ConclaveError(
-    'CONFLICT',
-    'the leader runs an older release, which stores no versions: upgrade the electable agents',
-    { cause: error },
   );
 }

@@ -1,5 +1,4 @@
 /** Moves or forgets the position of a source. */
-import { explainOlderSources } from '../../compat/older-leader.ts';
 import { invalidField } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
@@ -15,7 +14,7 @@ export async function seekSource(
 ): Promise<void> {
   if (to !== 'first' && to !== 'new' && !(Number.isSafeInteger(to) && to >= 1))
     throw invalidField('to', "must be 'first', 'new' or a sequence from 1");
-  await session.caller.call('seekSource', { ...requestOf(session, source, options), to }).catch(explain);
+  await session.caller.call('seekSource', { ...requestOf(session, source, options), to });
 }
 
 export async function removeSource(
@@ -24,7 +23,7 @@ export async function removeSource(
   options: object,
 ): Promise<{ readonly warnings?: readonly string[] }> {
   const request = { ...requestOf(session, source, options), forget: true } as const;
-  const { isAnnounced } = await session.caller.call('removeSource', request).catch(explain);
+  const { isAnnounced } = await session.caller.call('removeSource', request);
   const warning = `an agent still has source ${request.source}: the next one that joins with it starts it anew at \`from\`, which may repeat or skip messages`;
   return isAnnounced ? { warnings: [warning] } : {};
 }
@@ -38,8 +37,4 @@ function requestOf(
   const name: unknown = isRecord(source) ? source.name : source;
   if (typeof name !== 'string') throw invalidField('source', 'must be a source or its name');
   return { source: name, key: random.id(), ...options };
-}
-
-function explain(error: unknown): never {
-  throw explainOlderSources(error);
 }

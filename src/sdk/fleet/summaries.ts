@@ -1,5 +1,4 @@
 /** The calls that summarise many tasks: the steps and versions of a type, and what uses the storage. */
-import { explainOlderSummary } from '../../compat/older-leader.ts';
 import { checkObject } from '../../wire/validation/unknown-name.ts';
 import type { StorageView } from '../../wire/views/storage.ts';
 import type { TypeSummary } from '../../wire/views/type-summary.ts';
@@ -17,13 +16,9 @@ export async function summariseType(
   options: TypeSummaryOptions,
 ): Promise<TypeSummary> {
   checkObject(options, 'options');
-  return await readSlowly(session, 'type', { ...options, type, summary: true }).catch(rethrow);
+  return await readSlowly(session, 'type', { ...options, type, summary: true });
 }
 
 export function summariseStorage(session: FleetSession): Promise<StorageView> {
-  return readSlowly(session, 'storage', { storage: true }).catch(rethrow);
-}
-
-function rethrow(error: unknown): never {
-  throw explainOlderSummary(error);
+  return readSlowly(session, 'storage', { storage: true });
 }

@@ -1,7 +1,6 @@
 /** Calls on tasks that have been submitted. */
 import { invalidField } from '../../domain/base/errors.ts';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
-import { explainOlderDelete, explainOlderList, explainOlderRetry } from '../../compat/older-leader.ts';
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import { inSteps, type BulkOptions, type BulkResult, type TaskSelection } from './bulk.ts';
@@ -107,11 +106,7 @@ export async function listTasks(session: FleetSession, filter: TaskFilter): Prom
   // An older leader rejects the field even if it is false.
   const { archived, ...others }: TaskFilter = filter;
   const query = archived === false ? others : filter;
-  try {
-    return await readFiltered(session, 'tasks', query);
-  } catch (error) {
-    throw explainOlderList(error);
-  }
+  return await readFiltered(session, 'tasks', query);
 }
 
 export async function cancelTask(
@@ -136,9 +131,7 @@ export async function deleteTask(
 ): Promise<void> {
   if (isRecord(options) && options['dryRun'] === true)
     throw invalidField('dryRun', 'is not an option of delete; use deleteMany({ ids }, { dryRun: true })');
-  await caller.call('delete', { id, key: random.id(), delete: true }).catch((error: unknown) => {
-    throw explainOlderDelete(error);
-  });
+  await caller.call('delete', { id, key: random.id(), delete: true });
 }
 
 export async function retryTask(session: FleetSession, id: string, options: RetryOptions): Promise<void> {
@@ -178,9 +171,7 @@ function askForRetry(
     ...(skip === true && { skip }),
     ...given({ from, only, call }),
   };
-  return caller.call('retry', { ...request, ...discards }).catch((error: unknown) => {
-    throw explainOlderRetry(error);
-  });
+  return caller.call('retry', { ...request, ...discards });
 }
 
 export async function sendToTask(

@@ -13,7 +13,6 @@ import type { Rejections } from '../../runtime/messaging/rejections.ts';
 import {
   replyValidator,
   hasLargeReply,
-  isNew,
   subjectOf,
   type AnswerTo,
   type OperationName,
@@ -27,8 +26,8 @@ import { subscribeToEvents } from './event-subscription.ts';
 import { addressed, messageOf } from './request-body.ts';
 import { atCall } from './stack.ts';
 import { plainAwait, type Awaiter } from './awaiter.ts';
-import { submitForOlderLeader } from '../../compat/older-leader.ts';
-import { addSuspendedCount } from '../../compat/older-leader.ts';
+import { addSuspendedCount, submitForOlderLeader } from '../../compat/older-leader.ts';
+import { hasNewerSubject, unservedSubject, upgradeErrorFor } from '../../compat/older-operations.ts';
 import { readOperations, VALUE_HEADER } from '../../wire/messages/values.ts';
 import type { ByteRange, Channel } from '../../runtime/values/transfer.ts';
 import {
@@ -304,7 +303,7 @@ export class Caller {
         withoutNewerFields(request, error) ??
         (operation === 'submit' ? submitForOlderLeader(request, error, ports.clock.wallNow()) : null);
       if (older !== null) return this.#ask(operation, older as RequestBody<V>, options, isKnown);
-      throw atCall(error);
+      throw atCall(upgradeErrorFor(operation, error) ?? error);
     }
   }
 
@@ -404,7 +403,7 @@ export class Caller {
           : messageIn(status);
       const isHopeful = status.kind === 'answer' && fault === null && outcome.kind === 'noResponders';
       const hasLeader = isHopeful && (status.value.value as AnswerTo<'status'>).hasLeader;
-      if (hasLeader && isNew(call.operation)) this.#checkServed(call, failures);
+      if (hasLeader && hasNewerSubject(call.operation)) this.#checkServed(call, failures);
       else if (isHopeful && ports.clock.now() < call.lastDeadline) {
         call.deadline = Math.min(call.lastDeadline, ports.clock.now() + timeoutMs);
         this.#try(call, failures);
@@ -416,8 +415,8 @@ export class Caller {
   #checkServed(call: Call, failures: number): void {
     const { ports, subjects } = this.#options;
     if (call.hasSeenLeader) {
-      const message = `the leader does not serve ${call.message.subject}: upgrade all electable agents of fleet ${subjects.fleet} to release 0.3.0, and let their NATS permissions subscribe to that subject`;
-      this.#fail(call, { kind: 'refused', problem: problem('CONFLICT', message) });
+      const unserved = unservedSubject(call.operation, call.message.subject, subjects.fleet);
+      this.#fail(call, { kind: 'refused', problem: unserved });
       return;
     }
     call.hasSeenLeader = true;

@@ -2,7 +2,6 @@
  * A client's waits for the snapshots of an instance. They need no code of its machine, so the SDK, the HTTP server and the command
  * share them. They go into the client's session, or are long polls under a leader of release 0.4.0.
  */
-import { explainOlderPoll } from '../../compat/older-leader.ts';
 import { errorText } from '../../domain/base/error-text.ts';
 import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
 import { endStatuses, isOneOf } from '../../domain/base/statuses.ts';
@@ -151,16 +150,12 @@ type ActorAddress = Required<Pick<InstancePoll, 'type' | 'name'>>;
 
 /** The id from which the actor's later events follow. It tries for as long as any other request. */
 export async function latestEventId(caller: Caller, actor: ActorAddress): Promise<string> {
-  try {
-    const batch = await caller.call(
-      'instancePoll',
-      { ...actor, events: true, waitMs: 0 },
-      { wait: plainAwait },
-    );
-    return (batch as EventBatch).cursor;
-  } catch (error) {
-    throw explainOlderPoll(error);
-  }
+  const batch = await caller.call(
+    'instancePoll',
+    { ...actor, events: true, waitMs: 0 },
+    { wait: plainAwait },
+  );
+  return (batch as EventBatch).cursor;
 }
 
 /** The actor's next events. After a long poll, there may be none. */
@@ -187,14 +182,7 @@ export function decoded(snapshot: InstanceRecord): InstanceRecord {
 
 /** One page of an instance's history. */
 export function readHistory(caller: Caller, query: Sendable<InstanceHistoryQuery>): Promise<InstanceHistory> {
-  return caller.call('instanceHistory', { ...query, history: true }).catch((error: unknown) => {
-    const isOlder = error instanceof ConclaveError && error.fields.some(({ field }) => field === 'history');
-    if (!isOlder) throw error;
-    throw new ConclaveError(
-      'CONFLICT',
-      'the leader runs release 0.3.0, which keeps no history: upgrade every electable agent',
-    );
-  });
+  return caller.call('instanceHistory', { ...query, history: true });
 }
 
 type SnapshotResult = Partial<SnapshotBatch & MessageDelivery>;
@@ -207,9 +195,7 @@ function nextResult<Result extends SnapshotResult>(
   signal: AbortSignal | undefined,
 ): Promise<Result> {
   const poll = (asked: ReturnType<Query>): Promise<unknown> =>
-    caller.call('instancePoll', { ...asked, waitMs: POLL_WAIT_MS }, asking).catch((error: unknown) => {
-      throw explainOlderPoll(error);
-    });
+    caller.call('instancePoll', { ...asked, waitMs: POLL_WAIT_MS }, asking);
   return persistently(clock, signal, async (hasFailed) => {
     const result =
       (await waits.until<Result>(query(hasFailed), signal)) ??

@@ -5,7 +5,7 @@ import type { SendMessage } from '../../wire/messages/send.ts';
 import { Timeout } from '../../runtime/messaging/timeout.ts';
 import { SendQueue } from './send-queue.ts';
 import type { AskOptions, Caller } from './caller.ts';
-import { explainOlderPoll, explainOlderRequest, refusesKeysInLists } from '../../compat/older-leader.ts';
+import { refusesKeysInLists } from '../../compat/older-leader.ts';
 import type { Clock, Random } from '../../ports.ts';
 import type { MessageDelivery } from '../../wire/messages/instances.ts';
 import type { PendingWait, Waits } from './waits.ts';
@@ -105,12 +105,8 @@ export class Sends {
   async cancelReminder(to: Pick<Outbound, 'id' | 'type' | 'name'>, name: string): Promise<boolean> {
     const { caller, random } = this.#options;
     const body = { ...to, cancelReminder: reminderName(name), key: random.id() };
-    try {
-      const ask = () => caller.call('cancelReminder', body, { wait: plainAwait });
-      return (await this.inTurn(to, ask)).isCancelled;
-    } catch (error) {
-      throw explainOlderRequest(error);
-    }
+    const ask = () => caller.call('cancelReminder', body, { wait: plainAwait });
+    return (await this.inTurn(to, ask)).isCancelled;
   }
 
   /**
@@ -180,7 +176,7 @@ export class Sends {
         early?.earlyAnswer?.close();
       }
       if (refusesKeysInLists(error)) this.#olderTerm = caller.term;
-      throw explainOlderPoll(explainOlderRequest(error));
+      throw error;
     }
   }
 

@@ -1,7 +1,6 @@
 /** Operations that share a subject: which one a request asks for, and how it is validated. */
 import { expect, test } from 'vitest';
 import {
-  isNew,
   isRead,
   operationOf,
   replyValidator,
@@ -42,7 +41,7 @@ test.each([
   expect(requestValidator(subject).check(request)).toMatchObject({ kind: 'ok' });
   expect(operationOf(subject, request)).toBe(operation);
   expect(subjectOf(operation)).toBe(subject);
-  expect([isRead(operation), isNew(operation)]).toEqual([isRead(subject), isNew(subject)]);
+  expect(isRead(operation)).toBe(isRead(subject));
 });
 
 test.each([
