@@ -1,15 +1,17 @@
 /**
- * The operations that clients can request from the leader, one row each. Subjects, endpoints and the types of requests and replies
- * derive from the row. The leader, the SDK, HTTP, the command and MCP fail to compile until each implements the operation or states
- * why it does not. Admin commands have a further row in `src/wire/admin-commands.ts`.
+ * The operations that clients can request from the leader, one row each. Subjects, endpoints, addresses, the errors for an older leader
+ * and the types of requests and replies derive from the row. The leader, the SDK, HTTP, the command and MCP fail to compile until each
+ * implements the operation or states why it does not. Admin commands have a further row in `src/wire/admin-commands.ts`.
  *
  * Most operations have a subject of their own, `api.<name>`. The others are sent to the subject of a related operation, so that
  * existing NATS permissions cover them, and one field of the request tells them apart.
  */
 import { CALL_WITH_CALLER } from '../domain/base/actor-tasks.ts';
 import { isRecord } from '../domain/base/fields.ts';
+import type { Lookup } from '../domain/base/missed-lookups.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import type { adminSubjects } from './admin-commands.ts';
+import { addressFindersOf, type AddressFinder } from './request-addresses.ts';
 import {
   validatorFor,
   replyValidatorFor,
@@ -111,6 +113,13 @@ interface OperationSpec extends Messages {
   readonly since: Release;
   /** The fields of later releases whose rejection becomes `CONFLICT`. If a leader rejects several, the error names the first. */
   readonly newerFields?: readonly NewerField[];
+  /**
+   * The ids, names and keys in a write's schema are its addresses (`request-addresses.ts`), which the leader recalls from the archive
+   * before it decides. These top-level fields are exempt: they name no task, or the decision would ignore an archived run anyway.
+   */
+  readonly notAddresses?: readonly string[];
+  /** The schema gives no addresses, because the handler computes all of them. */
+  readonly isAddressedByHandler?: true;
 }
 
 /** An operation with a subject of its own. Its flags also hold for the operations that share the subject. */
@@ -163,7 +172,11 @@ export type BulkAnswer = Shown<typeof BulkAnswerSchema>;
 
 const LimitAnswerSchema = Type.Object({ name: Type.String() });
 
-const order = { asks: AdminSchema, answers: Type.Object({ id: AdminSchema.properties.id }) };
+const order = {
+  asks: AdminSchema,
+  answers: Type.Object({ id: AdminSchema.properties.id }),
+  notAddresses: ['id'],
+};
 
 const SNAPSHOT_WAITS = 'waiting for the snapshots of an instance';
 
@@ -171,6 +184,7 @@ const withOwnSubject = {
   submit: {
     since: '0.1.0',
     asks: Type.Union([SubmittedTaskSchema, SubmitManySchema]),
+    isAddressedByHandler: true,
     answers: Type.Union([Type.Object({ ids: Type.Array(Id) }), IdSchema]),
     isValidatedByHandler: true,
   },
@@ -238,6 +252,8 @@ const withOwnSubject = {
     ],
     asks: SendOneSchema,
     batch: { field: 'messages', asks: SendManySchema },
+    // The stored key of a message depends on its recipient's chain.
+    isAddressedByHandler: true,
     answers: Type.Union([
       Type.Object({
         ...ReceiptSchema.properties,
@@ -273,7 +289,12 @@ const withOwnSubject = {
     isRead: true,
     hasLargeReply: true,
   },
-  vote: { since: '0.1.0', asks: VoteSchema, answers: Type.Object({ proposal: Id }) },
+  vote: {
+    since: '0.1.0',
+    asks: VoteSchema,
+    notAddresses: ['proposal'],
+    answers: Type.Object({ proposal: Id }),
+  },
   agent: { since: '0.1.0', asks: ByIdSchema, answers: AgentViewSchema, isRead: true },
   agents: { since: '0.1.0', asks: AgentsSchema, answers: AgentsPageSchema, isRead: true },
   status: {
@@ -293,7 +314,12 @@ const withOwnSubject = {
     isRead: true,
     hasLargeReply: true,
   },
-  schedule: { since: '0.3.0', asks: SetScheduleSchema, answers: ScheduleAnswerSchema },
+  schedule: {
+    since: '0.3.0',
+    asks: SetScheduleSchema,
+    notAddresses: ['task'],
+    answers: ScheduleAnswerSchema,
+  },
   schedules: {
     since: '0.3.0',
     asks: SchedulesSchema,
@@ -331,6 +357,8 @@ const withSharedSubject = {
     feature: null,
     via: { subject: 'cancel', field: 'id', is: 'absent' },
     asks: BulkSchema,
+    // An archived run has completed or was cancelled, so neither this operation nor `retryMany` would change it.
+    notAddresses: ['ids', 'name'],
     answers: BulkAnswerSchema,
   },
   deleteMany: {
@@ -338,6 +366,8 @@ const withSharedSubject = {
     feature: 'deleting tasks in bulk',
     via: { subject: 'cancel', field: 'delete', is: true, without: 'id' },
     asks: BulkDeleteSchema,
+    // A deletion by filter scans the archive instead.
+    notAddresses: ['name'],
     answers: BulkAnswerSchema,
   },
   retryMany: {
@@ -345,6 +375,7 @@ const withSharedSubject = {
     feature: null,
     via: { subject: 'retry', field: 'id', is: 'absent' },
     asks: BulkSchema,
+    notAddresses: ['ids', 'name'],
     answers: BulkAnswerSchema,
   },
   instancePoll: {
@@ -439,6 +470,7 @@ const withSharedSubject = {
     feature: null,
     via: { subject: 'schedule', field: 'remove', is: true },
     asks: SetScheduleSchema,
+    notAddresses: ['task'],
     answers: ScheduleAnswerSchema,
   },
   retire: {
@@ -537,13 +569,32 @@ export function hasLargeReply(operation: OperationName): boolean {
   return ownerOf(operation).hasLargeReply === true;
 }
 
+/** The schemas of an operation's request: its own, and that of its batch form. */
+export function requestSchemasOf(operation: OperationName): TSchema[] {
+  const { asks, batch }: OwnSubjectSpec = operations[operation];
+  return batch === undefined ? [asks] : [asks, batch.asks];
+}
+
+const addressFinders = new Map<OperationName, readonly AddressFinder[]>();
+
+/** The addresses in a valid request, or null if the row gives none. A read has none, because it looks into the archive without a recall. */
+export function addressesIn(operation: OperationName, request: unknown): Lookup[] | null {
+  const finders = getOrMake(addressFinders, operation, () => addressFindersOfRow(operation));
+  return finders.length === 0 ? null : finders.flatMap((find) => find(request));
+}
+
+function addressFindersOfRow(operation: OperationName): AddressFinder[] {
+  const { notAddresses, isAddressedByHandler }: OperationSpec = operations[operation];
+  if (isRead(operation) || isAddressedByHandler === true) return [];
+  return requestSchemasOf(operation).flatMap((schema) => addressFindersOf(schema, notAddresses));
+}
+
 /** The distinct schemas of the requests on a subject, and of the replies to them. */
 export function schemasOn(subject: ApiSubject): Record<keyof Messages, TSchema[]> {
   const owner = ownerOf(subject);
   const sharing = Object.values(withSharedSubject).filter(({ via }) => via.subject === subject);
-  const batch = owner.batch === undefined ? [] : [owner.batch.asks];
   return {
-    asks: [...new Set([owner.asks, ...batch, ...sharing.map(({ asks }) => asks)])],
+    asks: [...new Set([...requestSchemasOf(subject), ...sharing.map(({ asks }) => asks)])],
     answers: [...new Set([owner.answers, ...sharing.map(({ answers }) => answers)])],
   };
 }

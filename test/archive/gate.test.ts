@@ -3,7 +3,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { answerTo } from '../../src/coroutine.ts';
 import { defineSource, defineWorkflow, DoNotRetry } from '../../src/index.ts';
 import { ArchiveReader } from '../../src/runtime/archive/reader.ts';
-import { noAddresses, RequestQueue } from '../../src/runtime/leader/requests/request-queue.ts';
+import { RequestQueue } from '../../src/runtime/leader/requests/request-queue.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { foreignAgent } from '../simulation/support/foreign-agent.ts';
 import { archiveFleet } from './support/fleet.ts';
@@ -235,9 +235,10 @@ test('the repeat of a recorded commit is not refused, but a result that needs an
 
 /** Gives every request the bug that it declares nothing. */
 function forgetAddresses(change = (request) => request) {
+  vi.spyOn(RequestQueue.prototype, 'declare').mockReturnValue();
   const decide = Reflect.get(RequestQueue.prototype, 'decide');
   return vi.spyOn(RequestQueue.prototype, 'decide').mockImplementation(function (message, request) {
-    decide.call(this, message, change({ ...request, addresses: noAddresses }));
+    decide.call(this, message, change({ ...request, addresses: undefined }));
   });
 }
 

@@ -14,7 +14,6 @@ import { makeToken } from '../../src/http/access/tokens.ts';
 import { connectFleet, joinFleet, startHttpServer } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { openObserver } from '../../src/sdk/client.ts';
-import { operationNames } from '../../src/wire/operations.ts';
 import { allEvents } from '../http/server-sent-events.ts';
 import { agentOptions, httpOptions } from '../http/site.ts';
 import { cleanUp } from '../support/clean-up.ts';
@@ -57,7 +56,7 @@ async function wireClient(server) {
     // The cursor of a poll belongs to one leader.
     return { ...reply.json(), cursor: undefined };
   };
-  return { client, names: operationNames };
+  return { client, names: [] };
 }
 
 function sdkClient(fleet) {

@@ -5,8 +5,6 @@ import { ColdReader } from '../../src/runtime/values/cold-reader.ts';
 import { tally } from '../support/tally-machine.ts';
 import { archiveFleet, tight } from './support/fleet.ts';
 import { handlers, piecesOf, purchased, tallied } from './support/records.ts';
-import { operationNames } from '../../src/wire/operations.ts';
-import { unlisted } from './support/operations.ts';
 
 const idsOf = ({ tasks }) => tasks.map(({ id }) => id);
 
@@ -16,10 +14,6 @@ async function pagesOf(fleet, { skip, ...filter }) {
   return pages;
 }
 const listed = async (fleet, filter) => (await pagesOf(fleet, filter)).flatMap(idsOf);
-
-test('the table in support/operations.ts has every operation of the leader', () => {
-  expect(unlisted('wire', operationNames)).toEqual([]);
-});
 
 describe('a lookup', () => {
   test('gets a retryable error while its block is unreadable, and a wait outlasts that', async () => {

@@ -17,6 +17,20 @@ const undeclared = named('an undeclared lookup is logged and refused, and its re
 
 const mutants: readonly Omit<Mutant, 'rule'>[] = [
   {
+    breaks: "the addresses of an operation's row are not declared",
+    file: 'src/runtime/leader/endpoints/client-endpoints.ts',
+    find: 'leader.requestQueue.declare(message, addresses);',
+    replace: ';',
+    tests: of('archive/addresses', 'every operation that takes the id of a task finds an archived run'),
+  },
+  {
+    breaks: 'the lookup of an id does not report its miss',
+    file: 'src/domain/tasks/requested-task.ts',
+    find: 'noteMissed({ id });',
+    replace: ';',
+    tests: undeclared,
+  },
+  {
     breaks: 'a submit does not declare its name',
     file: 'src/domain/tasks/request-lookups.ts',
     find: 'lookups.push({ type, name: options.name });',

@@ -8,7 +8,7 @@ import type { Address } from '../base/request-fields.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { isStub, type JsonText } from '../base/stored-value.ts';
 import { cancelOpen } from '../tasks/cancel-task.ts';
-import { taskAt } from '../tasks/recipients.ts';
+import { requestedTaskAt, taskAt } from '../tasks/recipients.ts';
 import { noTask } from '../tasks/missing-task.ts';
 import { cycleThrough } from '../workflows/call-cycles.ts';
 import { noNamedTask } from '../workflows/names.ts';
@@ -36,7 +36,7 @@ function notFound(state: FleetState, to: Address): Refusal {
 }
 
 export function refusalOfAwait(state: FleetState, caller: Task, { to, read }: AwaitedTask): Refusal | null {
-  const task = otherTaskAt(state, to);
+  const task = requestedTaskAt(state, { to, once: true });
   if (task === undefined) return notFound(state, to);
   const cycle = isEnded(task) ? null : cycleThrough(state, caller, task);
   if (cycle !== null)
@@ -57,7 +57,7 @@ export function loggedAwait(
 }
 
 export function refusalOfCancel(state: FleetState, caller: Task, to: Address): Refusal | null {
-  const task = otherTaskAt(state, to);
+  const task = requestedTaskAt(state, { to, once: true });
   if (task === undefined) return notFound(state, to);
   if (task === caller) return refused('CONFLICT', 'a task cannot cancel itself; return or throw instead');
   return isEnded(task) ? refused('ALREADY_ENDED', `task ${task.spec.id} is ${task.status}`) : null;

@@ -4,6 +4,7 @@ import { accepted, refused, type DecisionContext, type Refusal, type Verdict } f
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { noTask } from './missing-task.ts';
+import { requestedTask } from './requested-task.ts';
 import { remindedAbove } from './reminders.ts';
 import { neededVersion, ranVersion } from '../versions/task-versions.ts';
 import { kindOf } from '../base/task-kind.ts';
@@ -44,7 +45,7 @@ function* tasksAbove(state: FleetState, { type, version, task: id }: Lowering): 
 
 export function refusalOfLowering(state: FleetState, { type, task: id }: Lowering): Refusal | null {
   if (id === undefined) return null;
-  const task = state.tasks.get(id);
+  const task = requestedTask(state, id);
   if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
   return task.spec.type === type
     ? null

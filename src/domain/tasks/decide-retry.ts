@@ -13,6 +13,7 @@ import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { failedBeforeStart } from './late-starts.ts';
 import { noTask } from './missing-task.ts';
+import { requestedTask } from './requested-task.ts';
 import { given } from '../base/fields.ts';
 import {
   blameOf,
@@ -34,7 +35,7 @@ export function decideRetry(
   request: RetryRequest = {},
 ): Verdict<readonly string[]> {
   const { state } = context;
-  const task = state.tasks.get(id);
+  const task = requestedTask(state, id);
   if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
   const { from, only, fresh = false, skip = false } = request;
   // An operator who retries a parent and then its child has asked for nothing else.
@@ -156,7 +157,7 @@ export function planOfRetry(
   runningStepsOf: (task: Task) => readonly string[] = () => [],
 ): Verdict<RetryPlan> {
   const { state } = context;
-  const task = state.tasks.get(id);
+  const task = requestedTask(state, id);
   if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
   const refusal = refusalOfRetry(state, task, request);
   if (refusal !== null) return refusal;

@@ -17,6 +17,7 @@ import { cancelOpen, type CancelMode } from './cancel-task.ts';
 import { tasksLimitOf } from './create-task.ts';
 import type { TaskRequest } from './task-spec.ts';
 import { noTask } from './missing-task.ts';
+import { requestedTask } from './requested-task.ts';
 import { isEnded } from '../base/state.ts';
 import { requireFormat } from '../formats/format.ts';
 import { formatNeededBy } from './stored-options.ts';
@@ -112,7 +113,7 @@ export function decideCancel(
   options: CancelMode = {},
 ): Verdict<CancelAnswer> {
   const { state, asked } = context;
-  const task = latestOf(state, id);
+  const task = requestedTask(state, id, latestOf);
   if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
   // Only an open task can be cancelled. No attempt begins in between, since both events are of one decision.
   if (isFailedActor(task) && !lacksItsName(state, task))

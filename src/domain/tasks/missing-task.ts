@@ -1,7 +1,6 @@
 /** Why an id names no task. An id holds its fleet and its ordinal, so a dropped task can be recognised without keeping anything. */
 import { parseTaskId, type TaskId } from '../base/ids.ts';
 import type { FleetState } from '../base/state.ts';
-import { noteMissed } from '../base/missed-lookups.ts';
 
 export function wasDropped(state: FleetState, id: string): boolean {
   if (state.counts.tasksDropped === 0 || state.tasks.has(id as TaskId)) return false;
@@ -17,6 +16,5 @@ export function missingTaskText(id: string, isDropped: boolean | undefined): str
 }
 
 export function noTask(id: string, state: FleetState): string {
-  noteMissed({ id });
   return missingTaskText(id, wasDropped(state, id));
 }

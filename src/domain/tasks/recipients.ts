@@ -15,6 +15,7 @@ import {
 } from '../workflows/names.ts';
 import { isStopping, messagesToPassOn } from '../workflows/workflow-state.ts';
 import { noTask } from './missing-task.ts';
+import { requestedTask } from './requested-task.ts';
 import { cleanupAwaits } from '../workflows/cleanup-waits.ts';
 
 /** The fields of a message that choose its recipient. */
@@ -30,7 +31,7 @@ interface Addressing {
 /** The task that takes the message, or null if the message starts it. A failed actor takes what nobody waits for. */
 export function recipientOf(state: FleetState, outgoing: Addressing): Verdict<Task | null> {
   const { to, start, once } = outgoing;
-  const task = taskAt(state, outgoing);
+  const task = requestedTaskAt(state, outgoing);
   if (task === undefined) return (start ?? null) === null ? noRecipient(state, to) : accepted(null);
   if (!isEnded(task)) return accepted(startsBehind(state, task, outgoing) ? null : task);
   if (isFailedActor(task) && outgoing.request === undefined) return accepted(task);
@@ -46,6 +47,11 @@ function startsBehind(state: FleetState, holder: Task, outgoing: Addressing): bo
   const mayStart =
     outgoing.delayMs !== undefined && (outgoing.start ?? null) !== null && outgoing.once !== true;
   return mayStart && isStopping(holder) && nextNamed(state, holder.spec) === undefined;
+}
+
+/** `taskAt` for an address that a caller has chosen. Like `requestedTask`, it reports a miss. */
+export function requestedTaskAt(state: FleetState, outgoing: Addressing): Task | undefined {
+  return 'id' in outgoing.to ? requestedTask(state, outgoing.to.id, latestOf) : taskAt(state, outgoing);
 }
 
 export function taskAt(state: FleetState, { to, type, once, start, delayMs }: Addressing): Task | undefined {

@@ -49,12 +49,8 @@ const wire = {
     replayInput: read('ALREADY_ENDED', (ask, { id }) => ask('workflow', { id, replayOn: [1] })),
     send: write(ENDED, (ask, { id }) => ask('send', { id, message: confirm })),
   },
-  // The rows of the other surfaces send the operations of the first two lines.
-  others: words(`
-    submit cancel cancelMany delete deleteMany retry retryMany cancelReminder propose lowerVersion outcomeWaits instanceWaits answerWaits
-    archivedRuns
-    failures types type storage proposal proposals vote agent agents status limit limits removeLimit schedule schedules unschedule
-    runSchedule statecharts barrier trigger pause drain retire resume remove acceptLoss seekSource removeSource`),
+  // `addresses.test.ts` covers every operation of the leader, without a list.
+  others: [],
 };
 
 /** The methods that the handles of an id and of a name share. */

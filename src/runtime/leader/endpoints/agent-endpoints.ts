@@ -37,7 +37,7 @@ import type { AgentOperation } from '../../../wire/subjects.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from '../leader.ts';
 import { bytesOfSurvivors } from '../requests/request-bytes.ts';
-import { noAddresses, type Request } from '../requests/request-queue.ts';
+import { type Request } from '../requests/request-queue.ts';
 import { nameRules } from '../../../lib/parse/name.ts';
 import { FetchSchema } from '../../../wire/messages/workflows.ts';
 import { fetchPage, report } from './report-endpoint.ts';
@@ -126,7 +126,6 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
       sourceBytes +
       bytesOfSurvivors(leader.state.members.get(id));
     leader.requestQueue.decide(message, {
-      addresses: noAddresses,
       bytes,
       decide,
       view: () => joined(leader, id),
@@ -263,7 +262,6 @@ function normal(profile: Profile): Profile {
 function ballot(leader: Leader, voter: AgentId, body: BallotMessage, message: Incoming): void {
   const { decision, reason = null } = body;
   leader.requestQueue.decide(message, {
-    addresses: noAddresses,
     decide: (context) => {
       // The voter was removed or forgotten, so no proposal is waiting for its ballot.
       if (!context.state.members.has(voter)) return refused('NOT_A_MEMBER', 'join first');

@@ -11,7 +11,6 @@ import { taskOfRow } from '../../../domain/fleet/archived-runs.ts';
 import { repeatOf, type NamedRequest } from '../../../domain/keys/request-keys.ts';
 import { decideArchivedDeletions } from '../../../domain/retention/archived-drops.ts';
 import { withTimes } from '../../../domain/tasks/filters.ts';
-import { lookupsOfRequest } from '../../../domain/tasks/request-lookups.ts';
 import type { Incoming } from '../../../ports.ts';
 import type { BulkAnswer } from '../../../wire/operations.ts';
 import type { BulkMessage } from '../../../wire/messages/tasks.ts';
@@ -76,7 +75,7 @@ export function changeMany(leader: Leader, body: BulkMessage, message: Incoming,
 
 function takeStep(leader: Leader, message: Incoming, step: Step): void {
   const { requestQueue, options, deletionScans } = leader;
-  const { request, change, selected, scan } = step;
+  const { request, selected, scan } = step;
   const answer = ({ isDone, ...counts }: Progress): BulkAnswer => {
     if (isDone && scan !== undefined) deletionScans.end(request);
     return { ...counts, before: request.before, isDone, ...(isDone && selected.leftOut()) };
@@ -86,9 +85,7 @@ function takeStep(leader: Leader, message: Incoming, step: Step): void {
     return;
   }
   const name = nameOf(request, message.data, () => options.random.id());
-  const deleted = change === 'delete' ? (request.ids ?? []) : [];
   requestQueue.decide<BulkAnswer>(message, {
-    addresses: () => [...lookupsOfRequest(name), ...deleted.map((id) => ({ id }))],
     bytes: BULK_STEP_MAX * bytesInEntry.bulkTask,
     decide: (context) => {
       const verdict = decideStep(context, name, step);

@@ -20,6 +20,7 @@ import { ledgerFaultText } from '../../../domain/health/ledger-fault-text.ts';
 import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
+import { requestedTask } from '../../../domain/tasks/requested-task.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { adminCommands, type AdminCommandName } from '../../../wire/admin-commands.ts';
 import type { Endpoint, Incoming } from '../../../ports.ts';
@@ -30,6 +31,7 @@ import { causesHeader } from '../../../wire/messages/status-causes.ts';
 import type { AdminMessage } from '../../../wire/messages/admin.ts';
 import { toJsonText } from '../../../wire/encoding/json-text.ts';
 import {
+  addressesIn,
   apiSubjects,
   operationOf,
   requestValidator,
@@ -60,9 +62,6 @@ import { foundSummary } from '../../../wire/views/type-summary.ts';
 import { runningStepsOf } from '../../heartbeats/progress.ts';
 import { archivedRunsView } from '../../reads/archive/remote-archive.ts';
 import { listArchive } from './archive-list.ts';
-import { noAddresses } from '../requests/request-queue.ts';
-import { lookupsOfRequest } from '../../../domain/tasks/request-lookups.ts';
-import type { Lookup } from '../../../domain/archive/addresses.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
@@ -234,6 +233,8 @@ export function clientEndpoints(leader: Leader): Endpoint[] {
 
 /** `body` has passed the validator of `operation`. */
 function serve(leader: Leader, operation: OperationName, body: unknown, message: Incoming): void {
+  const addresses = addressesIn(operation, body);
+  if (addresses !== null) leader.requestQueue.declare(message, addresses);
   if (isAdminCommand(operation)) {
     order(leader, operation, body as AdminMessage, message);
     return;
@@ -262,15 +263,13 @@ function order(leader: Leader, operation: AdminCommandName, body: AdminMessage, 
   const decide = (context: DecisionContext): Verdict<null> =>
     adminDecisions[operation]({ ...context, asked: { ...context.asked, ...why } }, id as AgentId);
   // Without a key a retry is decided again. Most admin commands are idempotent.
-  if (body.key === undefined)
-    leader.requestQueue.decide(message, { addresses: noAddresses, decide, view: () => ({ id }) });
-  else change(leader, message, body, { addresses: [], tasks: [], decide, again: () => null });
+  if (body.key === undefined) leader.requestQueue.decide(message, { decide, view: () => ({ id }) });
+  else change(leader, message, body, { tasks: [], decide, again: () => null });
 }
 
 function cancel(leader: Leader, body: RequestOf<'cancel'>, message: Incoming): void {
   const id = body.id as TaskId;
   change(leader, message, body, {
-    addresses: [{ id }],
     tasks: [id],
     decide: (context) => decideCancel(context, id, body),
     again: () => ({
@@ -281,12 +280,11 @@ function cancel(leader: Leader, body: RequestOf<'cancel'>, message: Incoming): v
 
 function deleteTask(leader: Leader, body: RequestOf<'delete'>, message: Incoming): void {
   const decide = (context: DecisionContext): Verdict<object> => {
-    const task = keptOrLatest(context.state, latestIdOf(context.state, body.id as TaskId));
+    const task = requestedTask(context.state, latestIdOf(context.state, body.id as TaskId), keptOrLatest);
     if (task === undefined) return refused('NOT_FOUND', noTask(body.id, context.state));
     return decideDelete(context, task) ?? accepted({ isDeleted: true });
   };
   change(leader, message, body, {
-    addresses: [{ id: body.id }],
     tasks: [],
     decide,
     again: () => ({ isDeleted: true }),
@@ -307,7 +305,6 @@ function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): voi
       if (refusal !== null) leader.requestQueue.refuseAsLeader(message, refusal);
       else if (body.dryRun === true)
         leader.requestQueue.decide(message, {
-          addresses: () => [{ id }],
           decide: (context) =>
             planOfRetry(
               context,
@@ -317,7 +314,7 @@ function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): voi
             ),
           view: (plan) => ({ id, plan }),
         });
-      else change(leader, message, body, { addresses: [{ id }], tasks: [id], decide, again: () => null });
+      else change(leader, message, body, { tasks: [id], decide, again: () => null });
     },
   );
 }
@@ -328,7 +325,6 @@ function change<T extends object | null>(
   message: Incoming,
   body: ChangeMessage,
   of: {
-    readonly addresses: readonly Lookup[];
     readonly tasks: readonly TaskId[];
     readonly decide: (context: DecisionContext) => Verdict<T>;
     readonly again: () => T;
@@ -336,7 +332,6 @@ function change<T extends object | null>(
 ): void {
   const name = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide<T>(message, {
-    addresses: () => [...lookupsOfRequest(name), ...of.addresses],
     decide: (context) => decideOnce(context, name, { ...of, decide: () => of.decide(context) }),
     view: (value) => ({ id: body.id, ...value }),
   });
@@ -365,7 +360,6 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
   const name = nameOf(body, message.data, () => leader.options.random.id());
   leader.retention.makeRoom(0);
   leader.requestQueue.decide(message, {
-    addresses: () => lookupsOfRequest(name),
     bytes: bytesOfProposals([request], leader.state),
     decide: (context) => decidePropose(context, request, withFormat1ProposalKey(context, name, body)),
     view: (id) => ({ id }),
@@ -381,7 +375,6 @@ function vote(
   const { proposal, decision, reason = null } = ballot;
   const voter = normalizePerson(ballot.voter);
   leader.requestQueue.decide(message, {
-    addresses: noAddresses,
     decide: (context) =>
       decideBallot(context, { ...ballot, proposal: proposal as ProposalId, voter, reason }),
     view: () => ({ proposal, voter, decision }),

@@ -6,7 +6,6 @@ import type { Incoming } from '../../../ports.ts';
 import type { LimitMessage } from '../../../wire/messages/limits.ts';
 import type { Leader } from '../leader.ts';
 import { nameOf } from '../requests/submission.ts';
-import { lookupsOfRequest } from '../../../domain/tasks/request-lookups.ts';
 
 type LimitSpec = NonNullable<Parameters<typeof decideLimit>[2]>;
 
@@ -32,7 +31,6 @@ function changeLimit(leader: Leader, body: LimitMessage, message: Incoming, spec
   const { name, reason } = body;
   const request = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide(message, {
-    addresses: () => lookupsOfRequest(request),
     decide: (context) => {
       const asked = { ...context.asked, ...(reason === undefined ? {} : { reason }) };
       const decide = () => decideLimit({ ...context, asked }, name, spec);

@@ -10,23 +10,19 @@ import {
 import type { Incoming } from '../../../ports.ts';
 import type { LowerMessage } from '../../../wire/messages/admin.ts';
 import type { Leader } from '../leader.ts';
-import type { Lookup } from '../../../domain/archive/addresses.ts';
 import { accepted } from '../../../domain/base/decision.ts';
 
 export function lowerVersion({ requestQueue, state }: Leader, body: LowerMessage, message: Incoming): void {
   const { type, version, dryRun, reason } = body;
   const lowering = { type, version, task: body.task as TaskId | undefined };
-  const addresses = (): Lookup[] => (body.task === undefined ? [] : [{ id: body.task }]);
   if (dryRun === true) {
     requestQueue.decide<LoweredCounts>(message, {
-      addresses,
       decide: () => refusalOfLowering(state, lowering) ?? accepted(countLowering(state, lowering)),
       view: (counts) => ({ ...counts, isDone: true }),
     });
     return;
   }
   requestQueue.decide<LoweredCounts>(message, {
-    addresses,
     decide: (context) =>
       decideLowering(
         reason === undefined ? context : { ...context, asked: { ...context.asked, reason } },

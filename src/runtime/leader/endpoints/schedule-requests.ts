@@ -26,7 +26,6 @@ import type { Leader } from '../leader.ts';
 import { bytesOfTasks } from '../requests/request-bytes.ts';
 import { digestOfTask, nameOf, readNestedTask } from '../requests/submission.ts';
 import { bringsTypeMarks, requireTypeMarks } from '../requests/type-marks.ts';
-import { lookupsOfRequest } from '../../../domain/tasks/request-lookups.ts';
 
 type Definition = ScheduleDefinition<RequestValue> & { readonly task: TaskRequest };
 
@@ -56,7 +55,6 @@ function changeSchedule(
   const { name } = body;
   const request = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide(message, {
-    addresses: () => lookupsOfRequest(request),
     bytes: bytesInEntry.schedule + (definition === null ? 0 : bytesOfTasks([definition.task], leader.state)),
     decide: (context) => {
       const tooNew = requireTypeMarks(context, bringsTypeMarks(body.task));
@@ -79,7 +77,6 @@ export function runSchedule(leader: Leader, body: RunScheduleMessage, message: I
   const request = nameOf(body, message.data, () => leader.options.random.id());
   leader.retention.makeRoom(1);
   leader.requestQueue.decide<unknown>(message, {
-    addresses: () => lookupsOfRequest(request),
     decide: (context) => {
       const repeat = repeatOf(context, request);
       if (repeat !== undefined) return 'kind' in repeat ? repeat : accepted(repeat.tasks[0]);

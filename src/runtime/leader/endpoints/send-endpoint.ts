@@ -125,7 +125,6 @@ export function cancelReminder(leader: Leader, body: RequestOf<'cancelReminder'>
   }
   const request = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide<boolean>(message, {
-    addresses: () => [...lookupsOfRequest(request), addressIn(body, '')],
     bytes: message.data.length,
     decide: (context) => decideCancelReminder(context, request, addressIn(body, ''), body.cancelReminder),
     view: (isCancelled) => ({ isCancelled }),

@@ -7,7 +7,6 @@ import {
   decideSeekSource,
 } from '../../../domain/sources/decide-sources.ts';
 import { decideOnce } from '../../../domain/tasks/decide-tasks.ts';
-import { lookupsOfRequest } from '../../../domain/tasks/request-lookups.ts';
 import type { Incoming } from '../../../ports.ts';
 import type { RequestOf } from '../../../wire/operations.ts';
 import type { Leader } from '../leader.ts';
@@ -33,7 +32,7 @@ function changeSource(
   requestQueue.decide(message, {
     addresses: () => {
       const id = state.sources.get(source)?.task;
-      return [...lookupsOfRequest(name), ...(id === undefined ? [] : [{ id }])];
+      return id === undefined ? [] : [{ id }];
     },
     decide: (context) =>
       decideOnce(context, name, {

@@ -20,8 +20,11 @@ import type { Lookup } from '../../../domain/archive/addresses.ts';
 import type { Gate } from '../gate/gate.ts';
 
 export interface Request<T> {
-  /** The ids, names and keys that the decision looks up. It waits until none of them is in the archive. */
-  readonly addresses: () => readonly Lookup[];
+  /**
+   * The ids, names and keys that the decision looks up, beyond those that follow from the row of a client's operation. The decision
+   * waits until none of either kind is in the archive.
+   */
+  readonly addresses?: () => readonly Lookup[];
   /**
    * The request has independent parts, each of which asks `refusalOfArchived` itself. It waits only briefly, and is then decided even if
    * some of its records are still in the archive.
@@ -40,9 +43,6 @@ export interface Request<T> {
   /** Whether the reply makes the caller stop something. Such a reply waits for a fresh append, which confirms leadership. */
   readonly isRefusal?: (value: T) => boolean;
 }
-
-/** For a decision that looks up no task, name or idempotency key of its caller's choice. */
-export const noAddresses = (): readonly Lookup[] => [];
 
 /** `resigning`: nothing new is decided, and no further append can confirm leadership. `over`: nothing is answered. */
 export type Phase = 'leading' | 'resigning' | 'over';
@@ -95,6 +95,7 @@ export class RequestQueue {
   #heldBytes = 0;
   #waiting = 0;
   #waitingBytes = 0;
+  readonly #declared = new WeakMap<Incoming, readonly Lookup[]>();
 
   constructor(leader: AnsweringLeader) {
     this.#leader = leader;
@@ -112,6 +113,11 @@ export class RequestQueue {
     return { answerBytesMax: bytesMax - bytesInMessage.headers };
   }
 
+  /** Adds these addresses to every decision about the message, however its handler gets there. */
+  declare(message: Incoming, addresses: readonly Lookup[]): void {
+    this.#declared.set(message, addresses);
+  }
+
   /** Decides a request, and replies once its entry is committed. */
   decide<T>(message: Incoming, request: Request<T>): void {
     const { gate, phase } = this.#leader;
@@ -122,10 +128,11 @@ export class RequestQueue {
       this.#decideNow(message, request, []);
       return;
     }
-    const { addresses, hasParts = false } = request;
+    const { addresses = () => [], hasParts = false } = request;
+    const ofRow = this.#declared.get(message);
     this.#leader.guard('the gate', () =>
       gate.enter({
-        addresses,
+        addresses: ofRow === undefined ? addresses : () => [...ofRow, ...addresses()],
         sender: hasParts ? null : (askerOf(message) ?? ''),
         bytes,
         waitMs: hasParts ? PARTS_WAIT_MS : GATE_WAIT_MS,

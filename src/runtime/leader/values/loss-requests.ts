@@ -9,7 +9,6 @@ import type { Incoming, Unavailable } from '../../../ports.ts';
 import type { AcceptLossMessage, LossReply } from '../../../wire/messages/values.ts';
 import { LossSurvey } from './loss-survey.ts';
 import { unusable, type StreamKeeper, type ValuesLeader } from './stream-keeper.ts';
-import { noAddresses } from '../requests/request-queue.ts';
 
 interface Scan {
   readonly survey: LossSurvey;
@@ -51,7 +50,6 @@ export class LossRequests {
     else {
       const { findings } = scan;
       requestQueue.decide(message, {
-        addresses: noAddresses,
         decide: (context) => {
           if ('reason' in findings) return refused('CONFLICT', `nothing was given up: ${findings.reason}`);
           const verdict =
@@ -75,7 +73,6 @@ export class LossRequests {
       if ('reason' in findings) requestQueue.refuse(message, unusable(findings));
       else
         requestQueue.decide(message, {
-          addresses: noAddresses,
           decide: (context) => this.#decide(context, findings, isDryRun),
           view: ({ lost }): LossReply => ({ lost }),
         });
