@@ -22,7 +22,7 @@ type EncodedField =
 type StoredField = readonly [name: string, value?: EncodedField, isEnumerable?: boolean];
 
 /** The getters that stand for fields which were not kept. Storing such an array again must not call them. */
-const refusingGetters = new WeakSet<object>();
+const droppedGetters = new WeakSet<object>();
 
 /** As JSON text, which can hold any string and adds no levels to the record around it. */
 export function storedFieldsOf(array: readonly unknown[]): string {
@@ -45,8 +45,11 @@ export function storedFieldsOf(array: readonly unknown[]): string {
   );
 }
 
-/** Gives the array what `storedFieldsOf` has returned. */
-export function withFields(array: unknown[], stored: string, refuse: (name: string) => never): unknown[] {
+/**
+ * Gives the array what `storedFieldsOf` has returned. A field that was not kept reads as undefined and calls `warn`. It must not
+ * throw, because libraries read such fields when they copy an array, as lodash does with the `input` of a match.
+ */
+export function withFields(array: unknown[], stored: string, warn: (name: string) => void): unknown[] {
   const define = (name: string, value: unknown, enumerable: boolean): void =>
     void Object.defineProperty(array, name, { value, enumerable, writable: true, configurable: true });
   for (const [name, value, isEnumerable] of JSON.parse(stored) as StoredField[]) {
@@ -56,8 +59,10 @@ export function withFields(array: unknown[], stored: string, refuse: (name: stri
       define(name, decoded(value), isEnumerable === true);
       continue;
     }
-    const get = (): never => refuse(name);
-    refusingGetters.add(get);
+    const get = (): undefined => {
+      warn(name);
+    };
+    droppedGetters.add(get);
     Object.defineProperty(array, name, {
       get,
       set: (given) => {
@@ -72,7 +77,7 @@ export function withFields(array: unknown[], stored: string, refuse: (name: stri
 /** Undefined if the field cannot be kept. */
 function encodedFieldOf(array: object, name: string): EncodedField | undefined {
   const field: { readonly get?: object } = Object.getOwnPropertyDescriptor(array, name) ?? {};
-  if (field.get !== undefined && refusingGetters.has(field.get)) return undefined;
+  if (field.get !== undefined && droppedGetters.has(field.get)) return undefined;
   try {
     const value: unknown = Reflect.get(array, name);
     // A getter may have made this promise just now, and nobody else would handle its rejection.

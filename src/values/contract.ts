@@ -34,6 +34,8 @@ export interface ReadSite {
   revived?(address: object): object;
   /** Is told before the use of a part that was not stored throws this error. */
   refuse?(error: Error): void;
+  /** Is told at each read of an array's field that was not stored. Default: one warning of the process for each name. */
+  readonly onDroppedField?: (name: string, warning: string) => void;
 }
 
 /** `field` names the value in errors. */

@@ -113,7 +113,22 @@ function revived(name: string, marked: Marked): unknown {
     contents,
     apart: (stored) => deserialize(stored as Serialized, '', site),
     refusal: (className) => refusal(marked, className, useInside(marked)),
+    warnOfDropped: (field) =>
+      (site.onDroppedField ?? warnProcessOnce)(
+        field,
+        `the ${marked.where()} is an array whose field ${field} is not stored, and reads as undefined: keep what you need of it as plain data`,
+      ),
   });
+}
+
+/** The names of fields may be computed, so a process warns of at most this many. */
+const WARNED_FIELDS_MAX = 100;
+const warnedFields = new Set<string>();
+
+function warnProcessOnce(field: string, warning: string): void {
+  if (warnedFields.has(field) || warnedFields.size >= WARNED_FIELDS_MAX) return;
+  warnedFields.add(field);
+  process.emitWarning(warning);
 }
 
 /** For the marks that have no row in the table of kinds. */

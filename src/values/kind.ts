@@ -32,6 +32,8 @@ export interface KindReader {
   readonly apart: (stored: unknown) => unknown;
   /** Makes the function that refuses a member of this class, because that was not stored. */
   readonly refusal: (name: string) => (member: string) => never;
+  /** Call when the user's code reads a field of an array that was not stored. */
+  readonly warnOfDropped: (field: string) => void;
 }
 
 export interface KindRules<Value = unknown> {

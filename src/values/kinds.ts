@@ -151,8 +151,8 @@ const holderKinds = {
     isDispensable: true,
     is: (value) => Array.isArray(value) && fieldNamesOf(value).length > 0,
     write: (array, writer) => [writer.list(array), storedFieldsOf(array)],
-    revive: ({ data, contents, refusal }) =>
-      withFields(contents() as unknown[], data as string, refusal('list with fields')),
+    revive: ({ data, contents, warnOfDropped }) =>
+      withFields(contents() as unknown[], data as string, warnOfDropped),
   }),
   Set: kind<ReadonlySet<unknown>>({
     format: formatFor.actorTrees,

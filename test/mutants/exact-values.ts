@@ -79,11 +79,11 @@ export const exactValues: readonly Mutant[] = [
     rule: 'exact values',
     breaks: 'passing an array on reads the fields that were not stored',
     file: 'src/values/array-fields.ts',
-    find: 'refusingGetters.add(get);',
+    find: 'droppedGetters.add(get);',
     replace: '',
     tests: of(
       'values/array-fields',
-      'a workflow can pass such an array on, and fails before any catch if it reads what is missing',
+      'a workflow can pass such an array on, and is warned once if it reads what is missing',
     ),
   },
   {

@@ -44,11 +44,16 @@ test.each([0, 1, 64, 65, 5_000])(
   },
 );
 
-test('any other field is not stored, and throws only where it is read', () => {
+test('any other field is not stored, reads as undefined, and warns once', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   expect(JSON.stringify(codecFor('actor', 'state').write(new Rows(), 'state'))).not.toContain('swordfish');
   const rows = again(again(Rows.of(1)));
   expect([rows.count, structuredClone(rows), JSON.stringify(rows)]).toEqual([0, [1], '[1]']);
-  for (const name of ['state', 'broken', 'next']) expect(() => rows[name]).toThrow(`${name} is not stored`);
+  expect(warn).not.toHaveBeenCalled();
+  const names = ['state', 'broken', 'next'];
+  for (const array of [rows, again(rows)]) for (const name of names) expect(array[name]).toBeUndefined();
+  expect(warn.mock.calls).toEqual(names.map((name) => [expect.stringContaining(`${name} is not stored`)]));
+  warn.mockRestore();
   rows.state = 'read';
   expect(again(rows).state).toBe('read');
 });
@@ -56,7 +61,7 @@ test('any other field is not stored, and throws only where it is read', () => {
 test('the shortest fields are kept, up to 1 KiB', () => {
   const match = again(/(?<id>\d)(?<unit>g)?/.exec(`${'x'.repeat(1_000)}7`));
   expect([match.index, { ...match.groups }]).toStrictEqual([1_000, { id: '7', unit: undefined }]);
-  expect(() => match.input).toThrow('input is not stored');
+  expect(Object.keys(match)).toEqual(['0', '1', '2', 'index', 'groups']);
 });
 
 test('a value with too many such arrays is stored with the last ones plain, and says so', () => {
@@ -97,22 +102,19 @@ test('an optional mark of a later release is skipped', () => {
   expect(codec.read({ json: [1], marks: '[[[],"Later"],[[]]]' }, 'payload')).toEqual([1]);
 });
 
-test('a workflow can pass such an array on, and fails before any catch if it reads what is missing', async () => {
-  const effects = [];
+test('a workflow can pass such an array on, and is warned once if it reads what is missing', async () => {
   const type = defineWorkflow('order');
   const { fleet } = await stage([
     type.handle(async ({ payload: reads }, { step }) => {
       const rows = await step('reserve', () => new Rows());
-      try {
-        return reads ? rows.state : rows;
-      } catch {
-        return step('refund', () => effects.push('refund'));
-      }
+      return reads ? typeof rows.state : rows;
     }),
   ]);
   expect((await (await fleet.submit(type, false)).result()).count).toBe(0);
-  await expect((await fleet.submit(type, true)).result()).rejects.toThrow('state is not stored');
-  expect(effects).toEqual([]);
+  const reader = await fleet.submit(type, true);
+  expect(await reader.result()).toBe('undefined');
+  const log = (await logOf(reader)) + (await logOf(await fleet.submit(type, true)));
+  expect(log.match(/result of step reserve[^:]*state is not stored/g)).toHaveLength(1);
 });
 
 test('where values are JSON, the loss warns once', async () => {

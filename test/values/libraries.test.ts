@@ -89,12 +89,11 @@ describe('databases', () => {
     expect(reserved.state).toHaveProperty('secret');
     await expectResult(reserved, ({ count, command, length }) => [count, command, length], [0, 'UPDATE', 0]);
     await expectResult(sql`select * from items`, (rows) => [rows.count, ...rows], [1, item]);
-    await expect(
-      expectInWorkflow(
-        () => reserved,
-        ({ state }) => state,
-      ),
-    ).rejects.toThrow('state is not stored');
+    await expectInWorkflow(
+      () => reserved,
+      ({ state }) => typeof state,
+      'undefined',
+    );
     await expectError(
       () => sql.unsafe(DUPLICATE),
       (error) => [error instanceof sql.PostgresError, error.code, error.constraint_name],

@@ -39,6 +39,7 @@ export function parsedResult(step: Step, operation: Operation, stored: PackedVal
 function unpacking({ journal, errors }: Step, { name }: Operation): ReadSite {
   return {
     errors,
+    onDroppedField: (field, warning) => journal.warnings.readingDroppedField(name, field, warning),
     refuse: (error) => {
       const failure = misuse(`step ${name} has run, but the ${error.message}`, 'INVALID', error);
       void journal.attempt.fail(failure, { step: name });

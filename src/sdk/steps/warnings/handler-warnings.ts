@@ -33,6 +33,11 @@ export class HandlerWarnings {
     if (loss !== null) this.#attempt.warn(`the ${field} ${loss}`);
   }
 
+  /** Call when the handler reads a field that an array in the result of `step` has lost. */
+  readingDroppedField(step: string, field: string, warning: string): void {
+    if (this.#settle(`field ${field} of ${foldedName(step)}`)) this.#attempt.warn(warning);
+  }
+
   /** Call when a try of `outer` gets the result that `inner` had in an earlier try. */
   skippingInnerStep(outer: string, inner: string): void {
     if (this.#settle(`skipped ${foldedName(inner)}`))
