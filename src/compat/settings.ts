@@ -68,6 +68,11 @@ export function effectiveSettings(given: Given = {}): Settings {
   );
 }
 
+/** Whether the program has given this setting a value that overrides its derived default. */
+export function isChosen(name: keyof Settings, given: Given = {}): boolean {
+  return given[name] !== undefined && !isSpreadDefault(name, given);
+}
+
 /** A program that spreads `defaultSettings` has not chosen these values, and is not warned. */
 export function warnOfIgnoredSettings(log: WarningLog, given: Given = {}): void {
   const names = Object.keys(ignoredSettings) as (keyof typeof ignoredSettings)[];

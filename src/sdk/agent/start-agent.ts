@@ -18,6 +18,7 @@ import { VERSION } from '../version.ts';
 import { plainAwait, type Awaiter } from '../requests/awaiter.ts';
 import { loweredLimitText } from '../../domain/capacity/ledger-size.ts';
 import { Agent } from './agent.ts';
+import { settingsWithinHeap } from './heap-settings.ts';
 import { surroundOf } from '../hooks/surround.ts';
 import { withSources } from '../sources/with-sources.ts';
 
@@ -37,7 +38,8 @@ export interface AgentParts {
 
 /** Starts an agent and resolves when its membership is committed. Throws the join errors listed at `joinFleet`. */
 export async function startAgent(options: JoinOptions, parts: AgentParts): Promise<Agent> {
-  const { ports, profile, settings, log, wait = plainAwait } = parts;
+  const { ports, profile, log, wait = plainAwait } = parts;
+  const settings = settingsWithinHeap(parts.settings, options.settings);
   const { arePrefixesPinned = false, openTelemetry, vote = null, whileLeading, joinTimeoutMs } = options;
   const subjects = subjectsOf(options.fleet ?? DEFAULT_FLEET, { arePrefixesPinned });
   const joined = deferred();

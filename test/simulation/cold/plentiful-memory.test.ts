@@ -1,9 +1,11 @@
 /** Suspended tasks stay in memory while that is plentiful, unless a given setting says otherwise. */
-import { expect, test } from 'vitest';
+import v8 from 'node:v8';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
 import { pagedSnapshotOf } from '../../../src/domain/fleet/snapshot-pages.ts';
 import { MINUTE, SECOND, throughPages, valueFleet } from '../support/value-fleet.ts';
 import { effectiveSettings, publicDefaults } from '../../../src/compat/settings.ts';
+import { settingsWithinHeap } from '../../../src/sdk/agent/heap-settings.ts';
 
 const KEPT = 2_000_000;
 const tasks = { wait: (_, { receive }) => receive('go') };
@@ -29,6 +31,11 @@ async function waiting(count, settings = {}, bytes = 3_000) {
   return { ...simulation, handles, areCold };
 }
 
+function limitHeap(bytes) {
+  const heap = vi.spyOn(v8, 'getHeapStatistics').mockReturnValue({ heap_size_limit: bytes });
+  onTestFinished(() => heap.mockRestore());
+}
+
 test.each([
   [{}, false],
   [{ warmBytes: 600_000 }, false],
@@ -39,6 +46,25 @@ test.each([
 ])('with the settings %j, some of a hundred waiting tasks go cold: %s', async (settings, isMoved) => {
   const { areCold } = await waiting(100, settings);
   expect(areCold().includes(true)).toBe(isMoved);
+});
+
+test.each([
+  ['the defaults', 10_000_000, {}, false],
+  ['the defaults', 6_000_000, {}, true],
+  ['a given warmBytes', 6_000_000, { warmBytes: 600_000 }, true],
+  ['a given warmBytesMax', 6_000_000, { warmBytesMax: publicDefaults.warmBytesMax }, false],
+])(
+  'with %s and a heap of %i bytes, only a given warmBytesMax keeps more than a sixteenth',
+  async (_, heapBytes, settings, isMoved) => {
+    limitHeap(heapBytes);
+    const { areCold } = await waiting(100, settings);
+    expect(areCold().includes(true)).toBe(isMoved);
+  },
+);
+
+test('spread defaults follow the heap too', () => {
+  limitHeap(16_000_000);
+  expect(settingsWithinHeap(effectiveSettings(publicDefaults), publicDefaults).warmBytesMax).toBe(1_000_000);
 });
 
 test('a setting has the same meaning beside spread defaults', () => {
