@@ -35,6 +35,14 @@ export const deployments: readonly Mutant[] = [
     tests: of('deployments/check'),
   },
   {
+    rule: 'deployments, check',
+    breaks: 'the check passes a message of an unknown type that the task waits for',
+    file: 'src/sdk/check/waiting-input.ts',
+    find: '!isWanted(each.type, awaited)',
+    replace: 'true',
+    tests: of('deployments/stray-messages'),
+  },
+  {
     rule: 'deployments, retirement',
     breaks: "a retired agent begins a client's task",
     file: 'src/domain/placement/pending-task.ts',

@@ -4,6 +4,7 @@ import asyncio
 import collections
 import contextlib
 import json
+from typing import Literal
 
 from support import ROOT
 
@@ -82,3 +83,11 @@ async def taking_text(ctx, how: str):
     if how == "timeout":
         await ctx.receive("early")
     await ctx.receive("go", int)
+
+
+webhooks = conclave.App()
+
+
+@webhooks.workflow()
+async def awaits_payment(ctx):
+    await ctx.receive("go", dict[str, Literal["paid"]], type="paid")

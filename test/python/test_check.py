@@ -73,3 +73,15 @@ def test_the_check_reads_waiting_input_and_says_what_it_cannot_decide(cluster, f
     assert f"{hanging.id} (hanging)" in text
     hanging.cancel()
     fleet.unschedule("checked")
+
+
+def test_the_check_lists_a_message_that_no_open_receive_takes(cluster, fleet):
+    with cluster.worker(deployments.webhooks):
+        run = fleet.submit(deployments.awaits_payment)
+        until_all_wait([run])
+    run.send({"type": "charge.updated"})
+    code, report = check(cluster, "webhooks", "--json")
+    run.cancel()
+    [group] = report["groups"]
+    assert (code, group["verdict"]) == (0, "follows")
+    assert "charge.updated" in group["reason"]

@@ -95,7 +95,7 @@ function groupText({ type, version, verdict, reason, count, examples }: ReplayGr
   const handler = version === null ? type : `${type}, version ${version}`;
   const title = `${handler}: ${counted(count, 'task')} ${verbs[verdict][count === 1 ? 0 : 1]}`;
   const isBad = verdict === 'diverges' || verdict === 'refused';
-  const color = isBad ? colors.red : verdict === 'follows' ? colors.green : colors.yellow;
+  const color = isBad ? colors.red : verdict === 'follows' && reason === null ? colors.green : colors.yellow;
   const why: Fact[] = reason === null ? [] : [['  why', reason]];
   return [color(title), factsOf([...why, ['  tasks', listOf(examples, count)]]), ''];
 }

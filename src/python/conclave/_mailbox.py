@@ -41,6 +41,9 @@ class Mailbox:
     def oldest(self, types: list[str] | None) -> Sent | None:
         return next((each for each in self._sent.values() if types is None or each["type"] in types), None)
 
+    def oldest_except(self, types: list[str]) -> Sent | None:
+        return next((each for each in self._sent.values() if each["type"] not in types), None)
+
     def take(self, message: Sent) -> None:
         del self._sent[message["number"]]
 

@@ -6,6 +6,7 @@ import { NO_MESSAGE } from '../../domain/base/workflow-bounds.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import { present } from '../../lib/assert.ts';
 import { sumOf } from '../../lib/sum.ts';
+import type { WorkflowView } from '../../wire/messages/send.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import { type TaskView, PAGE_ITEMS_MAX } from '../../wire/views/views.ts';
 import { openTasks } from '../fleet/check-instances.ts';
@@ -21,6 +22,7 @@ import type { TaskHandler } from '../tasks/task-type.ts';
 import { ReplayFindings, type ReplayFinding, type Skip } from './findings.ts';
 import { readInput, hasCheckpoints, type CheckedInput } from './read-input.ts';
 import { TaskReplay } from './replay-task.ts';
+import type { AwaitedTypes } from '../steps/strict/checking-rule.ts';
 import { isRecordedWork } from '../steps/take-payload.ts';
 import { refusingRulesOf, WaitingInput } from './waiting-input.ts';
 import { listSchedules } from '../fleet/schedules.ts';
@@ -203,31 +205,42 @@ class Check {
     const result = await this.#judge(handler, input);
     this.#add('bytes', -bytes);
     const isGood = this.#hasFailed || typeof result === 'string' || result.verdict === 'follows';
-    return isGood || (await this.#isOpen(id)) ? result : 'ended';
+    return isGood || (await this.#openView(id)) !== null ? result : 'ended';
   }
 
   /** The first problem that the task would meet: in its payload, its records or its unread messages. */
   async #judge(handler: AnyHandler, input: CheckedInput): Promise<ReplayFinding | Skip> {
-    const replayed = await this.#replay(handler, input);
+    const [replayed, awaited] = await this.#replay(handler, input);
     const result =
       typeof replayed === 'string' ? ((await this.#waiting.payload(handler, input)) ?? replayed) : replayed;
     const isStopped =
       typeof result === 'object' && (result.verdict === 'diverges' || result.verdict === 'refused');
-    return isStopped ? result : ((await this.#waiting.messages(handler, input)) ?? result);
+    if (isStopped || input.durable.messages.length === 0 || refusingRulesOf(handler) === undefined)
+      return result;
+    // Where the replay has not shown what the new code waits for, the task's stored wake condition stands in.
+    const types = awaited ?? (await this.#openView(input.assignment.id))?.wake?.messages ?? [];
+    const found = await this.#waiting.messages(handler, input, types);
+    if (found?.verdict !== 'follows') return found ?? result;
+    // The message is only listed. It must not hide another finding, or claim that a skipped task follows.
+    if (typeof result === 'string') return { ...found, verdict: 'undecided' };
+    return result.verdict === 'follows' ? found : result;
   }
 
-  async #replay(handler: AnyHandler, input: CheckedInput): Promise<ReplayFinding | Skip> {
+  async #replay(
+    handler: AnyHandler,
+    input: CheckedInput,
+  ): Promise<[result: ReplayFinding | Skip, awaited?: AwaitedTypes | undefined]> {
     const hasWork = input.durable.saved.some(isRecordedWork);
     // A handler with checkpoints may have its effects outside steps, unless it is strict and has shown that it uses steps.
     if (hasCheckpoints(input) && !(hasWork && codeOf(handler)?.input?.isStrict === true))
-      return 'checkpoints';
-    if (!hasWork) return 'withoutSteps';
+      return ['checkpoints'];
+    if (!hasWork) return ['withoutSteps'];
     const replay = new TaskReplay(this.#session, input);
     this.#replays.add(replay);
     replay.start(handler, this.#options.taskTimeoutMs);
     const result = await replay.result;
     this.#replays.delete(replay);
-    return result;
+    return [result, replay.awaitedTypes];
   }
 
   async #checkSchedules(): Promise<void> {
@@ -262,12 +275,13 @@ class Check {
     return this.#handlers[Object.hasOwn(this.#handlers, type) ? type : ANY_TYPE];
   }
 
-  async #isOpen(id: string): Promise<boolean> {
+  /** Null if the task has ended. */
+  async #openView(id: string): Promise<WorkflowView | null> {
     try {
       const view = await this.#session.caller.call('workflow', { id, message: NO_MESSAGE });
-      return view.id === id && !(endStatuses as readonly string[]).includes(view.status);
+      return view.id === id && !(endStatuses as readonly string[]).includes(view.status) ? view : null;
     } catch (error) {
-      if (problemOf(error).code === 'NOT_FOUND') return false;
+      if (problemOf(error).code === 'NOT_FOUND') return null;
       throw error;
     }
   }

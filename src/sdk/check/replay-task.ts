@@ -13,7 +13,7 @@ import { operationOf } from '../steps/journal/history.ts';
 import { StepRecords } from '../steps/journal/records.ts';
 import { UNPROMPTED_GRACE_MS } from '../steps/journal/replay-rule.ts';
 import { strictMode, type ModeFor } from '../steps/replay-modes.ts';
-import { CheckingRule, type CheckListener } from '../steps/strict/checking-rule.ts';
+import { CheckingRule, type AwaitedTypes, type CheckListener } from '../steps/strict/checking-rule.ts';
 import { plainWaitMsOf } from '../steps/strict/notes.ts';
 import { REMEDY } from '../steps/strict/strict-rule.ts';
 import { withSteps } from '../steps/with-steps.ts';
@@ -33,6 +33,8 @@ const over = Object.assign(new Error('the check has got as far as it can'), { na
 export class TaskReplay implements CheckListener {
   /** Never rejects. */
   readonly result: Promise<ReplayFinding | Skip>;
+  /** The types of message for which the handler waits. Undefined unless it has begun every record. */
+  awaitedTypes: AwaitedTypes | undefined;
   readonly #host: Host;
   readonly #input: CheckedInput;
   readonly #attempt: CheckedAttempt;
@@ -78,6 +80,7 @@ export class TaskReplay implements CheckListener {
   }
 
   follows(): void {
+    this.awaitedTypes ??= this.#rule?.awaitedTypes;
     this.#find('follows');
   }
 

@@ -37,7 +37,7 @@ export interface ReplayGroup {
   readonly expected: NamedOperation | null;
   /** What it begins in that place, or null. With `adds`, the added step. */
   readonly instead: NamedOperation | null;
-  /** What happens to the first example. Null with `follows`. */
+  /** What happens to the first example. With `follows` it is null, or names an unread message whose type the schema lacks. */
   readonly reason: string | null;
   readonly count: number;
   /** Up to five tasks. The id of a schedule is `schedule:NAME`. */

@@ -7,6 +7,9 @@ import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
 import { receivedValue } from '../../wire/encoding/json-text.ts';
 import { marksAfter } from '../../wire/encoding/marked-text.ts';
 import type { ScheduleView } from '../../wire/messages/schedules.ts';
+import { isWanted } from '../steps/kinds/changed-receive.ts';
+import type { AwaitedTypes } from '../steps/strict/checking-rule.ts';
+import { isRuledOut } from '../steps/warnings/impossible-types.ts';
 import { codeOf, handlerFor, versionOf } from '../tasks/handler-version.ts';
 import type { AnyHandler } from '../tasks/handler.ts';
 import { readPayload, type InputRules } from '../tasks/stored-input.ts';
@@ -39,15 +42,32 @@ export class WaitingInput {
     );
   }
 
-  /** Requests are left out, since their senders are told of a refusal. */
-  messages(handler: AnyHandler, { durable }: CheckedInput): Promise<ReplayFinding | null> {
-    return this.#judge(handler, 'an unread message', async (rules) => {
+  /**
+   * Requests are left out, since their senders are told of a refusal. A message whose type the schema lacks may never be read if the task
+   * waits for other types, so it gives the verdict `follows` with a reason.
+   */
+  async messages(
+    handler: AnyHandler,
+    { durable }: CheckedInput,
+    awaited: AwaitedTypes,
+  ): Promise<ReplayFinding | null> {
+    let stray: ReplayFinding | null = null;
+    const problem = await this.#judge(handler, 'an unread message', async (rules) => {
       for (const each of durable.messages) {
         if (rules.messages === null || each.kind !== 'sent' || each.isRequest === true) continue;
         const sent = { json: receivedValue(each.data), marks: marksAfter(each.data) ?? each.marks };
-        await codecFor(rules, 'message').receive(rules.messages, sent, 'message');
+        try {
+          await codecFor(rules, 'message').receive(rules.messages, sent, 'message');
+        } catch (error) {
+          const waitsForOthers = awaited !== 'any' && awaited.length > 0 && !isWanted(each.type, awaited);
+          if (!waitsForOthers || !(await isRuledOut(rules.messages, each.type ?? undefined))) throw error;
+          const described = each.type === null ? 'no type' : `the type ${each.type}`;
+          const reason = `an unread message has ${described}, which the schema refuses; the task waits for other types`;
+          stray ??= findingOf('follows', { version: versionOf(handler), isStrict: rules.isStrict, reason });
+        }
       }
     });
+    return problem ?? stray;
   }
 
   /** `entry` has all handlers of the schedule's type. */

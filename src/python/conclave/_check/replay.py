@@ -93,7 +93,16 @@ class _CheckingJournal(Journal):
             reason = f"the handler first runs {added.kind} {added.name}"
             self._find(Finding("adds", reason, instead={"kind": added.kind, "name": added.name}))
         else:
-            self._find(Finding("follows"))
+            self._find(Finding("follows", self._stray_message()))
+
+    def _stray_message(self) -> str | None:
+        """Describes the first unread message that the task leaves aside while it waits for other types."""
+        awaited = [each.types for each in self.work.held if isinstance(each, Receive)]
+        sent = self.mailbox.oldest_except([type for types in awaited for type in types or ()])
+        if sent is None or not awaited or None in awaited:
+            return None
+        described = "no type" if sent["type"] is None else f"the type {sent['type']}"
+        return f"an unread message has {described}; the task waits for other types"
 
     def _refused_message(self) -> Mismatch | None:
         """Only an open `receive` tells the schema of a message. The sender of a request is told of a refusal."""

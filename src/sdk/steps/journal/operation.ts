@@ -89,6 +89,8 @@ export interface Behaviour {
   readonly checkInput?: (() => unknown) | undefined;
   /** The address of a `send` or `request` as a text, or undefined if it is bad input. */
   readonly recipient?: string | undefined;
+  /** The types of message that a `receive` takes. */
+  readonly messageTypes?: 'any' | readonly string[];
   /** Whether this record of another name could be that of the same `receive`, `ask` or `call`. */
   readonly resembles?: (saved: SavedValue) => boolean;
   readonly cancellable?: boolean | undefined;

@@ -154,12 +154,14 @@ export function receive(
         );
       return acceptance === undefined ? checked : checked.then((value) => acceptance.valueFor(value, number));
     };
+    const messageTypes = typeof type === 'string' ? [type] : (type?.slice() ?? 'any');
     // A spread with added fields would be most of the cost of a replay.
     const { signal, cancellable, needsOrder } = waitFields(options, 'receive');
     return {
       signal,
       cancellable,
       needsOrder: acceptance === undefined ? needsOrder : 'accept',
+      messageTypes,
       isBackground: inBackground in options,
       resembles: ({ journal: { message } = {} }) =>
         message !== undefined && (type === undefined || isWanted(message.type, type)),
@@ -177,7 +179,7 @@ export function receive(
         if (operation.saved === undefined && type !== undefined && schema !== undefined)
           void warnOfImpossibleTypes(journal.attempt, name, [type].flat(), schema);
         for (;;) {
-          const sent = await arrival(journal, operation, type === undefined ? 'any' : [type].flat(), ms);
+          const sent = await arrival(journal, operation, messageTypes, ms);
           if (sent === null) return timedOut(journal, operation);
           const end = await taken(journal, name, sent, check, acceptance !== undefined);
           if (acceptance === undefined || 'value' in end.outcome) return end;

@@ -7,6 +7,8 @@ import type { Operation } from '../journal/operation.ts';
 import type { ClaimedEnd, ReplayedScope, Stall } from '../journal/replay-rule.ts';
 import { StrictRule, type Exemptions } from './strict-rule.ts';
 
+export type AwaitedTypes = 'any' | readonly string[];
+
 /** Each of these must end the attempt. */
 export interface CheckListener {
   /** The handler has begun every record. */
@@ -24,6 +26,8 @@ export class CheckingRule extends StrictRule {
   readonly #exemptions: Exemptions;
   /** The operations without a recorded outcome that the strict rule would let go on while the replay is behind. */
   readonly #added: Operation[] = [];
+  /** All operations without a recorded outcome, apart from a library's waits in the background. */
+  readonly #unended: Operation[] = [];
   /** The recorded outcomes that the handler has begun and not got. */
   readonly #claims = new Set<ClaimedEnd>();
 
@@ -33,16 +37,24 @@ export class CheckingRule extends StrictRule {
     this.#listener = listener;
   }
 
+  /** The types of message that the handler's open waits take. */
+  get awaitedTypes(): AwaitedTypes {
+    const lists = this.#unended
+      .filter(({ isOpen }) => isOpen)
+      .map(({ behaviour }) => behaviour.messageTypes ?? []);
+    return lists.includes('any') ? 'any' : lists.flat();
+  }
+
   override beganRecorded(operation: Operation, record: string): ClaimedEnd | null {
     const claim = super.beganRecorded(operation, record);
     if (claim !== null) this.#claims.add(claim);
-    else if (operation.state !== 'replaying') this.#noteIfPassing(operation);
+    else if (operation.state !== 'replaying') this.#noteUnended(operation);
     return claim;
   }
 
   override beganNew(operation: Operation): void {
     super.beganNew(operation);
-    this.#noteIfPassing(operation);
+    this.#noteUnended(operation);
   }
 
   override holds(): boolean {
@@ -103,9 +115,10 @@ export class CheckingRule extends StrictRule {
     return this.#added.find(({ state }) => state === 'held');
   }
 
-  #noteIfPassing(operation: Operation): void {
-    if (this.isInDoubt && !super.holds(operation) && operation.behaviour.isBackground !== true)
-      this.#added.push(operation);
+  #noteUnended(operation: Operation): void {
+    if (operation.behaviour.isBackground === true) return;
+    this.#unended.push(operation);
+    if (this.isInDoubt && !super.holds(operation)) this.#added.push(operation);
   }
 }
 

@@ -27,7 +27,7 @@ export async function warnOfImpossibleTypes(
 }
 
 /** A schema cannot list its types. So it is given a message that has only this one, and must object to that very field. */
-async function isRuledOut(schema: StandardSchema, type: string): Promise<boolean> {
+export async function isRuledOut(schema: StandardSchema, type: string | undefined): Promise<boolean> {
   try {
     return objectsToType((await schema['~standard'].validate({ type })).issues);
   } catch {
