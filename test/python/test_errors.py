@@ -6,6 +6,7 @@ import http.server
 import json
 import sys
 import threading
+import types
 import urllib.request
 from decimal import Decimal
 
@@ -124,9 +125,45 @@ def test_a_response_keeps_its_status_and_headers_and_nothing_else(get):
         return
     assert (got.response.status_code, got.response.headers["retry-AFTER"]) == (429, "7")
     assert bool(got.response) == bool(error.response)
-    for name in ("text", "url", "request"):
+    for name in ("json", "url", "request"):
         with pytest.raises(AttributeError, match=f"read {name} inside the step"):
             getattr(got.response, name)
+
+
+def refuse_with_response():
+    raise requests.HTTPError(response=types.SimpleNamespace(status_code=409, headers={}, text="sold out"))
+
+
+def test_the_body_of_a_response_is_empty_and_cannot_be_searched_or_parsed(warned):
+    response = again(again(raised(refuse_with_response))).response
+    assert warned() == []
+    assert [response.text, response.content, response.text, response.content] == ["", b"", "", b""]
+    assert [each.split()[0] for each in warned()] == ["text", "content"]
+    for part, body in [("sold out", response.text), (b"sold out", response.content)]:
+        with pytest.raises(AttributeError, match="inside the step"):
+            assert part not in body
+    with pytest.raises(ValueError, match="read json inside the step"):
+        response.json()
+
+
+def test_a_handler_can_pass_the_empty_body_on(app, serve, fleet):
+    class Refund(BaseModel):
+        reason: str
+
+    def refund(reason) -> Refund:
+        return Refund(reason=reason)
+
+    @app.workflow()
+    async def refunds(ctx):
+        try:
+            await ctx.step("ship", refuse_with_response, retries=0)
+        except requests.HTTPError as error:
+            text = error.response.text
+            ctx.log(text)
+            return [text, (await ctx.step("refund", refund, text)).reason, await ctx.step("note", lambda: text)]
+
+    serve()
+    assert result(fleet.submit(refunds, max_retries=0)) == ["", "", ""]
 
 
 def test_a_handler_decides_alike_in_its_first_run_and_in_a_replay(app, serve, fleet):

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any, NoReturn
 
+from ._losses import warn_once
 from ._values import Json
 
 #: Names that suggest credentials. It must agree with `src/values/errors/copy.ts`.
@@ -39,6 +40,26 @@ class Headers(Mapping[str, str]):
         return f"Headers({dict(self)})"
 
 
+def _not_stored(name: str) -> str:
+    return f"a stored response has only its status and headers; read {name} inside the step"
+
+
+class BodyNotStored(AttributeError, ValueError):
+    """The error of `json()`. Callers already catch `ValueError` there, for a body that is not JSON."""
+
+
+class _EmptyText(str):
+    """Lets a handler describe its error. A search raises, since the handler would decide by a wrong answer."""
+
+    def __contains__(self, part: object) -> NoReturn:
+        raise AttributeError(_not_stored("text"))
+
+
+class _EmptyContent(bytes):
+    def __contains__(self, part: object) -> NoReturn:
+        raise AttributeError(_not_stored("content"))
+
+
 class Response:
     def __init__(self, stored: Json) -> None:
         vars(self).update({name: stored[name] for name in _STATUS_NAMES if name in stored})
@@ -49,8 +70,11 @@ class Response:
         # A response of requests is false if its status is that of an error.
         return self._is_true
 
-    def __getattr__(self, name: str) -> NoReturn:
-        raise AttributeError(f"a stored response has only its status and headers; read {name} inside the step")
+    def __getattr__(self, name: str) -> str | bytes:
+        if name not in ("text", "content"):
+            raise (BodyNotStored if name == "json" else AttributeError)(_not_stored(name))
+        warn_once("a stored response", name, "is empty, since the body is not stored; read it inside the step")
+        return _EmptyText() if name == "text" else _EmptyContent()
 
     def __repr__(self) -> str:
         return f"<Response [{vars(self).get('status_code', vars(self).get('status'))}]>"
