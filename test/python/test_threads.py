@@ -1,8 +1,10 @@
 """Plain functions run in few threads, which are used again."""
 
 import asyncio
+import contextlib
 import threading
 
+import pytest
 from support import PATIENCE, result, until
 
 
@@ -23,6 +25,52 @@ def test_an_attempt_reuses_at_most_32_threads_and_ends_them(app, serve, fleet):
     result(fleet.submit(many_rows))
     assert (len(in_a_row), len(together | in_a_row)) == (1, 32)
     until(lambda: not any(each.is_alive() for each in together))
+
+
+@pytest.mark.parametrize(("steps", "threads", "warnings"), [(32, None, 0), (34, None, 1), (34, 32, 0)])
+def test_steps_that_wait_for_an_attempts_thread_warn_once(app, serve, fleet, warned, steps, threads, warnings):
+    release = threading.Event()
+
+    async def let_go():
+        release.set()
+
+    @app.workflow()
+    async def wide(ctx):
+        blocking = [ctx.step(f"block-{each}", release.wait, PATIENCE) for each in range(steps)]
+        await asyncio.gather(*blocking, ctx.step("release", let_go))
+
+    serve(threads=threads)
+    result(fleet.submit(wide))
+    assert ["`threads`" in each for each in warned()] == [True] * warnings
+
+
+@pytest.mark.parametrize("threads", [None, 1])
+@pytest.mark.parametrize("failure", ["error", "timeout"])
+def test_only_a_shared_thread_is_reused_after_a_failed_try(app, serve, fleet, failure, threads):
+    used = []
+
+    def note():
+        used.append(threading.current_thread())
+
+    def fail(ctx):
+        note()
+        if failure == "error":
+            raise OSError("refused")
+        until(lambda: ctx.is_cancelled)
+
+    @app.workflow()
+    async def books(ctx):
+        with contextlib.suppress(OSError):
+            await ctx.step("charge", fail, ctx, retries=0, timeout=0.01 if failure == "timeout" else None)
+        await ctx.step("mark", note)
+        await ctx.step("notify", note)
+
+    serve(threads=threads)
+    result(fleet.submit(books, max_retries=0))
+    failed, second, third = used
+    assert (failed is second, second is third) == (threads is not None, True)
+    if threads is None:
+        until(lambda: not failed.is_alive())
 
 
 def test_a_step_that_waits_for_a_shared_thread_has_not_begun(app, serve, fleet):

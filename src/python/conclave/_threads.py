@@ -1,6 +1,9 @@
 """
 The threads in which plain functions run. Libraries such as Django keep a connection for each thread, so threads are
 few and are used again. They are daemons, unlike those of an executor: one that hangs must not keep the process alive.
+
+A function that raises or is stopped may leave a transaction open on its thread's connection, which the next function
+would commit. So an attempt's own thread then ends. A shared thread stays, since it must last as long as its worker.
 """
 
 import asyncio
@@ -13,10 +16,12 @@ import threading
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from ._output import current_try
+from ._losses import warn_once
+from ._output import Try, current_try
 
 #: The same bound as that of `asyncio.to_thread`.
 _THREADS_OF_ATTEMPT = 32
+_WAITS = f"waits for one of the {_THREADS_OF_ATTEMPT} threads of its attempt; to run more, give the worker `threads`"
 
 #: What a function has returned, or else what it has raised.
 _Outcome = tuple[Any, BaseException | None]
@@ -27,14 +32,18 @@ _Jobs = queue.SimpleQueue[Callable[[], None] | None]
 class Threads:
     """Starts threads as they are needed. Use it on one event loop."""
 
-    def __init__(self, count: int = _THREADS_OF_ATTEMPT) -> None:
-        self._free = asyncio.Semaphore(count)
+    def __init__(self, shared_count: int | None = None) -> None:
+        """Without `shared_count`, the threads belong to one attempt."""
+        self._is_shared = shared_count is not None
+        self._free = asyncio.Semaphore(shared_count or _THREADS_OF_ATTEMPT)
         #: A stack, so that calls in a row get the same thread.
         self._idle: list[_Jobs] = []
         self._is_closed = False
 
     async def begin(self, function: Callable[[], Any]) -> asyncio.Future[_Outcome]:
         """Returns when a thread has the function. If it is cancelled before that, the function is never called."""
+        if self._free.locked() and not self._is_shared:
+            warn_once("", "a step", _WAITS)
         await self._free.acquire()
         try:
             jobs = self._idle.pop() if self._idle else _start_thread()
@@ -50,15 +59,16 @@ class Threads:
             except BaseException as error:
                 outcome = (None, error)
             try:
-                loop.call_soon_threadsafe(self._finish, jobs, ended, outcome)
+                loop.call_soon_threadsafe(self._finish, jobs, ended, outcome, context.get(current_try))
             except RuntimeError:  # The loop is closed.
                 jobs.put(None)
 
         jobs.put(run)
         return ended
 
-    def _finish(self, jobs: _Jobs, ended: asyncio.Future[_Outcome], outcome: _Outcome) -> None:
-        if self._is_closed:
+    def _finish(self, jobs: _Jobs, ended: asyncio.Future[_Outcome], outcome: _Outcome, current: Try | None) -> None:
+        has_failed = outcome[1] is not None or (current is not None and current.is_stopped)
+        if self._is_closed or (has_failed and not self._is_shared):
             jobs.put(None)
         else:
             self._idle.append(jobs)
@@ -104,7 +114,7 @@ async def in_thread(function: Callable[[], Any], on_begin: Callable[[], object] 
     The function of a step that has not noticed the cancellation has had its whole effect, so its outcome is kept.
     """
     threads = _current.get()
-    with contextlib.nullcontext(threads) if threads else contextlib.closing(Threads(1)) as chosen:
+    with contextlib.nullcontext(threads) if threads else contextlib.closing(Threads()) as chosen:
         ended = await chosen.begin(function)
     on_begin()
     try:
