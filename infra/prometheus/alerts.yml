@@ -65,12 +65,19 @@ groups:
           summary: One append in a hundred takes longer than half a second.
           description: Every answer waits for one. Look at the broker's disk, and at the network between its replicas.
       - alert: ConclaveWorkNotDone
-        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks|short_lived_keys|short_lived_names|unfinished_cleanups|unfinished_calls"}) > 0
+        expr: max by (job, cause) (conclave_work_problems{cause!~"excluded_agents|failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks|short_lived_keys|short_lived_names|unfinished_cleanups|unfinished_calls"}) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: Agents are alive, but work does not get done.
           description: The label `cause` says why. `conclave status` names the agent or the task type, and the remedy.
+      - alert: ConclaveAgentExcluded
+        expr: max by (job, agent) (conclave_agent_excluded_types) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: An agent keeps failing the tasks of a type, and is excluded from it.
+          description: Repair or restart the agent that the label names. `conclave status` and the leader's log have the type and the error.
       - alert: ConclaveWorkUnfinished
         expr: max by (job, cause) (conclave_work_problems{cause=~"unfinished_cleanups|unfinished_calls"}) > 0
         labels: { severity: warning }

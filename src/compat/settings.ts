@@ -33,12 +33,13 @@ export const ignoredSettings = {
   resendMs: 500,
 };
 
-/** A program of 0.6.0 that lists every setting lacks this one. */
-const ADDED = 'warmBytesMax';
+/** A program of an earlier release that lists every setting lacks these. */
+const added = ['warmBytesMax', 'excludeAfterFailures'] as const;
+type Added = (typeof added)[number];
 
 /** Every setting that a program may name. See docs/reference/limits.md. */
-export type PublicSettings = Omit<Settings, typeof ADDED> &
-  Partial<Pick<Settings, typeof ADDED>> &
+export type PublicSettings = Omit<Settings, Added> &
+  Partial<Pick<Settings, Added>> &
   Readonly<typeof ignoredSettings>;
 /** Settings that are left out have their defaults. */
 export type GivenPublicSettings = { readonly [Name in keyof PublicSettings]?: number | undefined };
@@ -98,7 +99,7 @@ function isSpreadDefault(name: string, given: Given): boolean {
 }
 
 function isSpread(given: Given): boolean {
-  return Object.keys(publicDefaults).every((name) => name in given || name === ADDED);
+  return Object.keys(publicDefaults).every((name) => name in given || added.includes(name as Added));
 }
 
 function isPositive(value: unknown): boolean {

@@ -76,6 +76,14 @@ export class KeyedHeap<T extends Keyed> {
     return place === undefined ? undefined : this.#items[place];
   }
 
+  /** Visits the items from the top down. If `visit` returns false, the items below that one, which all come after it, are skipped. */
+  descend(visit: (item: T) => boolean, place = 0): void {
+    const item = this.#items[place];
+    if (item === undefined || !visit(item)) return;
+    this.descend(visit, 2 * place + 1);
+    this.descend(visit, 2 * place + 2);
+  }
+
   /** Inserts the item, replacing any with the same key. */
   set(item: T): void {
     const place = this.#places.get(item.key) ?? this.#items.length;

@@ -282,6 +282,7 @@ export class FleetNode {
       ended: this.#ended,
       appends: () => this.elector?.leader?.committer.appendTimes.figures() ?? null,
       deaf: (max) => this.elector?.leader?.liveness.deaf(max) ?? [],
+      failingAgents: () => this.elector?.leader?.queries.failingAgents() ?? [],
       problems: () => this.elector?.leader?.workHealth.check() ?? [],
       capacity: () => this.elector?.leader?.room.capacity ?? null,
       streamRoom: () => this.elector?.leader?.values.keeper.room ?? null,

@@ -36,6 +36,39 @@ test('a failing task type gets the same reason on every interface', async () => 
   expect(text).toContain('conclave_fleet_health{health="degraded"} 1');
 });
 
+test('a failing agent and its error reach the overview, the explanation and the metrics', async () => {
+  const broken = (): never => {
+    throw new Error('no device');
+  };
+  const busy = (_, { signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve));
+  const settings = { heartbeatIntervalMs: 200, leaveGraceMs: 200 };
+  const site = await open({
+    agents: [
+      { id: 'good', slots: 1, settings, tasks: { infer: busy } },
+      { id: 'bad', settings, electable: false, tasks: { infer: broken } },
+    ],
+  });
+  const [{ fleet }, bad] = site.agents;
+  await fleet.submit({ type: 'infer', agent: 'good' });
+  const tasks = await fleet.submitMany(Array.from({ length: 8 }, () => ({ type: 'infer', maxRetries: 50 })));
+  const overview = async () => (await site.call(`${root}/overview`)).body;
+  await expect.poll(overview).toMatchObject({
+    reasons: [],
+    attention: [{ text: 'agent `bad` keeps failing tasks of `infer`', detail: 'no device' }],
+  });
+  await expect
+    .poll(async () => (await site.call(`${root}/tasks/${tasks[7].id}/explanation`)).body['text'])
+    .toContain('bad keeps failing tasks of `infer` (no device)');
+
+  bad.health = 0;
+  await expect
+    .poll(async () => (await overview()).reasons[0])
+    .toMatchObject({ view: 'agents', id: 'bad', text: expect.stringContaining('no device') });
+  await expect
+    .poll(async () => (await site.call('/metrics')).text)
+    .toContain('conclave_agent_excluded_types{agent="bad"} 1');
+});
+
 test('a full snapshot stream degrades the fleet until it has room again', async () => {
   const warnings: string[] = [];
   const log = { ...silentLog, warn: (_: object, message: string) => void warnings.push(message) };

@@ -24,6 +24,7 @@ import { failures } from './failures.ts';
 import { formats } from './formats.ts';
 import { instanceMessages } from './instance-messages.ts';
 import { leaderWork } from './leader-work.ts';
+import { failingAgents } from './failing-agents.ts';
 import { groups } from './groups.ts';
 import { lifetime } from './lifetime.ts';
 import { transfers } from './transfers.ts';
@@ -84,6 +85,7 @@ export const mutants: readonly Mutant[] = [
   ...liveness,
   ...limits,
   ...groups,
+  ...failingAgents,
   ...leaderWork,
   ...operations,
   ...tasks,

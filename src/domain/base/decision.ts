@@ -6,7 +6,7 @@
 import type { FeaturesOf } from '../formats/agent-features.ts';
 import type { JsonText } from './stored-value.ts';
 import type { VersionsOf } from '../versions/versions.ts';
-import type { Asked, LedgerEvent } from './events.ts';
+import type { Asked, LedgerEvent, TaskError } from './events.ts';
 import { problem, type ErrorCode, type FieldProblem, type Problem } from './errors.ts';
 import type { AgentId, TaskId } from './ids.ts';
 import type { Settings } from '../settings/settings.ts';
@@ -68,6 +68,8 @@ export interface DecisionContext {
   logDropped?(message: DroppedMessage): void;
   /** Reports work that was given up half-way, so that what it has done or should have undone may still be in effect. */
   reportUnfinished?(kind: UnfinishedKind, task: Task, reason: string): void;
+  /** Counts the task's current attempt against its agent. An event does not say whether an error was final, so placement cannot observe this. */
+  readonly countFailure?: (task: Task, error: TaskError, at: number) => void;
   /** Marks the start of a separate decision, which may go into another entry. `bytes` adds to its estimated size. */
   mayBreak?(bytes?: number): void;
 }

@@ -132,6 +132,7 @@ export const reasonTable = {
   },
   fleet_held: { ...byLeader, page: null },
   hung_handlers: { ...byLeader, page: 'agents', link: onlySubject },
+  excluded_agents: { ...byLeader, page: 'agents', link: onlySubject },
   starved_tasks: {
     ...byLeader,
     page: 'tasks',

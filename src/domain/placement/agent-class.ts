@@ -29,6 +29,27 @@ export function nextOf<T extends Room>(rooms: KeyedHeap<T>, { agent }: Requireme
   return agent === undefined ? rooms.peek() : rooms.get(agent);
 }
 
+/** How much an agent is to be avoided: 0 for not at all, and infinity if it is ruled out. */
+export type Penalty = (agent: AgentId) => number;
+
+/** The first of the agents with the lowest finite penalty. The cost grows with the number of agents that have a penalty. */
+export function leastPenalised<T extends Room>(
+  heaps: readonly KeyedHeap<T>[],
+  penalty: Penalty,
+  isBefore: (a: T, b: T) => boolean,
+): T | undefined {
+  let best: T | undefined;
+  let lowest = Infinity;
+  const visit = (room: T): boolean => {
+    const own = penalty(room.key);
+    if (own < lowest || (own === lowest && best !== undefined && isBefore(room, best)))
+      [best, lowest] = [room, own];
+    return own > 0;
+  };
+  for (const heap of heaps) heap.descend(visit);
+  return best;
+}
+
 export function close({ rooms, quiet, unsorted }: AgentClass, id: AgentId): void {
   rooms.remove(id);
   quiet.remove(id);

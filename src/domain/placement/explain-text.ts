@@ -26,6 +26,7 @@ import { triesOf } from '../workflows/workflow-outline.ts';
 import { nameRecordOf } from '../workflows/names.ts';
 import { HELD_RESULTS_REMEDY, quoted } from './obstacle-text.ts';
 import { callLabel, currentCallOf } from '../workflows/current-call.ts';
+import { FAILING_REMEDY } from './failing/obstacles.ts';
 import { retiredRemedy } from './retirement.ts';
 import { isSourceTask } from '../base/source.ts';
 
@@ -291,7 +292,7 @@ function isPassing(kind: ObstacleKind): boolean {
 }
 
 function isLackOfSlots({ kind, remedy }: Obstacle): boolean {
-  return kind === 'slots' && remedy !== HELD_RESULTS_REMEDY;
+  return kind === 'slots' && remedy !== HELD_RESULTS_REMEDY && remedy !== FAILING_REMEDY;
 }
 
 function shortText(obstacle: Obstacle): string {

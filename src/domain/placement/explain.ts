@@ -65,6 +65,8 @@ import { groupOf } from '../limits/scopes.ts';
 import { awaitedVote } from './blockers.ts';
 import { roomWaitOf } from '../capacity/room-wait.ts';
 import { fullRolesOf, runningRoleOf } from '../base/actor-tasks.ts';
+import type { FailingAgent } from './failing/failing-agent.ts';
+import { failingObstacles } from './failing/obstacles.ts';
 import { isForRetired } from './retirement.ts';
 
 /** Facts that are not in the replicated state. */
@@ -78,6 +80,7 @@ export interface LiveFacts extends Announcements {
   /** All pending tasks, or only the oldest if there are too many. */
   readonly pending: readonly Task[];
   readonly pendingTotal: number;
+  readonly failingAgents?: readonly FailingAgent[] | undefined;
   readonly streamWait?: StreamWait | null;
 }
 
@@ -178,6 +181,18 @@ function chancesOf(fleet: FleetState, task: Task, sight: LiveFacts): Chance[] {
     const farness = obstacles.reduce((sum, { kind }) => sum + farnessOf[kind], base);
     return { chance: { id: member.id, state, canTake: obstacles.length === 0, obstacles }, farness };
   });
+  const failing = failingObstacles(
+    task,
+    chances.map(({ chance }) => chance),
+    sight.failingAgents,
+  );
+  for (const each of chances) {
+    const obstacle = failing.get(each.chance.id);
+    if (obstacle === undefined) continue;
+    each.chance = { ...each.chance, canTake: false, obstacles: [...each.chance.obstacles, obstacle] };
+    // It goes before the agents that are merely full, so that a shortened list names it.
+    each.farness += farnessOf.slots / 2;
+  }
   chances.sort((a, b) => a.farness - b.farness || (a.chance.id < b.chance.id ? -1 : 1));
   return chances.map(({ chance }) => chance);
 }

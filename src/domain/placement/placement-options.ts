@@ -11,6 +11,10 @@ export interface PlacementOptions {
   readonly loadOf: (id: AgentId) => number;
   /** False if soft state, such as suspicion, rules out new assignments. */
   readonly isEligible: (id: AgentId) => boolean;
+  /** The setting of that name. Default 0: no agent has a streak of failures. */
+  readonly excludeAfterFailures?: number;
+  /** The health that the agent reported, 0–1. Default 1. */
+  readonly healthOf?: (id: AgentId) => number;
   /** Default: every agent can receive every task. Call `touch` when it changes. */
   readonly maxPayloadOf?: MaxPayloadOf;
   /** Default: every agent has every feature. Call `touch` when it changes. */

@@ -4,6 +4,7 @@
  * form a queue (`queues.ts`), so a choice scans classes and queues, never all agents, groups or tasks. `limiter.ts` applies limits.
  *
  * A resident instance, or a woken task with large saved values, goes back to the agent that has its state (`cached-values.ts`), unless that is much busier.
+ * Failures come before that preference: `failing/avoidance.ts` keeps tasks from the agents that fail them.
  *
  * A group's turn ends in every queue that could have used the slot. So a group gains nothing from having many types, and does not
  * lose its place for one kind of agent by being served on another.
@@ -37,12 +38,13 @@ import {
 import { Limiter } from './limiter.ts';
 import { Offers } from './offers.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
-import { firstTask, nextBucket, Queues, type Bucket, type Queue } from './queues.ts';
+import { firstTask, MAIN_LANE, nextBucket, Queues, type Bucket, type Queue, type Wanted } from './queues.ts';
 import { isCachedAfter, isResidentAfter } from '../workflows/cached-values.ts';
 import type { PlacementOptions } from './placement-options.ts';
 import { changesRequirement, endsWait } from './queue-changes.ts';
 import { fullRolesOf, runningRoleOf } from '../base/actor-tasks.ts';
-import { close, nextOf, takesNow, type AgentClass } from './agent-class.ts';
+import { close, leastPenalised, nextOf, takesNow, type AgentClass, type Penalty } from './agent-class.ts';
+import { Avoidance } from './failing/avoidance.ts';
 import { SeedSupport } from './seed-support.ts';
 import { isForRetired } from './retirement.ts';
 import { ReplayShares } from './replay-shares.ts';
@@ -61,8 +63,6 @@ interface Head {
   readonly ordinal: number;
 }
 
-type Wanted = Pick<Queue, 'signature' | 'requirement'>;
-
 /** How much busier than the least loaded agent the one that has a task's saved values may be. Above this, work moves to new agents. */
 const EXTRA_LOAD_MAX = 0.5;
 /** After this many attempts a small resident is placed like any task. Otherwise busy instances would never reach an agent that has joined. */
@@ -70,11 +70,12 @@ const RESIDENT_ATTEMPTS = 64;
 
 export class Placement {
   readonly offers: Offers;
+  readonly avoidance: Avoidance;
   /** Up to date while tasks are placed or offered. */
   readonly seedSupport = new SeedSupport();
   readonly #state: FleetState;
   readonly #options: PlacementOptions;
-  readonly #waiting = new Queues();
+  readonly #waiting: Queues = new Queues(({ spec }) => this.avoidance.memory.lanes.of(spec.id));
   /** Tasks that have left their queues because of `isUnreadable`, so that those behind them go on. */
   readonly #unreadable = new Set<TaskId>();
   readonly #hookWaits: HookWaits;
@@ -107,6 +108,18 @@ export class Placement {
     this.#hookWaits = new HookWaits(state, (task) => this.#add(task));
     this.#limiter = new Limiter(state, this.#waiting);
     this.#replayShares = new ReplayShares(state);
+    this.avoidance = new Avoidance(state, {
+      ...options,
+      queues: this.#waiting,
+      isAble: (id, wanted) => this.#isAble(id, wanted),
+      isFree: (id, queue) => this.#matchingClasses(queue).some(({ rooms }) => rooms.get(id) !== undefined),
+      best: (queue, penalty) => {
+        const room = this.#best(queue, penalty);
+        // A task that must run alone would be moved from a busy agent to any idle one.
+        return queue.isAlone && (room as QuietRoom | undefined)?.used !== 0 ? undefined : room?.key;
+      },
+      requeue: (task) => this.#look(task, true),
+    });
     this.offers = new Offers(state, {
       classWithRoom: (id) => {
         this.#refresh();
@@ -127,15 +140,20 @@ export class Placement {
     return this.#waiting.size;
   }
 
-  /** Ledger time at which to place again, because a rate limit then has capacity or an offer is due; or null. Valid after `place`. */
+  /** Ledger time at which to place again, because a rate limit then has capacity or an offer, probe or end of a wait is due; or null. Valid after `place`. */
   get roomAt(): number | null {
-    const [limited, offered] = [this.#limiter.roomAt, this.offers.nextAt];
-    return offered === null ? limited : Math.min(limited ?? Infinity, offered);
+    const at = Math.min(
+      this.#limiter.roomAt ?? Infinity,
+      this.offers.nextAt ?? Infinity,
+      this.avoidance.nextAt,
+    );
+    return at === Infinity ? null : at;
   }
 
-  /** The next task of each queue, unless a limit holds it. */
+  /** The next task of each queue, unless a limit holds it or it is kept from a failing agent. */
   *queueHeads(): Iterable<Task> {
     for (const queue of this.#waiting.all()) {
+      if (this.avoidance.barsOf(queue) !== undefined) continue;
       const bucket = nextBucket(queue);
       if (bucket !== undefined && !this.#limiter.holds(bucket)) yield firstTask(bucket) as Task;
     }
@@ -149,6 +167,7 @@ export class Placement {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     this.#limiter.observe(event);
+    this.avoidance.memory.observe(event);
     this.offers.observe(event);
     this.#replayShares.observe(event);
     this.#hookWaits.observe(event);
@@ -205,6 +224,7 @@ export class Placement {
 
   /** Places up to `limit` tasks in order. `assign` must emit the assignment or end the task, at ledger time `now` or later, before it returns. */
   place(limit: number, assign: (placed: Placed) => void, now = this.#state.at): number {
+    this.avoidance.begin(now);
     this.#refresh();
     this.#limiter.begin(now);
     this.#hasTurns = this.#waiting.hasGroups;
@@ -259,6 +279,7 @@ export class Placement {
       )
         enter(queue);
     let placed = 0;
+    let hasNewWaits = false;
     while (placed < limit) {
       const head = heads.pop();
       if (head === undefined) break;
@@ -271,17 +292,32 @@ export class Placement {
       if (isCurrent && !this.#setAsideIfBlocked(bucket) && this.#limiter.admitGroup(bucket)) {
         const task = firstTask(bucket) as Task;
         const preferred = this.#siblingsAgent(queue, task) ?? this.#cachingAgent(queue, task, room);
-        if (postponed !== null && this.#replayShares.wouldExceed(preferred ?? room.key, task)) {
+        const agent = this.avoidance.choose(queue, task, preferred ?? room.key);
+        if (agent === undefined) {
+          this.#moveToWait(bucket, task);
+          hasNewWaits = true;
+          enter(queue);
+          continue;
+        }
+        if (postponed !== null && this.#replayShares.wouldExceed(agent, task)) {
           postponed.add(queue);
           continue;
         }
         if (!this.#limiter.admitStart(queue, firstTask(bucket))) continue;
-        this.#assign(bucket, preferred ?? room.key, assign);
+        this.#assign(bucket, agent, assign);
         placed += 1;
       }
       enter(queue);
     }
-    return placed;
+    // One of the retries that have begun to wait may be due as a probe.
+    if (!hasNewWaits) return placed;
+    return placed + this.#placeInOrder(({ lane }) => lane > MAIN_LANE, limit - placed, assign, postponed);
+  }
+
+  #moveToWait(bucket: Bucket, task: Task): void {
+    this.avoidance.wait(task);
+    this.#limiter.release(task);
+    this.#waiting.take(bucket, () => this.#waiting.add(task));
   }
 
   #setAsideIfBlocked(bucket: Bucket): boolean {
@@ -337,6 +373,7 @@ export class Placement {
 
   #assign(bucket: Bucket, agent: AgentId, assign: (placed: Placed) => void): void {
     const task = firstTask(bucket) as Task;
+    this.avoidance.assigning(bucket.level.queue, agent);
     this.#turn += 1;
     this.#turns.set(agent, this.#turn);
     if (this.#hasTurns) this.#waiting.endTurn(bucket, (queue) => this.#couldRunOn(agent, queue));
@@ -355,11 +392,23 @@ export class Placement {
       agentClass !== undefined &&
       this.#matchingClasses(queue).includes(agentClass) &&
       pauseOf(this.#state, queue.requirement) === undefined &&
+      this.avoidance.barsOf(queue)?.(agent) !== Infinity &&
       this.#limiter.isOpen(queue)
     );
   }
 
+  /** Whether the agent could take such tasks if it had a free slot. */
+  #isAble(id: AgentId, { requirement }: Wanted): boolean {
+    const ability = this.#classOf.get(id)?.ability;
+    if (ability === undefined || !canTake(ability, requirement)) return false;
+    if (ability.isRetired !== true && requirement.decliners === undefined) return true;
+    this.#present ??= presentAbilities(this.#state, this.#options);
+    if (ability.isRetired === true && !isForRetired(this.#state, requirement, this.#present)) return false;
+    return !codesToAvoid(requirement, this.#present).has(codeIn(ability.versions, requirement.type));
+  }
+
   #add(task: Task): void {
+    this.avoidance.adding(task);
     this.#waiting.add(task);
     this.#limiter.checkCost(task);
   }
@@ -399,7 +448,12 @@ export class Placement {
   }
 
   #isBetterElsewhere(task: Task, member: Member): boolean {
-    const wanted = { signature: signatureOf(task), requirement: requirementOf(task) };
+    const wanted = {
+      signature: signatureOf(task),
+      requirement: requirementOf(task),
+      isAlone: true,
+      lane: MAIN_LANE,
+    };
     const ability = this.#classOf.get(member.id)?.ability;
     if (!this.#isOpen(member) || ability === undefined || !canTake(ability, wanted.requirement)) return true;
     const other = this.#quietest(wanted);
@@ -408,8 +462,14 @@ export class Placement {
     return waitedMs > patienceOf(task) && other.busySince > busySince(this.#state, member);
   }
 
-  #best(queue: Queue): Room | undefined {
-    if (queue.isAlone) return this.#bestAlone(queue);
+  #best(queue: Queue, penalty = this.avoidance.barsOf(queue)): Room | undefined {
+    if (queue.isAlone) return this.#bestAlone(queue, penalty);
+    if (penalty !== undefined)
+      return leastPenalised(
+        this.#matchingClasses(queue).map(({ rooms }) => rooms),
+        penalty,
+        isRoomier,
+      );
     let best: Room | undefined;
     for (const each of this.#matchingClasses(queue)) {
       const room = nextOf(each.rooms, queue.requirement);
@@ -418,17 +478,24 @@ export class Placement {
     return best;
   }
 
-  #bestAlone(queue: Queue): Room | undefined {
-    const room = this.#quietest(queue);
+  #bestAlone(queue: Queue, penalty: Penalty | undefined): Room | undefined {
+    const room = this.#quietest(queue, penalty);
     if (room === undefined || room.hasOneSlot) return room;
     const mayBeIsolated = this.#apart.size < Math.max(1, this.#wide.size >> 1);
     return mayBeIsolated && (room.used === 0 || this.#emptied.size === 0) ? room : undefined;
   }
 
-  #quietest(wanted: Wanted): QuietRoom | undefined {
+  #quietest(wanted: Wanted, penalty = this.avoidance.barsOf(wanted)): QuietRoom | undefined {
+    const classes = this.#matchingClasses(wanted);
+    for (const each of classes) this.#sortQuiet(each);
+    if (penalty !== undefined)
+      return leastPenalised(
+        classes.map(({ quiet }) => quiet),
+        penalty,
+        isQuieter,
+      );
     let best: QuietRoom | undefined;
-    for (const each of this.#matchingClasses(wanted)) {
-      this.#sortQuiet(each);
+    for (const each of classes) {
       const room = nextOf(each.quiet, wanted.requirement);
       if (room !== undefined && (best === undefined || isQuieter(room, best))) best = room;
     }

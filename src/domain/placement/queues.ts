@@ -1,6 +1,7 @@
 /**
  * The index of pending tasks. Tasks with the same requirement share a queue, so a queue that no agent can serve blocks no other.
- * Tasks that must run alone have separate queues. Within a queue, the tasks of one priority and group form a bucket, oldest first,
+ * Tasks that must run alone have separate queues, and so has each lane (`failing/lanes.ts`).
+ * Within a queue, the tasks of one priority and group form a bucket, oldest first,
  * and the buckets of one priority take turns. Tasks without a group count as one group.
  *
  * A bucket whose group has no capacity is parked: it keeps its turn, but is not visited until the group is woken.
@@ -14,11 +15,15 @@ import { mustRunAlone } from '../tasks/running-alone.ts';
 import { Turns, type TurnTaker } from './turns.ts';
 import { requirementOf, signatureOf, variantOf, type Requirement, type PendingTask } from './pending-task.ts';
 
+/** The lane of every task that no failure has set apart. */
+export const MAIN_LANE = 0;
+
 export interface Queue {
   readonly signature: string;
   readonly requirement: Requirement;
   /** Its tasks must run alone. */
   readonly isAlone: boolean;
+  readonly lane: number;
   /** `variantOf` its tasks. */
   readonly variant: string;
   /** Highest priority first. */
@@ -26,6 +31,9 @@ export interface Queue {
   /** Cached by `scopesOfQueue`. */
   scopes: readonly string[] | null;
 }
+
+/** What a queue's tasks ask of an agent. */
+export type Wanted = Pick<Queue, 'signature' | 'requirement' | 'isAlone' | 'lane'>;
 
 /** The buckets of one priority in a queue. */
 interface Level {
@@ -68,6 +76,14 @@ export class Queues {
   /** One string per kind, so that lookups by it need no hashing. */
   readonly #kindScopes = new Map<string, string>();
   #turn = 0;
+  readonly #laneOf: (task: PendingTask) => number;
+  /** The number of queues outside the main lane. */
+  #sideQueues = 0;
+
+  /** When the lane of a queued task changes, `remove` it and `add` it again. */
+  constructor(laneOf: (task: PendingTask) => number = () => MAIN_LANE) {
+    this.#laneOf = laneOf;
+  }
 
   /** Number of queued tasks, including stale ones that have not been removed yet. */
   get size(): number {
@@ -91,6 +107,15 @@ export class Queues {
   /** The queued tasks in the scope, including stale ones. */
   *tasksIn(scope: string): Iterable<PendingTask> {
     for (const bucket of this.#bucketsIn(scope)) yield* bucket.tasks.values();
+  }
+
+  /** Whether a lane between the main lane and this one has a task with the same requirement that is not parked. */
+  hasLowerLane({ signature, lane }: Wanted): boolean {
+    for (let lower = MAIN_LANE + 1; lower < lane; lower += 1) {
+      const queue = this.#queues.get(keyOf(signature, lower));
+      if (queue !== undefined && nextBucket(queue) !== undefined) return true;
+    }
+    return false;
   }
 
   add(task: PendingTask): void {
@@ -153,8 +178,8 @@ export class Queues {
 
   #bucketsThatMayHave(task: PendingTask, group: Group): Bucket[] {
     const { type, priority } = task.spec;
-    // It may have been queued under another variant.
-    if ((task.durable ?? task.versions ?? task.cold) !== undefined)
+    // It may have been queued under another variant, or in another lane.
+    if ((task.durable ?? task.versions ?? task.cold) !== undefined || this.#sideQueues > 0)
       return group.buckets.filter(
         ({ level }) => level.priority === priority && level.queue.requirement.type === type,
       );
@@ -183,11 +208,21 @@ export class Queues {
     const signature = signatureOf(task);
     const isAlone = mustRunAlone(task);
     const queues = isAlone ? this.#queuesAlone : this.#queues;
-    let queue = queues.get(signature);
+    const lane = this.#laneOf(task);
+    let queue = queues.get(keyOf(signature, lane));
     if (queue === undefined) {
       const variant = variantOf(task);
-      queue = { signature, requirement: requirementOf(task), isAlone, variant, levels: [], scopes: null };
-      queues.set(signature, queue);
+      queue = {
+        signature,
+        requirement: requirementOf(task),
+        isAlone,
+        lane,
+        variant,
+        levels: [],
+        scopes: null,
+      };
+      queues.set(keyOf(signature, lane), queue);
+      if (lane !== MAIN_LANE) this.#sideQueues += 1;
     }
     return queue;
   }
@@ -233,7 +268,7 @@ export class Queues {
   #removeFrom(bucket: Bucket): void {
     bucket.removals += 1;
     if (2 * bucket.removals > bucket.tasks.size) {
-      bucket.tasks.keep((each) => belongs(each, bucket));
+      bucket.tasks.keep((each) => belongs(each, bucket, this.#laneOf(each)));
       bucket.removals = 0;
     }
     this.#skipStale(bucket);
@@ -243,7 +278,7 @@ export class Queues {
   #skipStale(bucket: Bucket): void {
     const { tasks } = bucket;
     for (let task = tasks.peek(); task !== undefined; task = tasks.peek()) {
-      if (belongs(task, bucket)) return;
+      if (belongs(task, bucket, this.#laneOf(task))) return;
       tasks.pop();
     }
     this.#drop(bucket);
@@ -263,9 +298,11 @@ export class Queues {
       if (level.turns.size > 2 * level.buckets.size) level.turns.compact();
       return;
     }
-    const { levels, isAlone, signature } = level.queue;
+    const { levels, isAlone, signature, lane } = level.queue;
     levels.splice(levels.indexOf(level), 1);
-    if (levels.length === 0) (isAlone ? this.#queuesAlone : this.#queues).delete(signature);
+    if (levels.length > 0) return;
+    (isAlone ? this.#queuesAlone : this.#queues).delete(keyOf(signature, lane));
+    if (lane !== MAIN_LANE) this.#sideQueues -= 1;
   }
 }
 
@@ -285,6 +322,10 @@ export function firstTask({ tasks }: Bucket): PendingTask {
 /** The scopes that all of the queue's tasks are in. */
 export function scopesOfQueue(queue: Queue): readonly string[] {
   return (queue.scopes ??= sharedScopesOf(queue.requirement.type, queue.requirement.capabilities));
+}
+
+function keyOf(signature: string, lane: number): string {
+  return lane === MAIN_LANE ? signature : `${signature} >${lane}`;
 }
 
 function levelOf(queue: Queue, priority: number): Level {
@@ -311,7 +352,8 @@ function isOlder(a: PendingTask, b: PendingTask): boolean {
 }
 
 /** A task stops needing to run alone if its losses are excused, and a message or an operator can change its variant. */
-function belongs(task: PendingTask, { level }: Bucket): boolean {
+function belongs(task: PendingTask, { level }: Bucket, lane: number): boolean {
+  if (lane !== level.queue.lane) return false;
   const { isAlone, variant } = level.queue;
   return task.status === 'pending' && mustRunAlone(task) === isAlone && variantOf(task) === variant;
 }

@@ -127,6 +127,11 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     unit: 'ms',
     reason: 'Maximum backoff. The default rises to `retryBackoffMs` if that is higher.',
   },
+  excludeAfterFailures: {
+    unit: 'tasks',
+    reason:
+      'Once an agent fails this many tasks of a type in a row, their retries wait for other agents, and it may be excluded. 0 turns both off.',
+  },
   payloadBytesMax: {
     unit: 'bytes',
     reason:

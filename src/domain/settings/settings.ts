@@ -30,6 +30,7 @@ const defaults = {
   maxRetries: 3,
   retryBackoffMs: 500,
   retryBackoffMsMax: 60_000,
+  excludeAfterFailures: 5,
   payloadBytesMax: 262_144,
   valueBytesMax: VALUE_BYTES_MAX as number,
   valueStreamBytesMax: 4_294_967_296,
@@ -81,12 +82,15 @@ export const defaultSettings: Settings = defaults;
 const GOODBYE_MS = 2_000;
 /** `endedTasksBytesMax` must hold at least this many values of the maximum size. */
 const VALUES_KEPT_MIN = 4;
+/** The leader remembers this many task ids for each agent and type. */
+const STREAK_MAX = 1_000;
 
 type Key = keyof Settings;
 const keys = Object.keys(defaultSettings) as Key[];
 /** Settings that may be 0, which means none or never. 0 has no meaning for any other setting. */
 export const mayBeZero: ReadonlySet<string> = new Set<Key>([
   'coldAfterMs',
+  'excludeAfterFailures',
   'ledgerKeptMs',
   'maxRetries',
   'preemptMargin',
@@ -227,6 +231,11 @@ function relations(settings: Settings, isGiven: (name: Key) => boolean): FieldPr
     ],
     ['valueBytesMax', settings.valueBytesMax <= VALUE_BYTES_MAX, `must not be above ${VALUE_BYTES_MAX}`],
     ['ledgerFullShare', settings.ledgerFullShare <= 1, 'must not be above 1'],
+    [
+      'excludeAfterFailures',
+      Number.isInteger(settings.excludeAfterFailures) && settings.excludeAfterFailures <= STREAK_MAX,
+      `must be a whole number of at most ${STREAK_MAX}`,
+    ],
     ['quorum', settings.quorum <= 1, 'must not be above 1'],
     [
       'entryBytesMax',

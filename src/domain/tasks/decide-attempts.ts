@@ -50,6 +50,8 @@ export function fail(
   const failures = task.failures + 1;
   const { id, maxRetries } = task.spec;
   const blamed = how.blame === undefined ? {} : { blame: how.blame };
+  // Only a `RetryLater` has its own delay.
+  if (!how.isFinal && how.delayMs === undefined) context.countFailure?.(task, how.error, at);
   if (how.isFinal || failures > maxRetries) {
     const { thrown } = how;
     const isPassedOn =

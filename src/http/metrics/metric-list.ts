@@ -51,6 +51,11 @@ export const metricList = {
     `Agents, task types, streams, cleanups or calls that degrade the fleet, by cause: ${leaderCauses.join(', ')}`,
     'cause',
   ),
+  conclave_agent_excluded_types: gauge(
+    'fleet',
+    'Task types from which an agent is excluded because it keeps failing their tasks; covers the first 32 exclusions',
+    'agent',
+  ),
   conclave_capacity_used_ratio: gauge(
     'fleet',
     'Share of a limit that is in use, without the ended tasks that can be evicted: keptBytesMax, tasksMax, requestKeysMax, proposalsOpenMax',

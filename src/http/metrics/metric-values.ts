@@ -138,6 +138,7 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
     ...others.map((each) => [each, 0] as const),
   ]);
   fleet.set('conclave_work_problems', 'cause', problemCounts(readReplica));
+  fleet.set('conclave_agent_excluded_types', 'agent', exclusionCounts(readReplica));
   const shares = view.capacity?.limits.map(({ setting, used, max }) => [setting, used / max] as const);
   fleet.set('conclave_capacity_used_ratio', 'setting', shares ?? []);
   fleet.setOne('conclave_capacity_waiting_tasks', view.capacity?.waiting ?? null);
@@ -251,6 +252,13 @@ function fillSchedules(fleet: Meter, readReplica: FigureSources['readReplica']):
   set('conclave_schedule_failed_runs', ({ failedRuns }) => failedRuns);
   set('conclave_schedule_skipped_ticks', ({ skippedTicks }) => skippedTicks);
   set('conclave_schedule_degraded', ({ isReported }) => Number(isReported));
+}
+
+function exclusionCounts({ queries }: FigureSources['readReplica']): [string, number][] {
+  const counts = new Map<string, number>();
+  for (const { agent, isExcluded } of queries.failingAgents())
+    if (isExcluded) counts.set(agent, (counts.get(agent) ?? 0) + 1);
+  return [...counts];
 }
 
 function fillSources(fleet: Meter, { sources = [] }: StatusView): void {

@@ -1,6 +1,7 @@
 /** The queries that a leader answers, over its speculative state and what it knows of its members. */
 import { ledgerFaultText } from '../../domain/health/ledger-fault-text.ts';
 import type { FleetState, Task } from '../../domain/base/state.ts';
+import type { Placement } from '../../domain/placement/placement.ts';
 import { Queries } from '../reads/queries.ts';
 import type { Liveness } from './watches/liveness.ts';
 import type { LeaderOptions } from './options.ts';
@@ -17,6 +18,7 @@ interface QueriedLeader {
   readonly fault: string | null;
   readonly room: { readonly capacity: Capacity };
   readonly liveness: Liveness;
+  readonly placement: Placement;
   readonly workHealth: WorkHealth;
   readonly values: {
     readonly keeper: { readonly segments: SegmentReader; readonly room: StreamRoom | null };
@@ -42,6 +44,7 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     hasLeader: () => true,
     fault: () => ledgerFaultText(leader.fault),
     problems: () => leader.workHealth.check(),
+    failingAgents: () => leader.placement.avoidance.failingAgents(),
     capacity: () => leader.room.capacity,
     streamRoom: () => leader.values.keeper.room,
     broker: () => ledger.broker,

@@ -109,6 +109,8 @@ export class Leader {
     const known = { ...announcementsIn(options.roster), ...this.values.recalls };
     this.placement = new Placement(state, {
       loadOf: (id) => options.roster.setLoadOf(id),
+      healthOf: (id) => options.roster.healthOf(id),
+      excludeAfterFailures: options.settings.excludeAfterFailures,
       ...known,
       isEligible: (id) => this.liveness.stateOf(id) === 'alive',
     });
@@ -213,6 +215,7 @@ export class Leader {
         return fullness === null ? null : `the ledger ${fullness}`;
       },
       mayBreak: (bytes = 0) => this.committer.admit(bytes),
+      countFailure: this.placement.avoidance.memory.count,
       logDropped: this.#logDropped,
       reportUnfinished: this.#reportUnfinished,
     };

@@ -1,6 +1,7 @@
 /** What a process provides to its `Queries`: the state, and what it knows beyond the ledger. */
 import type { Broker } from '../../domain/health/durability.ts';
 import type { WorkProblem } from '../../domain/base/work-problems.ts';
+import type { FailingAgent } from '../../domain/placement/failing/failing-agent.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../domain/base/state.ts';
 import type { TaskRetentionSettings } from '../../domain/retention/task-retention.ts';
@@ -32,6 +33,8 @@ export interface QueriesSource {
   readonly fault: () => string | null;
   /** Why work is not completing, according to the leader. Default: none known. */
   readonly problems?: () => readonly WorkProblem[];
+  /** The agents from which the leader keeps tasks. Default: none known. */
+  readonly failingAgents?: () => readonly FailingAgent[];
   /** How full the fleet is, according to the leader. Default: not known. */
   readonly capacity?: () => Capacity | undefined;
   /** The space in the value stream, according to the leader. Default: not known. */

@@ -10,6 +10,7 @@ import type { HealthCause, HealthFacts } from '../../domain/health/reasons.ts';
 import type { AgentId, ProposalId } from '../../domain/base/ids.ts';
 import { noTask } from '../../domain/tasks/missing-task.ts';
 import type { FleetState, Member, Proposal } from '../../domain/base/state.ts';
+import type { FailingAgent } from '../../domain/placement/failing/failing-agent.ts';
 import type { WorkProblem } from '../../domain/base/work-problems.ts';
 import type { ExplanationView } from '../../wire/views/explanation.ts';
 import type { TermView } from '../../wire/views/history.ts';
@@ -331,6 +332,10 @@ export class Queries {
     return this.#source.problems?.() ?? [];
   }
 
+  failingAgents(): readonly FailingAgent[] {
+    return this.#source.failingAgents?.() ?? [];
+  }
+
   /** The latest terms, oldest first. */
   terms(): TermView[] {
     return termViews(this.#stateNow().terms);
@@ -347,6 +352,7 @@ export class Queries {
       flows: this.#flowsNow(),
       types: this.countTypes(),
       facts,
+      failingAgents: this.failingAgents(),
       ...(told?.() ?? { news: [], heard: [] }),
       isPast,
       ledgerBytesMax: this.#source.broker()?.bytesMax,

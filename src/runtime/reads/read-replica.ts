@@ -130,6 +130,7 @@ export class ReadReplica {
       broker: () => ledger.broker,
       fault: () => this.cutOffBy ?? ledgerFaultText(this.#hearsay()),
       problems: () => this.#leaderHeartbeat()?.problems ?? [],
+      failingAgents: () => this.#leaderHeartbeat()?.failingAgents ?? [],
       capacity: () => this.#leaderHeartbeat()?.capacity,
       streamRoom: () => this.#leaderHeartbeat()?.streamRoom ?? null,
       told: () => ({ news: this.#news.stories(), heard: this.#heard }),

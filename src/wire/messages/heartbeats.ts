@@ -7,6 +7,7 @@ import { HELD_TYPES_MAX } from '../../domain/capacity/holding.ts';
 import { FORMAT_BASE } from '../../domain/base/format-table.ts';
 import { ALLOWED_SILENCE_MS_MAX } from '../../domain/members/failure-detector.ts';
 import { HEARTBEAT_MS_MAX } from '../../domain/settings/pace.ts';
+import { FAILING_ERROR_MAX, FAILING_LISTED_MAX } from '../../domain/placement/failing/failing-agent.ts';
 import { PROBLEM_TEXT_MAX, PROBLEMS_MAX } from '../../domain/base/work-problems.ts';
 import { Closed } from '../views/views.ts';
 import {
@@ -141,6 +142,19 @@ export const HeartbeatSchema = Type.Object({
   snapshotError: Type.Optional(Text(512)),
   /** Why work is not completing. Leader only. */
   problems: Type.Optional(Type.Array(WorkProblemSchema, { maxItems: PROBLEMS_MAX })),
+  /** The agents that are excluded from a type, and then those whose retries wait for other agents. Leader only. */
+  failingAgents: Type.Optional(
+    Type.Array(
+      Type.Object({
+        agent: Text(PROBLEM_TEXT_MAX),
+        type: Text(PROBLEM_TEXT_MAX),
+        error: Text(FAILING_ERROR_MAX),
+        isExcluded: Type.Boolean(),
+        since: Type.Number(),
+      }),
+      { maxItems: FAILING_LISTED_MAX },
+    ),
+  ),
   /** How full the fleet is, as in its status. Leader only. */
   capacity: Type.Optional(
     Type.Object({

@@ -39,6 +39,7 @@ describe('a value must be a number above 0', () => {
     );
     expect(zeroes.sort()).toEqual([
       'coldAfterMs',
+      'excludeAfterFailures',
       'ledgerKeptMs',
       'maxRetries',
       'preemptMargin',

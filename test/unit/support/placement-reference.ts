@@ -95,16 +95,19 @@ export class PlacementTwin {
   /** The best first. */
   #takersOf(task: Task): Member[] {
     const able = this.#withRoomFor(task);
-    if (!mustRunAlone(task)) return able.sort((a, b) => this.#compare(a, b));
+    const byFailures = (a: Member, b: Member): number => failuresOn(a, task) - failuresOn(b, task);
+    if (!mustRunAlone(task)) return able.sort((a, b) => byFailures(a, b) || this.#compare(a, b));
     const open = this.#wide().filter((member) => this.#isOpen(member));
     const apart = this.#wide().filter((member) => member.apart !== null);
     const mayBeIsolated = apart.length < Math.max(1, Math.floor(open.length / 2));
-    return able
+    const takers = able
       .filter((member) => {
         if (member.profile.slots === 1) return true;
         return mayBeIsolated && (used(member) === 0 || this.#emptied().length === 0);
       })
       .sort((a, b) => this.#compareQuiet(a, b));
+    const [leastFailed] = able.sort((a, b) => byFailures(a, b) || this.#compareQuiet(a, b));
+    return takers.includes(leastFailed) && used(leastFailed) === 0 ? [leastFailed] : takers;
   }
 
   #withRoomFor(task: Task): Member[] {
@@ -159,6 +162,11 @@ export class PlacementTwin {
 
 function used({ held, lingering }: Member): number {
   return held.size + lingering.size;
+}
+
+function failuresOn({ id, incarnation }: Member, { attempts }: Task): number {
+  const own = attempts.filter((each) => each.agent === id && each.incarnation === incarnation);
+  return own.filter(({ end }) => end === 'failed' || end === 'timedOut').length;
 }
 
 function isCapable({ profile }: Member, { spec }: Task): boolean {

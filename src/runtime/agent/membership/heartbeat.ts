@@ -5,6 +5,7 @@ import type { Profile } from '../../../domain/base/events.ts';
 import { supportedFormat } from '../../../domain/formats/format.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
+import { FAILING_LISTED_MAX, type FailingAgent } from '../../../domain/placement/failing/failing-agent.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import type { Heartbeat } from '../../../wire/messages/heartbeats.ts';
 import type { AppendFigures } from '../../ledger/append-times.ts';
@@ -49,6 +50,8 @@ export interface HeartbeatSource extends AgentDependencies {
   readonly deaf: (max: number) => readonly AgentId[];
   /** Leader only: reasons why work is not completing. */
   readonly problems: () => readonly WorkProblem[];
+  /** Leader only. */
+  readonly failingAgents?: () => readonly FailingAgent[];
   /** How full the fleet is, or null if this process is not the leader. */
   readonly capacity: () => Capacity | null;
   readonly streamRoom?: () => StreamRoom | null;
@@ -77,6 +80,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const appends = source.appends();
   const deaf = source.deaf(UNRESPONSIVE_REPORTED_MAX);
   const problems = source.problems();
+  const failingAgents = source.failingAgents?.().slice(0, FAILING_LISTED_MAX) ?? [];
   const capacity = source.capacity();
   const streamRoom = source.streamRoom?.() ?? null;
   const snapshotError = source.snapshotError();
@@ -111,6 +115,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ...(fault === null ? {} : { trouble: firstCharacters(fault, FAULT_CHARS_MAX) }),
     ...(snapshotError === null ? {} : { snapshotError: firstCharacters(snapshotError, FAULT_CHARS_MAX) }),
     ...(problems.length === 0 ? {} : { problems: [...problems] }),
+    ...(failingAgents.length === 0 ? {} : { failingAgents }),
     ...(streamRoom === null ? {} : { streamRoom }),
     ...(capacity === null ? {} : { capacity: { ...capacity, limits: [...capacity.limits] } }),
     ...(deaf.length === 0 ? {} : { deaf: [...deaf] }),

@@ -16,6 +16,9 @@ import { leaderCauses, type LeaderCause } from '../../../domain/health/reasons.t
 import type { Clock } from '../../../ports.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
 import type { Log } from '../../messaging/log.ts';
+import type { Placement } from '../../../domain/placement/placement.ts';
+import { ExcludedAgents } from './excluded-agents.ts';
+import type { FailingAgent } from '../../../domain/placement/failing/failing-agent.ts';
 import { FailingTypes } from './failing-types.ts';
 import { FullMailboxes } from './full-mailboxes.ts';
 import { HungHandlers } from './hung-handlers.ts';
@@ -50,6 +53,7 @@ export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly log: Log;
   readonly settings: Settings;
   readonly capacity: () => Capacity;
+  readonly failingAgents: () => readonly FailingAgent[];
   readonly ledgerBytesMax: number | undefined;
   readonly stream?: Pick<StreamHealth, 'observe' | 'check'>;
   readonly archive?: () => { readonly streamBytes: number | undefined; readonly isFullOfKeys: boolean };
@@ -74,6 +78,7 @@ export class WorkHealth {
   readonly onceNames = new ShortLivedNames();
   readonly #options: WorkHealthOptions;
   readonly #hung = new HungHandlers();
+  readonly #excluded: ExcludedAgents;
   readonly #starved: StarvedTasks;
   readonly #failing: FailingTypes;
   readonly #unfinished: UnfinishedWork;
@@ -83,6 +88,7 @@ export class WorkHealth {
 
   constructor(options: WorkHealthOptions) {
     this.#options = options;
+    this.#excluded = new ExcludedAgents(options.log);
     this.#starved = new StarvedTasks({
       ...options,
       ...announcementsIn(options.roster),
@@ -117,6 +123,7 @@ export class WorkHealth {
     const findings: Record<LeaderCause, WorkFinding | null> = {
       fleet_held: holdProblem(fleet, state),
       hung_handlers: this.#hung.check(state, now),
+      excluded_agents: this.#excluded.check(this.#options.failingAgents()),
       starved_tasks: this.#starved.check(now, at),
       failing_tasks: this.#failing.check(at),
       unfinished_cleanups: this.#unfinished.check('cleanup', at),
@@ -160,7 +167,8 @@ export class WorkHealth {
     for (const problem of problems) {
       const { cause, subject, count } = problem;
       // Each of these has had a warning of its own.
-      if (cause === 'unfinished_cleanups' || cause === 'unfinished_calls') continue;
+      if (cause === 'unfinished_cleanups' || cause === 'unfinished_calls' || cause === 'excluded_agents')
+        continue;
       const key = `${subject} ${count}`;
       const last = this.#warnings.get(cause);
       if (last !== undefined && (last.key === key || now - last.at < WARNING_PAUSE_MS)) continue;
@@ -178,7 +186,7 @@ export class WorkHealth {
 interface CheckedLeader extends StreamLeader {
   readonly room: StreamLeader['room'] & { readonly capacity: Capacity };
   readonly inspectedStreams: InspectedStreams;
-  readonly placement: Pick<WorkHealthOptions, 'queueHeads'>;
+  readonly placement: Pick<Placement, 'queueHeads' | 'avoidance'>;
   readonly liveness: { readonly stateOf: WorkHealthOptions['memberState'] };
 }
 
@@ -195,6 +203,7 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
       isFullOfKeys: leader.state.archivedKeys > 0 && leader.values.archive.isFull,
     }),
     stream: new StreamHealth(leader),
+    failingAgents: () => leader.placement.avoidance.failingAgents(),
     queueHeads: () => leader.placement.queueHeads(),
     memberState: (id) => leader.liveness.stateOf(id),
   });

@@ -8,6 +8,7 @@ import { orRaiseLimit } from '../../../domain/capacity/fullness.ts';
 import type { FleetState, Proposal } from '../../../domain/base/state.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { problemWith } from '../../../domain/health/reasons.ts';
+import type { FailingAgent } from '../../../domain/placement/failing/failing-agent.ts';
 import { isPaused } from '../../../domain/schedules/decide-ticks.ts';
 import { failedInARow } from '../../../domain/schedules/streaks.ts';
 import { truncated } from '../../../lib/cut-text.ts';
@@ -36,6 +37,7 @@ interface Sources {
   readonly diverged: DivergedTypes;
   readonly ledgerBytesMax: number | undefined;
   readonly problems: readonly WorkProblem[];
+  readonly failingAgents: readonly FailingAgent[];
   /** Open proposals, the one that expires first in front. */
   readonly proposals: readonly Proposal[];
   /** Ledger time. */
@@ -62,6 +64,7 @@ export function attentionRows(sources: Sources): Concern[] {
   const { unhandled, handled } = failureRows(sources);
   return [
     ...limited(unhandled, 'error', { view: 'failures' }),
+    ...limited(failingAgentRows(sources), 'failing agent', { view: 'tasks' }),
     ...limited(divergedRows(sources), 'diverged type', { view: 'tasks', filter: { diverged: 'true' } }),
     ...limited(rejectionRows(sources), 'rejection', { view: 'failures' }),
     ...limited(failingStepRows(sources.catalog, sources.at), 'failing step', { view: 'tasks' }),
@@ -82,6 +85,19 @@ function limited(rows: readonly Concern[], noun: string, link: Pick<Concern, 'vi
   if (first === undefined || rows.length <= EACH_MAX + 1) return [...rows];
   const text = `and ${rows.length - EACH_MAX} more ${noun}s`;
   return [...rows.slice(0, EACH_MAX), { kind: first.kind, text, ...link }];
+}
+
+function failingAgentRows({ failingAgents, problems }: Sources): Concern[] {
+  // The reason for `degraded` describes the first exclusion.
+  const rest = failingAgents.slice(problemWith('excluded_agents', problems) === undefined ? 0 : 1);
+  return rest.map(({ agent, type, error, isExcluded, since }) => ({
+    kind: 'stuck',
+    text: `agent \`${agent}\` ${isExcluded ? 'is excluded from' : 'keeps failing tasks of'} \`${type}\``,
+    detail: truncated(error, TEXT_MAX),
+    since,
+    view: 'tasks',
+    filter: { status: 'open', type },
+  }));
 }
 
 function failingSchedules({ state, problems }: Sources): Concern[] {

@@ -24,6 +24,7 @@ import { kindRows, memberRows, type RowContext } from './rows.ts';
 import { surveyOf } from './survey.ts';
 import { troubledRows } from './troubled.ts';
 import { workRows } from './work.ts';
+import type { FailingAgent } from '../../../domain/placement/failing/failing-agent.ts';
 import { countPeople } from '../../../domain/votes/people.ts';
 import { tally, tallyInVotes, type Tally } from '../../../domain/votes/quorum.ts';
 
@@ -38,6 +39,7 @@ export interface OverviewSources {
   readonly types: TypeStatistics;
   /** The facts from which `status` has its health. */
   readonly facts: HealthFacts;
+  readonly failingAgents: readonly FailingAgent[];
   /** Recent notable events, newest first. */
   readonly news: readonly StoryView[];
   /** Election messages since the last term-start, oldest first. */

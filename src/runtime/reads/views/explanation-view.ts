@@ -50,6 +50,7 @@ export function explanationOf(
         : runningStepsOf(each, source.roster),
       pending: each.status === 'pending' ? catalog().tasks({ status: 'pending' }, examined).items : [],
       streamWait: each.status === 'pending' ? streamWaitOf(state, each, source) : null,
+      failingAgents: source.failingAgents?.(),
       pendingTotal: state.counts.tasks.pending,
     });
     return explanationIn(source.fleet, view, isDiverged(each) || currentCallOf(each) !== null);

@@ -1,0 +1,82 @@
+/** What the leader remembers of failures in its term, kept in step with the events. Nothing of it is stored. `avoidance.ts` acts on it. */
+import { errorText } from '../../base/error-text.ts';
+import type { EventOf, LedgerEvent, TaskError } from '../../base/events.ts';
+import type { AgentId, TaskId } from '../../base/ids.ts';
+import { currentAttempt, type Attempt, type FleetState, type Task } from '../../base/state.ts';
+import { kindOf } from '../../base/task-kind.ts';
+import { Lanes } from './lanes.ts';
+import { Outcomes } from './outcomes.ts';
+import { RecentTypes } from './recent-types.ts';
+import { Streaks } from './streaks.ts';
+
+export class FailureMemory {
+  readonly outcomes = new Outcomes();
+  readonly lanes = new Lanes();
+  readonly recentTypes = new RecentTypes();
+  readonly streaks: Streaks;
+  /** The tasks whose cleanup has begun since the last pass of placement. They may have to change their lane. */
+  readonly newCleanups = new Set<TaskId>();
+  readonly #state: FleetState;
+
+  constructor(state: FleetState, streakLength: number) {
+    this.#state = state;
+    this.streaks = new Streaks(streakLength);
+  }
+
+  /** The number of records about tasks and types. */
+  get size(): number {
+    return this.outcomes.size + this.lanes.size + this.streaks.size;
+  }
+
+  /** Counts the task's current attempt as a failure of its agent. */
+  readonly count = (task: Task, error: TaskError, at: number): void => {
+    this.streaks.failed(task, currentAttempt(task) as Attempt, errorText(error), at);
+  };
+
+  /** Call after the event has been applied. */
+  observe(event: LedgerEvent): void {
+    const { type } = event;
+    if (type === 'task.saved') this.outcomes.saved(event);
+    else if (type === 'member.joined' || type === 'member.forgotten' || type === 'member.removed')
+      this.#memberChanged(event.id);
+    else if (this.size > 0) this.#observeTask(event);
+  }
+
+  #observeTask(event: LedgerEvent): void {
+    const { type } = event;
+    if (type === 'task.assigned' || type === 'task.attemptResumed')
+      this.lanes.leave(event.id, this.#state.at);
+    else if (type === 'task.suspended') this.#suspended(event);
+    else if (type === 'task.cleanupStarted') this.newCleanups.add(event.id);
+    else if (type === 'task.callDropped') this.outcomes.forget(event.id);
+    else if (type === 'task.completed' || type === 'task.failed' || type === 'task.cancelled') {
+      const task =
+        type === 'task.completed' && event.isIdle !== true ? this.#state.tasks.get(event.id) : undefined;
+      if (task !== undefined) this.#succeeded(task, this.outcomes.failuresOf(task));
+      this.outcomes.forget(event.id);
+      this.lanes.forget(event.id);
+    }
+  }
+
+  #memberChanged(id: AgentId): void {
+    const member = this.#state.members.get(id);
+    this.streaks.forget(id, member?.incarnation);
+    if (member === undefined) this.recentTypes.forget(id);
+  }
+
+  #suspended(event: EventOf<'task.suspended'>): void {
+    const task = this.#state.tasks.get(event.id);
+    if (task === undefined) return;
+    const outcome = this.outcomes.suspended(task, event);
+    if (outcome.kind === 'failure') this.count(task, { message: outcome.error }, this.#state.at);
+    if (outcome.kind !== 'success') return;
+    this.#succeeded(task, outcome.after);
+    // An instance may live for ever, so each of its calls and events may wait for the full time.
+    if (kindOf(task) !== 'workflow') this.lanes.forget(event.id);
+  }
+
+  #succeeded(task: Task, failures: readonly Attempt[]): void {
+    const agent = currentAttempt(task)?.agent;
+    if (agent !== undefined) this.streaks.succeeded(task.spec.type, agent, failures, this.#state.at);
+  }
+}
