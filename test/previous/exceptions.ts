@@ -1,4 +1,13 @@
 /** The tests of the previous release that fail against the working tree, and why that breaks no program. Empty this at each release. */
 import type { TestException } from './verdict.ts';
 
-export const exceptions: readonly TestException[] = [];
+export const exceptions: readonly TestException[] = [
+  ...['with_requests', 'with_httpx'].map((client): TestException => ({
+    file: 'test/python/test_errors.py',
+    test: `test_a_response_keeps_its_status_and_headers_and_nothing_else[${client}]`,
+    error: 'DID NOT RAISE',
+    kind: 'corrected result',
+    reason:
+      "A stored response's text is empty and warns. Its AttributeError kept a handler from compensating.",
+  })),
+];
