@@ -90,7 +90,7 @@ test('no order of writes, answers and ends exposes a message of a held lease', (
         const lease = leases[n % 2];
         if (action === 'write') {
           start(lease.write(data));
-          inFlight.push({ ...sent.at(-1), lease });
+          inFlight.push({ ...sent[sent.length - 1], lease });
         } else if (action === 'end') {
           lease.end();
           leases[n % 2] = writes.lease();
