@@ -8,7 +8,7 @@ import type { TaskError } from './task-error.ts';
 import type { FailureHook } from './failure-hook.ts';
 import type { FeatureEventFields } from '../fleet/models.ts';
 import type { IdRuns } from './id-runs.ts';
-import type { AgentId, Incarnation, TaskId } from './ids.ts';
+import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
 import type { Parent, TaskSpec } from '../tasks/task-spec.ts';
 import type { Asked, MessageReceipt, RequestKey } from './request-fields.ts';
 import type { attemptEnds, electionCauses, handoverReasons, losses } from './statuses.ts';
@@ -215,6 +215,8 @@ interface EventFields extends FeatureEventFields {
     readonly reason?: string;
     /** The agent did not run the task, and has named the version that it needs. Format 4. */
     readonly needsVersion?: number;
+    /** The agent did not run the task, whose type requires this approval first. Format 8. */
+    readonly proposal?: ProposalId;
   };
   /** The latest attempt had been lost or taken back, but its handler went on: it is the running attempt again. */
   'task.attemptResumed': OfAttempt;

@@ -173,7 +173,9 @@ export const formatTable = [
   {
     format: 8,
     release: '0.8.0',
-    adds: {},
+    adds: {
+      typeApprovals: "the approval that a task's type requires",
+    },
   },
 ] as const satisfies readonly FormatRow[];
 

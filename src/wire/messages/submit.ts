@@ -23,6 +23,9 @@ export const TaskSchema = Closed({
 });
 export type TaskMessage = Static<typeof TaskSchema>;
 
+export const ApprovalSchema = TaskSchema.properties.approval;
+export type ApprovalMessage = Static<typeof ApprovalSchema>;
+
 /** A task as the leader gets it, which may name an upload in place of its payload. */
 export const SubmittedTaskSchema = Closed({
   ...TaskSchema.properties,

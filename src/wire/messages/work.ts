@@ -18,6 +18,7 @@ import { ChunkReportSchema, ReportedOutputSchema } from './output.ts';
 import { typeMarks, UploadId, LargeSchema } from './values.ts';
 import type { JsonText } from '../../domain/base/stored-value.ts';
 import { AssignedSourceSchema } from './source-work.ts';
+import { ApprovalSchema } from './submit.ts';
 
 /** Limits of one error: the number of causes, and the length of the stack. */
 export const CAUSES_MAX = 8;
@@ -90,7 +91,14 @@ const OneReportSchema = Type.Union([
     output,
   }),
   // `needsVersion`: the task was not run, and must go to an agent with at least this version. Only if the fleet can reach format 4.
-  Closed({ kind: Type.Literal('returned'), ...ofAttempt, needsVersion: Type.Optional(Version), output }),
+  // `approval`: the task was not run, because its type requires this vote first. Only if the fleet can reach format 8.
+  Closed({
+    kind: Type.Literal('returned'),
+    ...ofAttempt,
+    needsVersion: Type.Optional(Version),
+    approval: ApprovalSchema,
+    output,
+  }),
   // A branch reached this step after its attempt had suspended. The task is woken, and its next attempt is told. Format 4.
   Closed({ kind: Type.Literal('late'), ...ofAttempt, step: Label }),
   ChunkReportSchema,
@@ -187,6 +195,8 @@ export const AssignmentSchema = Type.Object({
   lostVersion: Type.Optional(Count),
   /** The task's option `minVersion`, which tells the version that wrote its payload. Not from a leader before 0.7.0. */
   payloadVersion: Type.Optional(Count),
+  /** The task has the approval that its type requires, or continues another task. A submitter's own approval does not count. */
+  isApproved: Type.Optional(Type.Boolean()),
   /** The task was submitted with `values: 'exact'`. */
   isExact: Type.Optional(Type.Boolean()),
   typeMarks,

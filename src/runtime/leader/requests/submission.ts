@@ -12,7 +12,9 @@ import {
 } from '../../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import {
+  isLargeValue,
   isUploaded,
+  type DecidedValue,
   textIn,
   type JsonText,
   type RequestValue,
@@ -255,12 +257,13 @@ function inOrder(names: readonly string[] = none): readonly string[] {
   return names.length === 0 ? none : [...new Set(names)].sort();
 }
 
-function approvalRequest(task: TaskMessage, payload: RequestValue, proposer: string): ProposalRequest {
+export function approvalRequest(task: TaskMessage, payload: DecidedValue, proposer: string): ProposalRequest {
   const { type = 'task_approval', description = `may a task of type ${task.type} run?` } =
     task.approval ?? {};
-  const shown = isUploaded(payload)
-    ? { payload: null, payloadPreview: largePreview(payload) }
-    : { payload: fromJsonText(payload satisfies JsonText) };
+  const shown =
+    isUploaded(payload) || isLargeValue(payload)
+      ? { payload: null, payloadPreview: largePreview(payload) }
+      : { payload: fromJsonText(payload satisfies JsonText) };
   const data = { type: task.type, target: task.target ?? null, ...shown };
   return proposalRequest({ ...task.approval, type, description, data, proposer });
 }
