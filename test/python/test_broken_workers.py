@@ -19,7 +19,7 @@ def app_with(name, kind, fault, wasted):
             await asyncio.Event().wait()
         raise OSError("no device")
 
-    @app.task(name)
+    @(app.task if kind == "task" else app.workflow)(name)
     async def job(ctx):
         if kind == "task":
             return await work()
