@@ -1,0 +1,48 @@
+/** Every field of a message along every route. Old ledgers must replay alike, so what a route drops is as fixed as what it keeps. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { routes, traceOf, travel, sent } from '../support/message-routes.ts';
+
+const attached = ['marks', 'as', 'carried', 'propagated'];
+const ofRequest = ['version', ...attached, 'isRequest', 'start', 'keySalt'];
+const ofTask = ['version', 'marks', 'carried', 'propagated', 'start', 'keySeed', 'from'];
+
+/** The optional fields of the message in the mailbox, in their stored order. */
+const kept = {
+  direct: ofRequest,
+  'from a workflow': ofTask,
+  'from a machine': ofTask,
+  delayed: ofTask.filter((name) => name !== 'start'),
+  reminder: ['version', ...attached, 'reminder', 'keySeed'],
+  'reminder from a task': ['version', 'marks', 'carried', 'propagated', 'reminder', 'keySeed', 'from'],
+  'repeating reminder': ['version', 'marks', 'as', 'carried', 'reminder', 'keySeed'],
+  'starting a task': ofRequest.filter((name) => name !== 'start'),
+  successor: ofRequest,
+  'next holder': ofRequest.filter((name) => name !== 'start'),
+  retry: [],
+  cold: ofRequest,
+  snapshot: ofRequest,
+};
+
+/** Written by release 0.7.0. Never record it again: a difference is a change of a released format. */
+const recorded = JSON.parse(readFileSync(new URL('message-routes.json', import.meta.url), 'utf8'));
+
+describe.each(Object.keys(routes))('%s', (route) => {
+  test('keeps its fields, and drops the others', () => {
+    const { fleet, message } = travel(route, { format: 7, formatMax: 7 });
+    expect(Object.keys(message)).toEqual(['kind', 'number', 'at', 'type', 'data', ...kept[route]]);
+    const expected = route === 'repeating reminder' ? { ...sent, carried: { tenant: 'açme' } } : sent;
+    for (const name of Object.keys(expected))
+      if (name in message) expect(message[name]).toEqual(expected[name]);
+    fleet.verify();
+  });
+
+  test.each([
+    { format: 7, formatMax: 7 },
+    { format: 6, formatMax: 6 },
+    { format: 4, formatMax: 4 },
+    { format: 4, formatMax: 7 },
+  ])('has the recorded bytes and sizes from format $format up to $formatMax', (formats) => {
+    expect(traceOf(route, formats)).toEqual(recorded[`${route}, ${formats.format} to ${formats.formatMax}`]);
+  });
+});
