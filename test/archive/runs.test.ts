@@ -4,7 +4,7 @@ import { charts } from '../../actors/table.ts';
 import { HistoryChecker } from '../../src/domain/checks/history.ts';
 import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
-import { taskRow } from '../../src/domain/fleet/snapshot-rows.ts';
+import { taskRow } from '../../src/domain/fleet/task-rows.ts';
 import { defineTask } from '../../src/index.ts';
 import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { MINUTE, SECOND, textOf, throughPages } from '../simulation/support/value-fleet.ts';

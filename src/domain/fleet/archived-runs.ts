@@ -9,7 +9,7 @@ import type { FleetState, Task } from '../base/state.ts';
 import { keptUntil } from '../retention/decide-drops.ts';
 import { firstIdOf } from '../workflows/chains.ts';
 import { nameKeyOf, nameRecordOf } from '../workflows/names.ts';
-import { taskIn, taskRow } from './snapshot-rows.ts';
+import { taskIn, taskRow } from './task-rows.ts';
 
 /** `task` must have no segments, so a cold run is read back first. */
 export function rowOfRun(state: FleetState, task: Task): RunRow {

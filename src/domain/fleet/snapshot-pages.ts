@@ -12,11 +12,12 @@ import type { Sample } from '../../lib/json-difference.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { nameRow } from '../workflows/workflows-model.ts';
 import { CompressedTask, compressedTimers, type TaskShape } from '../base/task-store.ts';
-import { rememberedIn, rememberedRow, taskIn } from './snapshot-rows.ts';
+import { rememberedIn, rememberedRow } from './snapshot-rows.ts';
 import { completed, recordsIn, snapshotOf, type Restored } from './snapshot.ts';
 import { isAnonymous } from './task-models.ts';
 import { idOf, readable, TaskTable, type StoredTask } from './task-table.ts';
 import { formatFor } from '../base/format-table.ts';
+import { taskIn } from './task-rows.ts';
 
 /** A request key also counts its tasks and receipts, and a compressed task each of these lengths of its difference. */
 const PAGE_ITEMS = 5_000;

@@ -26,8 +26,6 @@ import {
   rememberedRow,
   removedIn,
   removedRow,
-  taskIn,
-  taskRow,
   termIn,
   termRow,
 } from './snapshot-rows.ts';
@@ -40,6 +38,8 @@ import { TaskTable } from './task-table.ts';
 import { CompressedTask } from '../base/task-store.ts';
 import { recordBytes } from '../answers/answers-model.ts';
 import { RECIPIENT_BYTES } from '../keys/recipients-model.ts';
+import type { Covers } from '../../lib/covers.ts';
+import { taskIn, taskRow } from './task-rows.ts';
 
 /** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3, and so on. */
 const VERSION_OFFSET = 4;
@@ -167,6 +167,8 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Recor
   };
 }
 
+true satisfies Covers<NonNullable<FleetState['lastElection']>, 'cause' | 'candidates' | 'durationMs'>;
+
 function electionIn(value: unknown): NonNullable<FleetState['lastElection']> {
   const field = Fields.named(value, 'the last election');
   const cause = field('cause').text() as ElectionCause;
@@ -176,6 +178,8 @@ function electionIn(value: unknown): NonNullable<FleetState['lastElection']> {
     durationMs: field('durationMs').number(),
   };
 }
+
+true satisfies Covers<Candidate, 'id' | 'score'>;
 
 function candidateIn(value: unknown): Candidate {
   const field = Fields.named(value, 'a candidate');
@@ -195,6 +199,10 @@ function plainCounts(counts: Counts, format: number): Readonly<Record<string, un
     decisions: { ...decisions },
   };
 }
+
+type RequiredCount = keyof { [Name in keyof Counts as undefined extends Counts[Name] ? never : Name]: true };
+// The template lacks the optional counts, so `countsIn` reads each of them by name.
+true satisfies Covers<Counts, RequiredCount | 'tasksDroppedEarly'>;
 
 /** Uses the empty state as a template: each count is a number, a record of numbers, or a map. */
 function countsIn(value: unknown, format: number): Counts {

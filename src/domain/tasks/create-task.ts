@@ -11,6 +11,7 @@ import { storeValue } from '../values/decide-values.ts';
 import { formatFor } from '../base/format-table.ts';
 import { requireFormat } from '../formats/format.ts';
 import { askedVersion, FIRST_VERSION } from '../versions/versions.ts';
+import type { Covers } from '../../lib/covers.ts';
 
 /** The request of a task that another task starts, and that needs this version. */
 export function startedByTask<Payload>(
@@ -25,6 +26,26 @@ export function tasksLimitOf(context: DecisionContext, count: number): string | 
   if (stayingIn(context).tasks + count <= settings.tasksMax) return null;
   return `the fleet has reached its limit of ${settings.tasksMax} tasks (tasksMax)`;
 }
+
+true satisfies Covers<
+  TaskSpec,
+  | 'id'
+  | 'type'
+  | 'payload'
+  | 'priority'
+  | 'requiredCapabilities'
+  | 'target'
+  | 'maxRetries'
+  | 'runTimeoutMs'
+  | 'notBefore'
+  | 'proposal'
+  | 'traceparent'
+  | 'options'
+  | 'tick'
+  | 'parent'
+  | 'failure'
+  | 'source'
+>;
 
 export function createTask(
   context: DecisionContext,

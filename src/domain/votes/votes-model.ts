@@ -17,6 +17,7 @@ import {
   type ProposalSpec,
   type Voter,
 } from '../base/proposal.ts';
+import type { Covers } from '../../lib/covers.ts';
 
 export interface VoteEvents {
   /** `by` is the authenticated sender. `proposer` is an unverified name that the sender chose. */
@@ -78,6 +79,12 @@ const flatRow = rowOf<ProposalSpec & Omit<Proposal, 'spec' | 'bytes'>>('a propos
   ballots: ballotsColumn,
   peopleBallots: ballotsColumn,
 });
+
+// The reader takes every field that it does not name for a field of the spec.
+true satisfies Covers<
+  Proposal,
+  'spec' | 'openedAt' | 'status' | 'decidedAt' | 'ballots' | 'peopleBallots' | 'bytes'
+>;
 
 const proposalRow: RowCodec<Proposal> = {
   write: (proposal) => flatRow.write({ ...proposal.spec, ...proposal }),

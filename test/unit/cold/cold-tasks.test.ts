@@ -5,7 +5,7 @@ import { successorId, type AgentId, type TaskId } from '../../../src/domain/base
 import { decideDelete } from '../../../src/domain/retention/erasure-feature.ts';
 import type { FleetState, Task } from '../../../src/domain/base/state.ts';
 import type { CompressedTask } from '../../../src/domain/base/task-store.ts';
-import { taskRow } from '../../../src/domain/fleet/snapshot-rows.ts';
+import { taskRow } from '../../../src/domain/fleet/task-rows.ts';
 import { knownOf } from '../../../src/domain/fleet/task-models.ts';
 import { differenceOf, type Sample } from '../../../src/lib/json-difference.ts';
 import { violations } from '../../../src/domain/checks/invariants.ts';

@@ -16,7 +16,7 @@ import type { Task } from '../../../domain/base/state.ts';
 import { CompressedTask } from '../../../domain/base/task-store.ts';
 import { tasksMovedBy } from '../../../domain/cold/cold-feature.ts';
 import { rowOfRun } from '../../../domain/fleet/archived-runs.ts';
-import { taskRow } from '../../../domain/fleet/snapshot-rows.ts';
+import { taskRow } from '../../../domain/fleet/task-rows.ts';
 import { readable, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import { excessOfFleet, excessOfRuns, type Excess } from '../../../domain/retention/archive-limits.ts';
 import { dropTasks } from '../../../domain/retention/decide-drops.ts';
