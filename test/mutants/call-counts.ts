@@ -15,9 +15,9 @@ export const callCounts: readonly Mutant[] = [
   {
     rule,
     breaks: 'the public events have the errors of rejected calls',
-    file: 'src/runtime/reads/events/public-events.ts',
-    find: 'calls: _calls,',
-    replace: '',
+    file: 'src/runtime/reads/events/public-fields.ts',
+    find: 'calls: false',
+    replace: 'calls: true',
     tests: of('http/rejected-calls', 'HTTP has the counts and the error, and no other view has the error'),
   },
   {

@@ -35,9 +35,9 @@ export const exactValues: readonly Mutant[] = [
   {
     rule: 'exact values',
     breaks: 'a fleet below format 6 stores a message with marks',
-    file: 'src/domain/tasks/decide-send.ts',
-    find: 'messages.some(hasMarksInText)',
-    replace: 'false',
+    file: 'src/domain/base/message-fields.ts',
+    find: 'formatFor.exactValues',
+    replace: 'formatFor.valueMarks',
     tests: of('workflows/exact-values', 'below ledger format 6'),
   },
   {

@@ -40,17 +40,17 @@ export const hooks: readonly Mutant[] = [
   {
     rule: 'hooks',
     breaks: 'an older format drops the tenant of a message',
-    file: 'src/domain/tasks/decide-send.ts',
-    find: "requireFormat(context, formatFor.carried, 'a message with carried')",
+    file: 'src/domain/base/message-fields.ts',
+    find: "({ format: formatFor.carried, what: 'a message with carried' })",
     replace: 'null',
     tests: of('hooks/carried', 'format 6 refuses entries, and keeps of a trace what it has always stored'),
   },
   {
     rule: 'hooks',
     breaks: "a message's trace is written in a format that lacks it",
-    file: 'src/domain/tasks/inherit-carried.ts',
-    find: "'a trace') === null",
-    replace: "'a trace') !== undefined",
+    file: 'src/domain/formats/message-formats.ts',
+    find: '=== null',
+    replace: '!== undefined',
     tests: of('hooks/carried', 'format 6 refuses entries, and keeps of a trace what it has always stored'),
   },
 ];

@@ -166,7 +166,7 @@ export const machines: readonly Mutant[] = [
     rule: 'machines, live order',
     breaks: 'a client takes an overtaken event for read',
     file: 'src/runtime/reads/events/public-events.ts',
-    find: 'event.lastRead ?? ',
+    find: 'lastRead ?? ',
     replace: '',
     tests: of('machines/event-times'),
   },

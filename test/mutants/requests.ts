@@ -73,9 +73,9 @@ export const requests: readonly Mutant[] = [
   {
     rule,
     breaks: 'a ticket is published',
-    file: 'src/runtime/reads/events/public-events.ts',
-    find: ' request: _request,',
-    replace: '',
+    file: 'src/runtime/reads/events/public-fields.ts',
+    find: 'request: false',
+    replace: 'request: true',
     tests: of(
       'simulation/answers/answers',
       'neither a ticket nor an answer is on a public subject, or in a view',
@@ -84,9 +84,9 @@ export const requests: readonly Mutant[] = [
   {
     rule,
     breaks: 'an answer is published',
-    file: 'src/runtime/reads/events/public-events.ts',
-    find: 'answers: _answers,',
-    replace: '',
+    file: 'src/runtime/reads/events/public-fields.ts',
+    find: 'answers: false',
+    replace: 'answers: true',
     tests: of(
       'simulation/answers/answers',
       'neither a ticket nor an answer is on a public subject, or in a view',

@@ -75,9 +75,9 @@ export const rooms: readonly Mutant[] = [
   {
     rule: 'callers',
     breaks: 'a caller is stored below its format',
-    file: 'src/domain/tasks/decide-send.ts',
-    find: 'formatFor.callers',
-    replace: 'formatFor.answers',
+    file: 'src/domain/base/message-fields.ts',
+    find: 'formatFor.callers, what',
+    replace: 'formatFor.answers, what',
     tests: of(
       'simulation/plain-actors/rooms',
       'below format 6, `as` and `emit` are refused, and the actor goes on',

@@ -22,7 +22,7 @@ export interface EventRow<Fields = never> {
   readonly says?: string;
   /** Without `says` or `describe`, the compiler asks for a case in `src/runtime/reads/events/event-lines.ts`. */
   readonly describe?: (event: Fields) => EventDescription;
-  /** The item of its public event, from its fields without `type`. Default: those fields. */
+  /** What its public event has beyond the fields that `src/runtime/reads/events/public-fields.ts` allows. */
   readonly publish?: (fields: Fields) => Record<string, unknown>;
   /** The lowest ledger format in which the event may be written. Default: that of its model, or else any. */
   readonly format?: NamedFormat;

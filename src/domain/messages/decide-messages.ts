@@ -12,7 +12,6 @@ import {
   mailboxLimitOf,
   neededVersionOf,
   nextNumberOf,
-  storableMarks,
   type AddressedMessage,
 } from '../tasks/decide-send.ts';
 import { nameKeyOf } from '../workflows/names.ts';
@@ -36,8 +35,9 @@ import { backlogAt, backlogKeyOf } from '../tasks/backlogs.ts';
 import { nextIn, routeOf, type Route } from './routes.ts';
 import { storeMessage, valuesOfMessage } from '../values/decide-values.ts';
 import { seedOfReminder } from '../step-keys/seeds.ts';
-import { carriedFieldsOf } from '../base/carried.ts';
-import { inheriting, storableCarried } from '../tasks/inherit-carried.ts';
+import { inheriting } from '../tasks/inherit-carried.ts';
+import { copiedFields } from '../base/message-fields.ts';
+import { storableIn } from '../formats/message-formats.ts';
 
 /** The messages of one report. */
 export interface Sending {
@@ -101,8 +101,7 @@ export function routeMessage(context: DecisionContext, sender: Task, outgoing: A
   const { state, at } = context;
   const message = Object.assign(
     messageOf(state, sender, outgoing, at),
-    storableMarks(context, outgoing),
-    storableCarried(context, outgoing),
+    copiedFields('delayed', outgoing, storableIn(context)),
   );
   const route = routeOf(state, message, at);
   const backlog = backlogAt(state, outgoing.to);
@@ -205,13 +204,20 @@ function started(
 }
 
 function store(context: DecisionContext, { recipient, message }: Delivery, keySeed = message.keySeed): void {
-  const { id: from, messageType, data, marks, as, start, once, reminder, minVersion: version } = message;
-  const optional = given({ start: once === true ? undefined : start, version, marks, as, reminder });
+  const { id: from, messageType, data, start, once, minVersion: version } = message;
+  const optional = given({ start: once === true ? undefined : start, version });
   emitMessage(
     context,
     recipient,
     { keySeed },
-    { messageType, data, ...optional, ...carriedFieldsOf(message), from, ...given({ setBy: message.setBy }) },
+    {
+      messageType,
+      data,
+      ...optional,
+      ...copiedFields('released', message),
+      from,
+      ...given({ setBy: message.setBy }),
+    },
   );
 }
 

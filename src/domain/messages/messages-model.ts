@@ -8,7 +8,7 @@ import type { TaskId } from '../base/ids.ts';
 import type { Address } from '../base/request-fields.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import type { LedgerValue } from '../base/stored-value.ts';
-import type { CarriedFields } from '../base/carried.ts';
+import type { Attachments } from '../base/message-fields.ts';
 
 /** `ended`: the recipient has ended, and cannot be retried. `unheld`: no task held the name in time. */
 export type DropCause = (typeof dropCauses)[number];
@@ -24,21 +24,16 @@ interface Envelope {
   readonly messageType: string | null;
 }
 
-interface Content<Value = LedgerValue> extends Envelope, CarriedFields {
+interface Content<Value = LedgerValue> extends Envelope, Attachments {
   readonly data: Value;
-  /** Format 5. */
-  readonly marks?: string;
   readonly start?: Start<Value>;
   readonly once?: true;
   /** The version that the recipient needs for it, if that is above 1. */
   readonly minVersion?: number;
-  /** Only of a reminder: the ledger time before which it is not delivered, and its name if it has one. Format 5. */
+  /** Only of a reminder: the ledger time before which it is not delivered. Format 5. */
   readonly dueAt?: number;
-  readonly reminder?: string;
   /** Only of a named reminder: it repeats at this interval. Format 6. */
   readonly everyMs?: number;
-  /** Only of a client's reminder: see `SentMessage`. Format 6. */
-  readonly as?: string;
   /** Never of a reminder, whose seed follows from its times: see `CallSeed`. Format 7. */
   readonly keySeed?: string;
 }

@@ -62,6 +62,7 @@ import type { SourceAdvance } from '../sources/sources-model.ts';
 import type { TaskError } from '../base/task-error.ts';
 import type { Lookup } from '../archive/addresses.ts';
 import { lookupsOfMessages, lookupsOfTasks } from '../tasks/request-lookups.ts';
+import { requireFormatOfFields } from '../formats/message-formats.ts';
 
 export interface ChildRequest extends Effect {
   readonly key: string;
@@ -183,7 +184,8 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
     (changes.cancelTask && refusalOfCancel(context.state, task, changes.cancelTask)) ??
     (changes.source && refusalOfIntake(context, changes.starts, messagesOf(task, changes))) ??
     refusalOfGrowth(context, task, changes, removals) ??
-    requireFormatOf(context, changes)
+    requireFormatOf(context, changes) ??
+    requireFormatOfFields(context, changes.sends)
   );
 }
 
@@ -304,7 +306,8 @@ export function refusalOfFinal(context: DecisionContext, task: Task, changes: Ta
     refusalOfCarried(task, changes) ??
     refusalOfStarts(context, task, changes, false) ??
     refusalOfSends(context, task, changes, false) ??
-    requireFormatOf(context, changes)
+    requireFormatOf(context, changes) ??
+    requireFormatOfFields(context, changes.sends)
   );
 }
 

@@ -125,8 +125,7 @@ export const schedulesModel = defineModel<ScheduleEvents, ScheduleState>()({
         text: `schedule ${id} is set`,
         detail: `${task.type}, ${timingText(timing)}`,
       }),
-      publish: ({ definition: { task, timing, overlap, lateMs }, ...fields }) => ({
-        ...fields,
+      publish: ({ definition: { task, timing, overlap, lateMs } }) => ({
         ...timing,
         overlap,
         lateMs,

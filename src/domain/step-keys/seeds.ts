@@ -14,7 +14,7 @@ import type { Tick } from '../base/request-fields.ts';
 import { isCron, type Timing } from '../base/schedule-time.ts';
 import type { Task } from '../base/state.ts';
 import type { DecidedValue, LargeValue, UploadedValue } from '../base/stored-value.ts';
-import type { CallSeed } from '../workflows/workflows-model.ts';
+import type { CallSeed } from '../base/message-fields.ts';
 import { mayBeActor } from './choice.ts';
 
 /** 96 bits in base64url. */

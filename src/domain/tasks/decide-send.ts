@@ -1,5 +1,5 @@
 /** Decisions about messages to tasks, from clients and from other tasks. */
-import { CALL_WITH_CALLER, isXStateType, MARKS_IN_TEXT, ROUTE_EVENT } from '../base/actor-tasks.ts';
+import { isXStateType, MARKS_IN_TEXT, ROUTE_EVENT } from '../base/actor-tasks.ts';
 import { formatFor } from '../base/format-table.ts';
 import { inheritedVersion, refusalOfVersions } from '../versions/decide-versions.ts';
 import { askedVersion, FIRST_VERSION, type VersionFields } from '../versions/versions.ts';
@@ -42,16 +42,15 @@ import { backlogAt } from './backlogs.ts';
 import { cancelReminder, hasReminder, refusalOfReminders, remindersKeyOf } from './reminders.ts';
 import { callSeedFor, type MessageCause } from '../step-keys/seeds.ts';
 import { present } from '../../lib/assert.ts';
-import { withoutTrace, type CarriedFields } from '../base/carried.ts';
-import { inheriting, storableCarried } from './inherit-carried.ts';
+import { carries } from '../base/carried.ts';
+import { inheriting } from './inherit-carried.ts';
+import { copiedFields, fieldBytes, type Attachments } from '../base/message-fields.ts';
+import { requireFormatOfFields, storableIn } from '../formats/message-formats.ts';
 
 /** A validated message. */
-export interface OutgoingMessage extends VersionFields, CarriedFields {
+export interface OutgoingMessage extends VersionFields, Attachments {
   readonly type: string | null;
   readonly data: RequestValue;
-  readonly marks?: string;
-  /** Only from a client: see `SentMessage`. */
-  readonly as?: string;
   /** The task to start if nothing holds the name, which is in its options. */
   readonly start: TaskRequest | null;
   /** `start` applies only if no task of the name is kept. */
@@ -60,7 +59,6 @@ export interface OutgoingMessage extends VersionFields, CarriedFields {
   readonly cancellable?: false;
   /** Makes it a reminder, which may have a name. `start` applies at once. */
   readonly delayMs?: number;
-  readonly reminder?: string;
   /** Makes a named reminder repeat. */
   readonly everyMs?: number;
   /** Only from a task: see `CallSeed`. */
@@ -165,15 +163,7 @@ function refusalOfNewMessages(
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   return (
     refusalOfReminders(context.state, found.value) ??
-    (messages.some(({ carried }) => carried !== undefined)
-      ? requireFormat(context, formatFor.carried, 'a message with carried')
-      : null) ??
-    (messages.some(hasMarksInText)
-      ? requireFormat(context, formatFor.exactValues, 'a message with exact values')
-      : null) ??
-    (messages.some(({ as }) => as !== undefined)
-      ? requireFormat(context, formatFor.callers, CALL_WITH_CALLER)
-      : null) ??
+    requireFormatOfFields(context, messages) ??
     requireFormatOfReminders(context, messages) ??
     refusalOfTickets(context, tickets) ??
     refusalOfVersions(context, versionFieldsOf(messages)) ??
@@ -260,8 +250,7 @@ export function deliveriesOf(state: FleetState, messages: readonly AddressedMess
     delivery.count += 1;
     delivery.bytes +=
       valueBytes(ledgerForm(outgoing.data)) +
-      (outgoing.marks?.length ?? 0) +
-      valueBytes(outgoing.as) +
+      fieldBytes('mailbox', outgoing) +
       valueBytes(outgoing.start && { ...outgoing.start, payload: ledgerForm(outgoing.start.payload) });
   }
   return accepted([...deliveries.values()]);
@@ -341,10 +330,10 @@ export function store(
   const { type, data, start, once, request } = outgoing;
   if (once === true && start !== null) context.onceNames?.messaged(start.type);
   const version = neededVersionOf(state, outgoing, sender.from && state.tasks.get(sender.from));
-  const carried = storableCarried(
-    context,
-    outgoing.everyMs === undefined ? outgoing : withoutTrace(outgoing),
-  );
+  const canStore = storableIn(context);
+  // A task that the message starts inherits its trace, so the format is raised before the task is submitted.
+  if (outgoing.everyMs === undefined && carries(outgoing))
+    requireFormat(context, formatFor.carried, 'a trace');
   const starting = (): TaskRequest => inheriting(outgoing, start as TaskRequest);
   const id =
     task?.spec.id ??
@@ -357,13 +346,8 @@ export function store(
       dueAt: context.at + outgoing.delayMs,
       messageType: type,
       data: storeValue(context, data),
-      ...given({
-        reminder: outgoing.reminder,
-        everyMs: outgoing.everyMs,
-        marks: outgoing.marks,
-        as: outgoing.as,
-      }),
-      ...carried,
+      ...given({ reminder: outgoing.reminder, everyMs: outgoing.everyMs }),
+      ...copiedFields(outgoing.everyMs === undefined ? 'reminder' : 'repeating', outgoing, canStore),
       ...(version > FIRST_VERSION && { minVersion: version }),
       ...sender,
     });
@@ -371,9 +355,7 @@ export function store(
   }
   const number = emitMessage(context, id, outgoing, {
     messageType: type,
-    ...storableMarks(context, outgoing),
-    ...(outgoing.as !== undefined && { as: outgoing.as }),
-    ...carried,
+    ...copiedFields('direct', outgoing, canStore),
     data,
     ...(task !== null && start !== null && once !== true && { start }),
     ...(version > FIRST_VERSION && { version }),
@@ -386,15 +368,6 @@ export function store(
 
 export function hasMarksInText({ marks }: OutgoingMessage): boolean {
   return marks === MARKS_IN_TEXT;
-}
-
-/** A fleet that cannot store a message's marks delivers its JSON alone. */
-export function storableMarks(
-  context: DecisionContext,
-  { marks }: OutgoingMessage,
-): { readonly marks: string } | null {
-  if (marks === undefined) return null;
-  return requireFormat(context, formatFor.valueMarks, 'an event with marks') === null ? { marks } : null;
 }
 
 export function nextNumberOf({ tasks }: FleetState, id: TaskId): number {

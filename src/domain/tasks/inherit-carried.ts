@@ -1,9 +1,6 @@
-/** How a new task gets what the task or message that starts it carries, and what of that a fleet can store. */
+/** How a new task gets what the task or message that starts it carries. */
 import { carriedFieldsOf, carries, type CarriedFields } from '../base/carried.ts';
-import type { DecisionContext } from '../base/decision.ts';
 import { given } from '../base/fields.ts';
-import { formatFor } from '../base/format-table.ts';
-import { requireFormat } from '../formats/format.ts';
 import { TRACEPARENT_PATTERN, TRACESTATE_LENGTH_MAX } from './options.ts';
 import type { TaskRequest, TaskSpec } from './task-spec.ts';
 
@@ -37,13 +34,4 @@ export function inheriting<Payload>(
     ...given({ carried: source.carried && { ...source.carried, ...task.options?.carried } }),
   };
   return { ...task, ...(isTraced && { traceparent }), ...(Object.keys(options).length > 0 && { options }) };
-}
-
-/** A fleet that cannot store a message's trace delivers the message without it. One with `carried` has been refused before. */
-export function storableCarried(
-  context: DecisionContext,
-  message: CarriedFields | null,
-): CarriedFields | null {
-  if (message === null || !carries(message)) return null;
-  return requireFormat(context, formatFor.carried, 'a trace') === null ? carriedFieldsOf(message) : null;
 }

@@ -10,12 +10,10 @@ import { ledgerForm, type DecidedValue } from '../base/stored-value.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { REMINDERS_BYTES_MAX, REMINDERS_MAX } from '../base/workflow-bounds.ts';
 import { firstIdOf, latestOf } from '../workflows/chains.ts';
+import { fieldBytes, type Attachments } from '../base/message-fields.ts';
 
-interface Reminder {
+interface Reminder extends Attachments {
   readonly data: DecidedValue;
-  readonly marks?: string;
-  readonly as?: string;
-  readonly reminder?: string;
 }
 
 /** A task's successors share the key. It has no space, so it is never that of a name. */
@@ -39,7 +37,7 @@ export function refusalOfReminders(
     );
     const bytes = sumOf(
       kept.values(),
-      ({ data, marks = '', as = '' }) => valueBytes(ledgerForm(data)) + marks.length + as.length,
+      (each) => valueBytes(ledgerForm(each.data)) + fieldBytes('reminders', each),
     );
     if (kept.size > REMINDERS_MAX || bytes > REMINDERS_BYTES_MAX)
       return refused(

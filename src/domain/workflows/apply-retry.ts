@@ -23,6 +23,7 @@ import {
 import { isOutdated, mayBeRunning } from './failed-children.ts';
 import { forgottenBy, isForgottenKey } from './forgetting.ts';
 import { overdueSleeps } from './rival-waits.ts';
+import { copiedFields } from '../base/message-fields.ts';
 
 /** Applies the options of a manual retry. `error` is the one with which the task failed. */
 export function prepareRetry(
@@ -81,7 +82,14 @@ function forget(state: FleetState, durable: WorkflowState, discards: Discards): 
     removeValue(durable, value);
     if (value.journal?.message === undefined) continue;
     const { number, at, type } = value.journal.message;
-    read.push({ kind: 'sent', number, at, type, data: value.value });
+    read.push({
+      kind: 'sent',
+      number,
+      at,
+      type,
+      data: value.value,
+      ...copiedFields('retry', value.journal.message),
+    });
   }
   restoreMessages(durable, read);
 }

@@ -53,7 +53,7 @@ import { arrivalTime } from '../restores/hold.ts';
 import { noEffects, withEffects } from './effect-counts.ts';
 import { bytesInSnapshot } from '../base/sizes.ts';
 import { noteCleanupWaits } from './cleanup-waits.ts';
-import { carriedFieldsOf } from '../base/carried.ts';
+import { copiedFields } from '../base/message-fields.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeWorkflow(
@@ -195,7 +195,7 @@ export function addChild(durable: WorkflowState, child: Omit<Child, 'status' | '
 }
 
 export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>): void {
-  const { id, number, messageType: type, data, start, version, marks, as, reminder, request } = event;
+  const { id, number, messageType: type, data, start, request } = event;
   const task = present(state.tasks.get(id), 'task ', id);
   const isKeptForRetry = task.status === 'failed' && state.format >= formatFor.messageBacklogs;
   assert(!isEnded(task) || isKeptForRetry, 'a message is sent to a task that has ended');
@@ -205,11 +205,7 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     at: arrivalTime(state, state.at),
     type,
     data,
-    ...(version !== undefined && { version }),
-    ...(marks !== undefined && { marks }),
-    ...(as !== undefined && { as }),
-    ...carriedFieldsOf(event),
-    ...(reminder !== undefined && { reminder }),
+    ...copiedFields('mailbox', event),
     ...(request !== undefined && { isRequest: true as const }),
     ...(start !== undefined && { start }),
     ...(event.keySeed !== undefined && { keySeed: event.keySeed }),

@@ -11,7 +11,7 @@ import type { EditOutcome, LedgerValue } from '../base/stored-value.ts';
 import type { LoggedCall } from '../base/ended-calls.ts';
 import type { Emitted, Series } from '../rooms/rooms-model.ts';
 import type { GivenAnswer, RequestFields } from '../answers/answers-model.ts';
-import type { CarriedFields } from '../base/carried.ts';
+import type { Attachments, CallSeed } from '../base/message-fields.ts';
 
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */
 export interface WakeCondition {
@@ -170,12 +170,6 @@ export interface Decline {
 export type WakeCause = (typeof wakeCauses)[number];
 export const wakeCauses = ['time', 'message', 'child', 'name', 'cleanup', 'offer'] as const;
 
-/** What the step keys of an actor's call derive from: see `step-keys/seeds.ts`. A call has at most one of the two. Format 7. */
-export interface CallSeed {
-  readonly keySeed?: string;
-  readonly keySalt?: string;
-}
-
 type OfAttempt = { readonly id: TaskId; readonly attempt: number };
 
 export interface WorkflowEvents {
@@ -246,7 +240,7 @@ export interface WorkflowEvents {
   };
   'task.woken': { readonly id: TaskId; readonly cause: WakeCause };
   /** A message was sent to the task, which from format 4 on may have failed. The outcomes of children and votes become messages without an event. */
-  'task.messaged': CarriedFields &
+  'task.messaged': Attachments &
     CallSeed & {
       readonly id: TaskId;
       readonly number: number;
@@ -256,11 +250,6 @@ export interface WorkflowEvents {
       readonly start?: Start;
       /** The sender's version of the task's type, if it is above 1. Format 4. */
       readonly version?: number;
-      /** See `SentMessage`. Format 5. */
-      readonly marks?: string;
-      readonly reminder?: string;
-      /** See `SentMessage`. Format 6. */
-      readonly as?: string;
       /** Format 5. */
       readonly request?: RequestFields;
       /** The request of a task stays open when that task begins to clean up. */

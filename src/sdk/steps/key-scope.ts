@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import { ALPHABET, ID_LENGTH } from '../../domain/base/ids.ts';
-import type { CallSeed } from '../../domain/workflows/workflows-model.ts';
+import type { CallSeed } from '../../domain/base/message-fields.ts';
 import type { UuidScope } from './uuid.ts';
 
 /** The task's id or, if the leader has given it a seed, a text of the same length and alphabet. */

@@ -28,6 +28,7 @@ import {
   words,
   type Shown,
 } from '../views/views.ts';
+import type { Attachments } from '../../domain/base/message-fields.ts';
 
 /** Either `id`, or `type` and `name`. `wrongAddress` checks the combination. */
 const address = { id: Type.Optional(Id), type: Type.Optional(TypeName), name: Type.Optional(Label) };
@@ -62,13 +63,27 @@ const idempotencyKey = Type.Optional(
   }),
 );
 
-/** The JSON text of an object, which the method of an actor gets as `caller`. Format 6. */
-const as = Type.Optional(Type.String());
+/** The attachments of a message that none of the shared groups of fields has. `marks` arrive as `eventMarks` or `values`. */
+const attachmentFields = {
+  /** The JSON text of an object, which the method of an actor gets as `caller`. Format 6. */
+  as: Type.Optional(Type.String()),
+} satisfies Record<
+  Exclude<keyof Attachments, 'marks' | keyof typeof messageFields | keyof typeof reminderFields>,
+  unknown
+>;
 
 /** Several messages, stored in their order, all or none. */
 export const SendManySchema = Closed({
   messages: Type.Array(
-    Closed({ ...messageFields, ...uploadFields, ...reminderFields, idempotencyKey, isFollowed, ticket, as }),
+    Closed({
+      ...messageFields,
+      ...uploadFields,
+      ...reminderFields,
+      idempotencyKey,
+      isFollowed,
+      ticket,
+      ...attachmentFields,
+    }),
     {
       minItems: 1,
       maxItems: SENDS_MAX,
@@ -92,7 +107,7 @@ export const SendOneSchema = Closed({
   ...SendSchema.properties,
   ...uploadFields,
   ticket,
-  as,
+  ...attachmentFields,
   delivered,
   /** Makes the message a request, and holds the reply for up to this long, until it can include the answer. Format 5. */
   answerWaitMs: Type.Optional(Type.Integer({ minimum: 0, maximum: 60_000 })),

@@ -29,6 +29,7 @@ import { Hash, LargeSchema, typeMarks, UploadId } from './values.ts';
 import { ProposeSchema } from './votes.ts';
 import { answerStatuses } from '../../domain/answers/answers-model.ts';
 import { SourceAdvanceSchema } from './source-work.ts';
+import type { CopiedOn } from '../../domain/base/message-fields.ts';
 
 /** The name of a task or a saved value, or the key of a child. */
 export const Label = Type.String({ minLength: 1, maxLength: NAME_LENGTH_MAX });
@@ -374,6 +375,16 @@ const AskBallotSchema = Type.Object({
 /** One voter's answer to `ask`. */
 export type AskBallot = Shown<typeof AskBallotSchema>;
 
+const deliveredFields = {
+  marks: Type.Optional(Type.String()),
+  as: Type.Optional(Type.String()),
+  ...carriedFields,
+  reminder: Type.Optional(Type.String()),
+  isRequest: Type.Optional(Type.Boolean()),
+  keySeed: Type.Optional(Type.String()),
+  keySalt: Type.Optional(Type.String()),
+} satisfies Record<CopiedOn<'agent'>, unknown>;
+
 export const MessageSchema = Type.Union([
   // `type` is the message's own field of that name, if that is a string.
   Type.Object({
@@ -381,13 +392,7 @@ export const MessageSchema = Type.Union([
     ...stored,
     type: Type.Union([Type.String(), Type.Null()]),
     data: Type.Unknown(),
-    marks: Type.Optional(Type.String()),
-    as: Type.Optional(Type.String()),
-    ...carriedFields,
-    reminder: Type.Optional(Type.String()),
-    isRequest: Type.Optional(Type.Boolean()),
-    keySeed: Type.Optional(Type.String()),
-    keySalt: Type.Optional(Type.String()),
+    ...deliveredFields,
     large,
     typeMarks,
   }),

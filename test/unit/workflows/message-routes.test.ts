@@ -1,6 +1,8 @@
 /** Every field of a message along every route. Old ledgers must replay alike, so what a route drops is as fixed as what it keeps. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { digestedFields } from '../../../src/domain/base/message-fields.ts';
+import { PublicEvents } from '../../../src/runtime/reads/events/public-events.ts';
 import { routes, traceOf, travel, sent } from '../support/message-routes.ts';
 
 const attached = ['marks', 'as', 'carried', 'propagated'];
@@ -45,4 +47,20 @@ describe.each(Object.keys(routes))('%s', (route) => {
   ])('has the recorded bytes and sizes from format $format up to $formatMax', (formats) => {
     expect(traceOf(route, formats)).toEqual(recorded[`${route}, ${formats.format} to ${formats.formatMax}`]);
   });
+});
+
+test('a repeat under an idempotency key must have the same caller and the same name of a reminder', () => {
+  expect(digestedFields(sent)).toEqual({ as: { user: 'zoë' }, reminder: sent.reminder });
+});
+
+test('a field that no allow-list names is not published', () => {
+  const { fleet } = travel('delayed', { format: 7, formatMax: 7 });
+  const publicEvents = new PublicEvents(() => fleet.state);
+  const told = fleet.entries.flatMap((entry) =>
+    publicEvents.tell({ ...entry, events: entry.events.map((event) => ({ ...event, unlisted: 1 })) }),
+  );
+  expect(told.map(({ kind }) => kind)).toEqual(
+    expect.arrayContaining(['task.messageDelayed', 'task.messaged']),
+  );
+  expect(told.filter(({ item }) => 'unlisted' in item)).toEqual([]);
 });

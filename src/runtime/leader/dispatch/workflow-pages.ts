@@ -22,8 +22,7 @@ import { storedBytes } from '../../../domain/base/stored-bytes.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { NEWS_CURSOR, type WorkflowPage, type MailboxMessage } from '../../../wire/messages/workflows.ts';
 import { encodedFor, largeIn, typeMarksFor } from '../../../wire/encoding/json-text.ts';
-import { MARKS_IN_TEXT } from '../../../domain/base/actor-tasks.ts';
-import { carriedBytes, carriedFieldsOf } from '../../../domain/base/carried.ts';
+import { copiedFields, fieldBytes } from '../../../domain/base/message-fields.ts';
 
 export interface PageOptions {
   readonly format: Format;
@@ -119,16 +118,7 @@ function sizeOf(item: Item): number {
       storedBytes(largeValueNeededBy(item.value) ?? item.value) +
       journalBytes(item.journal)
     );
-  if (item.kind === 'sent')
-    return (
-      valueBytes(item.type) +
-      valueBytes(item.reminder) +
-      valueBytes(item.as) +
-      carriedBytes(item) +
-      valueBytes(item.keySeed ?? item.keySalt) +
-      storedBytes(item.data) +
-      Buffer.byteLength(item.marks ?? '')
-    );
+  if (item.kind === 'sent') return valueBytes(item.type) + storedBytes(item.data) + fieldBytes('page', item);
   return (
     valueBytes(item.key) +
     (item.kind === 'child' ? storedBytes(item.result) + valueBytes(item.error) : contentBytes(item))
@@ -156,7 +146,7 @@ function largeField(
 function messageFor(format: Format, message: StoredMessage): MailboxMessage {
   switch (message.kind) {
     case 'sent': {
-      const { kind, number, at, type, data, marks, as, reminder, isRequest, keySeed, keySalt } = message;
+      const { kind, number, at, type, data } = message;
       return {
         kind,
         number,
@@ -165,13 +155,7 @@ function messageFor(format: Format, message: StoredMessage): MailboxMessage {
         data: encodedFor(format, data),
         ...typeMarksFor(format, data),
         ...largeField(data),
-        ...(marks !== undefined && marks !== MARKS_IN_TEXT && { marks }),
-        ...(as !== undefined && { as }),
-        ...carriedFieldsOf(message),
-        ...(reminder !== undefined && { reminder }),
-        ...(isRequest && { isRequest }),
-        ...(keySeed !== undefined && { keySeed }),
-        ...(keySalt !== undefined && { keySalt }),
+        ...copiedFields('agent', message),
       };
     }
     case 'child':

@@ -37,16 +37,14 @@ import { isUploaded, type JsonText } from '../../../domain/base/stored-value.ts'
 import { decideDelivered } from '../../../domain/answers/decide-answers.ts';
 import { hashForKey } from '../requests/uploaded-texts.ts';
 import { lookupsOfMessages, lookupsOfRequest } from '../../../domain/tasks/request-lookups.ts';
+import { digestedFields } from '../../../domain/base/message-fields.ts';
 
 export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming): void {
   const { settings, bus, random } = leader.options;
   const waitMs = 'messages' in body ? undefined : body.answerWaitMs;
   const awaited = waitMs === undefined ? undefined : { waitMs, ticket: random.id() };
   const upload = leader.values.uploadsOf(message);
-  const read = (
-    sent: SendMessage & { readonly ticket?: string; readonly as?: string },
-    at: string,
-  ): AddressedMessage => {
+  const read = (sent: SendMessage & { readonly ticket?: string }, at: string): AddressedMessage => {
     const { ticket = awaited?.ticket } = sent;
     const to = addressIn(sent, at);
     const outgoing = readOutgoing({ to, ...sent }, at, { message, settings, upload });
@@ -185,17 +183,12 @@ function keyOf(
   const content = isUploaded(data)
     ? { hash: hashForKey(data) }
     : { message: fromJsonText(data satisfies JsonText) };
-  // The length of the delay is left out, since a repeat may compute it from the clock.
-  const kind = isReminder(outgoing) && {
-    reminder: outgoing.reminder ?? null,
-    ...given({ everyMs: outgoing.everyMs }),
-  };
-  // A repeat gets the first answer, which is not meant for another caller.
-  const caller = outgoing.as !== undefined && { as: JSON.parse(outgoing.as) as unknown };
+  // The length of the delay is left out, since a repeat may compute it from the clock. A reminder's name replaces the null.
+  const kind = isReminder(outgoing) && { reminder: null, ...given({ everyMs: outgoing.everyMs }) };
   const origin = headers[GENERATED_KEY_HEADER] === 'true' && { isGenerated: true as const };
   return {
     key,
-    digest: digestOfValue({ to, ...content, ...kind, ...caller }),
+    digest: digestOfValue({ to, ...content, ...kind, ...digestedFields(outgoing) }),
     isIdempotency: true,
     ...origin,
   };

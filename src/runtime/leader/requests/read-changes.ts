@@ -44,6 +44,7 @@ import {
   type CarriedFields,
 } from '../../../domain/base/carried.ts';
 import { inheritedCarriedBytes } from '../../../domain/reports/carried-changes.ts';
+import { fieldBytes, type Attachments } from '../../../domain/base/message-fields.ts';
 
 /** The request being read. Every function here throws `INVALID` or `TOO_LARGE`, and `NOT_FOUND` for an upload. */
 interface Reading {
@@ -73,15 +74,13 @@ type Addressed = Pick<
   | 'machineVersion'
   | 'isActorMessage'
   | 'delayMs'
-  | 'reminder'
   | 'everyMs'
 > &
-  CarriedFields & {
+  Omit<Attachments, 'marks'> & {
     readonly to: object;
     readonly once?: boolean;
     readonly request?: object;
     readonly ticket?: string;
-    readonly as?: string;
     readonly isFollowed?: true;
   };
 
@@ -230,6 +229,7 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
   if (delayMs !== undefined && (sent.request ?? sent.ticket ?? sent.isFollowed) !== undefined)
     throw invalidField(`${at}delayMs`, 'is only for a message that has no answer');
   if (sent.as !== undefined) checkCallerText(sent.as, `${at}as`);
+  const carried = carries(sent) ? readCarried(sent, at) : null;
   const optional = given({
     as: sent.as,
     minVersion,
@@ -238,8 +238,9 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
     delayMs: delayMs && Math.ceil(delayMs),
     reminder,
     everyMs: everyMs && Math.ceil(everyMs),
-  });
-  if (carries(sent)) Object.assign(optional, readCarried(sent, at));
+    carried: carried?.carried,
+    propagated: carried?.propagated,
+  } satisfies Record<keyof Attachments, unknown> & Partial<Record<keyof OutgoingMessage, unknown>>);
   const data = readValue(
     { value: message, upload: sent.messageUpload, typeMarks: sent.typeMarks },
     'the message',
@@ -362,13 +363,10 @@ export function inheritedBytesOf(task: Task | undefined, changes: Changes): numb
 }
 
 export function bytesOfOutgoing(outgoing: OutgoingMessage, state: FleetState): number {
-  const { type, data, start, marks, as, request, delayMs, reminder } = outgoing;
-  const carried = carriedBytes(outgoing);
-  const startBytes = start === null ? 0 : bytesInEntry.event + bytesOfTasks([start], state) + carried;
-  const marksBytes = marks === undefined ? 0 : bytesInEntry.field + Buffer.byteLength(marks);
-  const callerBytes = as === undefined ? 0 : bytesInEntry.field + Buffer.byteLength(as);
-  const reminderBytes =
-    delayMs === undefined ? 0 : bytesInEntry.item + bytesInEntry.field + valueBytes(reminder);
+  const { type, data, start, request, delayMs } = outgoing;
+  const startBytes =
+    start === null ? 0 : bytesInEntry.event + bytesOfTasks([start], state) + carriedBytes(outgoing);
+  const reminderBytes = delayMs === undefined ? 0 : bytesInEntry.item + bytesInEntry.field;
   const requestBytes = request === undefined ? 0 : bytesInEntry.field + valueBytes(request);
   return (
     bytesInEntry.event +
@@ -376,9 +374,7 @@ export function bytesOfOutgoing(outgoing: OutgoingMessage, state: FleetState): n
     valueBytes(type) +
     bytesOfValue(data) +
     startBytes +
-    marksBytes +
-    callerBytes +
-    carried +
+    fieldBytes('entry', outgoing) +
     reminderBytes +
     requestBytes
   );

@@ -24,6 +24,7 @@ import { attemptOf, Recoveries } from './recoveries.ts';
 import { safelyEncodedFor } from '../../../wire/encoding/json-text.ts';
 import { unreadOf } from '../../../domain/workflows/workflow-state.ts';
 import { previewInPlaceOf } from '../views/previews.ts';
+import { hasAllowList, publicFieldsOfProposal, withPublicFields } from './public-fields.ts';
 
 /** A public event. Its index is its position in the list that `tell` returns. */
 export interface PublicEvent {
@@ -83,31 +84,31 @@ export class PublicEvents {
         told.push({ kind: 'agent.joined', item: { id, profile }, agent: id, type: null });
         break;
       }
-      case 'member.removed': {
-        const { type: _, incarnation: _incarnation, refusedUntil: _refusedUntil, ...item } = event;
-        told.push({ kind: 'agent.removed', item, agent: event.id, type: null });
-        break;
-      }
       case 'proposal.opened': {
-        const { electorate, ...proposal } = event.proposal;
-        const item = { ...proposal, voters: electorate.length };
+        const { proposal } = event;
+        const item = { ...publicFieldsOfProposal(proposal), voters: proposal.electorate.length };
         told.push({ kind: event.type, item, agent: proposal.proposer, type: null });
         break;
       }
       case 'limit.set': {
-        const { type: kind, rate, ...fields } = event;
-        const item = { ...fields, starts: rate?.starts ?? null, perMs: rate?.perMs ?? null };
+        const { type: kind, rate } = event;
+        const item = {
+          ...withPublicFields({}, event),
+          starts: rate?.starts ?? null,
+          perMs: rate?.perMs ?? null,
+        };
         told.push({ kind, item, agent: null, type: null });
         break;
       }
       case 'ballot.cast':
-        told.push({ kind: event.type, item: fieldsOf(event), agent: event.voter, type: null });
+        told.push({ kind: event.type, item: withPublicFields({}, event), agent: event.voter, type: null });
         break;
       default:
         if (isOfTask(event)) told.push(tellTask(event, this.#state(), entry.at));
-        else {
-          const { kind } = eventTable[event.type];
-          if (kind !== null) told.push({ kind, item: fieldsOf(event), agent: memberOf(event), type: null });
+        else if (hasAllowList(event)) {
+          const { publish }: EventRow = eventTable[event.type];
+          const item = Object.assign(withPublicFields({}, event), publish?.(event as never));
+          told.push({ kind: eventTable[event.type].kind, item, agent: memberOf(event), type: null });
         }
     }
   }
@@ -144,54 +145,19 @@ function tellTask(event: TaskEvent, state: FleetState, at: number): PublicEvent 
     return { kind, item, agent: item.agent, type };
   }
   const agent = agentOf(event, task);
-  // The task's type overwrites the event's `type`, which is already published as the kind.
-  const item = Object.assign({}, withoutValues(event), agent === null ? { type } : { type, agent });
+  const item = withPublicFields({ type }, event);
+  if (kind === 'task.saved') addSummary(item, event);
+  if (agent !== null) item['agent'] = agent;
   return { kind, item, agent, type };
 }
 
-/** Saved values and messages may be large, so their events name them only. Tickets and answers are for their callers alone. */
-function withoutValues(event: TaskEvent): object {
-  if (event.type === 'task.messaged' || event.type === 'task.messageDelayed') {
-    const message: typeof event & { readonly request?: unknown } = event;
-    const {
-      data: _,
-      marks: _marks,
-      as: _as,
-      carried: _carried,
-      propagated: _propagated,
-      reminder: _reminder,
-      start: _start,
-      request: _request,
-      ...fields
-    } = message;
-    return fields;
-  }
-  if (event.type !== 'task.saved') return event;
-  const {
-    values = [],
-    read = [],
-    cancel: _,
-    votes: _votes,
-    started: _started,
-    commit: _commit,
-    shown: _shown,
-    moves: _moves,
-    answers: _answers,
-    accepted: _accepted,
-    call: _call,
-    endsCall: _endsCall,
-    calls: _calls,
-    emitted: _emitted,
-    isActor: _isActor,
-    awaits: _awaits,
-    freesSlot: _freesSlot,
-    ...fields
-  } = event;
-  const names = values.slice(0, NAMES_LISTED).map(({ name }) => name);
-  const item = Object.assign(fields, { names, saved: values.length, read: read.length });
-  return fields.states === undefined || read.length === 0
-    ? item
-    : Object.assign(item, { lastRead: event.lastRead ?? Math.max(...read) });
+/** Saved values and messages may be large, so the item only names and counts them. */
+function addSummary(item: Record<string, unknown>, event: EventOf<'task.saved'>): void {
+  const { values = [], read = [], states, lastRead } = event;
+  item['names'] = values.slice(0, NAMES_LISTED).map(({ name }) => name);
+  item['saved'] = values.length;
+  item['read'] = read.length;
+  if (states !== undefined && read.length > 0) item['lastRead'] = lastRead ?? Math.max(...read);
 }
 
 /** Whether the event ends a task. */
@@ -207,12 +173,6 @@ function elected(event: EventOf<'term.started'>, { leader, term }: Entry): Publi
   const { cause, candidates, durationMs, by } = event;
   const item = { leader, term, cause, candidates, durationMs, ...(by === undefined ? {} : { by }) };
   return { kind: 'leader.elected', item, agent: leader, type: null };
-}
-
-function fieldsOf(event: LedgerEvent): Record<string, unknown> {
-  const { type, ...fields } = event;
-  const { publish }: EventRow = eventTable[type];
-  return publish?.(fields as never) ?? fields;
 }
 
 interface Outcome {
