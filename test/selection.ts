@@ -116,11 +116,13 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/infra/secured.test.ts',
       'test/infra/slow-links.test.ts',
       'test/infra/two-regions.test.ts',
+      'test/restores/restored-replicas.test.ts',
     ],
   },
   'faults one by one': {
     inCi: 'test/integration/leader-kills.test.ts',
     files: [
+      'test/chaos/scenarios/frozen-standby.test.ts',
       'test/hooks/failure-causes.test.ts',
       'test/integration/faults.test.ts',
       'test/restores/survivors.test.ts',
