@@ -128,11 +128,11 @@ export function simulateFleet(given: SimulationOptions): StreamSimulation {
     if (idle.changesTask(fleet, events)) world.noteChange();
     crashes.stored(fleet, events);
   });
-  const join = (joining: JoinOptions, waiting: Awaiter): Promise<Agent> => {
+  const join = (joining: JoinOptions, waitForJoin: Awaiter): Promise<Agent> => {
     historyOf(joining.fleet ?? DEFAULT_FLEET);
     idle.fleets.add(joining.fleet ?? DEFAULT_FLEET);
     pendingJoins.add(joining);
-    return joinOn({ world, hosts, streams, wait: waiting }, joining).finally(() =>
+    return joinOn({ world, hosts, streams, wait, waitForJoin }, joining).finally(() =>
       pendingJoins.delete(joining),
     );
   };
@@ -186,9 +186,14 @@ interface Site {
   readonly hosts: SimulatedHosts;
   readonly streams: UserStreams;
   readonly wait: Awaiter;
+  /** A restart in the background must not make time pass. The calls of the restarted agent do, like those of any other. */
+  readonly waitForJoin: Awaiter;
 }
 
-async function joinOn({ world, hosts, streams, wait }: Site, options: JoinOptions): Promise<Agent> {
+async function joinOn(
+  { world, hosts, streams, wait, waitForJoin }: Site,
+  options: JoinOptions,
+): Promise<Agent> {
   checkJoin(options);
   const profile = profileFrom(options);
   const settings = settingsOf(options.settings);
@@ -208,5 +213,15 @@ async function joinOn({ world, hosts, streams, wait }: Site, options: JoinOption
   };
   const onMade = (agent: Agent, node: FleetNode): void => hosts.made(host, agent, node);
   const openStream: OpenStream = (wanted) => Promise.resolve(simulatedReader(streams, host, ports, wanted));
-  return startAgent(tracked, { ports, openStream, profile, settings, log, wait, release, onMade });
+  return startAgent(tracked, {
+    ports,
+    openStream,
+    profile,
+    settings,
+    log,
+    wait,
+    waitForJoin,
+    release,
+    onMade,
+  });
 }

@@ -30,6 +30,8 @@ export interface AgentParts {
   readonly settings: Settings;
   readonly log: Log;
   readonly wait?: Awaiter;
+  /** Replaces `wait` for the join alone. */
+  readonly waitForJoin?: Awaiter;
   /** Called after the agent is constructed and before it joins. */
   readonly onMade?: (agent: Agent, node: FleetNode) => void;
   /** Releases the agent's resources. Called once, when the agent has ended. */
@@ -38,7 +40,7 @@ export interface AgentParts {
 
 /** Starts an agent and resolves when its membership is committed. Throws the join errors listed at `joinFleet`. */
 export async function startAgent(options: JoinOptions, parts: AgentParts): Promise<Agent> {
-  const { ports, profile, log, wait = plainAwait } = parts;
+  const { ports, profile, log, wait = plainAwait, waitForJoin = wait } = parts;
   const settings = settingsWithinHeap(parts.settings, options.settings);
   const { arePrefixesPinned = false, openTelemetry, vote = null, whileLeading, joinTimeoutMs } = options;
   const subjects = subjectsOf(options.fleet ?? DEFAULT_FLEET, { arePrefixesPinned });
@@ -98,7 +100,7 @@ export async function startAgent(options: JoinOptions, parts: AgentParts): Promi
   const agent = new Agent({ node, fleet, ended: ended.promise, whyEnded, log, wait });
   parts.onMade?.(agent, node);
   node.start();
-  await wait(joined.promise);
+  await waitForJoin(joined.promise);
   const lowered = profile.electable ? loweredLimitText(settings, node.ports.ledger.broker?.bytesMax) : null;
   if (lowered !== null) log.warn({ setting: 'keptBytesMax' }, lowered);
   return agent;
