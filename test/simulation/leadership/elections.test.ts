@@ -29,6 +29,21 @@ test('an unhealthy leader loses the next election', async () => {
   stage.over();
 });
 
+test('an election passes over the best agent while that is blocked, and the next one does not', async () => {
+  const stage = stageOf();
+  stage.join({ a: {} });
+  await stage.led('a');
+  stage.join({ best: { priority: 9 } });
+  await stage.run(3_000);
+  stage.world.host('best').pause();
+  await stage.run(2_100);
+  expect(await stage.ask(stage.client.elect())).toMatchObject({ leader: 'a' });
+  expect(stage.ledger.lastElection?.candidates.map(({ id }) => id)).toEqual(['a']);
+  stage.world.host('best').resume();
+  await stage.run(2_000);
+  expect(await stage.ask(stage.client.elect())).toMatchObject({ leader: 'best' });
+});
+
 test('a fully loaded leader loses the next election', async () => {
   const stage = stageOf();
   stage.join({ a: {}, b: { handlers: {} } });
