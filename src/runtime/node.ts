@@ -87,7 +87,7 @@ export class FleetNode {
       onDirectives: (directives, from) => {
         this.worker.heartbeatTimer.tell(directives.heartbeatIntervalMs);
         this.#becomeUnelectable(whyCannotFollow(directives, ports.bus.payloadBytesMax));
-        this.elector?.ledgerTime.learn(directives.ledgerAt);
+        this.elector?.ledgerTime.confirm(directives.ledgerAt);
         this.elector?.obey(directives, from);
       },
     });
@@ -295,7 +295,7 @@ export class FleetNode {
       onWelcome: (reply, askedAt) => {
         this.worker.heartbeatTimer.tell(reply.heartbeatIntervalMs);
         this.#restoreWatch.confirmed(reply, askedAt);
-        this.elector?.ledgerTime.learn(reply.ledgerAt);
+        this.elector?.ledgerTime.synchronize(reply.ledgerAt, this.ports.clock.now() - askedAt);
         this.elector?.led();
       },
       onNobody: () => {

@@ -329,9 +329,20 @@ export const reading: readonly Mutant[] = [
     breaksAlso: [9],
     breaks: 'a new leader takes the time from its own wall clock',
     file: 'src/runtime/ledger/ledger-time.ts',
-    find: 'this.#anchor === null\n        ? this.#clock.wallNow()',
-    replace: 'this.#anchor !== undefined\n        ? this.#clock.wallNow()',
+    find: 'if (this.#anchor === null) return',
+    replace: 'if (this.#anchor !== undefined) return',
     tests: of('simulation/leadership/clocks'),
+  },
+  {
+    rule: '3, ledger time',
+    breaks: 'a late entry is taken for the present',
+    file: 'src/runtime/ledger/ledger-time.ts',
+    find: 'Math.max(at, this.#earliest())',
+    replace: 'at',
+    tests: of(
+      'simulation/leadership/clocks',
+      'an entry that arrives a minute late does not set the time back',
+    ),
   },
   {
     rule: '3, ledger time',

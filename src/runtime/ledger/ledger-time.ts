@@ -1,13 +1,29 @@
 /**
- * Ledger time (see docs/internals/design.md). It never decreases, and is the time of the last live entry plus the monotonic time
- * since that entry arrived. A process that has seen no live entry learns it from other agents. The wall clock is only the last
- * resort, so a wrong clock cannot expire every timer at a fail-over.
+ * One process's estimate of ledger time (see docs/internals/design.md): an anchor, plus the monotonic time since then. It is never
+ * before the last entry. A process that has seen no live entry learns it from other agents. The wall clock is only the last resort, so
+ * a wrong clock cannot expire every timer at a fail-over.
+ *
+ * An entry may arrive minutes after it was written, so its time is only a lower bound of the present. It moves the estimate forward
+ * freely, but back only by as much as this machine's clock can have gained since the estimate was last known to be right.
  */
 import type { Clock } from '../../ports.ts';
 
+/** How much faster than the leader's clock this one may run. */
+const DRIFT = 0.001;
+
+interface Reading {
+  readonly at: number;
+  /** Monotonic time. */
+  readonly heardAt: number;
+}
+
 export class LedgerTime {
   readonly #clock: Clock;
-  #anchor: { readonly at: number; readonly heardAt: number } | null = null;
+  #anchor: Reading | null = null;
+  /** A ledger time that the fleet is known to have reached. Never ahead of the estimate. */
+  #reached: Reading = { at: -Infinity, heardAt: 0 };
+  /** Monotonic time at which this process last began to lead. */
+  #takenAt = -Infinity;
   #last = 0;
 
   constructor(clock: Clock) {
@@ -17,12 +33,37 @@ export class LedgerTime {
   /** Records an entry's time. `isLive` is false for a replayed entry. */
   hear(at: number, isLive: boolean): void {
     this.#last = Math.max(this.#last, at);
-    if (isLive) this.#anchor = { at, heardAt: this.#clock.now() };
+    if (isLive) this.#anchorAt(Math.max(at, this.#earliest()));
   }
 
   /** Adopts the ledger time reported by another process, unless it is already anchored. */
   learn(at: number): void {
-    this.#anchor ??= { at: Math.max(this.#last, at), heardAt: this.#clock.now() };
+    if (this.#anchor === null) this.#anchorAt(Math.max(this.#last, at));
+  }
+
+  /**
+   * Like `learn`, for the time in a leader's directives. It leaves an anchored estimate alone, but shows how little the clock has
+   * drifted. Without that, a day without entries would let a late one set the time back by more than a minute.
+   */
+  confirm(at: number): void {
+    this.learn(at);
+    const reached = Math.min(at, this.#estimate());
+    if (reached > this.#earliest()) this.#reached = { at: reached, heardAt: this.#clock.now() };
+  }
+
+  /**
+   * Call with the time in a leader's reply to a request that was sent `roundTripMs` ago. Unlike an entry, a reply has a known greatest
+   * age, so it also corrects an estimate that is ahead: one from a wrong peer, or from the ledger before a restore.
+   */
+  synchronize(at: number, roundTripMs: number): void {
+    this.learn(at);
+    // The reply may come from this process's predecessor, and a leader's time must not jump.
+    if (this.#takenAt >= this.#clock.now() - roundTripMs) return;
+    const estimate = this.#estimate();
+    // The leader has rounded its time down.
+    const latest = at + 1 + roundTripMs;
+    if (estimate < at) this.#anchorAt(at);
+    else if (estimate > latest) this.#anchorAt(latest);
   }
 
   /** Whether the time derives from the fleet rather than from this machine's wall clock. */
@@ -32,14 +73,25 @@ export class LedgerTime {
 
   /** Anchors the time at this process's own estimate. Call when it starts writing entries. */
   take(): void {
-    this.#anchor = { at: this.now(), heardAt: this.#clock.now() };
+    this.#takenAt = this.#clock.now();
+    this.#anchorAt(this.now());
   }
 
   now(): number {
-    const estimate =
-      this.#anchor === null
-        ? this.#clock.wallNow()
-        : this.#anchor.at + this.#clock.now() - this.#anchor.heardAt;
-    return Math.max(this.#last, Math.floor(estimate));
+    return Math.max(this.#last, Math.floor(this.#estimate()));
+  }
+
+  #estimate(): number {
+    if (this.#anchor === null) return this.#clock.wallNow();
+    return this.#anchor.at + this.#clock.now() - this.#anchor.heardAt;
+  }
+
+  /** The earliest time that it can be now. */
+  #earliest(): number {
+    return this.#reached.at + (1 - DRIFT) * (this.#clock.now() - this.#reached.heardAt);
+  }
+
+  #anchorAt(at: number): void {
+    this.#anchor = this.#reached = { at, heardAt: this.#clock.now() };
   }
 }

@@ -229,6 +229,20 @@ test('an agent that starts with a wrong clock during a broker outage gets the ti
   expect(stage.ledger.at - began).toBeLessThan(60_000);
 });
 
+test('an entry that arrives a minute late does not set the time back', async () => {
+  const stage = await played({});
+  await joined(stage);
+  await stage.run(3_000);
+  stage.world.host('s').pause();
+  await stage.submit({});
+  stage.fleet.kill('a');
+  await stage.run(60_000);
+  stage.world.host('s').resume();
+  await stage.led('s');
+  await stage.submit({});
+  expect(Math.abs(stage.world.wallNow - stage.ledger.at)).toBeLessThan(LATE_MS);
+});
+
 /** A leader that receives no join requests, not even its own. */
 async function deafToJoins(ids: readonly string[]): Promise<Stage> {
   const stage = new Stage(defaultCharts, 1);

@@ -19,6 +19,7 @@ import { LostAttemptCheck } from './lost-attempt-check.ts';
 import { ReplicaCheck } from './replica-check.ts';
 import { fromJsonText } from '../../../src/wire/encoding/json-text.ts';
 import { watchPurges } from './purges.ts';
+import { TimeCheck } from './time-check.ts';
 
 export type EntrySink = (sequence: number, entry: Entry, atMs: number) => void;
 
@@ -28,6 +29,7 @@ export class InvariantChecker {
   readonly #onEntry: EntrySink | undefined;
   readonly #history: HistoryChecker;
   readonly #copies = new ReplicaCheck(() => this.state);
+  readonly #time = new TimeCheck();
   readonly #lostAttempts = new LostAttemptCheck();
   /** Term → its term-starts. */
   readonly #starts = new Map<number, number>();
@@ -61,8 +63,9 @@ export class InvariantChecker {
     if (this.problems.length < 50) this.problems.push(`${this.#fleet.world.now.toFixed(0)} ms: ${problem}`);
   }
 
-  /** Checks that every replica is consistent, and matches the ledger at its sequence. */
+  /** Checks that every replica is consistent, and matches the ledger at its sequence, and that the fleet keeps time. */
   inspect(): void {
+    for (const problem of this.#time.look(this.#fleet, this.state)) this.note(problem);
     for (const [host, { elector }] of this.#fleet.nodes) {
       if (elector === null) continue;
       const { leader, replica } = elector;
@@ -140,6 +143,7 @@ export class InvariantChecker {
       this.note(`after entry ${sequence}: ${problem}`);
     }
     if (entry === null) return;
+    this.#time.stored(entry);
     this.#onEntry?.(sequence, entry, this.#fleet.world.now);
     for (const problem of this.#lostAttempts.hear(entry.events)) this.note(problem);
     for (const event of entry.events) this.#heard(event, entry.term);
