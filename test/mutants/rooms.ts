@@ -68,7 +68,7 @@ export const rooms: readonly Mutant[] = [
     rule: 'callers',
     breaks: "a key gives one caller another's answer",
     file: 'src/runtime/leader/endpoints/send-endpoint.ts',
-    find: '...kind, ...caller }',
+    find: '...kind, ...digestedFields(outgoing) }',
     replace: '...kind }',
     tests: of('simulation/plain-actors/rooms', "does not get the answer to another caller's key"),
   },
