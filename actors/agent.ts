@@ -35,6 +35,8 @@ export type AgentEvent =
   | { readonly type: 'heartbeat.soon' }
   | { readonly type: 'vote.requested'; readonly proposal: string }
   | { readonly type: 'ballot.ready'; readonly proposal: string }
+  /** A vote closed while its handler was running. */
+  | { readonly type: 'vote.closed' }
   /** No answer, or a temporary refusal. */
   | { readonly type: 'ballot.failed' }
   /** A leader counted a ballot or refused it permanently. */
@@ -67,7 +69,7 @@ export const agentMachine = setup({
     /** Note how late the interval's timer fired. */
     measureLag: () => undefined,
     sendHeartbeat: () => undefined,
-    /** Call the vote handler, at most once per proposal. */
+    /** Call the vote handler, unless it has already decided. */
     decide: () => undefined,
     sendBallot: () => undefined,
     /** Send every ballot whose request failed. */
@@ -187,7 +189,12 @@ export const agentMachine = setup({
       on: { 'vote.requested': { actions: 'decide' }, 'ballot.ready': { actions: 'sendBallot' } },
       states: {
         idle: { on: { 'vote.requested': { target: 'deciding', actions: 'decide' } } },
-        deciding: { on: { 'ballot.ready': { target: 'casting', actions: 'sendBallot' } } },
+        deciding: {
+          on: {
+            'ballot.ready': { target: 'casting', actions: 'sendBallot' },
+            'vote.closed': { guard: 'hasNoOpenVote', target: 'idle' },
+          },
+        },
         casting: {
           on: {
             'ballot.failed': 'retrying',

@@ -60,6 +60,7 @@ export const agentLabels: ChartLabels = {
     'after heartbeatInterval': 'interval passed',
     'after heartbeatGap': 'minimum gap passed',
     'vote.requested': 'asked to vote',
+    'vote.closed': 'vote closed',
     'ballot.ready': 'ballot ready',
     'ballot.failed': 'ballot not acknowledged',
     'ballot.answered': 'ballot acknowledged',

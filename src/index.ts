@@ -41,7 +41,13 @@ export type { LimitSpec } from './domain/limits/decide-limits.ts';
 export type { LimitView } from './wire/messages/limits.ts';
 export type { ExplanationView } from './wire/views/explanation.ts';
 export type { TermView } from './wire/views/history.ts';
-export type { JudgedProposal, ReasonedDecision, VoteHandler } from './runtime/agent/ballots.ts';
+export type {
+  JudgedProposal,
+  PanelVoteHandler,
+  ReasonedChoice,
+  ReasonedDecision,
+  VoteHandler,
+} from './runtime/agent/vote-handler.ts';
 export { Agent, type AgentChanges } from './sdk/agent/agent.ts';
 export type { LeaderContext, WhileLeading } from './sdk/agent/while-leading.ts';
 export { joinFleet } from './sdk/join.ts';
@@ -82,6 +88,7 @@ export type { TypesView, TypeView } from './wire/views/task-types.ts';
 export type { FleetMetrics } from './sdk/fleet/metrics.ts';
 export type {
   BallotInput,
+  PanelInput,
   PeopleInput,
   ProposalFilter,
   ProposalInput,

@@ -1,5 +1,5 @@
 /**
- * What happens to a finding, as a statechart: scan the file again, ask the fleet, leave an operator a moment to object, and
+ * What happens to a finding, as a statechart: scan the file again, ask a panel, leave an operator a moment to object, and
  * quarantine it. Any agent can take the next step, so an incident survives the leader's death.
  */
 import { basename, dirname } from 'node:path';
@@ -57,6 +57,8 @@ const machine = setup({
           type: 'quarantine',
           description: `${finding.path} looks like ${finding.label} (by its ${finding.suspicion})`,
           data: finding,
+          panel: Object.values(capabilityOf),
+          needs: 2,
         }),
         onDone: { target: 'waiting', actions: assign({ proposal: ({ event }) => event.output.id }) },
         onError: {

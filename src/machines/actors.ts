@@ -38,6 +38,8 @@ export interface VoteOutput {
   readonly id: string;
   readonly status: 'approved';
   readonly approved: true;
+  /** The one of the `choices` that reached `needs`. */
+  readonly choice?: string;
 }
 
 /** The events of a task type from `defineMachine`. Any other task may be sent any event. */

@@ -56,7 +56,15 @@ export async function outcomeOf(work: ActorWork | null, end: ActorEnd): Promise<
   });
   if (end.kind === 'vote')
     return end.approved
-      ? { status: 'done', output: { id: end.id, status: end.status, approved: true } }
+      ? {
+          status: 'done',
+          output: {
+            id: end.id,
+            status: end.status,
+            approved: true,
+            ...(end.choice !== undefined && { choice: end.choice }),
+          },
+        }
       : failed(`the vote is ${end.status}`, 'NOT_APPROVED');
   if (end.status !== 'completed') {
     if (end.error === undefined) return failed(`the task is ${end.status}`);

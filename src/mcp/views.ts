@@ -116,6 +116,7 @@ const ProposalSchema = Type.Object(
   {
     ...pick(proposal, 'id', 'type', 'description', 'data', 'proposer'),
     ...pick(proposal, 'status', 'task', 'deadlineAt', 'tally', 'ballots', 'people', 'isShortened'),
+    ...pick(proposal, 'panel', 'choice'),
   },
   closed,
 );
@@ -140,7 +141,7 @@ const FailuresSchema = Type.Object(
 
 const untrustedFields = (...names: readonly string[]): Readonly<Record<string, Difference>> =>
   Object.fromEntries(names.map((name) => [name, isUntrusted]));
-const ballots = untrustedFields('reason');
+const ballots = untrustedFields('reason', 'choice');
 
 const differences: Differences = new Map<object, Readonly<Record<string, Difference>>>([
   [StatusSchema, untrustedFields('reasons')],
@@ -174,7 +175,9 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [group.rejected, untrustedFields('reminder')],
   [RejectedActorSchema, untrustedFields('name', 'reminder')],
   [ExampleSchema, untrustedFields('name')],
-  [ProposalSchema, untrustedFields('description', 'data')],
+  [ProposalSchema, untrustedFields('description', 'data', 'choice')],
+  [proposal.panel, untrustedFields('choices')],
+  [proposal.panel.properties.seats.items, untrustedFields('choice', 'error')],
   [proposal.ballots.items, ballots],
   [proposal.people.anyOf[0].properties.ballots.items, ballots],
 ]);

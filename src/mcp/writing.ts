@@ -68,7 +68,17 @@ export const proposeTool = toolOf({
   hints: { readOnlyHint: false, destructiveHint: false, idempotentHint: true },
   takes: Closed({
     key: Key,
-    ...pick(ProposeSchema.properties, 'type', 'description', 'data', 'timeoutMs', 'people'),
+    ...pick(
+      ProposeSchema.properties,
+      'type',
+      'description',
+      'data',
+      'timeoutMs',
+      'people',
+      'panel',
+      'needs',
+      'choices',
+    ),
   }),
   says: {
     key: 'idempotency key that you choose; reuse it when you retry',
@@ -76,7 +86,10 @@ export const proposeTool = toolOf({
     description: 'summary for people',
     data: 'details for the voters: any JSON',
     timeoutMs: 'voting deadline; default 30 s, or a day with people',
-    people: 'people who must approve; only they decide',
+    people: 'people who must approve; without a panel, only they decide',
+    panel: 'capabilities with one vote each',
+    needs: 'approvals needed; default a majority',
+    choices: 'what the panel chooses from',
   },
   gives: changed,
   run: ({ ask, proposer, keyOf }, { key, ...proposal }) =>

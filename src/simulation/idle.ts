@@ -19,6 +19,8 @@ import type { IdlePolicy, SimulatedWorld } from './world.ts';
 const QUIET_MS = 1_200;
 /** While a handler runs, its agent may be pausing between commits, or waiting for steps. */
 const QUIET_RUNNING_MS = 12_000;
+/** While a panel has an open seat: longer than the leader waits before it asks again. */
+const QUIET_SEATING_MS = 20_000;
 /** With any fault: longer than a call's default timeout, the detection of a death, and the wait for a new format. */
 const QUIET_FAULTY_MS = 120_000;
 /** Without workflows and schedules: a test of anything else sees every warning and backoff at its exact time. */
@@ -47,6 +49,8 @@ export class FleetIdlePolicy implements IdlePolicy {
       Object.values(world.faults).every((rate) => rate === 0) &&
       world.hosts.every((host) => !host.isAlive || (host.isReachable && !host.isPaused));
     if (!isCalm || ![...this.fleets].every((fleet) => this.#isSettled(fleet))) return QUIET_FAULTY_MS;
+    if ([...this.fleets].some((fleet) => this.#leaderOf(fleet)?.dispatch.hasOpenSeats === true))
+      return QUIET_SEATING_MS;
     const agents = [...this.fleets].flatMap((fleet) => this.#running(fleet));
     return agents.some(({ node }) => node?.worker.attempts.count !== 0) ? QUIET_RUNNING_MS : QUIET_MS;
   }

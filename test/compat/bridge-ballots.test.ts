@@ -17,7 +17,15 @@ async function openVote(roleOfGrace: Role, folder: string) {
   const users = { 'electable-agent': ['ada'], 'http-server': ['web'], [roleOfGrace]: ['grace'] };
   const server = await startPermittedServer(fleet, users, folder);
   onTestFinished(() => server.stop());
-  const agent = await joinFleet({ ...server.login('ada'), fleet, id: 'ada', handleSignals: false, log });
+  const agent = await joinFleet({
+    ...server.login('ada'),
+    fleet,
+    id: 'ada',
+    capabilities: ['dns'],
+    vote: ({ seat }) => (seat === undefined ? 'abstain' : 'approve'),
+    handleSignals: false,
+    log,
+  });
   onTestFinished(() => agent.leave());
   const client = await connectFleet({ ...server.login('root'), fleet, inboxPrefix: prefixOf('root'), log });
   onTestFinished(() => client.close());
@@ -31,6 +39,7 @@ async function openVote(roleOfGrace: Role, folder: string) {
   return {
     id,
     server,
+    client,
     voteAsGrace: () =>
       conclave(['vote', id, 'approve', '--as', 'grace', '--timeout', String(PATIENCE_MS), ...place]),
     approvers: async () =>
@@ -45,7 +54,7 @@ test('ballots work under the permissions of 0.1.0, by the command and over HTTP'
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(join(import.meta.dirname, 'permissions-0-1'), folder, { recursive: true });
   cpSync(join(permissionsFolder, 'users.sh'), join(folder, 'users.sh'));
-  const { id, server, voteAsGrace, approvers } = await openVote('operator', folder);
+  const { id, server, client, voteAsGrace, approvers } = await openVote('operator', folder);
   expect(await voteAsGrace()).toMatchObject({ exitCode: 0, stderr: '' });
 
   const http = await startHttpServer({
@@ -64,6 +73,9 @@ test('ballots work under the permissions of 0.1.0, by the command and over HTTP'
   });
   expect(answer.status).toBe(201);
   expect(await approvers()).toEqual(['grace', 'hal']);
+  expect((await client.propose({ type: 'change', panel: ['dns'], timeoutMs: PATIENCE_MS })).status).toBe(
+    'approved',
+  );
 });
 
 test('ballots work with the role person of 0.2.0, which may not use api.vote', async () => {

@@ -165,6 +165,24 @@ describe.each(revisions)('a client of revision %s', (revision) => {
     });
   });
 
+  test('opens a panel, and marks its choices as untrusted', async () => {
+    const { call } = await start(['--allow', 'propose']);
+    const { id } = await call('propose', {
+      key: `panel ${revision}`,
+      type: 'plan',
+      panel: ['dns'],
+      choices: ['a', 'b'],
+      timeout_ms: 1,
+    });
+    await fleet.decision(id);
+    const { proposals } = await call('list_proposals', { status: 'expired' });
+    expect(proposals.find((each) => each.id === id).panel).toMatchObject({
+      needs: 1,
+      choices: { untrusted: ['a', 'b'] },
+      seats: [{ seat: 'dns' }],
+    });
+  });
+
   test('opens a vote once for each key', async () => {
     const { call } = await start(['--allow', 'propose']);
     const proposal = { key: `plan ${revision}`, type: 'plan', description: 'wait until Monday' };

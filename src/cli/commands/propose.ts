@@ -9,7 +9,7 @@ import { remark } from '../output/terminal.ts';
 import { addPeopleOptions, peopleOf, type PeopleOptions } from '../input/people-options.ts';
 import { proposalText } from '../output/proposal-text.ts';
 import { jsonOption, type JsonOption } from '../input/json-input.ts';
-import { fraction, list, milliseconds, name, oneOf, text } from '../input/values.ts';
+import { fraction, list, milliseconds, name, oneOf, repeated, text } from '../input/values.ts';
 
 interface Options extends PeopleOptions {
   readonly description?: string;
@@ -18,6 +18,7 @@ interface Options extends PeopleOptions {
   readonly timeout?: number;
   readonly weighting?: Weighting;
   readonly voter?: readonly string[];
+  readonly choice?: readonly string[];
   readonly proposer?: string;
   readonly wait?: boolean;
 }
@@ -50,6 +51,11 @@ export function addPropose(program: Command): void {
       list(name('voter', 'person')),
     );
   addPeopleOptions(command)
+    .option(
+      '--choice <text>',
+      'one of the answers that the panel chooses from; may be repeated',
+      repeated(text('choice', { max: 255 })),
+    )
     .option('--proposer <name>', 'name of the proposer (default: client)', name('proposer', 'person'))
     .option('--wait', 'wait for the decision, and print it; exit code 1 unless approved')
     .addHelpText(
@@ -70,6 +76,7 @@ async function propose({ fleet, shared, print }: Connected, type: string, option
       timeoutMs: timeout,
       weighting,
       voters: voter,
+      choices: options.choice,
       proposer,
     }),
     ...peopleOf(options),

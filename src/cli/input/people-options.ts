@@ -1,10 +1,10 @@
-/** The options with which `submit` and `propose` require approval by named people. */
+/** The options with which `submit` and `propose` require approval by named people or a panel. */
 import type { Command } from 'commander';
 import { given } from '../../domain/base/fields.ts';
-import type { PeopleInput } from '../../index.ts';
+import type { PanelInput, PeopleInput } from '../../index.ts';
 import { integer, list, name } from './values.ts';
 
-export interface PeopleOptions {
+export interface PeopleOptions extends PanelInput {
   readonly person?: readonly string[];
   readonly approvals?: number;
   readonly agents?: boolean;
@@ -22,9 +22,21 @@ export function addPeopleOptions(command: Command): Command {
       'how many of the people must approve (default: all)',
       integer('approvals', { min: 1 }),
     )
-    .option('--agents', "also require the agents' approval");
+    .option('--agents', "also require the agents' approval")
+    .option(
+      '--panel <capability>',
+      'a seat of the panel that decides, instead of all agents; may be repeated',
+      list(name('panel', 'type')),
+    )
+    .option('--needs <n>', 'how many seats must approve (default: a majority)', integer('needs', { min: 1 }));
 }
 
-export function peopleOf({ person, approvals, agents }: PeopleOptions): PeopleInput {
-  return given({ people: person, approvals, agents });
+export function peopleOf({
+  person,
+  approvals,
+  agents,
+  panel,
+  needs,
+}: PeopleOptions): PeopleInput & PanelInput {
+  return given({ people: person, approvals, agents, panel, needs });
 }

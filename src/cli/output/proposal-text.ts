@@ -19,12 +19,18 @@ export function proposalText(proposal: ProposalView, now = Date.now()): Printabl
     ['opened', ago(proposal.openedAt, now)],
     ['decided', decidedAt === null ? `in ${duration(deadlineAt - now)} at the latest` : ago(decidedAt, now)],
     ...(proposal.people === null ? [] : [['people', peopleFact(proposal.people)] as const]),
-    ...(hasVoters ? tallyFacts(tally) : []),
+    ...panelFacts(proposal),
+    ...(hasVoters && proposal.panel === undefined ? tallyFacts(tally) : []),
     ...(proposal.isShortened === true
       ? [['ballots', 'truncated; the HTTP API returns all of them'] as const]
       : []),
   ]);
-  return paragraphs([facts, ...peopleTable(proposal, now), ...electorateTable(proposal, now)]);
+  return paragraphs([
+    facts,
+    ...peopleTable(proposal, now),
+    ...seatTable(proposal, now),
+    ...electorateTable(proposal, now),
+  ]);
 }
 
 function peopleFact({ approve, approvals }: NonNullable<ProposalView['people']>): string {
@@ -45,12 +51,38 @@ function tallyFacts(tally: ProposalView['tally']): (readonly [string, string])[]
   ];
 }
 
+function panelFacts({ panel, choice }: ProposalView): (readonly [string, string])[] {
+  if (panel === undefined) return [];
+  return [
+    ['panel', `needs ${panel.needs} of ${panel.seats.length} seats`],
+    ...(panel.choices === undefined ? [] : [['choices', panel.choices.join(', ')] as const]),
+    ...(choice === undefined ? [] : [['choice', choice] as const]),
+  ];
+}
+
+function seatTable({ panel, ballots }: ProposalView, now: number): Printable[] {
+  if (panel === undefined) return [];
+  const rows = panel.seats.map(({ seat, agent, decision, choice, error }) => {
+    if (decision === null && error !== null)
+      return [seat, error.agent, 'error', ago(error.at, now), error.message];
+    const ballot = ballots.find((each) => each.seat === seat);
+    return [seat, agent, choice ?? decision, castText(ballot, now), ballot?.reason];
+  });
+  return [tableOf(['seat', 'agent', 'ballot', 'cast', 'reason'], rows)];
+}
+
 function electorateTable({ electorate, ballots }: ProposalView, now: number): Printable[] {
   if (electorate.length === 0) return [];
   const cast = new Map(ballots.map((ballot) => [ballot.voter, ballot]));
   const rows = electorate.map(({ id, weight }) => {
     const ballot = cast.get(id);
-    return [id, weight, ballot?.decision, castText(ballot, now), ballot?.reason];
+    return [
+      id,
+      weight,
+      ballot?.isError === true ? 'error' : ballot?.decision,
+      castText(ballot, now),
+      ballot?.reason,
+    ];
   });
   return [tableOf(['voter', 'weight', 'ballot', 'cast', 'reason'], rows)];
 }

@@ -35,9 +35,11 @@ export interface TimerSource {
   readonly name: string;
   /** The records that may have a timer when a term starts. */
   ids(state: FleetState): Iterable<string>;
-  /** For each event of a feature that can change a timer: the id of that record, if any, or `all`. */
+  /** For each event that can change a timer: the id of that record, if any, or `all`. */
   readonly changedBy: {
-    readonly [T in keyof FeatureEventFields]?: 'all' | ((event: EventOf<T>) => string | null);
+    readonly [T in keyof FeatureEventFields | 'member.left' | 'member.died']?:
+      | 'all'
+      | ((event: EventOf<T>) => string | null);
   };
   /** The record whose timer the end of this task can change, if any. This is on the hot path. */
   changedByEnd?(state: FleetState, id: TaskId): string | null;

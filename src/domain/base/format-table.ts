@@ -174,6 +174,9 @@ export const formatTable = [
     format: 8,
     release: '0.8.0',
     adds: {
+      panels: 'votes with fixed seats, their choices and their errors',
+      resumedVotes: 'when the hold of an open vote ended',
+
       typeApprovals: "the approval that a task's type requires",
     },
   },

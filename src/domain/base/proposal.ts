@@ -26,6 +26,25 @@ export interface People {
   readonly approvals: number;
 }
 
+/** Fixed seats, each of which casts one ballot. */
+export interface Panel {
+  /** Distinct capabilities. */
+  readonly seats: readonly string[];
+  /** How many seats must approve. With `choices` it is a majority, so at most one choice can reach it. */
+  readonly needs: number;
+  readonly choices?: readonly string[];
+}
+
+/** The latest error of a seat. */
+interface SeatError {
+  readonly seat: string;
+  readonly agent: string;
+  readonly message: string;
+  readonly at: number;
+  /** How many errors the seat has had. */
+  readonly count: number;
+}
+
 export interface ProposalSpec {
   readonly id: ProposalId;
   readonly type: string;
@@ -37,7 +56,7 @@ export interface ProposalSpec {
   readonly weighting: Weighting;
   /** Ledger time by which the proposal is decided. */
   readonly deadlineAt: number;
-  /** Fixed when the proposal opens. Empty if only people decide. */
+  /** Fixed when the proposal opens. Empty if only people or a panel decide. */
   readonly electorate: readonly Voter[];
   /** Names of voters that are not members. */
   readonly outsiders: readonly string[];
@@ -45,12 +64,17 @@ export interface ProposalSpec {
   readonly people: People | null;
   /** The task that waits for this approval. */
   readonly task: TaskId | null;
+  /** Decides in place of an electorate. `quorum` is then the share of the seats that it needs, and only for display. Format 8. */
+  readonly panel?: Panel;
 }
 
 export interface Ballot {
   readonly decision: Decision;
   readonly reason: string | null;
   readonly at: number;
+  /** Only in a panel: the agent that filled the seat, and the choice that it approves. */
+  readonly agent?: string;
+  readonly choice?: string;
 }
 
 export interface Proposal {
@@ -58,10 +82,14 @@ export interface Proposal {
   readonly openedAt: number;
   status: ProposalStatus;
   decidedAt: number | null;
-  /** Ballots of the electorate. */
+  /** Ballots of the electorate by voter, or of the panel by seat. */
   readonly ballots: Map<string, Ballot>;
   /** Ballots of the people who are asked by name. */
   readonly peopleBallots: Map<string, Ballot>;
+  /** Oldest first. Replaced, never changed in place. */
+  seatErrors?: readonly SeatError[];
+  /** When a hold ended while the vote was open. Format 8. */
+  resumedAt?: number;
   /** Bytes of the whole proposal, as `proposalBytes` measures them. */
   bytes: number;
 }
@@ -71,16 +99,45 @@ export function proposalBytes({
   spec,
   ballots,
   peopleBallots,
-}: Pick<Proposal, 'spec' | 'ballots' | 'peopleBallots'>): number {
+  seatErrors,
+}: Pick<Proposal, 'spec' | 'seatErrors' | 'ballots' | 'peopleBallots'>): number {
   let bytes = bytesInSnapshot.proposal + valueBytes([spec.type, spec.description, spec.data, spec.proposer]);
   for (const { id } of spec.electorate) bytes += bytesInSnapshot.voter + id.length;
   bytes += valueBytes(spec.outsiders) + valueBytes(spec.people);
-  for (const [voter, { reason }] of [...ballots, ...peopleBallots]) bytes += ballotBytes(voter, reason);
+  if (spec.panel !== undefined) bytes += valueBytes(spec.panel) + valueBytes(seatErrors ?? []);
+  for (const [voter, ballot] of [...ballots, ...peopleBallots]) bytes += ballotBytes(voter, ballot);
   return bytes;
 }
 
-export function ballotBytes(voter: string, reason: string | null): number {
-  return bytesInSnapshot.ballot + valueBytes(voter) + valueBytes(reason);
+export function ballotBytes(voter: string, { reason, agent, choice }: Ballot): number {
+  const seatBytes = agent === undefined ? 0 : valueBytes({ agent, choice: choice ?? null });
+  return bytesInSnapshot.ballot + valueBytes(voter) + valueBytes(reason) + seatBytes;
+}
+
+/** Who cast the ballot that is stored under `key`, and in a panel for which seat and choice. */
+export function originOf(
+  key: string,
+  { agent, choice }: Ballot,
+): { voter: string; seat?: string; choice?: string } {
+  return agent === undefined
+    ? { voter: key }
+    : { voter: agent, seat: key, ...(choice !== undefined && { choice }) };
+}
+
+export const REASON_LENGTH_MAX = 1_024;
+/** Outside panels, an error is an abstention whose reason has this prefix. Every format can store that. */
+const ERROR_PREFIX = 'error: ';
+
+export function errorReason(message: string): string {
+  return ERROR_PREFIX + message;
+}
+
+export function errorIn(reason: string | null): string {
+  return reason?.startsWith(ERROR_PREFIX) === true ? reason.slice(ERROR_PREFIX.length) : (reason ?? '');
+}
+
+export function isErrorBallot({ decision, reason }: Pick<Ballot, 'decision' | 'reason'>): boolean {
+  return decision === 'abstain' && reason?.startsWith(ERROR_PREFIX) === true;
 }
 
 /** The task that a proposer such as `task:01M…` stands for, or null. */

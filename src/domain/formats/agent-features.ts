@@ -31,6 +31,7 @@ const descriptions = {
   pipelining: 'a work message before it has answered the previous one',
   atMostOnce: 'tasks with a step that must not begin again',
   causalKeys: 'tasks and calls whose step keys derive from a seed',
+  panels: 'the seats of panels, and notices of closed votes',
 } as const;
 
 export type AgentFeature = keyof typeof descriptions;

@@ -11,7 +11,7 @@ import { obstacleTo, requireFormat } from './format.ts';
 
 const RESERVED_KEY = 'a key named constructor, prototype or __proto__';
 
-type ProposalInput = Pick<ProposalSpec, 'type' | 'proposer' | 'people' | 'data'> & {
+type ProposalInput = Pick<ProposalSpec, 'type' | 'proposer' | 'people' | 'data' | 'panel'> & {
   readonly voters: readonly string[];
 };
 
@@ -40,11 +40,13 @@ export function requireFormatOfProposal(context: DecisionContext, proposal: Prop
   return wide === null ? null : requireFormat(context, formatFor.wideNames, wide);
 }
 
-/** A leader of release 0.3.0 refuses the ballot of a person with `|` in the name, such as `auth0|abc123`. */
+/** An earlier leader would ignore a panel. One of release 0.3.0 refuses the ballot of a person with `|` in the name, such as `auth0|abc123`. */
 export function requireFormatOfVoters(
   context: DecisionContext,
-  proposals: readonly Pick<ProposalInput, 'voters' | 'people'>[],
+  proposals: readonly Pick<ProposalInput, 'voters' | 'people' | 'panel'>[],
 ): Refusal | null {
+  if (proposals.some(({ panel }) => panel !== undefined))
+    return requireFormat(context, formatFor.panels, 'a panel');
   if (context.state.format >= formatFor.wideVoterNames) return null;
   const names = proposals.flatMap(({ voters, people }) => [...voters, ...(people?.names ?? [])]);
   const wide = names.find((name) => name.includes('|'));

@@ -209,6 +209,7 @@ export function decideRemove(context: DecisionContext, id: AgentId): Verdict<nul
   const { incarnation } = member;
   const refusedUntil = at + settings.refuseRemovedMs;
   context.emit({ type: 'member.removed', id, incarnation, refusedUntil, ...context.asked });
+  settleWithout(context, id);
   return accepted(null);
 }
 

@@ -68,6 +68,7 @@ import { fullRolesOf, runningRoleOf } from '../base/actor-tasks.ts';
 import type { FailingAgent } from './failing/failing-agent.ts';
 import { failingObstacles } from './failing/obstacles.ts';
 import { isForRetired } from './retirement.ts';
+import { votersOf } from '../votes/panel.ts';
 
 /** Facts that are not in the replicated state. */
 export interface LiveFacts extends Announcements {
@@ -216,10 +217,12 @@ function ballotsOf(state: FleetState, task: Task): BallotCounts | null {
   const approval = task.status === 'awaiting_approval' ? task.spec.proposal : null;
   const proposal = approval === null ? awaitedVote(state, task) : state.proposals.get(approval);
   if (proposal === undefined) return null;
-  const { id, electorate, people, deadlineAt } = proposal.spec;
+  const { id, people, deadlineAt } = proposal.spec;
   const counts = { approve: 0, reject: 0, abstain: 0 };
   for (const { decision } of proposal.ballots.values()) counts[decision] += 1;
-  const awaited = electorate.filter(({ id }) => !proposal.ballots.has(id)).map(({ id }) => id);
+  const awaited = votersOf(proposal.spec)
+    .filter(({ id }) => !proposal.ballots.has(id))
+    .map(({ id }) => id);
   return {
     id,
     ...counts,

@@ -6,6 +6,7 @@ import { isGate, type Ballot, type FleetState, type ProposalStatus } from '../ba
 import { follow, type Chart, type EventGuards } from '../base/transitions.ts';
 import { ballotBytes, proposalBytes } from '../base/proposal.ts';
 import { arrivalTime } from '../restores/hold.ts';
+import { given } from '../base/fields.ts';
 
 export type ProposalEvent = EventOf<'proposal.opened' | 'ballot.cast' | 'proposal.decided'>;
 
@@ -41,10 +42,18 @@ export function applyProposal(state: FleetState, event: ProposalEvent, chart: Ch
     case 'ballot.cast': {
       const proposal = present(known, from.what);
       const ballots = event.isPerson ? proposal.peopleBallots : proposal.ballots;
-      assert(!ballots.has(event.voter), `${event.voter} votes twice on ${id}`);
+      const { voter, seat, decision, reason, choice } = event;
+      const key = seat ?? voter;
+      assert(!ballots.has(key), `${key} votes twice on ${id}`);
       const at = Math.max(proposal.openedAt, arrivalTime(state, state.at));
-      ballots.set(event.voter, { decision: event.decision, reason: event.reason, at });
-      const bytes = ballotBytes(event.voter, event.reason);
+      const ballot = {
+        decision,
+        reason,
+        at,
+        ...(seat !== undefined && { agent: voter, ...given({ choice }) }),
+      };
+      ballots.set(key, ballot);
+      const bytes = ballotBytes(key, ballot);
       proposal.bytes += bytes;
       state.bytes.kept += bytes;
       break;
@@ -64,6 +73,25 @@ export function applyProposal(state: FleetState, event: ProposalEvent, chart: Ch
     default:
       assertNever(event);
   }
+}
+
+export function applySeatError(
+  state: FleetState,
+  { id, seat, agent, message }: EventOf<'seat.failed'>,
+): void {
+  const proposal = present(state.proposals.get(id), `proposal ${id}`);
+  assert(
+    proposal.status === 'open' && !proposal.ballots.has(seat),
+    `seat ${seat} of ${id} fails, and is not open`,
+  );
+  const { seatErrors = [], bytes } = proposal;
+  const count = (seatErrors.find((each) => each.seat === seat)?.count ?? 0) + 1;
+  proposal.seatErrors = [
+    ...seatErrors.filter((each) => each.seat !== seat),
+    { seat, agent, message, at: state.at, count },
+  ];
+  proposal.bytes = proposalBytes(proposal);
+  state.bytes.kept += proposal.bytes - bytes;
 }
 
 export function dropProposal({ proposals, decided, counts, bytes }: FleetState, id: ProposalId): void {

@@ -5,11 +5,13 @@ import type { Entry, EventOf } from '../base/events.ts';
 import { isGate, type FleetState } from '../base/state.ts';
 import { outcomeNow } from './people.ts';
 import { proposalBytes, type Proposal } from '../base/proposal.ts';
+import { formatFor } from '../base/format-table.ts';
+import { choiceProblem, votersOf } from './panel.ts';
 
 export function checkProposal(state: FleetState, proposal: Proposal, check: InvariantCheck): void {
   const { spec, status, ballots, peopleBallots } = proposal;
   const what = `proposal ${spec.id} (${status})`;
-  const voters = new Set(spec.electorate.map((voter) => voter.id));
+  const voters = new Set(votersOf(spec).map((voter) => voter.id));
   check(
     (status === 'open') === (proposal.decidedAt === null),
     `${what}: decidedAt is ${String(proposal.decidedAt)}`,
@@ -18,11 +20,19 @@ export function checkProposal(state: FleetState, proposal: Proposal, check: Inva
     proposal.bytes === proposalBytes(proposal),
     `${what}: its size is wrongly recorded as ${proposal.bytes} bytes`,
   );
-  check(voters.size === spec.electorate.length, `${what}: the electorate has a duplicate`);
+  check(voters.size === votersOf(spec).length, `${what}: the electorate has a duplicate`);
   for (const { id, weight } of spec.electorate) {
     check(Number.isSafeInteger(weight) && weight >= 0, `${what}: ${id} weighs ${weight}`);
   }
   for (const id of spec.outsiders) check(voters.has(id), `${what}: outsider ${id} may not vote`);
+  if (spec.panel !== undefined) {
+    check(state.format >= formatFor.panels, `${what}: has a panel in format ${state.format}`);
+    for (const [seat, ballot] of ballots)
+      check(
+        choiceProblem(spec.panel.choices, ballot) === null,
+        `${what}: seat ${seat} has an invalid choice`,
+      );
+  }
   const names = new Set(spec.people?.names);
   const needed = spec.people?.approvals ?? 0;
   check(voters.size > 0 || names.size > 0, `${what}: has no voters`);

@@ -1,4 +1,4 @@
-/** Decisions about proposals and ballots. The tallying is in `quorum.ts` and `people.ts`. */
+/** Decisions about proposals and ballots. The tallying is in `quorum.ts`, `panel.ts` and `people.ts`. */
 import {
   accepted,
   bytesLimitOf,
@@ -13,10 +13,11 @@ import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/
 import { finalOutcome, outcomeNow, PEOPLE_TIMEOUT_MS } from './people.ts';
 import type { ProposalRequest } from './proposal-request.ts';
 import { weightOf } from './quorum.ts';
-import { isPresent, type FleetState, type Proposal } from '../base/state.ts';
+import type { FleetState, Proposal } from '../base/state.ts';
 import { requireFormatOfProposal, requireFormatOfVoters } from '../formats/wide-input.ts';
 import { personToken } from '../../lib/person-token.ts';
 import { arrivalTime } from '../restores/hold.ts';
+import { awaitedUntil } from './restart-wait.ts';
 
 export function decidePropose(
   context: DecisionContext,
@@ -77,19 +78,21 @@ export function openProposal(
   const { genesis, proposalsCreated: ordinal } = state;
   const id = timeOrderedId({ kind: 'proposal', at, genesis, ordinal }) as ProposalId;
   const timeoutMs = request.people === null ? settings.proposalTimeoutMs : PEOPLE_TIMEOUT_MS;
+  const { panel } = request;
   const proposal: ProposalSpec = {
     id,
     type: request.type,
     description: request.description,
     data: request.data,
     proposer: request.proposer,
-    quorum: request.quorum ?? settings.quorum,
+    quorum: panel === undefined ? (request.quorum ?? settings.quorum) : panel.needs / panel.seats.length,
     weighting: request.weighting,
     deadlineAt: at + (request.timeoutMs ?? timeoutMs),
     electorate: request.hasFleet ? electorateOf(context, request) : [],
     outsiders: outsidersOf(state, request.voters),
     people: request.people,
     task,
+    ...(panel !== undefined && { panel }),
   };
   context.emit({
     type: 'proposal.opened',
@@ -155,15 +158,20 @@ export function decideBallot(context: DecisionContext, ballot: BallotRequest): V
     if (before.decision === decision) return accepted(null);
     return refused('ALREADY_VOTED', `${voter} already voted ${before.decision}`);
   }
-  if (proposal.status !== 'open')
-    return refused('PROPOSAL_CLOSED', `proposal ${ballot.proposal} is ${proposal.status}`);
-  // The deadline's timer may fire late, for example after a period without a leader.
-  if (arrivalTime(context.state, context.at) >= proposal.spec.deadlineAt)
-    return refused('PROPOSAL_CLOSED', `the deadline of proposal ${ballot.proposal} has passed`);
+  const closed = refusalIfClosed(context, proposal);
+  if (closed !== null) return closed;
   const sender = context.asked?.by === voter ? {} : senderOf(context);
   context.emit({ type: 'ballot.cast', id: ballot.proposal, voter, isPerson, decision, reason, ...sender });
   settle(context, proposal);
   return accepted(null);
+}
+
+export function refusalIfClosed({ state, at }: DecisionContext, { spec, status }: Proposal): Refusal | null {
+  if (status !== 'open') return refused('PROPOSAL_CLOSED', `proposal ${spec.id} is ${status}`);
+  // The deadline's timer may fire late, for example after a period without a leader.
+  if (arrivalTime(state, at) >= spec.deadlineAt)
+    return refused('PROPOSAL_CLOSED', `the deadline of proposal ${spec.id} has passed`);
+  return null;
 }
 
 /** Whether the proposal asks this person by name. */
@@ -193,7 +201,7 @@ function refusalOfVoter(spec: ProposalSpec, { voter, by }: BallotRequest): Refus
 /** Closes the proposal if its outcome cannot change, or nobody is left who could still vote. */
 export function settle(context: DecisionContext, proposal: Proposal): void {
   if (proposal.status !== 'open') return;
-  const outcome = finalOutcome(proposal, () => isAwaited(context.state, proposal));
+  const outcome = finalOutcome(proposal, () => awaitedUntil(context.state, proposal) > context.at);
   if (outcome !== null) conclude(context, proposal, outcome);
 }
 
@@ -234,16 +242,7 @@ function settleApproval(context: DecisionContext, id: TaskId, proposal: Proposal
   context.emit({ type: 'task.failed', id, end: null, error, lingers: false });
 }
 
-function isAwaited(state: FleetState, proposal: Proposal): boolean {
-  return proposal.spec.electorate.some((voter) => {
-    if (voter.weight === 0 || proposal.ballots.has(voter.id)) return false;
-    if (proposal.spec.outsiders.includes(voter.id)) return true;
-    const member = state.members.get(voter.id as AgentId);
-    return member !== undefined && isPresent(member);
-  });
-}
-
-/** Re-evaluates the open proposals of a voter that is gone, so that none waits for its ballot. */
+/** Re-evaluates the open proposals of a voter that is gone, so that none waits for a ballot that could not prevent an approval. */
 export function settleWithout(context: DecisionContext, voter: AgentId): void {
   for (const proposal of context.state.proposals.values()) {
     if (proposal.status !== 'open') continue;

@@ -1,18 +1,19 @@
 /**
  * Approval by named people. People are distinct from agents of the same name and cannot be outvoted: enough of them must approve,
- * and one rejection ends the vote. If the fleet votes too, both must approve. `quorum.ts` tallies the fleet's ballots.
+ * and one rejection ends the vote. If the fleet or a panel votes too, both must approve. `quorum.ts` tallies the fleet's ballots.
  */
 import type { Decision, People, ProposalSpec, VoteOutcome } from '../base/events.ts';
 import { outcomeOf, settledOutcome, tally } from './quorum.ts';
+import { settledByPanel } from './panel.ts';
 
 /** The default timeout when people vote: one day. */
 export const PEOPLE_TIMEOUT_MS = 86_400_000;
 
-type Ballots = ReadonlyMap<string, { readonly decision: Decision }>;
+type Ballots = ReadonlyMap<string, { readonly decision: Decision; readonly choice?: string }>;
 
 /** The inputs of a decision. */
 export interface Votes {
-  readonly spec: Pick<ProposalSpec, 'electorate' | 'quorum' | 'people'>;
+  readonly spec: Pick<ProposalSpec, 'electorate' | 'quorum' | 'people' | 'panel'>;
   /** Ballots of the electorate. */
   readonly ballots: Ballots;
   readonly peopleBallots: Ballots;
@@ -43,18 +44,20 @@ export function settledByPeople(people: People, ballots: Ballots): 'approved' | 
 
 /** The outcome if no further ballot arrives. Both the electorate and the people, where present, must approve. */
 export function outcomeNow({ spec, ballots, peopleBallots }: Votes): VoteOutcome {
-  const { electorate, quorum, people } = spec;
+  const { electorate, quorum, people, panel } = spec;
   const parts: VoteOutcome[] = [];
   if (electorate.length > 0) parts.push(outcomeOf(tally(electorate, ballots, quorum)));
+  if (panel !== undefined) parts.push(settledByPanel(panel, ballots) ?? 'expired');
   if (people !== null) parts.push(settledByPeople(people, peopleBallots) ?? 'expired');
   return (['rejected', 'expired'] as const).find((each) => parts.includes(each)) ?? 'approved';
 }
 
 /** The outcome if it can no longer change, or null. `isAwaited`: whether anyone in the electorate may still vote. */
 export function finalOutcome(votes: Votes, isAwaited: () => boolean): VoteOutcome | null {
-  const { people, electorate } = votes.spec;
+  const { people, electorate, panel } = votes.spec;
   const parts = [
     ...(electorate.length === 0 ? [] : [settledByFleet(votes, isAwaited)]),
+    ...(panel === undefined ? [] : [settledByPanel(panel, votes.ballots)]),
     ...(people === null ? [] : [settledByPeople(people, votes.peopleBallots)]),
   ];
   const isOver = parts.some((each) => each === 'rejected' || each === 'expired');

@@ -1,7 +1,10 @@
 import type { People, ProposalSpec, Weighting } from '../base/proposal.ts';
 
 /** A validated request to open a proposal. */
-export interface ProposalRequest extends Pick<ProposalSpec, 'type' | 'description' | 'data' | 'proposer'> {
+export interface ProposalRequest extends Pick<
+  ProposalSpec,
+  'type' | 'description' | 'data' | 'proposer' | 'panel'
+> {
   readonly quorum: number | null;
   readonly timeoutMs: number | null;
   readonly weighting: Weighting;
@@ -9,6 +12,6 @@ export interface ProposalRequest extends Pick<ProposalSpec, 'type' | 'descriptio
   readonly voters: readonly string[];
   /** People who must approve, or null. */
   readonly people: People | null;
-  /** Whether the members and `voters` vote. False only where people are named. */
+  /** Whether the members and `voters` vote. False only where people or a panel are named. */
   readonly hasFleet: boolean;
 }

@@ -18,6 +18,8 @@ import {
   type Voter,
 } from '../base/proposal.ts';
 import type { Covers } from '../../lib/covers.ts';
+import { given } from '../base/fields.ts';
+import { truncated } from '../../lib/cut-text.ts';
 
 export interface VoteEvents {
   /** `by` is the authenticated sender. `proposer` is an unverified name that the sender chose. */
@@ -31,6 +33,16 @@ export interface VoteEvents {
     readonly reason: string | null;
     /** Who sent it, if that was not the voter. */
     readonly by?: string;
+    /** Only in a panel. */
+    readonly seat?: string;
+    readonly choice?: string;
+  };
+  /** The vote function of this agent has failed. The seat stays open. */
+  'seat.failed': {
+    readonly id: ProposalId;
+    readonly seat: string;
+    readonly agent: string;
+    readonly message: string;
   };
   'proposal.decided': { readonly id: ProposalId; readonly outcome: ProposalOutcome };
   /** Retention removed these decided proposals. */
@@ -50,6 +62,8 @@ const ballotRow = rowOf<Ballot & { readonly voter: string }>('a ballot', {
   decision: column.oneOf(decisions),
   reason: column.textOrNull(),
   at: column.number,
+  agent: column.added(),
+  choice: column.added(),
 });
 
 const ballotsColumn: Column<Map<string, Ballot>> = {
@@ -78,20 +92,33 @@ const flatRow = rowOf<ProposalSpec & Omit<Proposal, 'spec' | 'bytes'>>('a propos
   decidedAt: column.numberOrNull,
   ballots: ballotsColumn,
   peopleBallots: ballotsColumn,
+  panel: column.added(),
+  seatErrors: column.added(),
+  resumedAt: column.added(),
 });
 
 // The reader takes every field that it does not name for a field of the spec.
 true satisfies Covers<
   Proposal,
-  'spec' | 'openedAt' | 'status' | 'decidedAt' | 'ballots' | 'peopleBallots' | 'bytes'
+  | 'spec'
+  | 'openedAt'
+  | 'status'
+  | 'decidedAt'
+  | 'ballots'
+  | 'peopleBallots'
+  | 'seatErrors'
+  | 'resumedAt'
+  | 'bytes'
 >;
 
 const proposalRow: RowCodec<Proposal> = {
   write: (proposal) => flatRow.write({ ...proposal.spec, ...proposal }),
   read: (row) => {
-    const { openedAt, status, decidedAt, ballots, peopleBallots, ...spec } = flatRow.read(row);
-    const bytes = proposalBytes({ spec, ballots, peopleBallots });
-    return { spec, openedAt, status, decidedAt, ballots, peopleBallots, bytes };
+    const { openedAt, status, decidedAt, ballots, peopleBallots, seatErrors, resumedAt, ...spec } =
+      flatRow.read(row);
+    const added = given({ seatErrors, resumedAt });
+    const bytes = proposalBytes({ spec, ballots, peopleBallots, ...added });
+    return { spec, openedAt, status, decidedAt, ballots, peopleBallots, bytes, ...added };
   },
 };
 
@@ -106,6 +133,16 @@ export const votesModel = defineModel<VoteEvents, VoteState>()({
   events: {
     'proposal.opened': { about: 'proposal', kind: 'proposal.opened' },
     'ballot.cast': { about: 'proposal', kind: 'ballot.cast' },
+    'seat.failed': {
+      about: 'proposal',
+      kind: null,
+      format: formatFor.panels,
+      describe: ({ agent, seat, message }) => ({
+        tone: 'warn',
+        text: `${agent} failed to vote for seat ${seat}`,
+        detail: truncated(message, 120),
+      }),
+    },
     'proposal.decided': { about: 'proposal', kind: 'proposal.decided' },
     'proposals.dropped': {
       about: 'proposals',

@@ -133,7 +133,11 @@ export function relateDropped(state: FleetState, task: Task): void {
   forgetSeries(state, record.series);
 }
 
-export function relateDecided(state: FleetState, { id, outcome }: EventOf<'proposal.decided'>): void {
+export function relateDecided(
+  state: FleetState,
+  { id, outcome }: EventOf<'proposal.decided'>,
+  choice: string | undefined,
+): void {
   const owner = state.voteOwners.get(id);
   if (owner === undefined) return;
   state.voteOwners.delete(id);
@@ -144,6 +148,7 @@ export function relateDecided(state: FleetState, { id, outcome }: EventOf<'propo
     const proposal = present(state.proposals.get(id), 'proposal ', id);
     return {
       ...end,
+      ...(choice !== undefined && { choice }),
       ballots: ballotsWithin(proposal, workflowBoundsIn(state.format).bytes - taskBytesOf(durable)),
     };
   });

@@ -1,9 +1,10 @@
 /** The ballots that the task which opened a vote is told. They are copied, because retention may drop the proposal first. */
 import { truncated } from '../../lib/cut-text.ts';
 import { valueBytes } from '../base/value-bytes.ts';
-import type { Ballot, Proposal } from '../base/proposal.ts';
+import { originOf, type Ballot, type Proposal } from '../base/proposal.ts';
 
-export interface StoredBallot extends Pick<Ballot, 'decision' | 'reason'> {
+export interface StoredBallot extends Pick<Ballot, 'decision' | 'reason' | 'choice'> {
+  readonly seat?: string;
   readonly voter: string;
   readonly isPerson: boolean;
 }
@@ -32,5 +33,10 @@ export function ballotsWithin({ peopleBallots, ballots }: Proposal, room: number
 
 /** The order of a map survives a snapshot. */
 function listed(ballots: Proposal['ballots'], isPerson: boolean): StoredBallot[] {
-  return Array.from(ballots, ([voter, { decision, reason }]) => ({ voter, decision, reason, isPerson }));
+  return Array.from(ballots, ([key, ballot]) => ({
+    ...originOf(key, ballot),
+    decision: ballot.decision,
+    reason: ballot.reason,
+    isPerson,
+  }));
 }

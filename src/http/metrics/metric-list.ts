@@ -276,6 +276,10 @@ export const metricList = {
 
   conclave_proposals: gauge('fleet', 'Retained proposals, by status', 'status'),
   conclave_ballots_total: counter('fleet', 'Ballots cast'),
+  conclave_vote_errors_total: counter(
+    'fleet',
+    'Calls of a vote function that threw or gave an invalid answer',
+  ),
 
   conclave_ledger_sequence: gauge('fleet', 'Sequence of the latest entry that this server has read'),
   conclave_ledger_entry_events: histogram('fleet', 'Events per entry', batches),

@@ -17,6 +17,7 @@ import { SCHEDULE_PREFIX } from '../../domain/schedules/schedule.ts';
 import { timeFor } from '../../domain/base/schedule-time.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { isOfReminders } from '../../domain/messages/messages-model.ts';
+import { isErrorBallot } from '../../domain/base/proposal.ts';
 
 export interface FigureSources {
   readonly readReplica: Pick<
@@ -123,6 +124,10 @@ export function countEvent(
       break;
     case 'ballot.cast':
       fleet.add('conclave_ballots_total');
+      if (!event.isPerson && isErrorBallot(event)) fleet.add('conclave_vote_errors_total');
+      break;
+    case 'seat.failed':
+      fleet.add('conclave_vote_errors_total');
       break;
     default:
   }

@@ -67,6 +67,10 @@ const proposalFields: Readonly<Record<string, Difference>> = {
   people: says('people who must approve: they alone decide, unless agents is true'),
   approvals: says('number of people who must approve; default all'),
   agents: says('with people: the agents vote too, and both must approve'),
+  panel: says(
+    'capabilities that each have one seat, and decide in place of all agents; with people, both must approve',
+  ),
+  needs: says('number of seats that must approve; default a majority'),
 };
 
 const taskFields: Readonly<Record<string, Difference>> = {
@@ -88,6 +92,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
     ProposeSchema,
     {
       ...proposalFields,
+      choices: says('what the seats of the panel choose from; needs must then be a majority'),
       proposer: says("the proposer; default: the token's name, or http"),
       key: hidden,
       idempotencyKey: hidden,

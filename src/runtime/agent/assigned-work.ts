@@ -15,7 +15,7 @@ import { withoutResumptions } from '../../wire/messages/residents.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import { Attempts } from './attempts/attempts.ts';
 import type { AttemptHandler } from './attempts/handler-context.ts';
-import type { Ballots, VoteHandler } from './ballots.ts';
+import type { Ballots } from './ballots.ts';
 import type { Standing } from './membership/heartbeat.ts';
 import { HeldResults } from './workflows/held-results.ts';
 import { ReportOutbox, type ReportOutboxOptions } from './reports/report-outbox.ts';
@@ -26,6 +26,7 @@ import { isOutcome } from './reports/reports.ts';
 import { AgentOutput } from '../output/agent-output.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
 import type { Surround } from './attempts/running-attempt.ts';
+import type { PanelVoteHandler } from './vote-handler.ts';
 
 /** What the node supplies. */
 export interface WorkOptions extends AgentDependencies {
@@ -34,7 +35,7 @@ export interface WorkOptions extends AgentDependencies {
   readonly handlers: Readonly<Record<string, AttemptHandler>>;
   readonly surround?: Surround;
   readonly versions?: TypeVersions;
-  readonly vote: VoteHandler | null;
+  readonly vote: PanelVoteHandler | null;
   readonly standing: () => Standing;
   /** `sequence` is an entry that the leader of `term` has committed. */
   readonly onTerm: (term: number, sequence?: number) => void;
@@ -164,7 +165,13 @@ export class AssignedWork {
     for (const { id, attempt } of message.mail ?? []) this.attempts.mailed(id, attempt);
     this.#takeForHeld(assign, message);
     for (const request of vote) this.#options.ballots.ask(request);
+    if (message.closedVotes !== undefined) this.#options.ballots.close(message.closedVotes);
     return evicted.length === 0 ? undefined : evicted;
+  }
+
+  /** The proposals for which the vote function is running, or null if the agent has no such function. */
+  get voting(): string[] | null {
+    return this.#options.vote === null ? null : this.#options.ballots.voting;
   }
 
   /** Resends pending requests after a leader change: the previous leader will not answer them. */
@@ -194,6 +201,7 @@ export class AssignedWork {
     this.attempts.stop();
     this.#reportOutbox.stop();
     this.#held.stop();
+    this.#options.ballots.stop();
     this.#cache.stop();
   }
 

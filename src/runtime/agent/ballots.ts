@@ -1,73 +1,42 @@
 /**
- * Implements the `voting` region of the agent chart. The vote handler is called once per proposal, and the ballot is resent until
- * it is answered.
+ * Implements the `voting` region of the agent chart. The vote handler is called once per proposal or seat, and the ballot is resent
+ * until it is answered. Only a seat's error is not final. The maps and the chart's events identify a request by its `voteKey`.
  */
 import type { AgentEvent } from '../../../actors/agent.ts';
-import { decisions, isOneOf } from '../../domain/base/statuses.ts';
-import type { UncheckedJson } from '../../compat/types.ts';
-import { firstCharacters } from '../../lib/cut-text.ts';
 import { errorKinds } from '../../domain/base/errors.ts';
-import type { Decision } from '../../domain/base/events.ts';
 import { BallotReplySchema } from '../../wire/messages/answers.ts';
 import { contentTypes, encode } from '../../wire/encoding/codec.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
-import type { BallotMessage } from '../../wire/messages/votes.ts';
+import { voteKey, type AgentBallot } from '../../wire/messages/votes.ts';
 import type { VoteRequest } from '../../wire/messages/work.ts';
 import { answered } from '../messaging/answered.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import { taskErrorOf } from './attempts/task-error.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 import { withLargePayload } from './payloads/large-values.ts';
-
-/** The proposal that a voter judges. `data` comes from the proposer; for a task approval it is `{ type, target, payload }`. */
-export type JudgedProposal = Readonly<Omit<VoteRequest, 'data' | 'largePayload'>> & {
-  readonly data: UncheckedJson;
-};
-
-/** A decision with a reason. The first 1,024 characters of the reason are stored with the ballot. */
-export interface ReasonedDecision {
-  readonly decision: Decision;
-  readonly reason?: string | undefined;
-}
-
-/** Decides the agent's vote on a proposal. If it throws, the agent abstains. */
-export type VoteHandler = (
-  proposal: JudgedProposal,
-) => Decision | ReasonedDecision | Promise<Decision | ReasonedDecision>;
+import { ballotIn, errorBallot, judgedProposal, type PanelVoteHandler } from './vote-handler.ts';
 
 export interface BallotsOptions extends Pick<AgentDependencies, 'bus' | 'clock' | 'rejections' | 'log'> {
   readonly subject: string;
   /** Where large payloads are read. */
   readonly reportSubject: string;
-  readonly vote: VoteHandler | null;
+  readonly vote: PanelVoteHandler | null;
   readonly chart: { send(event: AgentEvent): void };
 }
 
-const REASON_LENGTH_MAX = 1_024;
 /** Number of proposals whose ballots are remembered. */
 const REMEMBERED_MAX = 10_000;
 const validator = validatorFor(BallotReplySchema);
 const headers = { 'Content-Type': contentTypes.json };
 
-type Ballot = Omit<BallotMessage, 'proposal'>;
-
-/** Validates the handler's result: plain JavaScript can return anything, and an invalid decision would never be counted. */
-function ballotIn(given: Decision | ReasonedDecision | undefined): Ballot {
-  const { decision, reason } = typeof given === 'object' ? given : { decision: given };
-  if (!isOneOf(decisions, decision))
-    throw new Error(`a vote must be approve, reject or abstain, not ${String(decision)}`);
-  return typeof reason === 'string'
-    ? { decision, reason: firstCharacters(reason, REASON_LENGTH_MAX) }
-    : { decision };
-}
-
 export class Ballots {
   readonly #options: BallotsOptions;
-  /** Our ballot by proposal id. */
-  readonly #cast = new Map<string, Ballot>();
+  readonly #cast = new Map<string, AgentBallot>();
+  /** The running calls of the vote handler. */
+  readonly #calls = new Map<string, { readonly id: string; readonly controller: AbortController }>();
   /** Requests whose ballot has not been sent yet. They are kept here so that their data stays out of the chart's events. */
   readonly #requests = new Map<string, VoteRequest>();
-  /** Cancels the request in flight, by proposal id. */
+  /** Cancels the request in flight. */
   readonly #sending = new Map<string, () => void>();
   /** Proposals whose ballot waits for the retry. */
   readonly #failed = new Set<string>();
@@ -78,9 +47,38 @@ export class Ballots {
 
   /** A repeated request, such as one from a new leader, resends the ballot already cast. */
   ask(request: VoteRequest): void {
-    if (this.#requests.has(request.id)) return;
-    this.#requests.set(request.id, request);
-    this.#options.chart.send({ type: 'vote.requested', proposal: request.id });
+    const key = voteKey(request);
+    if (this.#requests.has(key)) return;
+    if (this.#cast.get(key)?.isError === true) {
+      this.#cast.delete(key);
+      this.#sending.get(key)?.();
+      this.#sending.delete(key);
+      this.#failed.delete(key);
+      this.#options.chart.send({ type: 'ballot.answered' });
+    }
+    this.#requests.set(key, request);
+    this.#options.chart.send({ type: 'vote.requested', proposal: key });
+  }
+
+  /** The proposals for which the vote handler is running. */
+  get voting(): string[] {
+    return [...new Set(Array.from(this.#calls.values(), ({ id }) => id))];
+  }
+
+  /** Aborts the handler's calls for these proposals, and ignores their outcomes. If a leader asks again, the handler is called again. */
+  close(ids: readonly string[]): void {
+    for (const [key, { id, controller }] of this.#calls) {
+      if (!ids.includes(id)) continue;
+      this.#calls.delete(key);
+      this.#requests.delete(key);
+      controller.abort();
+      this.#options.chart.send({ type: 'vote.closed' });
+    }
+  }
+
+  stop(): void {
+    for (const { controller } of this.#calls.values()) controller.abort();
+    this.#calls.clear();
   }
 
   /** Resends pending ballots after a leader change: the previous leader will not answer them. */
@@ -126,23 +124,31 @@ export class Ballots {
 
   async #think(request: VoteRequest): Promise<void> {
     const { vote, log, reportSubject: subject } = this.#options;
-    let ballot: Ballot = { decision: 'abstain' };
+    const [key, controller] = [voteKey(request), new AbortController()];
+    const { signal } = controller;
+    let ballot: AgentBallot = { proposal: request.id, decision: 'abstain' };
+    this.#calls.set(key, { id: request.id, controller });
     try {
-      if (vote !== null)
-        ballot = ballotIn(
-          await vote(
-            request.largePayload === undefined
-              ? request
-              : await withLargePayload({ ...this.#options, subject }, request),
-          ),
-        );
+      if (vote !== null) {
+        const whole =
+          request.largePayload === undefined
+            ? request
+            : await withLargePayload({ ...this.#options, subject }, request);
+        ballot = ballotIn(request, await vote(judgedProposal(whole, signal)));
+      }
     } catch (error) {
-      // Log a sanitised copy: inspecting the thrown value may itself throw.
-      log.warn({ err: taskErrorOf(error), proposal: request.id }, 'the vote handler failed: abstaining');
+      if (signal.aborted) return;
+      // Use a sanitised copy: inspecting the thrown value may itself throw.
+      const err = taskErrorOf(error);
+      const effect = request.seat === undefined ? 'abstaining' : `seat ${request.seat} stays open`;
+      log.warn({ err, proposal: request.id }, `the vote handler failed: ${effect}`);
+      ballot = errorBallot(request, err.message);
     }
-    this.#cast.set(request.id, ballot);
+    if (signal.aborted) return;
+    this.#calls.delete(key);
+    this.#cast.set(key, ballot);
     this.#forgetOldest();
-    this.#options.chart.send({ type: 'ballot.ready', proposal: request.id });
+    this.#options.chart.send({ type: 'ballot.ready', proposal: key });
   }
 
   #send(proposal: string): void {
@@ -151,9 +157,8 @@ export class Ballots {
     const ballot = this.#cast.get(proposal);
     if (ballot === undefined || this.#sending.has(proposal)) return;
     const { bus, subject, rejections, log, chart } = this.#options;
-    const message: BallotMessage = { proposal, ...ballot };
     const forget = bus.request(
-      { subject, data: encode(message, 'json'), headers, timeoutMs: 4 * RESEND_MS },
+      { subject, data: encode(ballot, 'json'), headers, timeoutMs: 4 * RESEND_MS },
       (outcome) => {
         this.#sending.delete(proposal);
         const heard = answered(outcome, { validator, subject, rejections });

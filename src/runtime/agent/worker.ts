@@ -371,6 +371,7 @@ export class Worker {
       sources: this.attempts.actors.readings(),
       ...this.listAttempts(),
       holding: this.#work.holding,
+      voting: this.#work.voting,
     });
     this.lastHeartbeat = encode(heartbeat, 'json');
     bus.publish({ subject: subjects.agent('heartbeat', id), data: this.lastHeartbeat, headers: json });

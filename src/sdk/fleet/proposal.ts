@@ -17,7 +17,15 @@ export interface PeopleInput {
   readonly agents?: boolean | undefined;
 }
 
-export interface ProposalInput extends PeopleInput {
+/** A vote of fixed seats, in which no absence, error or abstention helps to approve. */
+export interface PanelInput {
+  /** Up to 64 distinct capabilities. For each of these seats, one agent with that capability and a `vote` function is asked. Default none. */
+  readonly panel?: readonly string[] | undefined;
+  /** How many seats must approve. Default: a majority. */
+  readonly needs?: number | undefined;
+}
+
+export interface ProposalInput extends PeopleInput, PanelInput {
   /** Type of the proposal, for the `vote` functions of agents: a name like `deploy.prod`. */
   readonly type: string;
   /** Human-readable description, at most 4,096 characters. Default none. */
@@ -34,6 +42,8 @@ export interface ProposalInput extends PeopleInput {
   readonly weighting?: Weighting | undefined;
   /** Names of outside voters, who vote alongside the agents. Any client may vote under these names. Default none. */
   readonly voters?: readonly string[] | undefined;
+  /** 2 to 64 texts, of which each seat of the `panel` returns one as `{ choice }`. `needs` must then be a majority. Default none. */
+  readonly choices?: readonly string[] | undefined;
 }
 
 interface Ballot {
@@ -56,6 +66,8 @@ export interface ProposalResult {
   readonly status: ProposalView['status'];
   /** Whether its status is `approved`. */
   readonly approved: boolean;
+  /** The one of the `choices` that reached `needs`. */
+  readonly choice?: string;
   /** Total weight of the approvals. With equal weighting, this is their number. */
   readonly approve: number;
   /** Total weight of the rejections. */
@@ -85,6 +97,7 @@ export function resultFrom(proposal: ProposalView): ProposalResult {
     id: proposal.id,
     status: proposal.status,
     approved: proposal.approved,
+    ...(proposal.choice !== undefined && { choice: proposal.choice }),
     approve: approve.weight,
     reject: reject.weight,
     abstain: abstain.weight,

@@ -19,7 +19,7 @@ import { refuseWebSocket, serverUrls } from '../../nats/connection/server-urls.t
 import type { AnyHandler } from '../tasks/handler.ts';
 import type { Inspect } from '../../runtime/messaging/inspect-option.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
-import type { VoteHandler } from '../../runtime/agent/ballots.ts';
+import type { PanelVoteHandler } from '../../runtime/agent/vote-handler.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
 import { ProfileSchema } from '../../wire/messages/members.ts';
 import { plain } from '../../wire/encoding/plain.ts';
@@ -127,8 +127,8 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   readonly around?: readonly AroundHook[] | undefined;
   /** Gets each line that this agent's handlers log, with its task. A replay repeats none. Default none. */
   readonly onLog?: LogHook | undefined;
-  /** Votes on proposals. Without this function the agent abstains. */
-  readonly vote?: VoteHandler | undefined;
+  /** Votes on proposals. Without this function the agent abstains, and fills no seat of a panel. */
+  readonly vote?: PanelVoteHandler | undefined;
   /**
    * Called when this agent starts to lead, and aborted through its `signal` when it stops. Calls in one process never overlap. If
    * it throws, it is called again after a backoff. Default none.

@@ -5,7 +5,7 @@
 import { given, isRecord } from '../../domain/base/fields.ts';
 import type { GivenSettings } from '../../domain/settings/settings.ts';
 import { checkObject } from '../../wire/validation/unknown-name.ts';
-import type { PeopleInput, ProposalInput } from '../fleet/proposal.ts';
+import type { PanelInput, PeopleInput, ProposalInput } from '../fleet/proposal.ts';
 import type { TaskInput } from '../tasks/task.ts';
 
 export type RequestDefaults = Pick<
@@ -32,12 +32,12 @@ export function proposalWith(defaults: RequestDefaults, proposal: ProposalInput)
   return { ...votingOf(defaults, proposal), ...given(proposal), type: proposal.type };
 }
 
-/** `quorum` applies only if agents vote. `proposalTimeoutMs` does not apply if people vote: their default is one day. */
+/** `quorum` applies only if all agents vote. `proposalTimeoutMs` does not apply if people vote: their default is one day. */
 function votingOf(
   { quorum, proposalTimeoutMs }: RequestDefaults,
-  { people, agents }: PeopleInput = {},
+  { people, agents, panel }: PeopleInput & PanelInput = {},
 ): Pick<ProposalInput, 'quorum' | 'timeoutMs'> {
-  const hasFleet = people === undefined || agents === true;
+  const hasFleet = panel === undefined && (people === undefined || agents === true);
   return {
     ...(quorum === undefined || !hasFleet ? {} : { quorum }),
     ...(proposalTimeoutMs === undefined || people !== undefined ? {} : { timeoutMs: proposalTimeoutMs }),

@@ -301,6 +301,8 @@ export interface AskResult {
   readonly id: string;
   readonly status: ProposalOutcome;
   readonly approved: boolean;
+  /** The one of the `choices` that reached `needs`. */
+  readonly choice?: string;
   /** Who voted, how and why. */
   readonly ballots?: readonly AskBallot[];
 }

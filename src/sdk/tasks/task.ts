@@ -5,7 +5,7 @@ import { ConclaveError, renamed } from '../../domain/base/errors.ts';
 import type { OutcomeView, TaskView } from '../../wire/views/views.ts';
 import type { TasksPage } from '../../wire/views/list-pages.ts';
 import type { PageFilter } from '../options/page.ts';
-import type { PeopleInput } from '../fleet/proposal.ts';
+import type { PanelInput, PeopleInput } from '../fleet/proposal.ts';
 import type { TaskOptionValues } from '../../domain/tasks/options.ts';
 import type { OutputOptions, OutputPiece } from '../../runtime/output/pieces.ts';
 import type { ReceiptView } from '../../wire/messages/send.ts';
@@ -24,7 +24,7 @@ export interface TaskInput extends TaskOptionValues {
 }
 
 /** Who must approve a task before it runs. `{}` requests a vote of the agents with the default quorum. */
-export interface TaskApproval extends PeopleInput {
+export interface TaskApproval extends PeopleInput, PanelInput {
   /** Type of the proposal, which voters see with the task as its data. Default `task_approval`. */
   readonly type?: string | undefined;
   /** The description shown to voters. Default: `may a task of type … run?`. */

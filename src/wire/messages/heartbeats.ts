@@ -72,6 +72,7 @@ const WorkProblemSchema = Type.Object({
   text: Text(PROBLEM_TEXT_MAX),
   remedy: Text(PROBLEM_TEXT_MAX),
 });
+export const VOTING_LISTED_MAX = 256;
 export const HeartbeatSchema = Type.Object({
   incarnation: Id,
   /** Increases with each heartbeat of this process, so reordered and duplicate ones are ignored. If absent, none is ignored. */
@@ -105,6 +106,8 @@ export const HeartbeatSchema = Type.Object({
   format: Type.Optional(Type.Integer({ minimum: FORMAT_BASE, default: heartbeatDefaults.format })),
   /** What it can receive beyond release 0.2.0: see `agent-features.ts`. Unknown features are ignored. Default: none. */
   features: Type.Optional(Type.Array(Text(32), { maxItems: 32 })),
+  /** The proposals for which its vote function is running. The leader names those that are closed in `closedVotes`. */
+  voting: Type.Optional(Type.Array(Id, { maxItems: VOTING_LISTED_MAX })),
   /**
    * Its version of each task type; one that is not listed has version 1. `digest` tells apart different code with one version. An agent
    * without this field gets the tasks that no version above 1 has run. An agent with several handlers for a type gives the lowest as

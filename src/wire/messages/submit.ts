@@ -2,7 +2,7 @@
 import { Type, type Static } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
 import { idempotencyKey, key, LONGEST_MS, Ms, Text, PersonName, TypeName } from './fields.ts';
-import { people } from './votes.ts';
+import { panel, people } from './votes.ts';
 import { optionSchemas } from './task-options.ts';
 import { typeMarks, UploadId } from './values.ts';
 
@@ -18,6 +18,7 @@ export const TaskSchema = Closed({
       timeoutMs: Type.Optional(Ms(LONGEST_MS)),
       voters: Type.Optional(Type.Array(PersonName, { maxItems: 256, deprecated: true })),
       ...people,
+      ...panel,
     }),
   ),
 });

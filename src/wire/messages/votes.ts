@@ -18,9 +18,32 @@ import {
 } from './fields.ts';
 
 const DecisionSchema = Type.Enum([...decisions]);
-/** A ballot of an agent or a person. The subject identifies the voter. */
+/** A person's ballot. The subject identifies the voter. */
 export const BallotSchema = Closed({ proposal: Id, decision: DecisionSchema, reason });
 export type BallotMessage = Static<typeof BallotSchema>;
+
+const Choice = Type.String({ minLength: 1, maxLength: 255 });
+/** An agent's ballot. The further fields are only for a request that had a `seat`. */
+export const AgentBallotSchema = Closed({
+  ...BallotSchema.properties,
+  seat: Type.Optional(TypeName),
+  /** With the decision `approve`. */
+  choice: Type.Optional(Choice),
+  /** The voter has failed, and `reason` says why. The decision is ignored, and the seat is asked again. */
+  isError: Type.Optional(Type.Boolean()),
+});
+export type AgentBallot = Static<typeof AgentBallotSchema>;
+
+/** Identifies a request for a vote. One agent may be asked for several seats of a proposal. */
+export function voteKey({ id, seat }: { readonly id: string; readonly seat?: string }): string {
+  return seat === undefined ? id : `${id} ${seat}`;
+}
+
+/** Format 8. */
+export const panel = {
+  panel: Type.Optional(Type.Array(TypeName, { minItems: 1, maxItems: 64, uniqueItems: true })),
+  needs: Type.Optional(Type.Integer({ minimum: 1 })),
+};
 
 /** Named approvers. `src/runtime/leader/requests/deciders.ts` checks the combination of these fields. */
 export const people = {
@@ -39,6 +62,8 @@ export const ProposeSchema = Closed({
   weighting: Type.Optional(Type.Enum([...weightings])),
   voters: Type.Optional(Type.Array(PersonName, { maxItems: 256 })),
   ...people,
+  ...panel,
+  choices: Type.Optional(Type.Array(Choice, { minItems: 2, maxItems: 64, uniqueItems: true })),
   key,
   idempotencyKey,
 });

@@ -257,10 +257,16 @@ export const InboxSchema = Type.Union([
         data: Type.Unknown(),
         proposer: Type.String(),
         deadlineMs: Type.Number(),
+        /** In a panel, the capability for which the agent is asked. Only to an agent with the feature `panels`. */
+        seat: Type.Optional(TypeName),
+        /** If present, the voter approves by returning one of them as `{ choice }`. */
+        choices: Type.Optional(Type.Array(Type.String())),
         /** `data.payload` is null, and the agent reads that of this task in parts. Only to an agent with the feature `largeValues`. */
         largePayload: Type.Optional(Type.Object({ task: Id, ...LargeSchema.properties })),
       }),
     ),
+    /** Proposals whose ballots are no longer needed. Only to an agent with the feature `panels`. */
+    closedVotes: Type.Optional(Type.Array(Id)),
     /** The incarnation is not a member and must rejoin. */
     isUnknown: Type.Boolean(),
   }),

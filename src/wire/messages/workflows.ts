@@ -371,6 +371,9 @@ const AskBallotSchema = Type.Object({
   reason: Type.Union([Type.String(), Type.Null()]),
   /** The voter is one of the people who were asked by name. */
   isPerson: Type.Boolean(),
+  /** In a panel: the seat that the voter filled, and what it chose. */
+  seat: Type.Optional(Type.String()),
+  choice: Type.Optional(Type.String()),
 });
 /** One voter's answer to `ask`. */
 export type AskBallot = Shown<typeof AskBallotSchema>;
@@ -419,6 +422,8 @@ export const MessageSchema = Type.Union([
     approved: Type.Boolean(),
     /** People first. Absent if the vote ended before ledger format 4. */
     ballots: Type.Optional(Type.Array(AskBallotSchema)),
+    /** The choice that a panel approved. */
+    choice: Type.Optional(Type.String()),
   }),
   // The answer to one of `starts`. It wakes the task, whatever its `wake` says.
   Type.Object({ kind: Type.Literal('started'), ...stored, key: Label, id: Id }),

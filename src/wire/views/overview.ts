@@ -205,6 +205,7 @@ const VoteSchema = Closed({
   task: Nullable(Type.String(), 'the task that waits for it'),
   quorum: Type.Number(described('share of the weight that must take part')),
   tally: TallySchema,
+  needs: Type.Optional(Count('for a panel, how many seats must approve')),
   outsiders: Texts('external voters and people who have not answered, at most 100'),
 });
 

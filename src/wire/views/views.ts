@@ -299,6 +299,9 @@ const BallotsSchema = (description: string) =>
       decision: words([...decisions], 'the decision'),
       reason: Nullable(Type.String(), 'the reason given'),
       at: Time('when it was cast'),
+      seat: Type.Optional(Text('in a panel, the seat that the voter filled')),
+      choice: Type.Optional(Text('the choice that it approves')),
+      isError: Type.Optional(Flag('present if the voter abstained because it failed')),
     }),
     described(description),
   );
@@ -310,6 +313,31 @@ const PeopleSchema = Closed({
   awaited: Texts('people who have not answered, while answers are needed'),
   ballots: BallotsSchema('ballots of the people'),
 });
+
+const SeatSchema = Closed({
+  seat: Text('a capability'),
+  agent: Nullable(Type.String(), 'the agent that cast its ballot'),
+  decision: Nullable(words([...decisions], 'the decision'), 'null without a ballot'),
+  choice: Type.Optional(Text('the choice that it approves')),
+  error: Nullable(
+    Closed({
+      agent: Text('the agent that failed'),
+      message: Text('what went wrong'),
+      at: Time('when it failed'),
+      count: Count('how many errors the seat has had'),
+    }),
+    'the latest error, even if a ballot followed',
+  ),
+});
+
+const PanelSchema = Described(
+  'the fixed seats that decide in place of an electorate; the tally counts them',
+  {
+    seats: Type.Array(SeatSchema, described('the seats')),
+    needs: Count('how many seats must approve, or agree on a choice'),
+    choices: Type.Optional(Texts('what the seats choose from')),
+  },
+);
 
 export const ProposalViewSchema = Closed({
   id: Text('id of the proposal; ids sort by time of opening'),
@@ -332,9 +360,11 @@ export const ProposalViewSchema = Closed({
   tally: TallySchema,
   electorate: Type.Array(
     Closed({ id: Text('a voter'), weight: Weight('weight of its vote') }),
-    described('eligible voters, fixed at opening; empty if only people decide'),
+    described('eligible voters, fixed at opening; empty if only people or a panel decide'),
   ),
-  ballots: BallotsSchema('ballots of the electorate'),
+  ballots: BallotsSchema('ballots of the electorate or the panel'),
+  panel: Type.Optional(PanelSchema),
+  choice: Type.Optional(Text('the choice that the panel approved')),
   isShortened: Type.Optional(
     Flag(
       'ballot reasons were truncated, or ballots and electorate omitted, to fit a NATS message; the tally is complete',

@@ -1,7 +1,7 @@
 /** The `heartbeat` and `voting` regions of the agent chart, observed on the wire. */
 import { problem } from '../../../src/domain/base/errors.ts';
 import type { AgentId, ProposalId } from '../../../src/domain/base/ids.ts';
-import type { VoteHandler } from '../../../src/runtime/agent/ballots.ts';
+import type { VoteHandler } from '../../../src/runtime/agent/vote-handler.ts';
 import { decode } from '../../../src/wire/encoding/codec.ts';
 import type { ChartsMessage } from '../../../src/wire/views/protocol-charts.ts';
 import type { Heartbeat } from '../../../src/wire/messages/heartbeats.ts';
@@ -134,6 +134,15 @@ export const regions: Behaviours = {
     await expectVoting(stage, 'deciding');
     await stage.until('the slow ballot is counted', slow, 2_000);
     await stage.run(50);
+    await expectVoting(stage, 'idle');
+  }),
+
+  'a voter is idle once its vote has closed': play({}, async (stage) => {
+    await withWorker(stage, () => new Promise(() => undefined));
+    await stage.ask(stage.client.openProposal({ type: 'x', timeoutMs: 1_000 }));
+    await stage.run(100);
+    await expectVoting(stage, 'deciding');
+    await stage.run(1_000);
     await expectVoting(stage, 'idle');
   }),
 

@@ -311,7 +311,7 @@ describe('a voter that departs', () => {
     expect(fleet.proposal(id).ballots.get('b')?.decision).toBe('approve');
   });
 
-  it('and is replaced at once stops being awaited at its death', () => {
+  it('and is replaced at once is still awaited', () => {
     const fleet = fleetOf('a', 'b');
     const id = fleet.propose();
     vote(fleet, id, 'a+');
@@ -322,7 +322,7 @@ describe('a voter that departs', () => {
         goneHolder(fleet, 'b'),
       ),
     );
-    expect(fleet.proposal(id).status).toBe('approved');
+    expect(fleet.proposal(id).status).toBe('open');
   });
 
   it('is still awaited if it is only draining', () => {

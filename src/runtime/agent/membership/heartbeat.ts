@@ -7,7 +7,7 @@ import type { AgentId } from '../../../domain/base/ids.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import { FAILING_LISTED_MAX, type FailingAgent } from '../../../domain/placement/failing/failing-agent.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
-import type { Heartbeat } from '../../../wire/messages/heartbeats.ts';
+import { VOTING_LISTED_MAX, type Heartbeat } from '../../../wire/messages/heartbeats.ts';
 import type { AppendFigures } from '../../ledger/append-times.ts';
 import type { AgentDependencies } from '../../messaging/dependencies.ts';
 import { agentFeatures } from '../../../domain/formats/agent-features.ts';
@@ -66,7 +66,11 @@ type Present = Required<
     Heartbeat,
     'number' | 'load' | 'intervalMs' | 'lagMs' | 'state' | 'running' | 'steps' | 'reportsPending'
   >
-> & { readonly holding?: Holding | null } & Pick<Heartbeat, 'sources'>;
+> & {
+  readonly holding?: Holding | null;
+  /** Null without a vote function. */
+  readonly voting?: readonly string[] | null;
+} & Pick<Heartbeat, 'sources'>;
 
 /** Maximum number of unresponsive members listed in one heartbeat. */
 const UNRESPONSIVE_REPORTED_MAX = 256;
@@ -99,7 +103,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ledgerAt,
     term: term(),
     format: supportedFormat(source.settings),
-    features: [...agentFeatures],
+    features: agentFeatures.filter((each) => each !== 'panels' || now.voting !== null),
     versions: (source.versions ?? []).map(({ higher, ...each }) =>
       higher === undefined ? each : { ...each, higher: [...higher] },
     ),
@@ -110,6 +114,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ...(maxSilenceMs === undefined ? {} : { maxSilenceMs }),
     ...(now.steps.length === 0 ? {} : { steps: now.steps }),
     ...(now.sources !== undefined && now.sources.length > 0 && { sources: now.sources }),
+    ...(now.voting && now.voting.length > 0 && { voting: now.voting.slice(0, VOTING_LISTED_MAX) }),
     ...(now.holding && { holding: { ...now.holding, types: [...now.holding.types] } }),
     ...(serverId === null ? {} : { server: serverId }),
     ...(fault === null ? {} : { trouble: firstCharacters(fault, FAULT_CHARS_MAX) }),

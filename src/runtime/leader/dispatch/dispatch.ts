@@ -27,6 +27,8 @@ import { RequestWindow } from '../../messaging/request-window.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
 import { EVERYTHING } from '../../../domain/limits/scopes.ts';
+import { voteKey } from '../../../wire/messages/votes.ts';
+import { Seating } from './seating.ts';
 
 export interface DispatchOptions extends InboxCaller, Omit<ComposeOptions, 'bus'> {
   /** That of this process. Another process may hold the same id, and then its work must go through NATS. */
@@ -48,6 +50,7 @@ export class Dispatch {
   readonly #emptied = new Set<AgentId>();
   readonly #expected = new Map<TaskId, number>();
   readonly #actorOrder: ActorOrder;
+  readonly #seating: Seating;
   /** Ends the wait of an actor for its turn, even if no further entry is committed. */
   readonly #turnTimer: Timeout;
   #isStopped = false;
@@ -60,10 +63,20 @@ export class Dispatch {
     this.mailWatch = new MailWatch(options.state);
     this.#actorOrder = new ActorOrder(options.state);
     this.#turnTimer = new Timeout(options.clock);
+    this.#seating = new Seating({
+      ...options,
+      ask: (agent, item) => this.#box(agent).vote.set(voteKey(item), item),
+      withdraw: (agent, item) => this.#boxes.get(agent)?.vote.delete(voteKey(item)) === true,
+      flush: () => this.flush(),
+    });
     for (const member of options.state.members.values()) this.#derive(member);
     for (const proposal of options.state.proposals.values()) {
       if (proposal.status === 'open') this.#askForVotes(proposal.spec.id);
     }
+  }
+
+  get hasOpenSeats(): boolean {
+    return this.#seating.hasOpenSeats;
   }
 
   /** A committed event. Call `flush` after the last one of an entry. */
@@ -103,6 +116,12 @@ export class Dispatch {
       case 'proposal.opened':
         this.#askForVotes(event.proposal.id);
         break;
+      case 'seat.failed':
+        this.#seating.failed(event);
+        break;
+      case 'proposal.decided':
+        this.#tellVoters(event.id);
+        break;
       case 'fleet.held':
         this.#isHeld = true;
         break;
@@ -134,6 +153,13 @@ export class Dispatch {
     const none = { assign: [], abort: [], vote: [] };
     const message: WorkMessage = { kind: 'work', term, to: incarnation, ...none, isUnknown: true };
     bus.publish({ subject: subjects.inbox(agent), data: encode(message, 'json'), headers });
+  }
+
+  /** `voting` is from a heartbeat. This replaces the notices that were lost with a leader, or while the agent was taken for dead. */
+  checkVoting(agent: AgentId, voting: readonly string[]): void {
+    for (const id of voting)
+      if (this.#options.state.proposals.get(id as ProposalId)?.status !== 'open') this.#tellClosed(agent, id);
+    this.flush();
   }
 
   /** Notes an assignment that is decided but not yet committed. */
@@ -184,6 +210,7 @@ export class Dispatch {
   stop(): void {
     this.#isStopped = true;
     this.#turnTimer.clear();
+    this.#seating.stop();
     this.#boxes.clear();
     this.#expected.clear();
   }
@@ -254,12 +281,29 @@ export class Dispatch {
   #askForVotes(id: ProposalId): void {
     const proposal = this.#options.state.proposals.get(id);
     if (proposal === undefined) return;
+    this.#seating.open(proposal);
     const { electorate, outsiders } = proposal.spec;
     for (const voter of electorate) {
       const member = this.#options.state.members.get(voter.id as AgentId);
       if (member === undefined || !isPresent(member) || proposal.ballots.has(voter.id)) continue;
-      if (!outsiders.includes(voter.id)) this.#box(member.id).vote.set(id, null);
+      if (!outsiders.includes(voter.id)) this.#box(member.id).vote.set(id, { id });
     }
+  }
+
+  /** Tells the agents whose vote function may still be running. */
+  #tellVoters(id: ProposalId): void {
+    const proposal = this.#options.state.proposals.get(id);
+    if (proposal === undefined) return;
+    for (const voter of proposal.spec.electorate)
+      if (!proposal.ballots.has(voter.id)) this.#tellClosed(voter.id as AgentId, id);
+    for (const agent of this.#seating.awaitedIn(proposal)) this.#tellClosed(agent, id);
+  }
+
+  #tellClosed(agent: AgentId, id: string): void {
+    const { state, featuresOf } = this.#options;
+    const member = state.members.get(agent);
+    if (member !== undefined && isPresent(member) && featuresOf?.(member)?.includes('panels') === true)
+      this.#box(agent).closedVotes.set(id, null);
   }
 
   /** Aborts any remaining handlers of a task that has been dropped. */
@@ -275,7 +319,7 @@ export class Dispatch {
   #askForVotesOf(id: AgentId): void {
     for (const { status, spec, ballots } of this.#options.state.proposals.values()) {
       if (status !== 'open' || ballots.has(id) || !isElector(spec, id)) continue;
-      this.#box(id).vote.set(spec.id, null);
+      this.#box(id).vote.set(spec.id, { id: spec.id });
     }
   }
 
@@ -289,6 +333,7 @@ export class Dispatch {
         cleanup: new Map(),
         mail: new Map(),
         vote: new Map(),
+        closedVotes: new Map(),
         window: new RequestWindow(),
         evicted: new Set(),
       };

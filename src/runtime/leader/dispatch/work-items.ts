@@ -11,6 +11,12 @@ import type { RequestWindow } from '../../messaging/request-window.ts';
 import { cancellationOf } from './assignments.ts';
 import { largeIn } from '../../../wire/encoding/json-text.ts';
 import { arrivalTime } from '../../../domain/restores/hold.ts';
+import { voteKey } from '../../../wire/messages/votes.ts';
+
+export interface VoteItem {
+  readonly id: ProposalId;
+  readonly seat?: string;
+}
 
 /** What one agent has yet to acknowledge. */
 export interface Outbox {
@@ -22,7 +28,9 @@ export interface Outbox {
   readonly cleanup: Map<TaskId, number>;
   /** The attempt to tell, by task, of a new message. A later message resets `isSent`, so the acknowledgement leaves the item. */
   readonly mail: Map<TaskId, { attempt: number; isSent: boolean }>;
-  readonly vote: Map<ProposalId, null>;
+  /** By `voteKey`. */
+  readonly vote: Map<string, VoteItem>;
+  readonly closedVotes: Map<string, null>;
   readonly window: RequestWindow<WorkMessage>;
   /** The incarnation that last replied `hasPayloads: true`. */
   payloadHolder?: string | null;
@@ -45,7 +53,8 @@ export function busyIn(state: FleetState, { window }: Outbox): IsBusy {
   };
   const busy = new Set<string>();
   for (const { content } of window.flights) {
-    const { assign, abort, vote, cleanup = [], mail = [] } = content;
+    const { assign, abort, vote, cleanup = [], mail = [], closedVotes = [] } = content;
+    for (const key of [...vote.map(voteKey), ...closedVotes]) busy.add(key);
     for (const items of [assign, abort, vote, cleanup, mail])
       for (const { id } of items) busy.add(groupOf(id));
   }
@@ -101,7 +110,7 @@ export function take<K extends string, V, T>(
 /** `evicted` is from the reply: the agent has not taken the assignments of these instances. */
 export function acknowledge(
   box: Outbox,
-  { assign, abort, vote, cleanup = [], mail = [] }: WorkMessage,
+  { assign, abort, vote, cleanup = [], mail = [], closedVotes = [] }: WorkMessage,
   evicted: readonly string[] = [],
 ): void {
   const refused = new Set(evicted);
@@ -113,7 +122,8 @@ export function acknowledge(
   for (const id of evicted) box.evicted.add(id);
   for (const id of box.evicted) if (!box.assign.has(id as TaskId)) box.evicted.delete(id);
   for (const { id, attempt } of abort) box.abort.delete(attemptKey(id, attempt));
-  for (const { id } of vote) box.vote.delete(id as ProposalId);
+  for (const each of vote) box.vote.delete(voteKey(each));
+  for (const id of closedVotes) box.closedVotes.delete(id);
 }
 
 /** Whether the task began to clean up after its latest attempt was assigned. */
@@ -160,16 +170,17 @@ export function receivableVote(
   const needed = [
     ...featuresFor(vote.type, json),
     ...(vote.largePayload === undefined ? [] : ['largeValues']),
+    ...(vote.seat === undefined ? [] : ['panels']),
   ];
   if (fits && needed.every((each) => features?.includes(each) === true)) return vote;
   return maxPayload === null ? 'later' : null;
 }
 
 /** Null if the agent's vote is no longer needed. */
-export function voteRequest(state: FleetState, agent: AgentId, id: ProposalId): VoteRequest | null {
+export function voteRequest(state: FleetState, agent: AgentId, { id, seat }: VoteItem): VoteRequest | null {
   const proposal = state.proposals.get(id);
-  if (proposal?.status !== 'open' || proposal.ballots.has(agent)) return null;
-  const { type, description, data, proposer, deadlineAt, task } = proposal.spec;
+  if (proposal?.status !== 'open' || proposal.ballots.has(seat ?? agent)) return null;
+  const { type, description, data, proposer, deadlineAt, task, panel } = proposal.spec;
   const large = task === null ? undefined : largeIn(state.tasks.get(task)?.spec.payload);
   return {
     id,
@@ -178,6 +189,8 @@ export function voteRequest(state: FleetState, agent: AgentId, id: ProposalId): 
     data: data ?? null,
     proposer,
     deadlineMs: deadlineAt - Math.max(proposal.openedAt, arrivalTime(state, state.at)),
+    ...(seat !== undefined && { seat }),
+    ...(panel?.choices && { choices: [...panel.choices] }),
     ...(task !== null && large && { largePayload: { task, ...large } }),
   };
 }

@@ -133,7 +133,7 @@ function compose(
       maxPayloadFor(task?.spec ?? {}, task?.addedTags) > (maxPayload ?? RECEIVABLE_BYTES)
     );
   };
-  const vote = take(box.vote, choice, ([each]) =>
+  const vote = take(box.vote, choice, ([, each]) =>
     receivableVote(voteRequest(state, id, each), maxPayload, featuresOf(member)),
   );
   const hasTurn = order.turnsIn(id, box, draft.now);
@@ -148,7 +148,9 @@ function compose(
     .slice(0, itemsMax);
   const cleanup = takeNotices(state, box, assign, choice);
   const mail = takeMail(box, assign, choice);
-  if (assign.length + abort.length + vote.length + cleanup.length + mail.length === 0) return null;
+  const closedVotes = take(box.closedVotes, choice, ([each]) => each);
+  if (assign.length + abort.length + vote.length + cleanup.length + mail.length + closedVotes.length === 0)
+    return null;
   const message: WorkMessage = {
     kind: 'work',
     term,
@@ -159,6 +161,7 @@ function compose(
     isUnknown: false,
   };
   if (cleanup.length > 0) message.cleanup = cleanup;
+  if (closedVotes.length > 0) message.closedVotes = closedVotes;
   if (mail.length > 0) message.mail = mail;
   if (assign.length === 0) return message;
   message.at = draft.now;

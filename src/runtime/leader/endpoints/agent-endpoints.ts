@@ -30,7 +30,7 @@ import {
   type Admitted,
   type MessageValidator,
 } from '../../../wire/validation/validator.ts';
-import { BallotSchema, type BallotMessage } from '../../../wire/messages/votes.ts';
+import { AgentBallotSchema, type AgentBallot } from '../../../wire/messages/votes.ts';
 import { JoinSchema, type JoinMessage } from '../../../wire/messages/members.ts';
 import { ReportSchema } from '../../../wire/messages/work.ts';
 import type { AgentOperation } from '../../../wire/subjects.ts';
@@ -46,10 +46,11 @@ import { given } from '../../../domain/base/fields.ts';
 import { isStreamName, type AnnouncedSource } from '../../../domain/base/source.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { sumOf } from '../../../lib/sum.ts';
+import { decideSeat } from '../../../domain/votes/decide-seats.ts';
 
 const joinValidator = validatorFor(JoinSchema);
 const reportValidator = validatorForEither('fetch', validatorFor(FetchSchema), validatorFor(ReportSchema));
-const ballotValidator = validatorFor(BallotSchema);
+const ballotValidator = validatorFor(AgentBallotSchema);
 
 /** The answer when the last token of the subject is not an agent's id. */
 const nobody = problem('INVALID', `the subject names no agent: an id is ${nameRules.id.allowed}`);
@@ -259,13 +260,16 @@ function normal(profile: Profile): Profile {
   };
 }
 
-function ballot(leader: Leader, voter: AgentId, body: BallotMessage, message: Incoming): void {
-  const { decision, reason = null } = body;
+function ballot(leader: Leader, voter: AgentId, body: AgentBallot, message: Incoming): void {
+  const { decision, reason = null, seat } = body;
   leader.requestQueue.decide(message, {
     decide: (context) => {
       // The voter was removed or forgotten, so no proposal is waiting for its ballot.
       if (!context.state.members.has(voter)) return refused('NOT_A_MEMBER', 'join first');
       const proposal = body.proposal as ProposalId;
+      if (seat !== undefined) return decideSeat(context, { ...body, proposal, voter, seat, reason });
+      if ((body.choice ?? body.isError) !== undefined)
+        return refused('INVALID', 'choice and isError require seat');
       return decideBallot(context, { proposal, voter, by: 'agent', decision, reason });
     },
     view: () => ({ term: leader.options.author.term }),

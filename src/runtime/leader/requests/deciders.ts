@@ -6,8 +6,13 @@ import type { FieldProblem } from '../../../domain/base/errors.ts';
 import type { ProposalRequest } from '../../../domain/votes/proposal-request.ts';
 import type { ProposeMessage } from '../../../wire/messages/votes.ts';
 import { normalizePerson } from '../../../lib/parse/name.ts';
+import { majorityOf } from '../../../domain/votes/panel.ts';
 
-type Given = Pick<ProposeMessage, 'people' | 'approvals' | 'agents' | 'quorum' | 'weighting' | 'voters'>;
+type Given = Pick<
+  ProposeMessage,
+  'people' | 'approvals' | 'agents' | 'quorum' | 'weighting' | 'voters' | 'panel' | 'needs' | 'choices'
+>;
+type Rule = readonly [isWrong: boolean, field: string, message: string];
 
 /** Fields that configure the agents' vote, and are meaningless if only people decide. */
 const ofFleet = ['quorum', 'weighting', 'voters'] as const;
@@ -17,11 +22,15 @@ export function wrongDeciders(given: Given, at = ''): FieldProblem[] {
   const { approvals, agents } = given;
   const people = given.people?.map(normalizePerson);
   const voters = given.voters?.map(normalizePerson) ?? [];
-  const rules: (readonly [isWrong: boolean, field: string, message: string])[] =
+  const rules: Rule[] =
     people === undefined
       ? [
           [approvals !== undefined, 'approvals', 'requires people'],
-          [agents === false, 'agents', 'must not be false without people: there would be no voters'],
+          [
+            agents === false && given.panel === undefined,
+            'agents',
+            'must not be false without people: there would be no voters',
+          ],
         ]
       : [
           [new Set(people).size < people.length, 'people', 'must not name a person twice'],
@@ -33,7 +42,7 @@ export function wrongDeciders(given: Given, at = ''): FieldProblem[] {
           ...ofFleet.map(
             (field) =>
               [
-                agents !== true && given[field] !== undefined,
+                agents !== true && given.panel === undefined && given[field] !== undefined,
                 field,
                 'applies only when agents vote, but only people decide here: omit it, or set agents: true',
               ] as const,
@@ -44,9 +53,38 @@ export function wrongDeciders(given: Given, at = ''): FieldProblem[] {
             'must not include names that are also in people',
           ],
         ];
-  return rules
+  return [...rules, ...panelRules(given)]
     .filter(([isWrong]) => isWrong)
     .map(([, field, message]) => ({ field: `${at}${field}`, message }));
+}
+
+function panelRules(given: Given): Rule[] {
+  const { panel, needs, choices, people, agents } = given;
+  if (panel === undefined)
+    return [
+      [needs !== undefined, 'needs', 'requires panel'],
+      [choices !== undefined, 'choices', 'requires panel'],
+    ];
+  const majority = majorityOf(panel.length);
+  return [
+    ...ofFleet.map((field): Rule => [
+      given[field] !== undefined,
+      field,
+      'must not be given with panel: each seat has one vote, and needs says how many must approve',
+    ]),
+    [agents === false, 'agents', 'must not be false with panel: agents fill its seats'],
+    [(needs ?? majority) > panel.length, 'needs', `must be <= ${panel.length}, the number of seats`],
+    [
+      choices !== undefined && (needs ?? majority) < majority,
+      'needs',
+      `must be >= ${majority} with choices, a majority of the seats`,
+    ],
+    [
+      choices !== undefined && people !== undefined,
+      'choices',
+      'must not be given with people, who can only approve or reject',
+    ],
+  ];
 }
 
 /** Who decides a proposal. The message must have passed `wrongDeciders`. */
@@ -54,10 +92,18 @@ export function decidersOf({
   people,
   approvals,
   agents,
-}: Given): Pick<ProposalRequest, 'people' | 'hasFleet'> {
-  if (people === undefined) return { people: null, hasFleet: true };
+  panel,
+  needs,
+  choices,
+}: Given): Pick<ProposalRequest, 'people' | 'hasFleet' | 'panel'> {
   return {
-    people: { names: people.map(normalizePerson), approvals: approvals ?? people.length },
-    hasFleet: agents === true,
+    people:
+      people === undefined
+        ? null
+        : { names: people.map(normalizePerson), approvals: approvals ?? people.length },
+    hasFleet: panel === undefined && (people === undefined || agents === true),
+    ...(panel && {
+      panel: { seats: panel, needs: needs ?? majorityOf(panel.length), ...(choices && { choices }) },
+    }),
   };
 }

@@ -87,6 +87,7 @@ export function fittingProposal(whole: ProposalView, limit: Limit): ProposalView
   const short = {
     ...withShortReasons(whole),
     people: whole.people && withShortReasons(whole.people),
+    ...(whole.panel && { panel: withShortErrors(whole.panel) }),
     isShortened: true,
   };
   return fits(short, limit) ? short : { ...short, ballots: [], electorate: [] };
@@ -104,6 +105,14 @@ export function fittingTask(whole: TaskView, limit: Limit): TaskView {
 
 function fits(view: object, { answerBytesMax }: Limit): boolean {
   return encode(view, 'json').length + bytesInMessage.page <= answerBytesMax;
+}
+
+function withShortErrors(panel: NonNullable<ProposalView['panel']>): typeof panel {
+  const seats = panel.seats.map(({ error, ...seat }) => ({
+    ...seat,
+    error: error && { ...error, message: truncated(error.message, SHORT_LENGTH_MAX) },
+  }));
+  return { ...panel, seats };
 }
 
 function withShortReasons<T extends Pick<ProposalView, 'ballots'>>(voted: T): T {

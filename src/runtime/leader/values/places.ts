@@ -26,6 +26,7 @@ import { largeIn } from '../../../wire/encoding/json-text.ts';
 import { answerOf } from '../../../domain/answers/answer-tables.ts';
 import { answerGone } from '../../../domain/answers/decide-answers.ts';
 import type { ValuePlace } from './value-parts.ts';
+import { seatsFor } from '../../../domain/votes/decide-seats.ts';
 
 /** For messages: `the payload of task t-1`. */
 export function valueText({ task, field }: ReadValueMessage): string {
@@ -122,7 +123,8 @@ export function mayRead(state: FleetState, agent: AgentId, read: ReadValueMessag
   return (
     read.field === 'payload' &&
     proposal?.status === 'open' &&
-    proposal.spec.electorate.some(({ id }) => id === agent)
+    (proposal.spec.electorate.some(({ id }) => id === agent) ||
+      seatsFor(proposal.spec, state.members.get(agent)).length > 0)
   );
 }
 

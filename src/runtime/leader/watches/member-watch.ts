@@ -131,6 +131,7 @@ export class MemberWatch {
     if (this.#isLoadNews(heartbeat)) placement.touch(heartbeat.id);
     this.#noteAnnounced(heartbeat);
     this.#noteSilence(heartbeat);
+    if (heartbeat.voting !== undefined) this.#leader.dispatch.checkVoting(heartbeat.id, heartbeat.voting);
     const isOwn = heartbeat.incarnation === options.author.incarnation;
     // The leader sends heartbeats before it has joined, and needs no reminder to join.
     if (isOwn && !state.members.has(heartbeat.id)) return;

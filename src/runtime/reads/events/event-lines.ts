@@ -250,12 +250,13 @@ function profileWords({ capabilities, handles, slots, priority, electable, retir
 }
 
 function opened({ proposal }: EventOf<'proposal.opened'>, names: Names): Omit<LineText, 'about'> {
-  const { electorate, quorum, people } = proposal;
+  const { electorate, quorum, people, panel } = proposal;
   const id = proposingTask(proposal.proposer);
   const task = id === null ? undefined : names.task(id);
   const proposer = id === null ? proposal.proposer : task === undefined ? 'a task' : nameOf(task.spec);
   const asked = [
     ...(people === null ? [] : [`${deciders(people)} must approve`]),
+    ...(panel === undefined ? [] : [`needs ${panel.needs} of ${panel.seats.join(', ')}`]),
     ...(electorate.length === 0 ? [] : [`${counted(electorate.length, 'voter')}, quorum ${quorum}`]),
   ];
   return {
@@ -285,7 +286,9 @@ function voteLine(
 ): Omit<LineText, 'about'> {
   const title = proposal === undefined ? `proposal ${event.id}` : titleOf(proposal.spec);
   if (event.type === 'ballot.cast') {
-    const text = `${event.voter} ${decisionWords[event.decision]}`;
+    const verb =
+      event.choice === undefined ? decisionWords[event.decision] : `chooses ${clipped(event.choice)}`;
+    const text = `${event.voter} ${verb}${event.seat === undefined ? '' : ` for seat ${event.seat}`}`;
     return {
       tone: 'plain',
       text,

@@ -86,7 +86,10 @@ export class PublicEvents {
       }
       case 'proposal.opened': {
         const { proposal } = event;
-        const item = { ...publicFieldsOfProposal(proposal), voters: proposal.electorate.length };
+        const item = {
+          ...publicFieldsOfProposal(proposal),
+          voters: (proposal.panel?.seats ?? proposal.electorate).length,
+        };
         told.push({ kind: event.type, item, agent: proposal.proposer, type: null });
         break;
       }

@@ -26,7 +26,16 @@ const requested = { id: true, by: true, reason: true };
 const ofAttempt = { id: true, attempt: true };
 
 const allowLists: { readonly [Type in ListedType]: AllowList<Omit<EventOf<Type>, 'type'>> } = {
-  'ballot.cast': { id: true, voter: true, isPerson: true, decision: true, reason: true, by: true },
+  'ballot.cast': {
+    id: true,
+    voter: true,
+    isPerson: true,
+    decision: true,
+    reason: true,
+    seat: true,
+    choice: true,
+    by: true,
+  },
   'broker.recovered': { since: true, durationMs: true, part: true, observer: true },
   'limit.set': { ...requested, running: true, rate: false },
   'limit.removed': requested,
@@ -137,6 +146,7 @@ const allowLists: { readonly [Type in ListedType]: AllowList<Omit<EventOf<Type>,
 };
 
 const proposalAllowList: AllowList<ProposalSpec> = {
+  panel: true,
   id: true,
   type: true,
   description: true,

@@ -26,6 +26,7 @@ import { kindOf } from '../../../domain/base/task-kind.ts';
 import { blockingCalls } from './blocking-calls.ts';
 import { isBlockedByCall } from '../../../domain/workflows/current-call.ts';
 import { failingStepRows } from './failing-steps.ts';
+import { voteProblemRows } from './vote-problems.ts';
 
 type Concern = OverviewView['attention'][number];
 type RunRow = OverviewView['runs'][number];
@@ -69,6 +70,7 @@ export function attentionRows(sources: Sources): Concern[] {
     ...limited(rejectionRows(sources), 'rejection', { view: 'failures' }),
     ...limited(failingStepRows(sources.catalog, sources.at), 'failing step', { view: 'tasks' }),
     ...limited(failingSchedules(sources), 'schedule', { view: 'schedules' }),
+    ...limited(voteProblemRows(sources.catalog, sources.at), 'vote problem', { view: 'votes' }),
     ...limited(expiringVotes(sources), 'vote', { view: 'votes' }),
     ...limited(blockingCalls(sources.catalog, sources.at), 'blocked actor', {
       view: 'tasks',

@@ -26,7 +26,8 @@ import { troubledRows } from './troubled.ts';
 import { workRows } from './work.ts';
 import type { FailingAgent } from '../../../domain/placement/failing/failing-agent.ts';
 import { countPeople } from '../../../domain/votes/people.ts';
-import { tally, tallyInVotes, type Tally } from '../../../domain/votes/quorum.ts';
+import { tallyInVotes, type Tally } from '../../../domain/votes/quorum.ts';
+import { shownTally } from '../../../domain/votes/panel.ts';
 
 /** The overview's inputs at one moment. */
 export interface OverviewSources {
@@ -178,15 +179,16 @@ function voteRow(proposal: Proposal): VoteRow {
     task: spec.task,
     quorum: spec.quorum,
     tally: tallyOf(proposal),
+    ...(spec.panel && { needs: spec.panel.needs }),
     outsiders: [...new Set([...people, ...voters])].slice(0, OUTSIDERS_MAX),
   };
 }
 
 function tallyOf(proposal: Proposal): Tally {
-  const { spec, ballots } = proposal;
+  const { ballots } = proposal;
   const known = counted.get(proposal);
   if (known?.ballots === ballots.size) return known.tally;
-  const made = tallyInVotes(tally(spec.electorate, ballots, spec.quorum));
+  const made = tallyInVotes(shownTally(proposal));
   counted.set(proposal, { ballots: ballots.size, tally: made });
   return made;
 }

@@ -131,10 +131,16 @@ function taskMessageOf(schedule: Schedule): NonNullable<ScheduleView['task']> {
     payload: encodedFor('json', payload) ?? null,
   };
   if (approval === null) return task;
-  const { type, description, quorum, timeoutMs, people, hasFleet } = approval;
+  const { type, description, quorum, timeoutMs, people, hasFleet, panel } = approval;
   const deciders =
-    people === null ? {} : { people: people.names, approvals: people.approvals, agents: hasFleet };
-  return { ...task, approval: { type, description, ...withoutNulls({ quorum, timeoutMs }), ...deciders } };
+    people === null
+      ? {}
+      : { people: people.names, approvals: people.approvals, agents: hasFleet || panel !== undefined };
+  const seats = panel && { panel: panel.seats, needs: panel.needs };
+  return {
+    ...task,
+    approval: { type, description, ...withoutNulls({ quorum, timeoutMs }), ...deciders, ...seats },
+  };
 }
 
 function withoutNulls(fields: object): object {

@@ -9,7 +9,7 @@ import type { People, TaskError } from '../../../domain/base/events.ts';
 import type { Health } from '../../../domain/health/health.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import { countPeople } from '../../../domain/votes/people.ts';
-import { tally, tallyInVotes, votesOf } from '../../../domain/votes/quorum.ts';
+import { tallyInVotes, votesOf } from '../../../domain/votes/quorum.ts';
 import { scoreOf } from '../../../domain/leadership/score.ts';
 import {
   currentAttempt,
@@ -49,6 +49,9 @@ import { waitingView } from './workflow-views.ts';
 import { cleanupDeadlineOf } from '../../../domain/tasks/cleanup.ts';
 import { given } from '../../../domain/base/fields.ts';
 import { ownTagsOf } from '../../../domain/tags/tags.ts';
+import { isErrorBallot, originOf } from '../../../domain/base/proposal.ts';
+import { shownTally } from '../../../domain/votes/panel.ts';
+import { panelFields } from './panel-view.ts';
 
 /** A task's status and, once it has ended, its result or error, for a message in this format. */
 export function outcomeView(task: Task, format: Format): OutcomeView {
@@ -213,15 +216,25 @@ export function proposalView(proposal: Proposal): ProposalView {
     deadlineAt: spec.deadlineAt,
     decidedAt: proposal.decidedAt,
     task: spec.task,
-    tally: tallyInVotes(tally(spec.electorate, proposal.ballots, spec.quorum)),
+    tally: tallyInVotes(shownTally(proposal)),
     electorate: spec.electorate.map(({ id, weight }) => ({ id, weight: votesOf(weight) })),
     ballots: ballotsView(proposal.ballots),
     people: spec.people === null ? null : peopleView(proposal, spec.people),
+    ...panelFields(proposal),
   };
 }
 
 function ballotsView(ballots: Proposal['ballots']): ProposalView['ballots'] {
-  return Array.from(ballots, ([voter, { decision, reason, at }]) => ({ voter, decision, reason, at }));
+  return Array.from(ballots, ([key, ballot]) => {
+    const { decision, reason, at } = ballot;
+    return {
+      ...originOf(key, ballot),
+      decision,
+      reason,
+      at,
+      ...(isErrorBallot(ballot) && { isError: true }),
+    };
+  });
 }
 
 function peopleView({ status, peopleBallots }: Proposal, people: People): ProposalView['people'] {

@@ -37,6 +37,7 @@ import { truncated } from '../../../lib/cut-text.ts';
 import { encodedFor } from '../../../wire/encoding/json-text.ts';
 import { kindOf } from '../../../domain/base/task-kind.ts';
 import type { KeptTasks } from '../../values/kept-tasks.ts';
+import { votersOf } from '../../../domain/votes/panel.ts';
 
 const DETAIL_LENGTH_MAX = 200;
 const AWAITED_MAX = 10;
@@ -271,7 +272,9 @@ function taskDetails(task: Task): Details {
 
 function voteDetails({ spec, status, ballots, peopleBallots, openedAt, decidedAt }: Proposal): Details {
   const people = spec.people === null ? [] : countPeople(spec.people, peopleBallots).awaited;
-  const voters = spec.electorate.map(({ id }) => id).filter((id) => !ballots.has(id));
+  const voters = votersOf(spec)
+    .map(({ id }) => id)
+    .filter((id) => !ballots.has(id));
   return {
     name: truncated(spec.description, DETAIL_LENGTH_MAX),
     startedAt: openedAt,

@@ -77,12 +77,18 @@ async function run(described: Ask, operation: Operation): Promise<End> {
   if (isMissing && journal.cancelledAt(operation) === null) open(described, operation);
   const arrivedAt = (): number | null => mailbox.votes.get(name)?.at ?? null;
   await journal.park(operation, { note: waitNotes.vote(name), keys: () => [name], arrivedAt });
-  const { id, status, approved, ballots = [], number } = mailbox.votes.get(name) as MessageOf<'vote'>;
+  const { id, status, approved, choice, ballots = [], number } = mailbox.votes.get(name) as MessageOf<'vote'>;
+  const result = {
+    id,
+    status,
+    approved,
+    ...(choice !== undefined && { choice }),
+    ...(ballots.length > 0 && { ballots }),
+  };
   const reversed = operation.isAdded
-    ? refusalOfReversedVote(journal, name, described.question, approved)
+    ? refusalOfReversedVote(journal, name, described.question, result)
     : null;
   if (reversed !== null) return journal.fail(reversed, operation);
-  const result = { id, status, approved, ...(ballots.length > 0 && { ballots }) };
   // The record keeps what the voters were asked, whatever the code asks now.
   const digest = isMissing ? described.question : questionIn(saved);
   // After a rollback, release 0.4.0 would give the handler that field too.

@@ -21,9 +21,13 @@ const replacedQuestions = new WeakMap<Journal, Map<string, string>>();
 /** The digest of who decides about what. Undefined for an invalid proposal, which is refused only if its vote has yet to be opened. */
 export function questionOf(input: () => Record<string, unknown>): string | undefined {
   try {
-    const { type, data = null, people = [], voters = [], approvals } = input();
+    const { type, data = null, people = [], voters = [], approvals, panel, needs, choices } = input();
     const sorted = (names: unknown): string[] => [names].flat().map(String).sort();
-    return digestOfValue({ type, data, people: sorted(people), voters: sorted(voters), approvals });
+    const seats =
+      panel === undefined
+        ? {}
+        : { panel: sorted(panel), needs, choices: choices === undefined ? undefined : sorted(choices) };
+    return digestOfValue({ type, data, people: sorted(people), voters: sorted(voters), approvals, ...seats });
   } catch {
     return undefined;
   }
@@ -67,14 +71,15 @@ export function refusalOfReversedVote(
   { records, names, mailbox }: Journal,
   name: string,
   question: string | undefined,
-  isApproved: boolean,
+  { approved: isApproved, choice }: Pick<AskResult, 'approved' | 'choice'>,
 ): Error | null {
   if (question === undefined) return null;
   for (const earlier of records.namesIn(null) ?? []) {
     const saved = records.get(earlier);
     if (saved === undefined || questionIn(saved) !== question || names.usesOf(earlier) > 0) continue;
-    const { status } = mailbox.votes.get(earlier) ?? (saved.value as Partial<AskResult>);
-    if (status === (isApproved ? 'rejected' : 'approved'))
+    const { status, choice: chosen = choice } =
+      mailbox.votes.get(earlier) ?? (saved.value as Partial<AskResult>);
+    if (status === (isApproved ? 'rejected' : 'approved') || chosen !== choice)
       return changed(
         `the new ask ${name} reverses the decision of ${earlier}, which has ${status} the same proposal`,
         { kind: 'ask', name: earlier },

@@ -1,0 +1,58 @@
+/** Decides an agent's answer for a seat of a panel. */
+import { firstCharacters } from '../../lib/cut-text.ts';
+import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
+import { given } from '../base/fields.ts';
+import type { AgentId, ProposalId } from '../base/ids.ts';
+import { errorIn, REASON_LENGTH_MAX, type Ballot, type ProposalSpec } from '../base/proposal.ts';
+import type { Member } from '../base/state.ts';
+import { noProposal, refusalIfClosed, settle } from './decide-proposals.ts';
+import { choiceProblem } from './panel.ts';
+
+interface SeatAnswer extends Pick<Ballot, 'decision' | 'reason' | 'choice'> {
+  readonly proposal: ProposalId;
+  readonly voter: AgentId;
+  readonly seat: string;
+  readonly isError?: boolean;
+}
+
+/** The seats for which the member has the capability. */
+export function seatsFor({ panel }: ProposalSpec, member: Member | undefined): readonly string[] {
+  return panel?.seats.filter((seat) => member?.profile.capabilities.includes(seat) === true) ?? [];
+}
+
+/** Any agent with the seat's capability may answer, because an earlier leader may have asked it. An error leaves the seat open. */
+export function decideSeat(context: DecisionContext, answer: SeatAnswer): Verdict<null> {
+  const { proposal: id, voter, seat, decision, reason, choice } = answer;
+  const proposal = context.state.proposals.get(id);
+  if (proposal === undefined) return refused('NOT_FOUND', noProposal(id));
+  if (!seatsFor(proposal.spec, context.state.members.get(voter)).includes(seat))
+    return refused('NOT_A_VOTER', `${voter} has no seat ${seat} in ${id}`);
+  const first = proposal.ballots.get(seat);
+  if (first !== undefined) {
+    const isRepeat = first.agent === voter && first.decision === decision && first.choice === choice;
+    return isRepeat
+      ? accepted(null)
+      : refused('ALREADY_VOTED', `seat ${seat} already voted ${first.decision}`);
+  }
+  const refusal = refusalIfClosed(context, proposal);
+  if (refusal !== null) return refusal;
+  const error =
+    answer.isError === true ? errorIn(reason) : choiceProblem(proposal.spec.panel?.choices, answer);
+  if (error === null) {
+    context.emit({
+      type: 'ballot.cast',
+      id,
+      voter,
+      isPerson: false,
+      decision,
+      reason,
+      seat,
+      ...given({ choice }),
+    });
+    settle(context, proposal);
+  } else {
+    const message = firstCharacters(error, REASON_LENGTH_MAX);
+    context.emit({ type: 'seat.failed', id, seat, agent: voter, message });
+  }
+  return accepted(null);
+}

@@ -1,0 +1,28 @@
+/** How long a vote without a panel waits for the voters who have not answered. A deployment must not turn their no into a yes. */
+import type { AgentId } from '../base/ids.ts';
+import { isPresent, type FleetState, type Proposal } from '../base/state.ts';
+import { outcomeOf, tally } from './quorum.ts';
+
+const RESTART_WAIT_MS = 30_000;
+
+/**
+ * The ledger time until which the electorate's ballots are awaited, regardless of the deadline. It is infinite while a voter without a
+ * ballot is present. Missing voters are awaited only as long as those who may still return could prevent an approval.
+ */
+export function awaitedUntil(state: FleetState, { spec, ballots, resumedAt = -Infinity }: Proposal): number {
+  const missing: { readonly weight: number; readonly since: number }[] = [];
+  for (const { id, weight } of spec.electorate) {
+    if (weight === 0 || ballots.has(id)) continue;
+    const member = state.members.get(id as AgentId);
+    if (spec.outsiders.includes(id) || (member !== undefined && isPresent(member))) return Infinity;
+    missing.push({ weight, since: Math.max(member?.since ?? -Infinity, resumedAt) });
+  }
+  const counted = tally(spec.electorate, ballots, spec.quorum);
+  if (outcomeOf(counted) !== 'approved') return -Infinity;
+  let lead = counted.approve.weight - counted.reject.weight;
+  for (const { weight, since } of missing.sort((a, b) => b.since - a.since)) {
+    lead -= weight;
+    if (lead <= 0) return state.hold === null ? since + RESTART_WAIT_MS : Infinity;
+  }
+  return -Infinity;
+}

@@ -1,0 +1,181 @@
+/**
+ * Chooses the agent that is asked for each open seat of a panel. The choice is not in the ledger: a new leader chooses again, and a seat's
+ * first ballot counts. While seats are open they are reviewed every second, which covers every way in which agents come and go.
+ */
+import type { EventOf } from '../../../domain/base/events.ts';
+import type { AgentId, ProposalId } from '../../../domain/base/ids.ts';
+import { isPresent, presentMember, type Member, type Proposal } from '../../../domain/base/state.ts';
+import { doubledMs } from '../../../lib/backoff.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import { maximumMatching } from '../../../lib/matching.ts';
+import type { Clock } from '../../../ports.ts';
+import { Timeout } from '../../messaging/timeout.ts';
+import { receivableVote, voteRequest, type VoteItem } from './work-items.ts';
+import type { ComposeOptions } from './work-message.ts';
+
+const REVIEW_MS = 1_000;
+/** The longest delay after an error. A request without an answer is repeated after this time too, which a busy voter ignores. */
+const ASK_AGAIN_MS = 15_000;
+
+interface SeatingOptions extends Pick<ComposeOptions, 'state' | 'featuresOf' | 'maxPayloadOf'> {
+  readonly clock: Clock;
+  readonly ask: (agent: AgentId, item: VoteItem) => void;
+  /** Takes back a request, and returns whether the agent had yet to acknowledge it. */
+  readonly withdraw: (agent: AgentId, item: VoteItem) => boolean;
+  readonly flush: () => void;
+}
+
+interface OpenSeat extends Required<VoteItem> {
+  holder: Pick<Member, 'id' | 'incarnation'> | null;
+  /** Monotonic time of the next request. */
+  dueAt: number;
+  failures: number;
+  /** For each agent that has failed this seat, the value of `failures` after its latest failure. */
+  readonly failedAs: Map<string, number>;
+}
+
+export class Seating {
+  readonly #options: SeatingOptions;
+  readonly #panels = new Map<ProposalId, readonly OpenSeat[]>();
+  readonly #timer: Timeout;
+  /** Rotates the candidates, so that replicas share the votes. */
+  #turn = 0;
+
+  constructor(options: SeatingOptions) {
+    this.#options = options;
+    this.#timer = new Timeout(options.clock);
+  }
+
+  get hasOpenSeats(): boolean {
+    return this.#panels.size > 0;
+  }
+
+  /** Call when the opening of the proposal is committed, or a term starts. */
+  open({ spec: { id, panel }, seatErrors }: Proposal): void {
+    if (panel === undefined) return;
+    const seats = panel.seats.map((seat): OpenSeat => {
+      const error = seatErrors?.find((each) => each.seat === seat);
+      const failedAs = new Map(error === undefined ? [] : [[error.agent, error.count]]);
+      return { id, seat, holder: null, dueAt: -Infinity, failures: error?.count ?? 0, failedAs };
+    });
+    this.#panels.set(id, seats);
+    this.#review([id]);
+  }
+
+  failed({ id, seat: name, agent }: EventOf<'seat.failed'>): void {
+    const seat = this.#panels.get(id)?.find((each) => each.seat === name);
+    if (seat?.holder?.id !== agent) return;
+    const delayMs = doubledMs({ doublings: seat.failures, baseMs: REVIEW_MS / 4, maxMs: ASK_AGAIN_MS });
+    this.#vacate(seat, seat.holder.id, delayMs);
+  }
+
+  /** The agents that have been asked for a seat which has no ballot. */
+  awaitedIn({ spec, ballots }: Proposal): AgentId[] {
+    const seats = this.#panels.get(spec.id) ?? [];
+    return seats.flatMap(({ seat, holder }) => (holder === null || ballots.has(seat) ? [] : holder.id));
+  }
+
+  stop(): void {
+    this.#timer.clear();
+    this.#panels.clear();
+  }
+
+  #review(ids: Iterable<ProposalId>): void {
+    const { state, clock, flush } = this.#options;
+    const able = new Map<string, Member[]>();
+    const ableFor = (seat: string): Member[] =>
+      getOrMake(able, seat, () =>
+        [...state.members.values()].filter((each) => each.status === 'alive' && this.#canFill(each, seat)),
+      );
+    for (const id of ids) {
+      const proposal = state.proposals.get(id);
+      const seats = this.#panels.get(id)?.filter(({ seat }) => proposal?.ballots.has(seat) === false) ?? [];
+      if (proposal?.status !== 'open' || seats.length === 0) {
+        this.#panels.delete(id);
+        continue;
+      }
+      for (const seat of seats) this.#checkHolder(seat);
+      const due = seats.filter(({ holder, dueAt }) => holder === null && dueAt <= clock.now());
+      if (due.length === 0) continue;
+      const seated = new Set([
+        ...Array.from(proposal.ballots.values(), ({ agent }) => agent),
+        ...seats.map(({ holder }) => holder?.id),
+      ]);
+      this.#turn += 1;
+      this.#fill(new Map(due.map((seat) => [seat, this.#preferred(seat, ableFor(seat.seat))])), seated);
+    }
+    if (this.#panels.size === 0 || this.#timer.isSet) return;
+    this.#timer.set(REVIEW_MS, () => {
+      this.#review(this.#panels.keys());
+      flush();
+    });
+  }
+
+  /** An agent that has not been heard yet counts, so that the first one to be heard does not get all seats. Its request waits until then. */
+  #canFill(member: Member, seat: string): boolean {
+    if (!isPresent(member) || !member.profile.capabilities.includes(seat)) return false;
+    return this.#options.featuresOf?.(member)?.includes('panels') ?? true;
+  }
+
+  #checkHolder(seat: OpenSeat): void {
+    if (seat.holder === null) return;
+    const { state, clock, withdraw } = this.#options;
+    const member = presentMember(state, seat.holder);
+    if (member === undefined || !this.#canFill(member, seat.seat)) this.#vacate(seat, seat.holder.id);
+    else if (seat.dueAt > clock.now()) return;
+    else if (withdraw(member.id, seat) || this.#receivers(seat, [member]).length === 0)
+      this.#vacate(seat, member.id);
+    else this.#ask(seat, member);
+  }
+
+  #vacate(seat: OpenSeat, agent: AgentId, delayMs = 0): void {
+    this.#options.withdraw(agent, seat);
+    seat.holder = null;
+    seat.dueAt = this.#options.clock.now() + delayMs;
+    seat.failures += 1;
+    seat.failedAs.set(agent, seat.failures);
+  }
+
+  /** The agents that have never failed the seat, or else the one whose failure is the oldest. Retired agents come last. */
+  #preferred(seat: OpenSeat, able: readonly Member[]): Member[] {
+    const members = this.#receivers(seat, able);
+    const rankOf = ({ id }: Member): number => seat.failedAs.get(id) ?? 0;
+    const best = Math.min(...members.map(rankOf));
+    const equals = members.filter((each) => rankOf(each) === best);
+    const start = this.#turn % Math.max(1, equals.length);
+    return [...equals.slice(start), ...equals.slice(0, start)].sort(
+      (a, b) => Number(a.profile.retired === true) - Number(b.profile.retired === true),
+    );
+  }
+
+  /** The check encodes the request, so agents with the same limits share it. */
+  #receivers(seat: OpenSeat, members: readonly Member[]): Member[] {
+    const { state, featuresOf, maxPayloadOf } = this.#options;
+    const known = new Map<string, boolean>();
+    return members.filter((member) => {
+      const [maxPayload, features] = [maxPayloadOf?.(member) ?? null, featuresOf?.(member) ?? null];
+      const canReceive = (): boolean =>
+        receivableVote(voteRequest(state, member.id, seat), maxPayload, features) !== null;
+      return getOrMake(known, String([maxPayload, features]), canReceive);
+    });
+  }
+
+  /** `seated` has the agents with another seat of this panel. A seat goes to one of them only if it has no other candidate. */
+  #fill(candidates: ReadonlyMap<OpenSeat, readonly Member[]>, seated: ReadonlySet<string | undefined>): void {
+    const matched = maximumMatching(
+      new Map(
+        Array.from(candidates, ([seat, members]) => [seat, members.filter(({ id }) => !seated.has(id))]),
+      ),
+    );
+    for (const [seat, [first]] of candidates) {
+      const member = matched.get(seat) ?? first;
+      if (member !== undefined) this.#ask(seat, member);
+    }
+  }
+
+  #ask(seat: OpenSeat, { id, incarnation }: Member): void {
+    seat.holder = { id, incarnation };
+    seat.dueAt = this.#options.clock.now() + ASK_AGAIN_MS;
+    this.#options.ask(id, seat);
+  }
+}

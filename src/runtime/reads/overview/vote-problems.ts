@@ -1,0 +1,78 @@
+/** The rows of "Needs attention" for voters that throw and for votes that keep expiring, by proposal type. */
+import { errorIn, isErrorBallot, type Proposal } from '../../../domain/base/proposal.ts';
+import { counted } from '../../../lib/counted.ts';
+import { truncated } from '../../../lib/cut-text.ts';
+import { HOUR_MS } from '../../../lib/duration.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import type { OverviewView } from '../../../wire/views/overview.ts';
+import type { Catalog } from '../indexes/catalog.ts';
+
+type Concern = OverviewView['attention'][number];
+
+interface VoterError {
+  readonly id: string;
+  readonly voter: string;
+  readonly message: string;
+  readonly at: number;
+}
+
+const EXAMINED_MAX = 200;
+const RECENT_MS = 24 * HOUR_MS;
+const EXPIRED_IN_A_ROW_MIN = 3;
+const DETAIL_MAX = 120;
+const link = { kind: 'vote', view: 'votes' } as const;
+
+export function voteProblemRows(catalog: Catalog, at: number): Concern[] {
+  const byType = new Map<string, Proposal[]>();
+  for (const proposal of catalog.proposals({}, { skip: 0, take: EXAMINED_MAX, order: 'newest' }).items)
+    if ((proposal.decidedAt ?? at) > at - RECENT_MS)
+      getOrMake(byType, proposal.spec.type, () => []).push(proposal);
+  return [...byType].flatMap(([type, proposals]) => [
+    ...errorRow(type, proposals),
+    ...expiryRow(type, proposals),
+  ]);
+}
+
+function errorRow(type: string, proposals: readonly Proposal[]): Concern[] {
+  const errors = proposals.flatMap((proposal) =>
+    proposal.status === 'open' ? latestError(proposal) : errorOfDecided(proposal),
+  );
+  const [latest] = errors.sort((a, b) => b.at - a.at);
+  if (latest === undefined) return [];
+  const text = `a voter failed in ${counted(errors.length, 'vote')} on \`${type}\``;
+  const detail = truncated(`${latest.voter}: ${latest.message}`, DETAIL_MAX);
+  return [{ ...link, text, detail, since: latest.at, id: latest.id }];
+}
+
+/** A decided proposal never changes, and may have thousands of ballots. */
+const errorsOfDecided = new WeakMap<Proposal, VoterError[]>();
+
+function errorOfDecided(proposal: Proposal): VoterError[] {
+  return getOrMake(errorsOfDecided, proposal, () => latestError(proposal));
+}
+
+/** A list of at most one. */
+function latestError({ spec: { id, panel }, ballots, seatErrors = [] }: Proposal): VoterError[] {
+  if (panel !== undefined)
+    return seatErrors
+      .slice(-1)
+      .map(({ seat, agent, message, at }) => ({ id, voter: `${agent} for seat ${seat}`, message, at }));
+  const failed = [...ballots].filter(([, ballot]) => isErrorBallot(ballot));
+  return failed.slice(-1).map(([voter, { reason, at }]) => ({ id, voter, message: errorIn(reason), at }));
+}
+
+/** `proposals` are newest first. */
+function expiryRow(type: string, proposals: readonly Proposal[]): Concern[] {
+  const ended = proposals.filter(({ status }) => status !== 'open' && status !== 'withdrawn');
+  const decided = ended.findIndex(({ status }) => status !== 'expired');
+  const count = decided === -1 ? ended.length : decided;
+  if (ended[0] === undefined || count < EXPIRED_IN_A_ROW_MIN) return [];
+  const { spec, ballots, decidedAt } = ended[0];
+  const empty = spec.panel?.seats.filter((seat) => !ballots.has(seat)) ?? [];
+  const detail =
+    empty.length === 0
+      ? 'too few voters answered'
+      : truncated(`no ballot from ${empty.join(', ')}`, DETAIL_MAX);
+  const text = `the last ${count} votes on \`${type}\` expired`;
+  return [{ ...link, text, detail, since: decidedAt ?? spec.deadlineAt, id: spec.id }];
+}
