@@ -1,18 +1,20 @@
-/** Three agents, in a fleet of their own, vote on an expense. Each has another budget. */
+/** Three agents, in a fleet of their own, judge a host. Two of them must approve its quarantine. */
 import { connectFleet, joinFleet } from 'conclave';
 
 const options = { servers: process.env['NATS_URL'], fleet: 'votes' };
-const join = (budget: number) =>
+const join = (capability: string, suspects: string[]) =>
   joinFleet({
     ...options,
-    id: `budget-${budget}`,
-    vote: ({ data }) => (Number(data) <= budget ? 'approve' : 'reject'),
+    id: `${capability}-1`,
+    capabilities: [capability],
+    vote: ({ data }) => (suspects.includes(String(data)) ? 'approve' : 'reject'),
   });
-const agents = [await join(100), await join(500), await join(900)];
+const agents = [await join('dns', ['db-1']), await join('edr', ['db-1']), await join('intel', [])];
 
 const fleet = await connectFleet(options);
-const { status, approve, reject } = await fleet.propose({ type: 'expense', data: 300, quorum: 1 });
-console.log(`${status}, ${approve} to ${reject}`);
+const panel = ['dns', 'edr', 'intel'];
+const { status, approve } = await fleet.propose({ type: 'quarantine', data: 'db-1', panel, needs: 2 });
+console.log(`${status} by ${approve} of ${panel.length}`);
 
 await fleet.close();
 await Promise.all(agents.map((agent) => agent.leave()));

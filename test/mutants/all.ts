@@ -66,6 +66,7 @@ import { pages } from './pages.ts';
 import { rooms } from './rooms.ts';
 import { actorLifetimes } from './actor-lifetimes.ts';
 import { plainActors } from './plain-actors.ts';
+import { panels } from './panels.ts';
 
 export const mutants: readonly Mutant[] = [
   ...writing,
@@ -119,6 +120,7 @@ export const mutants: readonly Mutant[] = [
   ...archiveDeletion,
   ...sources,
   ...hold,
+  ...panels,
   ...archivedRuns,
   ...hooks,
   ...gate,
