@@ -6,6 +6,9 @@ config:
   cluster:
     enabled: true
     replicas: 3
+    merge:
+      # Drops a silent route within seconds. The default is 30 s between pings.
+      ping_interval: 2s
   jetstream:
     enabled: true
     fileStore:

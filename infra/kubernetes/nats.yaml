@@ -59,6 +59,8 @@ data:
       name: conclave
       listen: $NATS_ROUTE_LISTEN
       routes: $NATS_ROUTES
+      # Drops a silent route within seconds. The default is 30 s between pings. Needs nats-server 2.10.10.
+      ping_interval: "2s"
       authorization {
         user: route
         password: $NATS_ROUTE_PASSWORD

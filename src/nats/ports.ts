@@ -2,6 +2,7 @@
 import type { Fsync } from '../domain/health/durability.ts';
 import type { ConclaveError } from '../domain/base/errors.ts';
 import { given } from '../domain/base/fields.ts';
+import type { AgentId } from '../domain/base/ids.ts';
 import type { OpenStream, Ports } from '../ports.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { NatsBus } from './bus/bus.ts';
@@ -21,6 +22,9 @@ import type { NatsLog } from './log.ts';
 import { watchOutages } from './connection/outage.ts';
 import { realRandom } from './random.ts';
 import { Redial } from './connection/redial.ts';
+import { poolOf } from './connection/transport.ts';
+import { LeaderContact } from './search/leader-contact.ts';
+import { ServerSearch } from './search/server-search.ts';
 import { snapshotSubjectsOf } from './ledger/snapshot-subjects.ts';
 import type { StreamPlacement } from './streams/stream-config.ts';
 
@@ -44,6 +48,8 @@ export interface NatsPortsOptions extends NatsAddress {
   readonly acceptsSuperseded?: boolean;
   /** The server's fsync policy, if known. Servers do not report it. */
   readonly fsync?: Fsync;
+  /** The process does not leave a server on which it reaches no leader. Default false. */
+  readonly staysOnServer?: boolean;
   readonly log: NatsLog;
   /** Called for each permission violation on the bus connection. */
   readonly refused?: RefusalHandler;
@@ -76,6 +82,7 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
     createLedger = true,
     isLocal = false,
     acceptsSuperseded,
+    staysOnServer = false,
     ...where
   } = options;
   const { fleet } = where;
@@ -88,10 +95,13 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
   );
   watchOutages(nc, { clock: realClock, log, redial });
   const { inboxPrefix } = address;
+  const hasOtherServers = address.servers.length > 1 || nc.info?.cluster !== undefined;
+  const pool = hasOtherServers && !staysOnServer ? poolOf(nc) : undefined;
+  const contact = new LeaderContact(realClock, subjectsOf(fleet));
   const bus = new NatsBus(nc, {
     log,
     isBrought: connection !== undefined,
-    ...given({ inboxPrefix, refused }),
+    ...given({ inboxPrefix, refused, onOutcome: pool && contact.observe.bind(contact) }),
   });
   // The account's limits arrive in a second INFO, possibly after the handshake. If the flush fails, the link reconnects.
   if (connection === undefined) await nc.flush().catch(() => undefined);
@@ -104,7 +114,7 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
   const parts = { bus, clock: realClock, random: realRandom, log };
   const ledger = new NatsLedger({
     ...parts,
-    ...given({ fsync }),
+    ...given({ fsync, pool }),
     address,
     desired,
     snapshots,
@@ -112,6 +122,8 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
     createLedger,
     isLocal,
   });
+  const search = pool && new ServerSearch({ ...parts, address, pool, ledger, contact });
+  if (search !== undefined && address.role === 'agent') contact.expectDirectives(bus, address.id as AgentId);
   return {
     clock: realClock,
     random: realRandom,
@@ -128,6 +140,7 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
       return checkLedgerDomain({ fleet, bus, request, server: nc.info, jetstreamDomain });
     },
     close: async () => {
+      search?.close();
       ledger.close();
       await bus.close();
     },

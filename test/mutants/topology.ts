@@ -83,6 +83,33 @@ export const topology: readonly Mutant[] = [
   },
   {
     rule: '3.8',
+    breaks: 'a leader that has lost the ledger answers a probe',
+    file: 'src/runtime/leader/endpoints/admission.ts',
+    find: '() => ({}), true)',
+    replace: '() => ({}), false)',
+    tests: of('links/cut-off-server'),
+  },
+  {
+    rule: '3.8',
+    breaks: 'a process moves to a server through which no leader answers',
+    file: 'src/nats/search/server-search.ts',
+    find: ' || !(await reachesLeader(there, subject))',
+    replace: '',
+    tests: of(
+      'links/server-search',
+      'without any leader, a client stays, and asks quietly with a backoff however many calls wait',
+    ),
+  },
+  {
+    rule: '3.8',
+    breaks: 'a process moves although a leader answers on its own connection',
+    file: 'src/nats/search/server-search.ts',
+    find: '(await reachesLeader(this.#here, subject)) || ',
+    replace: '',
+    tests: of('links/server-search', 'a client stays if a leader answers through both servers'),
+  },
+  {
+    rule: '3.8',
     breaks: 'a connection is cut while a large message is arriving on it',
     file: 'src/nats/connection/link-monitor.ts',
     find: 'isReceiving && hasGrown ? 0 : this.#quietTicks + 1;',

@@ -171,7 +171,13 @@ async function clusterEnvironments(
   return new Map(environments);
 }
 
-export async function newServer(name: string, file: string, env: Environment): Promise<ConfiguredServer> {
+/** `within`: a command prefix, such as one that enters a namespace. */
+export async function newServer(
+  name: string,
+  file: string,
+  env: Environment,
+  within: readonly string[] = [],
+): Promise<ConfiguredServer> {
   const { path } = await findNatsServer({ binary });
   const { NATS_LISTEN: listen = '', NATS_MONITOR_LISTEN: monitor = '' } = env;
   let child: ChildProcess | null = null;
@@ -188,7 +194,8 @@ export async function newServer(name: string, file: string, env: Environment): P
       child = null;
     },
     async start() {
-      child = spawn(path, ['-c', configurationOf(file)], {
+      const [program, ...words] = [...within, path, '-c', configurationOf(file)];
+      child = spawn(program, words, {
         env: { ...env },
         stdio: ['ignore', 'ignore', 'pipe'],
       });
@@ -212,7 +219,7 @@ function untilReady(child: ChildProcess, name: string): Promise<void> {
   });
 }
 
-async function startAll(
+export async function startAll(
   servers: readonly ConfiguredServer[],
   folder: string,
   proxies: readonly TcpProxy[],

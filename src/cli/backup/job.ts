@@ -44,7 +44,7 @@ export async function withJob<T>(options: JobOptions, use: (job: Job) => Promise
   const { connect } = options;
   const timeoutMs = Math.max(options.timeoutMs, TIMEOUT_MS_MIN);
   const address = addressOf(connect, { role: 'client', id: realRandom.id(), log: connect.log });
-  const ports = await openNatsPorts({ ...address, mayCreate: false, refused });
+  const ports = await openNatsPorts({ ...address, mayCreate: false, staysOnServer: true, refused });
   const { jetstreamDomain, inboxPrefix } = connect;
   try {
     return await use({

@@ -65,6 +65,7 @@ export async function examine(options: ExamineOptions): Promise<Finding[]> {
   };
   const refusals: PermissionViolation[] = [];
   const ports = await openNatsPorts({
+    staysOnServer: true,
     ...addressOf(options, { role: 'doctor', id: realRandom.id(), log: silentLog }),
     mayCreate: false,
     refused: (refusal) => {

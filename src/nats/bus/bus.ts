@@ -26,7 +26,7 @@ import { linkOf, type LinkMonitor } from '../connection/link-monitor.ts';
 import { fence, type NatsLog } from '../log.ts';
 import { IncomingMessage } from './message.ts';
 import { connectionsSubject, listenersOf, PresenceQuestions } from './presence.ts';
-import { publish, RequestMux } from './request-mux.ts';
+import { publish, RequestMux, type RequestMuxOptions } from './request-mux.ts';
 import { countStreams, type Census } from '../topology/stream-census.ts';
 import { SharedSubscriptions } from './shared-subscriptions.ts';
 
@@ -34,7 +34,7 @@ import { SharedSubscriptions } from './shared-subscriptions.ts';
 const requestsMax = 100_000;
 const flushBeforeCloseMs = 500;
 
-export interface NatsBusOptions {
+export interface NatsBusOptions extends Pick<RequestMuxOptions, 'onOutcome'> {
   readonly inboxPrefix?: string;
   /** The caller owns the connection, so it stays open when the bus closes. Default false. */
   readonly isBrought?: boolean;

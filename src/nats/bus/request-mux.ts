@@ -37,10 +37,13 @@ export interface RequestMuxOptions {
   readonly log: NatsLog;
   /** Receives replies that no request waits for, such as the second of two. */
   readonly onStray?: (data: Uint8Array) => void;
+  /** Hears the outcome of every request that was sent and not cancelled. */
+  readonly onOutcome?: (subject: string, outcome: RequestOutcome) => void;
 }
 
 export class RequestMux {
   readonly #onStray: RequestMuxOptions['onStray'];
+  readonly #onOutcome: RequestMuxOptions['onOutcome'];
   readonly #nc: NatsConnection;
   readonly #log: NatsLog;
   readonly #inbox: string;
@@ -53,6 +56,7 @@ export class RequestMux {
 
   constructor(nc: NatsConnection, options: RequestMuxOptions) {
     this.#onStray = options.onStray;
+    this.#onOutcome = options.onOutcome;
     this.#nc = nc;
     this.timings = new RequestTimings(linkOf(nc));
     this.#log = options.log;
@@ -178,17 +182,19 @@ export class RequestMux {
   }
 
   #end(token: string, outcome: RequestOutcome): void {
-    const done = this.#forget(token);
-    if (done !== undefined) fence(this.#log, 'request', () => done(outcome));
+    const request = this.#forget(token);
+    if (request === undefined) return;
+    this.#onOutcome?.(request.subject, outcome);
+    fence(this.#log, 'request', () => request.done(outcome));
   }
 
-  #forget(token: string): PendingRequest['done'] | undefined {
+  #forget(token: string): PendingRequest | undefined {
     const waiting = this.#waiting.get(token);
     if (waiting === undefined) return undefined;
     clearTimeout(waiting.timer);
     waiting.timing.ended();
     this.#waiting.delete(token);
-    return waiting.done;
+    return waiting;
   }
 }
 

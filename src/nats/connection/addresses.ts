@@ -4,16 +4,22 @@
  */
 import { lookup } from 'node:dns/promises';
 import { ErrorCode } from 'nats';
-import type { ServerImpl } from 'nats/lib/nats-base-client/servers.js';
+import type { Server } from 'nats/lib/nats-base-client/core.js';
 import { codeOf } from '../errors.ts';
+
+/** A host and port, with the name that its certificate must have. */
+export interface ServerAddress extends Server {
+  /** Advertised by the cluster, and not configured. */
+  readonly gossiped?: boolean;
+}
 
 /** Tries the addresses in random order, which spreads clients over the servers of one name. Each keeps that name for TLS. */
 export async function dialEachAddress(
-  server: ServerImpl,
-  dial: (address: unknown) => Promise<void>,
+  server: ServerAddress,
+  dial: (address: ServerAddress) => Promise<void>,
 ): Promise<void> {
   const failures: unknown[] = [];
-  for (const address of await server.resolve({ fn: addressesOf, randomize: true })) {
+  for (const address of await resolveServer(server)) {
     try {
       await dial(address);
       return;
@@ -23,6 +29,10 @@ export async function dialEachAddress(
   }
   // A server often listens on only one address of `localhost`. If it rejects the login there, that is the error to report.
   throw failures.find((error) => !isUnreachable(error)) ?? failures[0];
+}
+
+export function resolveServer(server: ServerAddress): Promise<ServerAddress[]> {
+  return server.resolve({ fn: addressesOf, randomize: true });
 }
 
 async function addressesOf(name: string): Promise<string[]> {

@@ -16,7 +16,7 @@ import { fence, type NatsLog } from '../log.ts';
 import { delayBefore, type Redial } from './redial.ts';
 import { refuseWebSocket, serverUrls } from './server-urls.ts';
 import { tooOld } from '../server/server-version.ts';
-import { connectPromptly } from './transport.ts';
+import { connectPromptly, type DialOptions } from './transport.ts';
 import { Uplink } from './uplink.ts';
 
 /** Connections supplied by the caller, from `nats` 2, `@nats-io/transport-node` 3 or `@nats-io/nats-core` 3. */
@@ -96,14 +96,26 @@ function hasLogin({ authenticator, token, user, creds, nkey }: NatsAuth): boolea
 
 /**
  * Throws NO_NATS, FORBIDDEN or NATS_TOO_OLD. `redial` paces reconnects; null disables them. `roundTripMs` is the round trip
- * measured on another connection to the same servers.
+ * measured on another connection to the same servers. `dial` does not apply to the user's `connect`.
  */
 export async function connectNats(
   address: ReadyAddress,
   redial: Redial | null,
   roundTripMs = 0,
+  dial: DialOptions = {},
 ): Promise<NatsConnection> {
-  const { fleet, role, id, servers, jetstreamDomain: _, connection: __, connect, uplink, ...rest } = address;
+  const {
+    fleet,
+    role,
+    id,
+    servers,
+    jetstreamDomain: _,
+    connection: __,
+    connect,
+    uplink,
+    readTls,
+    ...rest
+  } = address;
   const options: ConnectionOptions = {
     ...rest,
     ...(servers.length === 0 ? {} : { servers: [...servers] }),
@@ -117,7 +129,7 @@ export async function connectNats(
     ...(redial === null ? {} : { reconnectDelayHandler: delayBefore(redial) }),
     noAsyncTraces: true,
   };
-  const open = connect ?? connectPromptly;
+  const open = connect ?? ((needed: ConnectionOptions) => connectPromptly(needed, { ...dial, readTls }));
   const timeoutMs = dialTimeoutMs(roundTripMs);
   const timeoutsMs = redial === null ? [timeoutMs] : [timeoutMs, secondDialFactor * timeoutMs];
   const nc = await inTime((timeout) => open({ ...options, timeout }), timeoutsMs, uplink).catch(

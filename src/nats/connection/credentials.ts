@@ -8,15 +8,27 @@
  *   written at that moment, its previous contents are used.
  */
 import { createSecureContext } from 'node:tls';
-import { jwtAuthenticator, nkeyAuthenticator, type Authenticator, type ConnectionOptions } from 'nats';
+import {
+  jwtAuthenticator,
+  nkeyAuthenticator,
+  type Authenticator,
+  type ConnectionOptions,
+  type TlsOptions,
+} from 'nats';
 import { invalidField } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
 import { fileBytesMax, readBytes, readText, type InputFile } from '../../files/read-file.ts';
 import { reasonOf } from '../errors.ts';
 import { looksSecret } from './secret-text.ts';
 
-/** Options passed to the client library unchanged. */
-export type LibraryAuth = Pick<ConnectionOptions, 'authenticator' | 'token' | 'user' | 'pass' | 'tls'>;
+/** All but `readTls` are passed to the client library unchanged. */
+export interface LibraryAuth extends Pick<
+  ConnectionOptions,
+  'authenticator' | 'token' | 'user' | 'pass' | 'tls'
+> {
+  /** Returns `tls` with the current contents of its files in place of their paths. */
+  readonly readTls?: () => TlsOptions;
+}
 
 /** At most one authentication method. `tls` can be combined with any of them. */
 export interface NatsAuth {
@@ -49,20 +61,22 @@ export function libraryAuth(auth: NatsAuth): LibraryAuth {
   if (auth.pass !== undefined && auth.user === undefined) throw invalidField('pass', 'needs a user');
   if (auth.jwt !== undefined && auth.nkey === undefined) throw invalidField('jwt', 'needs its matching nkey');
   const { authenticator = authenticatorOf(auth), token, user, pass, tls } = auth;
-  checkTls(tls);
-  return given({ authenticator, token, user, pass, tls });
+  const readTls = tls === undefined || tls === null ? undefined : tlsReader(tls);
+  return given({ authenticator, token, user, pass, tls, readTls });
 }
 
 function authenticatorOf({ creds, nkey, jwt }: NatsAuth): Authenticator | undefined {
   if (creds !== undefined) {
-    const read = rereading({ field: 'creds', source: creds, isText: isCreds, parse: credsIn });
+    const read = rereading(() =>
+      readSecret({ field: 'creds', source: creds, isText: isCreds, parse: credsIn }),
+    );
     return (nonce) => {
       const { jwt: token, seed } = read();
       return jwtAuthenticator(token, seed)(nonce);
     };
   }
   if (nkey === undefined) return undefined;
-  const read = rereading({ field: 'nkey', source: nkey, isText: isSeed, parse: seedIn });
+  const read = rereading(() => readSecret({ field: 'nkey', source: nkey, isText: isSeed, parse: seedIn }));
   return (nonce) =>
     jwt === undefined ? nkeyAuthenticator(read())(nonce) : jwtAuthenticator(jwt, read())(nonce);
 }
@@ -76,14 +90,14 @@ interface Secret<T> {
   readonly parse: (text: string) => T | null;
 }
 
-function rereading<T>(secret: Secret<T>): () => T {
-  let latest = readSecret(secret);
+function rereading<T>(read: (previous?: T) => T): () => T {
+  let latest = read();
   let isFirst = true;
   return () => {
     if (isFirst) isFirst = false;
     else {
       try {
-        latest = readSecret(secret);
+        latest = read(latest);
       } catch {
         // The file may be in the middle of a rotation: keep the previous secret.
       }
@@ -148,12 +162,27 @@ function seedIn(text: string): Uint8Array | null {
   }
 }
 
+/** The files are accepted together, so a new certificate is never paired with the old key. */
+function tlsReader(tls: TlsOptions): () => TlsOptions {
+  return rereading<TlsOptions>((previous) => {
+    const { certFile, keyFile, caFile, ...others } = tls;
+    const cert = pem('tls.certFile', certFile) ?? tls.cert;
+    const key = pem('tls.keyFile', keyFile) ?? tls.key;
+    const ca = pem('tls.caFile', caFile) ?? tls.ca;
+    // Node accepts an empty certificate or key, which is what a file holds just before it is rewritten.
+    if (
+      previous !== undefined &&
+      ((cert === '' && previous.cert !== '') || (key === '' && previous.key !== ''))
+    )
+      return previous;
+    const contents = { ...others, ...given({ cert, key, ca }) };
+    if (cert !== previous?.cert || key !== previous?.key || ca !== previous?.ca) checkTls(tls, contents);
+    return contents;
+  });
+}
+
 /** Validates TLS files up front, because Node's error at dial time does not name the file. */
-function checkTls(tls: LibraryAuth['tls']): void {
-  if (tls === undefined || tls === null) return;
-  const cert = pem('tls.certFile', tls.certFile) ?? tls.cert;
-  const key = pem('tls.keyFile', tls.keyFile) ?? tls.key;
-  const ca = pem('tls.caFile', tls.caFile) ?? tls.ca;
+function checkTls(tls: TlsOptions, { cert, key, ca }: TlsOptions): void {
   if ((cert === undefined) !== (key === undefined)) {
     const [missing, there] = cert === undefined ? ['certFile', 'keyFile'] : ['keyFile', 'certFile'];
     throw invalidField(
@@ -166,7 +195,7 @@ function checkTls(tls: LibraryAuth['tls']): void {
   if (cert !== undefined && key !== undefined) checkPem('tls.keyFile', tls.keyFile, { cert, key });
 }
 
-/** Not decoded, because the client library passes the file's bytes to Node as they are. */
+/** Not decoded, because a user's `connect` passes the file's bytes to Node as they are. */
 function pem(field: string, path: string | undefined): string | undefined {
   return path === undefined ? undefined : fileContent(field, path, readBytes).toString();
 }

@@ -1,5 +1,5 @@
 /**
- * The TCP transport of nats.js, with five defects fixed (nats.js 2.29.3, node_transport.js):
+ * The TCP transport of nats.js, with six defects fixed (nats.js 2.29.3, node_transport.js):
  *
  * 1. A stale connection is closed only after the kernel accepts a final write. During a partition with a full send buffer that
  * never happens, and since pings have stopped, nothing would trigger a reconnect. Fix: destroy the socket at once.
@@ -9,6 +9,8 @@
  * 4. In TLS 1.3 the server checks the client certificate after the client's handshake has completed. The library drops the
  * resulting alert and reports a timeout. Fix: report the alert, or the connection reset if that arrived first.
  * 5. A name is resolved by DNS even if the hosts file has it. Fix: see `addresses.ts`.
+ * 6. Certificate files are read within the handshake, in four turns of the event loop each, so a busy process misses the server's
+ * deadline every time. Fix: read them before the dial.
  *
  * Messages also bypass the library's parser and write buffer, for speed: see `message-reader.ts` and `message-writer.ts`.
  *
@@ -19,17 +21,18 @@
  */
 import { createConnection, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { ErrorCode, type ConnectionOptions, type Msg, type NatsConnection } from 'nats';
+import { ErrorCode, type ConnectionOptions, type Msg, type NatsConnection, type TlsOptions } from 'nats';
 import { NatsConnectionImpl } from 'nats/lib/nats-base-client/nats.js';
 import { ProtocolHandler } from 'nats/lib/nats-base-client/protocol.js';
 import type { ServerImpl } from 'nats/lib/nats-base-client/servers.js';
 import { setTransportFactory } from 'nats/lib/nats-base-client/transport.js';
 import { NodeTransport, nodeResolveHost } from 'nats/lib/src/node_transport.js';
 import { codeOf, tlsCutOff } from '../errors.ts';
-import { dialEachAddress } from './addresses.ts';
+import { dialEachAddress, type ServerAddress } from './addresses.ts';
 import type { NatsConnection as AnyConnection } from './client.ts';
 import { MessageReader } from './message-reader.ts';
 import { MessageWriter } from './message-writer.ts';
+import { ServerPool } from './server-pool.ts';
 
 /** Deno and Bun report a version of Node too, but only imitate its sockets: on Deno, `onread` loses data. */
 const isNode = !('deno' in process.versions || 'bun' in process.versions);
@@ -42,6 +45,24 @@ const writers = new WeakMap<AnyConnection, MessageWriter>();
 /** Undefined for a connection that has another transport. */
 export function writerOf(nc: AnyConnection): MessageWriter | undefined {
   return writers.get(nc);
+}
+
+const pools = new WeakMap<AnyConnection, ServerPool>();
+
+/** Undefined for a connection that the user's code has opened. */
+export function poolOf(nc: AnyConnection): ServerPool | undefined {
+  return pools.get(nc);
+}
+
+export interface DialOptions {
+  /** Dialled before the configured servers. */
+  readonly first?: ServerAddress | undefined;
+  /** Dialled instead of the configured servers. */
+  readonly only?: ServerAddress;
+  /** Closes a connection that does not reconnect, also during its dial. */
+  readonly signal?: AbortSignal;
+  /** Returns the TLS options for the next dial. */
+  readonly readTls?: (() => TlsOptions) | undefined;
 }
 
 /** The library's transport, which verifies a certificate against the right name. */
@@ -92,6 +113,12 @@ class PromptTransport extends LibraryTransport {
       socket.on('error', (error) => (failure = error));
       socket.on('close', () => reject(failure));
     });
+  }
+
+  /** Left to itself, the library would open a socket that `close` cannot reach until the handshake has ended. */
+  override async tlsFirst(to: { hostname: string; port: number }): Promise<TLSSocket> {
+    await this.dial(to);
+    return super.tlsFirst(to);
   }
 
   override setupHandlers(): void {
@@ -159,6 +186,7 @@ const plainTransport = (): NodeTransport => new NodeTransport();
 /** Like `NatsConnectionImpl.connect`, but every dial of this connection, and of no other, uses `transport`. */
 async function connectWith(
   options: ConnectionOptions,
+  { first, only, signal, readTls }: DialOptions,
   transport: (protocol: ProtocolHandler) => NodeTransport,
 ): Promise<NatsConnection> {
   // The library reads this setting while it checks the options.
@@ -186,15 +214,39 @@ async function connectWith(
   };
   // Given an address, the library's own method resolves nothing.
   const dial = dialer._doDial.bind(protocol);
-  dialer._doDial = (server: ServerImpl) => dialEachAddress(server, dial);
+  const pool = new ServerPool(protocol);
+  pools.set(nc, pool);
+  dialer._doDial = (server: ServerImpl) =>
+    dialEachAddress(server, async (address) => {
+      signal?.throwIfAborted();
+      if (readTls !== undefined) protocol.options.tls = readTls();
+      await dial(address);
+      pool.current = address;
+    });
+  const preferred = only ?? first;
+  if (preferred !== undefined) pool.beginWith(preferred, { isOnly: only !== undefined });
   const configured = [...protocol.servers.getServers()];
-  await protocol.dialLoop();
+  await dialUnlessAborted(protocol, signal);
   // The library forgets the servers that it has tried in vain for the first connection, and would never reconnect to them.
   const known = protocol.servers.getServers();
   known.push(...configured.filter((server) => !known.includes(server)));
   nc.protocol = protocol;
   void forwardStatus(nc);
   return nc;
+}
+
+async function dialUnlessAborted(protocol: ProtocolHandler, signal: AbortSignal | undefined): Promise<void> {
+  // There is no transport before the first dial.
+  const abort = (): void => (protocol.transport as NodeTransport | undefined)?.disconnect();
+  const release = (): void => signal?.removeEventListener('abort', abort);
+  signal?.addEventListener('abort', abort);
+  try {
+    await protocol.dialLoop();
+  } catch (error) {
+    release();
+    throw error;
+  }
+  void protocol.closed.then(release);
 }
 
 /** Ends when the connection is closed. */
@@ -206,14 +258,17 @@ async function forwardStatus(nc: NatsConnectionImpl): Promise<void> {
 const unsaid: ReadonlySet<string> = new Set([ErrorCode.Timeout, 'ECONNRESET']);
 
 /** Only on Node, where that is tested, does it replace the library's reading and writing. */
-export async function connectPromptly(options: ConnectionOptions): Promise<NatsConnection> {
-  if (!isNode) return connectWith(options, () => new LibraryTransport());
+export async function connectPromptly(
+  options: ConnectionOptions,
+  dial: DialOptions = {},
+): Promise<NatsConnection> {
+  if (!isNode) return connectWith(options, dial, () => new LibraryTransport());
   let failure: Error | undefined;
   const failed = (error: Error): void => {
     failure = error;
   };
   try {
-    return await connectWith(options, (protocol) => new PromptTransport(protocol, failed));
+    return await connectWith(options, dial, (protocol) => new PromptTransport(protocol, failed));
   } catch (error) {
     const code = codeOf(error);
     if (failure !== undefined && unsaid.has(code)) throw failure;

@@ -30,6 +30,7 @@ import { findLedgerElsewhere } from '../topology/ledger-elsewhere.ts';
 import { fence, type NatsLog } from '../log.ts';
 import { Outage } from '../connection/outage.ts';
 import { onceDue, Redial, type DialFailure } from '../connection/redial.ts';
+import type { ServerPool } from '../connection/server-pool.ts';
 import type { SnapshotSubjects } from './snapshot-subjects.ts';
 import { streamMismatch, type StreamConfig, type DesiredStream } from '../streams/stream-config.ts';
 import { createLedgerStreams } from '../streams/stream-creation.ts';
@@ -52,6 +53,8 @@ const turnPatienceMs = 5_000;
 const reportAfterMs = 3_000;
 /** During this start-up period, hitting a connection limit ends the process instead of leaving it waiting. */
 const startingMs = 30_000;
+/** Longer than the time between two tries of a process that cannot connect. */
+const wantedMs = 15_000;
 
 export interface NatsLedgerOptions {
   readonly address: ReadyAddress;
@@ -66,6 +69,8 @@ export interface NatsLedgerOptions {
   /** The server's fsync policy, if known. Servers do not report it. */
   readonly fsync?: Fsync;
   readonly bus: NatsBus;
+  /** That of the bus. Ledger connections prefer its server, so that a process is on one side of a partition, and moves as a whole. */
+  readonly pool?: ServerPool;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: NatsLog;
@@ -93,6 +98,7 @@ export class NatsLedger implements Ledger {
   readonly #followOutage: Outage;
   #trouble: string | null = null;
   #latestFailure = 'no attempt has been made yet';
+  #wantedAt = -Infinity;
   #isClosed = false;
 
   constructor(options: NatsLedgerOptions) {
@@ -126,6 +132,14 @@ export class NatsLedger implements Ledger {
     return this.#trouble;
   }
 
+  /** Whether this process reads or writes the ledger, or is trying to. */
+  get isInUse(): boolean {
+    return (
+      this.#followers.size + this.#connections.size > 0 ||
+      this.#options.clock.now() - this.#wantedAt < wantedMs
+    );
+  }
+
   expect(): void {
     const { bus, address, mayCreate } = this.#options;
     if (!mayCreate || this.#isClosed) return;
@@ -137,6 +151,7 @@ export class NatsLedger implements Ledger {
   /** Dials with backoff, however often it is called. */
   connect(done: (outcome: OpenOutcome) => void): void {
     const { bus, clock, log } = this.#options;
+    this.#wantedAt = clock.now();
     const host = { bus, clock, redial: this.#redial, isClosed: () => this.#isClosed };
     onceDue(host, turnPatienceMs, (isDue) => {
       if (isDue) this.#dial(done);
@@ -245,12 +260,17 @@ export class NatsLedger implements Ledger {
     this.#isClosed = true;
     this.#hold?.close();
     for (const follower of this.#followers) follower.close();
+    this.closeConnections();
+  }
+
+  /** Their users open new ones, as after any loss of a connection. */
+  closeConnections(): void {
     for (const connection of this.#connections) connection.close();
   }
 
   async #open(): Promise<OpenOutcome> {
-    const { address, desired, mayCreate } = this.#options;
-    const nc = await connectNats(address, null, this.#options.bus.roundTripMs);
+    const { address, desired, mayCreate, bus, pool } = this.#options;
+    const nc = await connectNats(address, null, bus.roundTripMs, { first: pool?.current ?? undefined });
     const { inboxPrefix, jetstreamDomain } = address;
     const refusal = refusalOf(desired.stream);
     const connection = new NatsLedgerConnection(nc, {

@@ -257,6 +257,7 @@ class Agent:
         await self._connection.open(None)
         await self._open_inbox()
         await nats.subscribe(f"{self._prefix}.agent.orders.*", cb=self._on_orders)
+        self._expect_directives(1000)
         await nats.subscribe(f"{self._prefix}.backlog.{self._id}", cb=self._on_backlog)
         # The leader assigns tasks as soon as the agent has joined, and must know its versions and features by then.
         await self._beat()
@@ -426,8 +427,12 @@ class Agent:
             data = encode(beat)
         await self._connection.publish(f"{self._prefix}.agent.heartbeat.{self._id}", data)
 
+    def _expect_directives(self, repeat_ms: float) -> None:
+        self._connection.search.expect_directives(f"{self._prefix}.agent.join.{self._id}", repeat_ms / 1000)
+
     async def _on_orders(self, message: Msg) -> None:
         directives: Directives = json.loads(message.data)
+        self._expect_directives(directives["repeatMs"])
         if directives["term"] >= self._term:
             self._heed(directives)
         # The reply to a join tells whether the ledger of a new leader has everything that this agent has seen.

@@ -62,6 +62,8 @@ class Directives(TypedDict):
     term: int
     heartbeatIntervalMs: int
     terms: NotRequired[list[TermStart]]
+    #: Only in the broadcast.
+    repeatMs: NotRequired[int]
 
 
 class VoteRequest(TypedDict):

@@ -19,6 +19,7 @@ from ._addresses import addresses_in
 from ._forks import renew_after_fork
 from ._marked import FIELD, Marked, from_text, json_of
 from ._nats_client import NatsClient
+from ._search import ServerSearch
 from ._seen import SeenLedger
 from ._values import Json, text_of
 from .errors import ConclaveError, field_of, invalid, refusal_in
@@ -120,6 +121,7 @@ class Connection:
         self._trouble: Exception | None = None
         self._first_trouble: asyncio.Future[None] | None = None
         self.seen = SeenLedger()
+        self.search = ServerSearch()
         self._is_inherited = False
         self._reopening: asyncio.Task[None] | None = None
         renew_after_fork(self, Connection._start_afresh)
@@ -127,6 +129,8 @@ class Connection:
     def _start_afresh(self) -> None:
         if self._is_inherited or not self.nats.is_closed:
             self.nats.disown()
+            self.search.disown()
+            self.search = ServerSearch()
             self.nats = NatsClient(self._settings["servers"])
             self._is_inherited, self._reopening = True, None
 
@@ -148,13 +152,14 @@ class Connection:
         """Raises `FORBIDDEN` for refused credentials, and `NO_NATS` if no server answers within `timeout`."""
         refused = self._first_trouble = asyncio.get_running_loop().create_future()
         urls = [each.url for each in self._settings["servers"]]
+        options = _nats_options(self._settings)
         connecting = asyncio.ensure_future(
             self.nats.connect(
                 urls,
                 max_reconnect_attempts=-1,
                 reconnect_time_wait=0.5,  # type: ignore[arg-type]
                 error_cb=self._on_error,
-                **_nats_options(self._settings),
+                **options,
             )
         )
         try:
@@ -172,6 +177,7 @@ class Connection:
         except ImportError as error:
             raise invalid("creds", "and nkey need the package nkeys: install it beside this one") from error
         self._trouble, self._is_inherited = None, False
+        self.search.start(self.nats, options)
 
     async def _on_error(self, error: Exception) -> None:
         if repr(error) != repr(self._trouble):
@@ -188,6 +194,7 @@ class Connection:
         self._is_inherited = False
         if self._reopening is not None:
             self._reopening.cancel()
+        await self.search.close()
         await self.nats.close()
 
     async def publish(self, subject: str, data: bytes) -> None:
@@ -212,11 +219,14 @@ class Connection:
             # A slow link gets a second more for each 100 kB.
             message = await self.nats.request(subject, data, timeout + len(data) / 100_000, headers=headers)
         except nats.errors.NoRespondersError:
+            self.search.observe(subject, None)
             raise ConclaveError("NO_LEADER", f"the fleet {self.fleet} has no leader") from None
         except (nats.errors.Error, OSError) as error:
             if "permissions violation" in (trouble := str(self._trouble).lower()) and subject.lower() in trouble:
                 raise ConclaveError("FORBIDDEN", str(self._trouble)) from None
+            self.search.observe(subject, None)
             raise ConclaveError("TIMEOUT", f"no answer on {subject}: {error}") from None
+        self.search.observe(subject, message)
         if not self.seen.admit(message.headers or {}):
             raise ConclaveError("TIMEOUT", f"only a deposed leader has answered on {subject}")
         reply: Json = json.loads(message.data)

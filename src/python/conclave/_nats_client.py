@@ -4,12 +4,16 @@ The client of nats-py, changed to behave as Conclave's connections do in Node. O
 - nats-py closes a dead connection gracefully, which waits for unsent data to leave. Here it is aborted.
 - Its pings cannot tell a slow link from a dead one, and can block behind other writes.
 - It closes for good at most errors of the server, such as a login that a reload has withdrawn for a moment.
+- It cannot be told to move to a certain server without forgetting the logins and TLS names of the others.
 """
 
 import asyncio
 import contextlib
+import dataclasses
 import os
-from collections.abc import Sequence
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 import nats.errors
 from nats.aio.client import PING_PROTO, Client, Srv
@@ -35,12 +39,47 @@ class NatsClient(Client):
         super().__init__()
         self._logins = [each.login for each in addresses]
         self._uplink = _USUAL_UPLINK
+        self._only_server: Srv | None = None
+        self._is_pong_late = False
 
     def _setup_server_pool(self, connect_url: list[str]) -> None:
+        if self._only_server is not None:
+            self._server_pool.append(self._only_server)
+            self._auth_configured = self._only_server.url_credentials is not None
+            return
         super()._setup_server_pool(connect_url)
         for server, login in zip(self._server_pool, self._logins, strict=True):
             server.url_credentials = login
         self._auth_configured = any(self._logins)
+
+    @property
+    def is_responsive(self) -> bool:
+        """False during a slow transfer too, behind which replies may be queued."""
+        return self.is_connected and not self._is_pong_late
+
+    def other_servers(self) -> list[Srv]:
+        """Includes the current address if it is a name and the only one given, since it may be a load balancer's."""
+        current = self.connected_url
+        is_name = current is not None and not re.fullmatch(r"localhost|[\d.]+|.*:.*", current.hostname or "")
+        return [each for each in self._server_pool if each.uri != current or (is_name and len(self._logins) == 1)]
+
+    async def connect_once(self, server: Srv, options: Mapping[str, Any]) -> bool:
+        """Dials a server of another client, without a retry or a log line. Returns whether that succeeded."""
+
+        async def ignore(_: Exception) -> None:
+            pass
+
+        # nats-py dials a server until its `reconnects` exceed the maximum, and a maximum of 0 means no limit.
+        self._only_server = dataclasses.replace(server, reconnects=1, last_attempt=None)
+        with contextlib.suppress(nats.errors.Error, OSError, ValueError):
+            await self.connect(allow_reconnect=False, max_reconnect_attempts=1, error_cb=ignore, **options)
+        return self.is_connected
+
+    async def move_to(self, server: Srv) -> None:
+        """Reconnects. If this server does not answer, the others are dialled as usual."""
+        self._server_pool.sort(key=lambda each: each is not server)
+        self.options["dont_randomize"] = True
+        await self.force_reconnect()
 
     @property
     def _tcp(self) -> asyncio.WriteTransport | None:
@@ -76,6 +115,7 @@ class NatsClient(Client):
         self.abort()
         await self._release_writers()
         await super()._attempt_reconnect()
+        self.options["dont_randomize"] = False
 
     async def _connect_to_server(self, s: Srv) -> None:
         self.abort()
@@ -122,6 +162,7 @@ class NatsClient(Client):
         while waited < patience and not pong.done():
             received = self._received
             await asyncio.wait([pong], timeout=_TICK)
+            self._is_pong_late = not pong.done()
             waited = 0 if self._received - received >= _TRANSFER_BYTES else waited + _TICK
         if pong.done() and waited <= _TICK and bytes_ahead >= _USUAL_UPLINK[0]:
             self._uplink = _USUAL_UPLINK

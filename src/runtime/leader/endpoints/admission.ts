@@ -1,10 +1,12 @@
 /**
  * Admission control for every request to a leader: the reply subject must be permitted, and the sender must be within its rate
- * limit. A request over the limit is counted and refused, or dropped silently if the sender is far over it.
+ * limit. A request over the limit is counted and refused, or dropped silently if the sender is far over it. A probe for the leader is
+ * answered here, because it may arrive on any subject.
  */
 import { problem } from '../../../domain/base/errors.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import type { Incoming } from '../../../ports.ts';
+import { LEADER_PROBE_HEADER } from '../../../wire/messages/leader-probe.ts';
 import { RateLimiter, type RateLimits } from '../../messaging/rate-limiter.ts';
 import type { Leader } from '../leader.ts';
 import { askerOf, mayAnswer } from '../../messaging/respond.ts';
@@ -26,7 +28,8 @@ export function openAdmission(leader: Leader, limits: RateLimits): Admission {
     const hearing = rateLimiter.take(sender);
     if (hearing !== 'hear') rejections.count(message.subject, tooMuch);
     if (hearing === 'ignore' || !mayAnswer(message, from, leader.options)) return;
-    if (hearing === 'hear') rateLimiter.charge(sender, operation, look);
-    else leader.requestQueue.refuse(message, tooMuch);
+    if (hearing !== 'hear') leader.requestQueue.refuse(message, tooMuch);
+    else if (message.headers[LEADER_PROBE_HEADER] === undefined) rateLimiter.charge(sender, operation, look);
+    else leader.requestQueue.read(message, () => ({}), true);
   };
 }
