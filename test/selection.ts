@@ -125,6 +125,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/chaos/scenarios/frozen-standby.test.ts',
       'test/hooks/failure-causes.test.ts',
       'test/integration/faults.test.ts',
+      'test/links/partitions.test.ts',
       'test/restores/survivors.test.ts',
       'test/sources/cluster.test.ts',
       // It removes each transition of the protocol's charts in turn.
