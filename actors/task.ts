@@ -10,7 +10,8 @@ export const taskMachine = setup({
   types: { events: {} as TaskEvent },
   guards: {
     /** The task needs approval by a proposal. */
-    isGated: ({ event }) => event.type === 'task.submitted' && taskGuards.isGated(event),
+    isGated: ({ event }) =>
+      (event.type === 'task.submitted' || event.type === 'task.attemptReturned') && taskGuards.isGated(event),
     /** The task waits until the holder of its name has ended. */
     isQueued: ({ event }) => event.type === 'task.submitted' && taskGuards.isQueued(event),
     /** The task has an earliest start time. */
@@ -73,7 +74,7 @@ export const taskMachine = setup({
         'task.suspended': '#suspended',
         'task.attemptFailed': '#scheduled',
         'task.attemptLost': '#pending',
-        'task.attemptReturned': '#pending',
+        'task.attemptReturned': [{ guard: 'isGated', target: '#awaiting_approval' }, { target: '#pending' }],
         'task.failed': 'failed',
         'task.cancelling': 'cancelling',
       },

@@ -28,6 +28,7 @@ import {
   checkedStepOptions,
 } from '../sdk/steps/library.ts';
 import { codecFor, isExact } from '../values/codec.ts';
+import { approvalKey, openGate } from '../runtime/agent/attempts/approval-gate.ts';
 
 const ID = '00000000000000000000000000';
 
@@ -142,7 +143,7 @@ export function contextIn(
     ...functions,
   };
   checkNames(members, Object.fromEntries(Object.keys(defaults).map((name) => [name, true])));
-  const context: Record<string, unknown> = { ...defaults, ...given(members) };
+  const context: Record<string, unknown> = { ...defaults, ...given(members), [approvalKey]: openGate };
   context['sleep'] = async (name: string, length: number | Date, ...rest: [WaitOptions?]) => {
     const until = length instanceof Date ? length.getTime() : time + length;
     const result = await members.sleep?.(name, length instanceof Date ? until : length, ...rest);

@@ -33,6 +33,7 @@ const ends = {
   'task.attemptFailed': 'waiting.scheduled',
   'task.attemptLost': 'waiting.pending',
   'task.attemptReturned': 'waiting.pending',
+  'returned for approval': 'waiting.awaiting_approval',
   'task.failed': 'failed',
   'task.cancelling': 'cancelling',
 };
@@ -93,6 +94,7 @@ const records: Readonly<Record<'member' | 'task' | 'proposal', Sheet>> = {
       'submitted for later': submitted(null, 5),
       'submitted for approval': submitted('p', null),
       'submitted for approval and later': submitted('p', 5),
+      'returned for approval': { type: 'task.attemptReturned', proposal: 'p' },
       approved: approved(null),
       'approved for later': approved(5),
       ...plain('task.due', 'task.assigned', 'task.started', 'task.completed', 'task.attemptFailed'),

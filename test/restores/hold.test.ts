@@ -356,3 +356,18 @@ describe('the life of a hold', () => {
     expect(again.metadata.owner).toBe('shop');
   });
 });
+
+test("the approval that a task's type requires is still open after a restore, and still holds the task", async () => {
+  const wipe = defineTask('wipe', { approval: { people: ['alice'] } });
+  const site = await siteOf({ tasks: [wipe.handle(() => 'wiped')] });
+  const { id } = await site.fleet.submit({ type: 'wipe' });
+  await site.pass(20_000);
+  await site.restore();
+  await site.resume();
+  await site.pass(5_000);
+  const { status, proposal } = await site.fleet.task(id);
+  expect(status).toBe('awaiting_approval');
+  await site.fleet.vote({ proposal, person: 'alice', decision: 'approve' });
+  await site.pass(1_000);
+  expect(await site.fleet.task(id)).toMatchObject({ result: 'wiped', proposal });
+});

@@ -6,7 +6,7 @@
  */
 import { sumOf } from '../../lib/sum.ts';
 import { bytesInPage, bytesInSnapshot } from './sizes.ts';
-import type { Attempt, FleetState, Remembered, Task } from './state.ts';
+import { gatesOf, type Attempt, type FleetState, type Remembered, type Task } from './state.ts';
 import { valueBytes } from './value-bytes.ts';
 import { segmentNeededBy } from './stored-value.ts';
 
@@ -31,6 +31,7 @@ export function taskBytes(task: Task): number {
   if (spec.failure !== undefined) bytes += valueBytes(spec.failure);
   if (durable !== undefined) bytes += workflowBytes(durable);
   if (task.versions !== undefined) bytes += bytesInSnapshot.versions;
+  if (task.typeApproval !== undefined) bytes += valueBytes({ typeApproval: task.typeApproval });
   if (task.keySeed !== undefined) bytes += bytesInSnapshot.keySeed;
   if ((task.addedTags ?? task.inheritedTags) !== undefined)
     bytes += valueBytes(task.addedTags) + valueBytes(task.inheritedTags);
@@ -99,10 +100,10 @@ export function logBytes({ logs }: Pick<Task, 'logs'>): number {
   return (logs?.history?.bytes ?? 0) + (logs?.output?.bytes ?? 0) + (logs?.events?.bytes ?? 0);
 }
 
-/** Bytes freed by dropping the task, including its approval proposal. */
+/** Bytes freed by dropping the task, including its approvals. */
 export function bytesWithGate(state: Records, task: Task): number {
-  const gate = task.spec.proposal === null ? undefined : state.proposals.get(task.spec.proposal);
-  return taskBytes(task) + (gate?.bytes ?? 0);
+  if (task.spec.proposal === null) return taskBytes(task);
+  return taskBytes(task) + sumOf(gatesOf(task), (id) => state.proposals.get(id)?.bytes ?? 0);
 }
 
 export function keyBytes(

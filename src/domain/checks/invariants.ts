@@ -128,7 +128,7 @@ function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {
     (status === 'awaiting_approval') === (approval.status === 'open'),
     `${what}: its proposal is ${approval.status}`,
   );
-  if (task.attempt > 0)
+  if (task.attempt > (task.typeApproval?.attempt ?? 0))
     check(approval.status === 'approved', `${what}: ran, its proposal is ${approval.status}`);
 }
 

@@ -56,6 +56,7 @@ const taskLayout: Layout<Task> = {
   keySeed: 'added',
   hookedFailures: 'added',
   isDeletedAtEnd: 'added',
+  typeApproval: 'added',
 };
 
 /** The added fields of a task and of its spec share one object, so no name may be in both. */

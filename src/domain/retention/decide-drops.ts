@@ -5,7 +5,7 @@ import type { ProposalId, TaskId } from '../base/ids.ts';
 import { bytesInEntry } from '../base/sizes.ts';
 import { DROP_BATCH_MAX, oldestToDrop, type Kept } from '../settings/retention.ts';
 import type { Settings } from '../settings/settings.ts';
-import type { FleetState, Task } from '../base/state.ts';
+import { gatesOf, type FleetState, type Task } from '../base/state.ts';
 import { endedCompanionsOf, isLeftBehind } from './attached-tasks.ts';
 import { noteLimitDrops } from './reach.ts';
 import { exceededLimitOf, mustStay, retentionOf, type TaskRetentionSettings } from './task-retention.ts';
@@ -135,8 +135,8 @@ export function keptProposals(
   return { ids, endedAt, bytesOf, bytes: () => bytes.decided, max, bytesMax, ms };
 }
 
-/** The task's approval proposal, if any. It was decided no later than the task ended. */
+/** The task's approvals. They were decided no later than the task ended. */
 function gateOf({ tasks, proposals }: FleetState, id: TaskId): ProposalId[] {
-  const gate = tasks.get(id)?.spec.proposal ?? null;
-  return gate !== null && proposals.has(gate) ? [gate] : [];
+  const task = tasks.get(id);
+  return task === undefined ? [] : gatesOf(task).filter((gate) => proposals.has(gate));
 }

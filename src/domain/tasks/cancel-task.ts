@@ -7,7 +7,7 @@ import { takeBack } from './decide-attempts.ts';
 import { endAtOnce, endCancelled, isActive } from './end-task.ts';
 import { emptiedFor } from './running-alone.ts';
 import { requireFormat } from '../formats/format.ts';
-import { beginCleanup } from './cleanup.ts';
+import { beginCleanup, endsGracefully } from './cleanup.ts';
 
 export interface CancelMode {
   /** Ends the task now, without waiting for its cleanup or for its handler to stop. */
@@ -21,8 +21,8 @@ export function cancelOpen(
   asked: Asked = {},
   { force = false }: CancelMode = {},
 ): 'cancelled' | 'cancelling' {
-  if (!force && task.durable?.cleanupMs !== undefined) {
-    if (task.durable.cleanup === undefined) beginCleanup(context, task, asked);
+  if (!force && endsGracefully(task)) {
+    if (task.durable?.cleanup === undefined) beginCleanup(context, task, asked);
     return 'cancelling';
   }
   // A task that is waiting to run alone has not been sent to its agent, so there is no handler to abort.

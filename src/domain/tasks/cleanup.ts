@@ -25,6 +25,11 @@ const CANCELLED = 'Cancelled';
 /** An offer that has neither diverged nor committed after this long is taken to follow: its agent may not know that it should say so. */
 const REPLAY_MS_MAX = 60_000;
 
+/** A task that awaits approval has no steps to undo, although it may have stored `cleanupMs` before a retry with `fresh`. */
+export function endsGracefully({ durable, status }: Task): boolean {
+  return durable?.cleanupMs !== undefined && status !== 'awaiting_approval';
+}
+
 export function beginCleanup(context: DecisionContext, task: Task, cause: CleanupCause): void {
   const { id } = task.spec;
   context.emit({ type: 'task.cleanupStarted', id, ...cause });

@@ -11,7 +11,7 @@ import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { isResultHeld } from '../capacity/room-wait.ts';
 import { latestStartOf } from './late-starts.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
-import { beginCleanup, endCleanupIfDue } from './cleanup.ts';
+import { beginCleanup, endCleanupIfDue, endsGracefully } from './cleanup.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
 import { abortDeadlineOf } from '../workflows/stops.ts';
 import { kindOf } from '../base/task-kind.ts';
@@ -64,7 +64,7 @@ export function expireIfDue(context: DecisionContext, task: Task | undefined): b
       : `became later than lateMs of schedule ${tick?.schedule ?? ''} allows`;
   const message = `${what} ${circumstancesOf(task)}`;
   const error = { message, code: EXPIRED };
-  if (task.durable?.cleanupMs !== undefined) {
+  if (endsGracefully(task)) {
     beginCleanup(context, task, { expiry: error });
     return false;
   }

@@ -23,7 +23,8 @@ function boundOf({ schedules, serverClock }: FleetState, task: Task): number | n
   const hasBegun =
     durable !== undefined &&
     (savedCountOf(task) > 0 || (durable.cleanupMs ?? durable.predecessor) !== undefined);
-  if (hasBegun || !attempts.every(neverRan)) return null;
+  const askedIn = task.typeApproval?.attempt ?? 0;
+  if (hasBegun || !attempts.every((each) => each.attempt <= askedIn || neverRan(each))) return null;
   // The server's clock may have gone back since the tick.
   const tickAt = Math.min(submittedAt, spec.tick.at - timeFor(schedule.timing, serverClock, 0));
   const delayMs = (spec.notBefore ?? submittedAt) - submittedAt;

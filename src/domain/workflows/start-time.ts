@@ -15,7 +15,8 @@ export function lateStartOf({ startAt, attempts: [first], submittedAt }: Task): 
 
 /** Call when a task suspends, and before it gets another attempt. After either, it may lose the record of its first. */
 export function keepStart(state: FleetState, task: Task): void {
-  const startAt = lateStartOf(task);
+  // The attempt that requested an approval has run nothing, so the task begins with the next one.
+  const startAt = task.typeApproval?.attempt === task.attempt ? state.at : lateStartOf(task);
   if (startAt !== undefined && state.format >= formatFor.recordedTimes) task.startAt = startAt;
 }
 

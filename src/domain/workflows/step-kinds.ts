@@ -185,3 +185,8 @@ function receiveSummary({ value, line, isOpen, isEarlier }: ShownRecord): string
   if (value['isTimedOut'] === true) return 'timed out';
   return 'part' in value ? 'a large message' : JSON.stringify(value['message'] ?? null);
 }
+
+/** Whether a saved value is the record of a step or wait, and not a checkpoint or a note. */
+export function isRecordedWork({ kind }: { readonly kind?: string | undefined }): boolean {
+  return kind !== undefined && kind !== recordKinds.part;
+}

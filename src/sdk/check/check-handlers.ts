@@ -23,7 +23,7 @@ import { ReplayFindings, type ReplayFinding, type Skip } from './findings.ts';
 import { readInput, hasCheckpoints, type CheckedInput } from './read-input.ts';
 import { TaskReplay } from './replay-task.ts';
 import type { AwaitedTypes } from '../steps/strict/checking-rule.ts';
-import { isRecordedWork } from '../steps/take-payload.ts';
+import { isRecordedWork } from '../../domain/workflows/step-kinds.ts';
 import { refusingRulesOf, WaitingInput } from './waiting-input.ts';
 import { listSchedules } from '../fleet/schedules.ts';
 import { SCHEDULE_PREFIX } from '../../domain/schedules/schedule.ts';

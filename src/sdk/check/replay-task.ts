@@ -23,6 +23,7 @@ import { findingOf, type ReplayFinding, type Skip } from './findings.ts';
 import { type CheckedInput, hasCheckpoints } from './read-input.ts';
 import { catchingStrays } from './stray-errors.ts';
 import { watchSaved } from '../steps/strict/exemptions.ts';
+import { openGate } from '../../runtime/agent/attempts/approval-gate.ts';
 
 type Host = Pick<FleetSession, 'clock' | 'random' | 'log'>;
 
@@ -98,6 +99,7 @@ export class TaskReplay implements CheckListener {
     const host = {
       durable: () => attempt,
       origin: () => origin,
+      approval: openGate,
       progress: nothing,
       tag: nothing,
       write: nothing,

@@ -59,6 +59,7 @@ export class HookedAttempt implements AttemptHooks {
 
   ended(report: AgentReport): void {
     if (report.kind === 'completed' || report.kind === 'suspended') this.#endAll({ status: report.kind });
+    else if ('approval' in report) this.#endAll({ status: 'suspended' });
     else if (report.kind !== 'failed') this.#endAll({ status: 'stopped', ...given({ error: this.#thrown }) });
     else
       this.#endAll(report.retryLater === undefined ? this.#outcomeOf(this.#thrown) : { status: 'suspended' });

@@ -1,6 +1,6 @@
 /** The agent's part in reading a payload. A type reaches it through its handler's context, so that clients do not load it. */
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
-import { recordKinds } from '../../domain/workflows/step-kinds.ts';
+import { isRecordedWork } from '../../domain/workflows/step-kinds.ts';
 import { markDivergence } from '../../runtime/agent/attempts/divergence.ts';
 import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
 import { workflowOf } from '../../runtime/agent/workflows/workflow-attempt.ts';
@@ -9,11 +9,6 @@ import { errorMessage } from '../../lib/error-message.ts';
 import { originKey, type PayloadOrigin } from '../../runtime/agent/attempts/payload-origin.ts';
 import { readPayload, type InputRules } from '../tasks/stored-input.ts';
 import type { PackedValue } from '../../values/codec.ts';
-
-/** Whether a saved value is the record of a step or wait, and not a checkpoint or a note. */
-export function isRecordedWork({ kind }: { readonly kind?: string | undefined }): boolean {
-  return kind !== undefined && kind !== recordKinds.part;
-}
 
 /** `readPayload` for a handler. Never settles if the refusal makes the task diverge. */
 export function takePayload<Payload>(

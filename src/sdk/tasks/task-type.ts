@@ -46,6 +46,7 @@ import {
 } from '../../values/codec.ts';
 import type { InputRules } from './stored-input.ts';
 import { nothingCarried } from '../../domain/base/carried.ts';
+import { approvalCheck, requireApproval, warnOfDefaultApproval, type TypeApproval } from './type-approval.ts';
 
 /** A method, so that a function may declare the type of the payloads that it expects. */
 interface Migration {
@@ -74,6 +75,11 @@ export interface TaskTypeOptions<
    * payload. Options given at submission take precedence. Default none.
    */
   readonly defaults?: TaskOptions | ((payload: PayloadInput) => TaskOptions) | undefined;
+  /**
+   * Who must approve each task before its handler runs, however it was submitted. A function gets the handler's payload, and returns
+   * null for a task that needs no approval. Needs ledger format 8. Default none.
+   */
+  readonly approval?: TypeApproval<Payload> | undefined;
   /**
    * Raise it when earlier code could not continue or understand the tasks of this code. A task goes only to agents with at least the
    * version that has run it, submitted it or sent it an unread message. Default 1.
@@ -222,7 +228,7 @@ export function defineTask<
   : TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
   checkDefinition(type, options);
   const { payload = null, result = null, defaults = {}, version = FIRST_VERSION } = options;
-  const { messages, answers, cleanupMs, replay, changed = [] } = options;
+  const { approval, messages, answers, cleanupMs, replay, changed = [] } = options;
   const values = isExact(options) ? ('exact' as const) : undefined;
   const exactly = values === undefined ? null : { values };
   const forSteps = {
@@ -265,7 +271,9 @@ export function defineTask<
       if (typeof run !== 'function') throw invalidField('handler', 'must be a function');
       // Looking for what a parent does not get costs a copy, so only the first results are examined.
       let resultsToExamine = 10;
+      let mustWarn = approval === undefined && isRecord(defaults) && defaults['approval'] !== undefined;
       const handler: Handler = async (task, context) => {
+        if (mustWarn) mustWarn = !warnOfDefaultApproval(type, context);
         const { startVersion = version, carried = nothingCarried } = task;
         const sent = exactly === null ? { json: task.payload } : packedPayloadOf(task.payload, context);
         const taken = Object.assign({}, task, {
@@ -273,6 +281,7 @@ export function defineTask<
           carried,
           payload: await payloadFor(input, sent, context),
         });
+        if (approval !== undefined) await requireApproval(approval, taken.payload, context);
         const warnings = warningsIn(context);
         define(context, forSteps);
         if (payload !== null && sent.marks === undefined && input.migrate === undefined)
@@ -316,6 +325,7 @@ function checkDefinition(type: string, options: object): void {
     payload: true,
     result: true,
     defaults: true,
+    approval: approvalCheck,
     version: positiveNumber,
     migrate: callback,
     messages: true,

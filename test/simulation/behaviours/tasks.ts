@@ -2,6 +2,7 @@
 import type { Decision } from '../../../src/domain/base/events.ts';
 import { HUNG_RETRY_WAIT_MS } from '../../../src/domain/placement/hung-retries.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
+import { defineTask } from '../../../src/sdk/tasks/task-type.ts';
 
 const nobody = { requiredCapabilities: ['nobody-has-this'] };
 
@@ -76,6 +77,17 @@ export const tasks: Behaviours = {
     await stage.becomes(id, 'scheduled');
     await stage.becomes(id, 'failed', 4_000);
     expectThat(stage.task(id).error?.code === 'EXPIRED', 'it has expired');
+  }),
+
+  'a task waits for the approval that its type requires': play({}, async (stage) => {
+    const work = defineTask('work', { approval: { people: ['alice'] } }).handle(() => null).handler;
+    stage.join({ a: { handlers: { work } } });
+    await stage.led('a');
+    const id = await stage.submit({});
+    await stage.becomes(id, 'awaiting_approval');
+    const proposal = stage.task(id).spec.proposal ?? '';
+    await stage.ask(stage.client.vote({ proposal, person: 'alice', decision: 'approve' }));
+    await stage.becomes(id, 'completed');
   }),
 
   'an unassigned task is cancelled at once': play({}, async (stage) => {

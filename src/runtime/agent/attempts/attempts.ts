@@ -42,6 +42,7 @@ import { warnIfAllOmitted } from '../workflows/omission.ts';
 import { ThrownForParent } from '../errors/thrown-for-parent.ts';
 import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
 import { PayloadOrigins } from './payload-origin.ts';
+import { approvalGateOf } from './request-approval.ts';
 
 /** An attempt reports `started` only after running this long. For shorter attempts the outcome implies the start. */
 const START_REPORT_MS = 250;
@@ -78,6 +79,7 @@ export class Attempts {
       return this.#workflowOf(running);
     },
     origin: (running) => this.#origins.of(running),
+    approval: (running) => approvalGateOf(running, () => this.#workflowOf(running), this.#options.log),
     tag: (running, tags) => {
       if (running.durable === null) running.hasOnlyTagged = true;
       this.#workflowOf(running).tag(tags);

@@ -7,6 +7,7 @@ import { workflowKey, type WorkflowAttempt } from '../workflows/workflow-attempt
 import type { RunningAttempt } from './running-attempt.ts';
 import type { CarryingTask } from './running-task.ts';
 import { originKey, type PayloadOrigin } from './payload-origin.ts';
+import { approvalKey, type ApprovalGate } from './approval-gate.ts';
 
 export interface AttemptContext {
   /** Aborted when the task is cancelled, ran too long, suspends, or belongs to another agent now. */
@@ -49,6 +50,7 @@ export interface ContextHost<Running = RunningAttempt> {
   progress(running: Running, share: number, note: unknown): void;
   durable(running: Running): WorkflowAttempt;
   origin(running: Running): PayloadOrigin;
+  approval(running: Running): ApprovalGate;
   tag(running: Running, tags: readonly string[]): void;
   write(running: Running, value: unknown): void;
   log(running: Running, text: unknown, fields: unknown): void;
@@ -93,6 +95,7 @@ class Context<Running extends ContextOwner = ContextOwner> {
   readonly [signalOf]: () => AbortSignal;
   readonly [workflowKey]: () => WorkflowAttempt;
   readonly [originKey]: () => PayloadOrigin;
+  readonly [approvalKey]: () => ApprovalGate;
 
   constructor(running: Running, host: ContextHost<Running>) {
     this[signalOf] = () => signalFor(running);
@@ -101,6 +104,7 @@ class Context<Running extends ContextOwner = ContextOwner> {
     else Object.defineProperty(this, 'saved', Context.#saved);
     this[workflowKey] = () => host.durable(running);
     this[originKey] = () => host.origin(running);
+    this[approvalKey] = () => host.approval(running);
     this.write = (value) => host.write(running, value);
     this.log = (text, fields) => host.log(running, text, fields);
     this.tag = (...tags) => host.tag(running, tags);

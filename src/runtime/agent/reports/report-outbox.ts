@@ -226,6 +226,8 @@ export class ReportOutbox {
       if (held.keepOutcome(report, problem, this.#types.get(id))) return [];
       return [withOutput(failureFor(report, explainOlderLeader(problem), shortage))];
     }
+    // A leader of an earlier release has taken over. The next attempt learns of that, and waits.
+    if ('approval' in report) return [{ kind: 'returned', id, attempt }];
     if (report.kind === 'diverged') return [this.#options.withOutput(divergenceForOlderLeader(report))];
     if (kind === 'saved') this.#options.attempts.answered(id, attempt, explainOlderLeader(problem));
     else

@@ -90,6 +90,8 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
     if (versions.ranBefore < versions.ran && task.attempts.at(-2)?.end === 'lost')
       assignment.lostVersion = versions.ranBefore;
   }
+  if (task.typeApproval?.isGranted === true || durable?.predecessor !== undefined)
+    assignment.isApproved = true;
   const startAt = lateStartOf(task);
   if (startAt !== undefined) assignment.startAt = startAt;
   if (task.freshGeneration !== undefined) assignment.freshGeneration = task.freshGeneration;

@@ -49,6 +49,8 @@ import { CHUNK_EVENT_BYTES, decideChunk, type ChunkReport } from '../../../domai
 import { announcedFeatures, announcedVersions } from '../../heartbeats/announcements.ts';
 import type { ColdReader } from '../../values/cold-reader.ts';
 import type { Lookup } from '../../../domain/archive/addresses.ts';
+import { readApproval } from '../requests/read-approval.ts';
+import type { ApprovalMessage } from '../../../wire/messages/submit.ts';
 
 type WireReport = ReportMessage['reports'][number];
 
@@ -70,7 +72,7 @@ export function report(leader: Leader, agent: AgentId, body: ReportMessage, mess
       read = withChanges(leader, read, each.changes, { message, agent });
       hasChanges = true;
     }
-    hasChanges ||= each.kind === 'wrote';
+    hasChanges ||= each.kind === 'wrote' || 'approval' in each;
     bytes += read.bytes;
     return read;
   });
@@ -138,6 +140,8 @@ function withoutChanges(leader: Leader, agent: AgentId, sent: WireReport, format
     const bytes = CHUNK_EVENT_BYTES + Buffer.byteLength(sent.text);
     return { report: { ...sent, id: sent.id as TaskId }, bytes };
   }
+  if (sent.kind === 'returned' && sent.approval !== undefined)
+    return withApproval(leader, sent, sent.approval as ApprovalMessage);
   // A result is still as it was sent, until `storedFrom` has made it JSON text.
   const each = sent as Report;
   if (each.kind === 'completed') {
@@ -160,6 +164,17 @@ function withoutChanges(leader: Leader, agent: AgentId, sent: WireReport, format
     Buffer.byteLength(each.thrown ?? '') +
     (each.retryLater === undefined ? 0 : bytesInEntry.deferral);
   return { report: each, bytes };
+}
+
+function withApproval({ state, values, options }: Leader, sent: WireReport, wanted: ApprovalMessage): Read {
+  const id = sent.id as TaskId;
+  const reading = {
+    state,
+    bases: values.bases.of(id),
+    bytesMax: entryBytesMaxOf(options.settings, options.bus),
+  };
+  const { approval, bytes = bytesInEntry.deferral } = readApproval(id, wanted, reading);
+  return { report: { ...sent, kind: 'returned', id, approval }, bytes };
 }
 
 function withUpload(

@@ -81,6 +81,7 @@ export function taskLine(
     case 'task.attemptLost':
       return { tone: 'warn', text: `${what} lost attempt ${event.attempt}`, detail: event.reason };
     case 'task.attemptReturned': {
+      if (event.proposal !== undefined) return plain(`${what} awaits the approval that its type requires`);
       const text =
         agent === undefined ? `${what} was returned to the queue` : `${agent} returned ${what} to the queue`;
       return plain(text, event.reason ?? `attempt ${event.attempt} does not use up a retry`);

@@ -1,0 +1,26 @@
+/** What a type with `approval` asks of its agent before the handler runs. */
+import type { Log } from '../../messaging/log.ts';
+
+export interface ApprovalGate {
+  /**
+   * False if the task has its type's approval, continues another task, or has recorded a step or wait. Work that has already `begun` in
+   * this attempt belongs to a wrapper around the handler, and so does not show that the handler has ever run.
+   */
+  isNeeded(begun: (name: string) => boolean): boolean;
+  /** Ends the attempt with this error. */
+  fail(error: unknown): void;
+  /** Ends the attempt with a request for the vote, or with a failure if `approval` is invalid. */
+  request(approval: unknown): void;
+  /** The agent's log. */
+  readonly log?: Log;
+}
+
+/** The member of a handler's context that returns the gate. The same symbol in every copy of this package. */
+export const approvalKey: unique symbol = Symbol.for('conclave.approvalGate');
+
+/** For a handler that runs outside a fleet: in a unit test, or in the check of a run that has steps. */
+export const openGate = (): ApprovalGate => ({
+  isNeeded: () => false,
+  fail: () => undefined,
+  request: () => undefined,
+});

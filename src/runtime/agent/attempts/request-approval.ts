@@ -1,0 +1,48 @@
+/** Implements `ApprovalGate` for a running attempt. */
+import { errorOf, renamed } from '../../../domain/base/errors.ts';
+import { given, isRecord } from '../../../domain/base/fields.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
+import { approvalRetryMs } from '../../../domain/reports/decide-approval.ts';
+import { isRecordedWork } from '../../../domain/workflows/step-kinds.ts';
+import { roundVoteTimeout } from '../../../wire/messages/durations.ts';
+import { ApprovalSchema } from '../../../wire/messages/submit.ts';
+import { validatorFor } from '../../../wire/validation/validator.ts';
+import type { Log } from '../../messaging/log.ts';
+import type { ApprovalGate } from './approval-gate.ts';
+import { finalIfLasting } from './lasting-refusals.ts';
+import { RetryLater } from './retry-later.ts';
+import type { RunningAttempt } from './running-attempt.ts';
+
+type Journal = NonNullable<RunningAttempt['durable']>;
+
+const validator = validatorFor(ApprovalSchema);
+
+/** `journal` is called only to end the attempt, since an attempt that has one stores its output like a workflow. */
+export function approvalGateOf(running: RunningAttempt, journal: () => Journal, log: Log): ApprovalGate {
+  const { assignment, durable } = running;
+  return {
+    isNeeded: (begun) => assignment.isApproved !== true && (durable === null || !hasOwnWork(durable, begun)),
+    fail: (error) => void journal().fail(error),
+    request: (approval) => request(running, journal(), approval),
+    log,
+  };
+}
+
+function hasOwnWork({ saved, supervisor }: Journal, begun: (name: string) => boolean): boolean {
+  const records = [...saved].filter(([, record]) => isRecordedWork(record));
+  // Without a supervisor, nothing has begun in this attempt.
+  if (supervisor === null) return records.length > 0;
+  return records.some(([name, { journal }]) => journal?.isInner !== true && !begun(journal?.of ?? name));
+}
+
+function request({ id, attempt }: RunningAttempt, journal: Journal, approval: unknown): void {
+  const copy = isRecord(approval) ? given({ ...approval }) : approval;
+  if (isRecord(copy)) roundVoteTimeout(copy);
+  const checked = validator.check(copy);
+  if (checked.kind === 'bad')
+    void journal.fail(finalIfLasting(renamed(errorOf(checked.problem), (field) => `approval.${field}`)));
+  else if (journal.reachableFormat < formatFor.typeApprovals) {
+    const message = `the approval of its type needs ledger format ${formatFor.typeApprovals}: upgrade every electable agent, and check formatMax`;
+    void journal.fail(new RetryLater({ afterMs: approvalRetryMs(attempt, journal.randomness()), message }));
+  } else journal.handlerEnded({ kind: 'returned', id, attempt, approval: checked.value });
+}
