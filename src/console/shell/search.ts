@@ -1,8 +1,8 @@
-/** Searches names, tags, times, entries, agents, schedules, types, groups and tasks. Each kind is queried separately, so one failure does not hide the other results. */
+/** Searches names, tags, times, entries, agents, schedules, types, groups, tasks and votes. Each kind is queried separately, so one failure does not hide the other results. */
 import { parseLocalTime, zoneText } from '../../lib/parse/local-time.ts';
 import { isRecordId } from '../../lib/parse/id.ts';
 import { read } from '../api/request.ts';
-import type { Agent, Limits, Page, Schedule, Task } from '../api/shapes.ts';
+import type { Agent, Limits, Page, Proposal, Schedule, Task } from '../api/shapes.ts';
 import type { Glyph } from '../parts/icon.tsx';
 import { clock, count, zone, plural } from '../parts/wording.ts';
 import { history } from '../state/history.ts';
@@ -10,6 +10,8 @@ import { ledgerNow } from '../state/live.ts';
 import type { Route } from '../state/route.ts';
 import { overview } from '../state/shown.ts';
 import { markOf } from '../views/tasks/standing.ts';
+import { SUBJECT_LENGTH, subjectOf, titleOf } from '../views/votes/subject.ts';
+import { truncated } from '../../lib/cut-text.ts';
 
 export interface Finding {
   readonly glyph: Glyph;
@@ -19,6 +21,8 @@ export interface Finding {
 }
 
 const EACH = 6;
+/** The API cannot search votes, so the page reads the newest ones. */
+const VOTES_SEARCHED = 1_000;
 /** The text of the latest search. Earlier ones stop. */
 let latest = '';
 
@@ -32,9 +36,10 @@ export async function search(text: string, show: (findings: readonly Finding[]) 
   const kinds = [addressed, tags, times, entries, agents, schedules, types, groups];
   // The search of payloads may take many requests, so the rest does not wait for it.
   const slow = settled([tasks(text)]);
+  const ofVotes = settled([votes(text)]);
   const quick = await settled(kinds.map((kind) => kind(text)));
   if (quick.length > 0) show(quick);
-  show([...quick, ...(await slow)]);
+  show([...quick, ...(await slow), ...(await ofVotes)]);
 }
 
 async function settled(searches: readonly Promise<readonly Finding[]>[]): Promise<readonly Finding[]> {
@@ -123,6 +128,30 @@ async function tags(tag: string): Promise<readonly Finding[]> {
   if (items.length === 0) return [];
   const to = { view: 'tasks', filter: { tag, status: 'all' } } as const;
   return [{ glyph: 'find', text: tag, kind: `tag of ${plural(total ?? 1, 'task')}`, to }];
+}
+
+async function votes(text: string): Promise<readonly Finding[]> {
+  const found: Finding[] = [];
+  let cursor: string | null = null;
+  let searched = 0;
+  do {
+    const query = { order: 'newest', limit: 250, preview: SUBJECT_LENGTH, cursor };
+    const page: Page<Proposal> = await read<Page<Proposal>>('consensus/proposals', query);
+    for (const vote of page.items) {
+      const { proposal_id: id, proposal_type: type, status } = vote;
+      const line = [titleOf(vote), subjectOf(vote)].filter((part) => part !== '').join(' · ');
+      if (id === text.toUpperCase() || matching([line, type], text).length > 0)
+        found.push({
+          glyph: 'ballot',
+          text: truncated(line, 80),
+          kind: `vote, ${status}`,
+          to: { view: 'votes', id },
+        });
+    }
+    searched += page.items.length;
+    cursor = page.next_cursor;
+  } while (cursor !== null && text === latest && found.length < EACH && searched < VOTES_SEARCHED);
+  return found.slice(0, EACH);
 }
 
 /** The names that contain the text, an equal one first. */

@@ -10,6 +10,7 @@ import {
 } from '../../../src/console/views/votes/ballot.ts';
 import { emptyDraft, requestOf } from '../../../src/console/views/votes/draft.ts';
 import { barsOf, hasRoom } from '../../../src/console/views/votes/shares.ts';
+import { subjectOf } from '../../../src/console/views/votes/subject.ts';
 
 const letters: Readonly<Record<string, Decision>> = { a: 'approve', r: 'reject', '-': 'abstain' };
 
@@ -149,4 +150,26 @@ describe('the form of a proposal', () => {
     const { problems } = requestOf({ ...emptyDraft, data: 'x', quorum: '0', timeout: 'soon' });
     expect(Object.keys(problems)).toEqual(['data', 'quorum', 'timeout_seconds']);
   });
+});
+
+describe('what a vote is about', () => {
+  it.each([
+    [{ data: null }, ''],
+    [{ data: { host: 'a "b": c', ports: [22, -1.5], note: null } }, 'host: a "b": c, ports: 22, -1.5'],
+    [{ data: { type: 'wipe', target: null, payload: { disk: 'sda' } }, task: 't' }, 'wipe, disk: sda'],
+    [{ data_preview: { text: '{"host":"web-7","log":"cut\\u00' } }, 'host: web-7, log: cut'],
+    [{ data_preview: { text: '["cut\\' } }, 'cut'],
+  ])('is read from %j', (fields, line) => {
+    expect(subjectOf(voteOf('', { task: null, ...fields }))).toBe(line);
+  });
+});
+
+it("a person's approval ends a vote with a panel only if the seats have approved", () => {
+  const people = { names: ['alice'], approvals: 1, approve: 0, awaited: ['alice'], ballots: [] };
+  const ballots = ['dns', 'edr'].map((seat) => ({ seat, voter: 'ada', decision: 'approve' }));
+  const seats = [...ballots, { seat: 'intel', decision: null }];
+  const yes = { voter: { name: 'alice', isAsked: true }, decision: 'approve' };
+  expect(
+    [2, 3].map((needs) => consequenceOf(voteOf('', { people, ballots, panel: { seats, needs } }), yes, [])),
+  ).toEqual(['ends the vote: approved', 'vote stays open']);
 });

@@ -64,6 +64,7 @@ function troublesOf({ status, attention, reasons, runs, work }: Overview, verb: 
   // Failed tasks are kept for long. They are named only while some of them need attention.
   const isFailing = has('failures') || reasons.some(({ filter }) => filter?.status === 'failed');
   const diverged = sumOf(runs, (row) => row.diverged ?? 0);
+  const hasFailedVotes = attention.some(({ kind, since }) => kind === 'vote' && since !== undefined);
   const clauses = [
     failed > 0 && isFailing && have(failed, 'failed'),
     diverged > 0 && have(diverged, 'diverged'),
@@ -71,7 +72,10 @@ function troublesOf({ status, attention, reasons, runs, work }: Overview, verb: 
     work.some(({ state }) => state === 'stuck') && `some work ${verb('has', 'had')} no agent`,
     has('stuck') && `some work ${verb('seems', 'seemed')} stuck`,
     has('schedule') && `a schedule ${verb('needs', 'needed')} attention`,
-    has('vote') && `a vote ${verb('is', 'was')} about to expire`,
+    has('vote') &&
+      (hasFailedVotes
+        ? `votes ${verb('need', 'needed')} attention`
+        : `a vote ${verb('is', 'was')} about to expire`),
     has('capacity') && `a limit ${verb('is', 'was')} nearly reached`,
     // The type of a diverged task may have no row.
     diverged === 0 && has('diverged') && `tasks ${verb('have', 'had')} diverged`,

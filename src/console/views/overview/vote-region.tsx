@@ -48,10 +48,14 @@ function Tally({ vote, isAsked }: { readonly vote: Vote; readonly isAsked: boole
       {weight > 0 && (
         <div class="tally" role="img" aria-label={label}>
           <i style={{ '--w': approve.weight }} />
-          <i class="against" style={{ '--w': reject.weight }} />
-          <i class="neither" style={{ '--w': abstain.weight }} />
+          {reject.weight > 0 && <i class="against" style={{ '--w': reject.weight }} />}
+          {abstain.weight > 0 && <i class="neither" style={{ '--w': abstain.weight }} />}
           <i class="open" style={{ '--w': open.weight }} />
-          <span class="quorum" style={{ '--at': `${(100 * quorum) / weight}%` }} data-label="quorum" />
+          <span
+            class={`quorum ${quorum > 0.8 * weight ? 'late' : ''}`}
+            style={{ '--at': `${(100 * quorum) / weight}%` }}
+            data-label={vote.needs === undefined ? 'quorum' : `needs ${vote.needs}`}
+          />
         </div>
       )}
       <p class="counts">

@@ -20,6 +20,7 @@ import type { RunRow, Subject } from './rows.ts';
 import { type Child, startedBy } from './run.ts';
 import { RowIcon } from './waterfall.tsx';
 import { failedStep } from '../../../domain/workflows/retry-consequences.ts';
+import { KeptBallots, RecordedBallots } from '../votes/run-ballots.tsx';
 
 type Fact = readonly [string, ComponentChildren];
 
@@ -123,6 +124,7 @@ function Step(props: {
   if (props.of.attempt !== undefined) return <FailedAttempt task={task} number={props.of.attempt} />;
   const record = workflow.saved.find(({ name }) => name === step.name);
   if (record?.kind === 'request') return <Request task={task} record={record} />;
+  const isAsk = record?.kind === 'ask';
   const isFailure = record?.kind === 'failure';
   // The record of an open step or wait holds only bookkeeping.
   const hasValue = record !== undefined && record.kind !== 'sleep' && (step.state === 'done' || isFailure);
@@ -139,7 +141,10 @@ function Step(props: {
         record.errors === undefined &&
         step.state !== 'failed' &&
         step.summary !== '' && <Part title="Latest try">{step.summary}</Part>}
-      {hasValue && (
+      {hasValue && isAsk && child?.details === undefined && (
+        <RecordedBallots task={task.task_id} name={name} />
+      )}
+      {hasValue && !isAsk && (
         <Stored
           task={task}
           title={isFailure ? 'Error' : step.kind === 'receive' ? 'Message' : 'Result'}
@@ -233,17 +238,20 @@ const VALUE_LENGTH = 20_000;
 function Vote({ of: { id, status, details } }: { readonly of: Child }) {
   const deadline = details?.deadline_at ?? null;
   return (
-    <Part title="Vote">
-      <p>{details?.name}</p>
-      {status === 'open' && deadline !== null ? (
-        <p>
-          Waits for {details?.awaited.join(', ')} until {clock(deadline, shownAt.value)}
-        </p>
-      ) : (
-        <p>{status}</p>
-      )}
-      {details !== undefined && <Link href={hrefOf({ view: 'votes', id })}>View the vote</Link>}
-    </Part>
+    <>
+      <Part title="Vote">
+        <p>{details?.name}</p>
+        {status === 'open' && deadline !== null ? (
+          <p>
+            Waits for {details?.awaited.join(', ')} until {clock(deadline, shownAt.value)}
+          </p>
+        ) : (
+          <p>{status}</p>
+        )}
+        {details !== undefined && <Link href={hrefOf({ view: 'votes', id })}>View the vote</Link>}
+      </Part>
+      {details !== undefined && <KeptBallots id={id} />}
+    </>
   );
 }
 

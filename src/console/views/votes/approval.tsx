@@ -19,7 +19,7 @@ const wording: Readonly<Record<Decision, { readonly verb: string; readonly yes: 
   abstain: { verb: 'Abstain on', yes: 'Confirm abstention' },
 };
 
-/** The task that waits for a vote. Empty for a vote without a task. The proposer of such a vote is the task's submitter. */
+/** The task that waits for a vote. Empty for a vote without a task. The proposer of such a vote is the task's submitter, or the task itself if its type requires the vote. */
 export function AwaitingTask({ task: id, proposer }: Pick<Proposal, 'task' | 'proposer'>) {
   // While another moment loads, the vote on display may name a task that did not exist then.
   const path = id === null || isMoving.value ? null : `tasks/${id}`;
@@ -41,6 +41,7 @@ export function Proposer({ name }: { readonly name: string }) {
 }
 
 function TaskFacts({ task, submitter }: { readonly task: Task; readonly submitter: string }) {
+  const isOfType = proposingTask(submitter) === task.task_id;
   return (
     <div class="approval">
       <dl class="facts one">
@@ -48,10 +49,8 @@ function TaskFacts({ task, submitter }: { readonly task: Task; readonly submitte
         <dd>{task.task_type}</dd>
         <dt>Target</dt>
         <dd>{task.target ?? 'none'}</dd>
-        <dt>Submitter</dt>
-        <dd>
-          <Proposer name={submitter} />
-        </dd>
+        <dt>{isOfType ? 'Required by' : 'Submitter'}</dt>
+        <dd>{isOfType ? 'the definition of its type' : <Proposer name={submitter} />}</dd>
       </dl>
       {task.payload !== null && <Json value={task.payload} from={`tasks/${task.task_id}`} width={36} />}
     </div>

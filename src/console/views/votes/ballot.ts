@@ -38,7 +38,7 @@ export function consequenceOf(proposal: Proposal, ballot: Given, members: Member
 
 /** What the vote still needs, and its outcome if no more ballots are cast. */
 export function forecastOf(proposal: Proposal): readonly [string, string] {
-  const { tally, people, electorate, task } = proposal;
+  const { tally, people, electorate, task, panel } = proposal;
   const outcome = outcomeNow(votesWith(proposal));
   const then = {
     approved: task === null ? 'it is approved' : 'it is approved and its task runs',
@@ -46,13 +46,20 @@ export function forecastOf(proposal: Proposal): readonly [string, string] {
     expired: task === null ? 'the proposal expires' : 'the proposal expires and its task fails',
   }[outcome];
   const missing = people === null ? 0 : people.approvals - people.approve;
-  const first =
-    missing > 0
-      ? `${missing === 1 ? 'One more person' : `${missing} more people`} must approve.`
-      : electorate.length === 0 || tally.has_quorum
-        ? 'The quorum is reached.'
-        : quorumText(proposal);
-  return [first, `If no more ballots are cast, ${then}.`];
+  const needs = [
+    ...(missing > 0 ? [`${missing === 1 ? 'One more person' : `${missing} more people`} must approve.`] : []),
+    ...(panel === undefined ? [] : [panelText(panel)]),
+  ];
+  if (needs.length === 0)
+    needs.push(electorate.length === 0 || tally.has_quorum ? 'The quorum is reached.' : quorumText(proposal));
+  return [needs.join(' '), `If no more ballots are cast, ${then}.`];
+}
+
+function panelText({ seats, needs, choices }: NonNullable<Proposal['panel']>): string {
+  if (choices !== undefined) return `One choice must get ${needs} of the seats.`;
+  const missing = needs - seats.filter(({ decision }) => decision === 'approve').length;
+  if (missing <= 0) return 'The panel has approved.';
+  return `${missing === 1 ? 'One more seat' : `${missing} more seats`} must approve.`;
 }
 
 function quorumText(proposal: Proposal): string {
@@ -80,13 +87,14 @@ interface Given {
 }
 
 /** The proposal in the form that the quorum rules take, optionally with one more ballot. */
-function votesWith({ electorate, quorum, people, ballots }: Proposal, more?: Given): Votes {
+function votesWith({ electorate, quorum, people, ballots, panel }: Proposal, more?: Given): Votes {
   const [isPerson, isFleet] = [more?.voter.isAsked === true, more?.voter.isAsked === false];
   return {
     spec: {
       electorate: electorate.map(({ id, weight }) => ({ id, weight: thousandths(weight) })),
       quorum,
       people,
+      ...(panel !== undefined && { panel: { ...panel, seats: panel.seats.map(({ seat }) => seat) } }),
     },
     ballots: byVoter(ballots, isFleet ? more : undefined),
     peopleBallots: byVoter(people?.ballots ?? [], isPerson ? more : undefined),
@@ -95,7 +103,7 @@ function votesWith({ electorate, quorum, people, ballots }: Proposal, more?: Giv
 
 function byVoter(ballots: Proposal['ballots'], more: Given | undefined): Votes['ballots'] {
   const all = new Map<string, { readonly decision: Decision }>(
-    ballots.map((ballot) => [ballot.voter, ballot]),
+    ballots.map((ballot) => [ballot.seat ?? ballot.voter, ballot]),
   );
   return more === undefined ? all : all.set(more.voter.name, more);
 }

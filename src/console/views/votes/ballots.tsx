@@ -1,12 +1,11 @@
-/** The table of ballots cast and voters still awaited. */
+/** The table of ballots cast, and of the seats or voters still awaited. */
 import { useState } from 'preact/hooks';
-import type { Overview, Proposal } from '../../api/shapes.ts';
-import { Icon } from '../../parts/icon.tsx';
-import { clock, count } from '../../parts/wording.ts';
+import type { Proposal } from '../../api/shapes.ts';
+import { Icon, type Glyph } from '../../parts/icon.tsx';
+import { clock, count, plural } from '../../parts/wording.ts';
 import { session } from '../../state/session.ts';
 import { overview, shownAt } from '../../state/shown.ts';
-
-type Ballot = Proposal['ballots'][number];
+import { ballotRowsOf, sharedSeatsOf, type BallotRow, type CastBallot } from './ballot-rows.ts';
 
 /** Rows shown initially. Each press of the button adds ten times as many. */
 const ROWS = 100;
@@ -17,101 +16,77 @@ const weightings: Readonly<Record<Proposal['weighting'], string>> = {
   priority: 'weighted by priority',
 };
 
+const marks: Readonly<Record<BallotRow['state'], { readonly of: Glyph; readonly tone: string }>> = {
+  approve: { of: 'approve', tone: 'accent' },
+  reject: { of: 'reject', tone: 'bad' },
+  abstain: { of: 'abstain', tone: 'dim' },
+  error: { of: 'attention', tone: 'warn' },
+  'not voted': { of: 'notvoted', tone: 'dim' },
+};
+
 export function Ballots({ proposal }: { readonly proposal: Proposal }) {
+  const rows = ballotRowsOf(proposal, overview.value?.members ?? []);
+  return <BallotTable rows={rows} cast={proposal.ballots} caption={captionOf(proposal)} />;
+}
+
+function captionOf({ panel, electorate, weighting, ballots, choice }: Proposal): string {
+  if (panel !== undefined)
+    return `a panel of ${plural(panel.seats.length, 'seat')}${choice === undefined ? '' : ` chose ${choice}`}`;
+  if (electorate.length === 0) return 'only named approvers vote';
+  const hasErrors = ballots.some((each) => each.is_error === true);
+  return `${weightings[weighting]}${hasErrors ? '; an error counts towards the quorum' : ''}`;
+}
+
+export function BallotTable(props: {
+  readonly rows: readonly BallotRow[];
+  readonly cast: readonly CastBallot[];
+  readonly caption: string;
+}) {
+  const { rows, cast, caption } = props;
   const [most, setMost] = useState(ROWS);
-  const { electorate, ballots, people, weighting, status } = proposal;
-  const voted = new Set(ballots.map(({ voter }) => voter));
-  const asked = people?.ballots ?? [];
-  const weights = new Map(electorate.map(({ id, weight }) => [id, weight]));
-  const weightOf = (name: string): string =>
-    weighting === 'equal' || !weights.has(name) ? '' : count(weights.get(name) ?? 0);
-  const rows = [
-    ...asked.map((ballot) => <Cast key={`person ${ballot.voter}`} ballot={ballot} weight="" />),
-    ...(people?.awaited ?? []).map((name) => (
-      <Awaited
-        key={`person ${name}`}
-        name={name}
-        note={status === 'open' ? 'named approver' : ''}
-        weight=""
-      />
-    )),
-    ...ballots.map((ballot) => <Cast key={ballot.voter} ballot={ballot} weight={weightOf(ballot.voter)} />),
-    ...electorate
-      .filter(({ id }) => !voted.has(id))
-      .map(({ id }) => (
-        <Awaited
-          key={id}
-          name={id}
-          note={status === 'open' ? noteOn(id, overview.value?.members ?? []) : ''}
-          weight={weightOf(id)}
-        />
-      )),
-  ];
   return (
-    <section class="region">
+    <section class="region cast">
       <header>
         <h2>Ballots</h2>
-        <span>{electorate.length === 0 ? 'only named approvers vote' : weightings[weighting]}</span>
+        <span>{caption}</span>
       </header>
       <table class="table ballots">
-        <tbody>{rows.slice(0, most)}</tbody>
+        <tbody>
+          {rows.slice(0, most).map((row, index) => (
+            <Row key={index} row={row} />
+          ))}
+        </tbody>
       </table>
       {rows.length > most && (
         <button class="button plain" onClick={() => setMost(most + 10 * ROWS)}>
           {count(rows.length - most)} more
         </button>
       )}
+      {sharedSeatsOf(cast).map((text) => (
+        <p key={text}>
+          <Icon of="attention" tone="warn" /> {text}
+        </p>
+      ))}
     </section>
   );
 }
 
-const tones = { approve: 'accent', reject: 'bad', abstain: 'dim' } as const;
-
-function Cast({ ballot, weight }: { readonly ballot: Ballot; readonly weight: string }) {
-  const { voter, decision, reason, at } = ballot;
+function Row({ row }: { readonly row: BallotRow }) {
+  const { state, choice, name, beside, note, earlier, at, isAwaited } = row;
   return (
     <tr>
       <td>
-        <Icon of={decision} tone={tones[decision]} />
-        {decision}
+        <Icon {...marks[state]} />
+        {choice ?? state}
       </td>
       <td>
-        <b>{voter}</b> <span class="dim">{weight}</span>
+        <b>{name}</b> <span class="dim">{beside}</span>
       </td>
-      <td class="wide" title={reason ?? ''}>
-        {reason}
+      <td class="wide">
+        {isAwaited === true && name === session.value?.name ? <span class="accent">you</span> : note}
+        {earlier !== undefined && <p class="dim">{earlier}</p>}
       </td>
-      <td class="num dim">{clock(at, shownAt.value)}</td>
+      <td class="num dim">{at !== undefined && clock(at, shownAt.value)}</td>
     </tr>
   );
-}
-
-function Awaited({
-  name,
-  note,
-  weight,
-}: {
-  readonly name: string;
-  readonly note: string;
-  readonly weight: string;
-}) {
-  return (
-    <tr>
-      <td>
-        <Icon of="notvoted" tone="dim" />
-        not voted
-      </td>
-      <td>
-        <b>{name}</b> <span class="dim">{weight}</span>
-      </td>
-      <td class="wide">{name === session.value?.name ? <span class="accent">you</span> : note}</td>
-      <td class="num" />
-    </tr>
-  );
-}
-
-function noteOn(name: string, members: Overview['members']): string {
-  const state = members.find(({ id }) => id === name)?.state;
-  if (state === 'dead' || state === 'left') return `${state}: the vote does not wait for it`;
-  return state === 'suspect' ? 'suspect: skipped if declared dead' : 'no response yet';
 }

@@ -7,7 +7,8 @@ import { useFetched } from '../../state/fetched.ts';
 import { hrefOf } from '../../state/route.ts';
 import { shownAt } from '../../state/shown.ts';
 import { barsOf } from './shares.ts';
-import { markOf, titleOf } from './vote-list.tsx';
+import { markOf } from './vote-list.tsx';
+import { subjectOf, titleOf } from './subject.ts';
 
 /** Number of earlier votes listed. */
 const BEFORE = 5;
@@ -20,7 +21,7 @@ export function Context({
   readonly decided: readonly Proposal[];
 }) {
   const { proposal_id: id, proposal_type: type, task, status } = proposal;
-  // Lists leave the data out.
+  // Lists cut long data.
   const path = `consensus/proposals/${id}`;
   const whole = useFetched<Proposal>(
     proposal.data_preview === undefined ? null : path,
@@ -103,6 +104,7 @@ function Before({ proposal }: { readonly proposal: Proposal }) {
       <Icon of={glyph} />
       <p>
         <a href={hrefOf({ view: 'votes', id })}>{titleOf(proposal)}</a>
+        <small class="subject">{subjectOf(proposal)}</small>
         <small>
           {status}
           {most !== undefined && status !== 'withdrawn' && `: ${most.text}`}

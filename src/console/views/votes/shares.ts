@@ -1,11 +1,11 @@
-/** A vote's tally as bar segments: one bar for the electorate, and one for the named people. */
+/** A vote's tally as bar segments: one bar for the electorate or the panel, and one for the named people. */
 import { decisions } from '../../../domain/base/statuses.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Proposal } from '../../api/shapes.ts';
 import { count } from '../../parts/wording.ts';
 
 export interface Segment {
-  readonly kind: '' | 'against' | 'neither' | 'open';
+  readonly kind: '' | 'against' | 'neither' | 'errors' | 'open';
   readonly weight: number;
   readonly text: string;
 }
@@ -18,11 +18,14 @@ export interface Bar {
 }
 
 /** The electorate's bar comes first. Either may be missing, but never both. */
-export function barsOf({ electorate, tally, quorum, people }: Proposal): readonly Bar[] {
-  const bars: Bar[] = [];
+export function barsOf(proposal: Proposal): readonly Bar[] {
+  const { electorate, tally, quorum, people, panel } = proposal;
+  const bars = panel === undefined ? [] : [barOfPanel(panel)];
   if (electorate.length > 0) {
     const { approve, reject, abstain, not_voted: open } = tally;
-    const segments = segmentsOf([approve, reject, abstain, open]);
+    const errors = errorsIn(proposal);
+    const abstained = { weight: abstain.weight - errors.weight, count: abstain.count - errors.count };
+    const segments = segmentsOf([approve, reject, abstained, errors, open]);
     bars.push({ segments, needed: quorum, needs: `quorum ${Math.round(100 * quorum)} %` });
   }
   if (people !== null) {
@@ -30,10 +33,7 @@ export function barsOf({ electorate, tally, quorum, people }: Proposal): readonl
     const counts = decisions.map(
       (decision) => ballots.filter((ballot) => ballot.decision === decision).length,
     );
-    const shares = [...counts, names.length - ballots.length].map((number) => ({
-      weight: number,
-      count: number,
-    }));
+    const shares = [...counts, 0, names.length - ballots.length].map(equalShare);
     bars.push({
       segments: segmentsOf(shares),
       needed: approvals / names.length,
@@ -43,16 +43,54 @@ export function barsOf({ electorate, tally, quorum, people }: Proposal): readonl
   return bars;
 }
 
+interface Share {
+  readonly weight: number;
+  readonly count: number;
+}
+
+function equalShare(number: number): Share {
+  return { weight: number, count: number };
+}
+
+/** The tally counts these among the abstentions. */
+function errorsIn({ ballots, electorate }: Proposal): Share {
+  const failed = new Set(ballots.filter((each) => each.is_error === true).map(({ voter }) => voter));
+  return { weight: sumOf(electorate, ({ id, weight }) => (failed.has(id) ? weight : 0)), count: failed.size };
+}
+
+/** Only the leading choice is drawn as approval, since the others do not help it to reach the line. */
+function barOfPanel({ seats, needs, choices }: NonNullable<Proposal['panel']>): Bar {
+  const chosen = (choices ?? [])
+    .map((choice) => ({ choice, weight: seats.filter((each) => each.choice === choice).length }))
+    .filter(({ weight }) => weight > 0)
+    .sort((a, b) => b.weight - a.weight)
+    .map(({ choice, weight }, rank): Segment => ({
+      kind: rank === 0 ? '' : 'neither',
+      weight,
+      text: `${weight} for ${choice}`,
+    }));
+  const states = seats
+    .filter(({ choice }) => choice === undefined)
+    .map(({ decision, error }) => decision ?? (error === null ? 'open' : 'error'));
+  const counts = [...decisions, 'error', 'open'].map(
+    (state) => states.filter((each) => each === state).length,
+  );
+  return {
+    segments: [...chosen, ...segmentsOf(counts.map(equalShare))],
+    needed: needs / seats.length,
+    needs: `needs ${needs} of ${seats.length}`,
+  };
+}
+
 const kinds = [
   ['', 'approve'],
   ['against', 'reject'],
   ['neither', 'abstain'],
+  ['errors', 'failed'],
   ['open', 'not voted'],
 ] as const;
 
-function segmentsOf(
-  shares: readonly { readonly weight: number; readonly count: number }[],
-): readonly Segment[] {
+function segmentsOf(shares: readonly Share[]): readonly Segment[] {
   return kinds.flatMap(([kind, word], index) => {
     const share = shares[index];
     return share === undefined || share.count === 0
@@ -64,8 +102,12 @@ function segmentsOf(
 /** Whether every segment is wide enough for its label. */
 export function hasRoom({ segments }: Bar): boolean {
   const all = sumOf(segments, ({ weight }) => weight);
-  return segments.slice(0, -1).every(({ weight }) => weight / all >= ROOM);
+  return segments
+    .slice(0, -1)
+    .every(({ weight, text }) => weight / all >= Math.max(ROOM, text.length * ROOM_PER_CHARACTER));
 }
 
 /** Minimum share of the bar that fits `1 reject` on a phone. */
 const ROOM = 0.14;
+/** A choice can make a label of any length. */
+const ROOM_PER_CHARACTER = 0.0175;

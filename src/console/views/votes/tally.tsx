@@ -27,7 +27,7 @@ export function BigTally({ bar }: { readonly bar: Bar }) {
       {isBelow && (
         <p class="counts" aria-hidden="true">
           {segments.map(({ kind, text }) => (
-            <span key={kind}>{text}</span>
+            <span key={text}>{text}</span>
           ))}
         </p>
       )}
@@ -39,7 +39,7 @@ function Segments({ of, hasText = false }: { readonly of: Bar; readonly hasText?
   return (
     <>
       {of.segments.map(({ kind, weight, text }) => (
-        <i key={kind} class={kind} style={{ '--w': weight }}>
+        <i key={text} class={kind} style={{ '--w': weight }}>
           {hasText && <span>{text}</span>}
         </i>
       ))}

@@ -7,6 +7,7 @@ import { clock, count, countdown } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
 import { shownAt, time } from '../../state/shown.ts';
 import { SmallTally } from './tally.tsx';
+import { subjectOf, titleOf } from './subject.ts';
 
 interface Props {
   readonly open: readonly Proposal[];
@@ -59,7 +60,8 @@ function Row({ proposal, isShown }: { readonly proposal: Proposal; readonly isSh
       <Icon of={glyph} tone={tone} />
       <span>
         {titleOf(proposal)}
-        {status !== 'open' && <small>{status}</small>}
+        <small class="subject">{subjectOf(proposal)}</small>
+        {status !== 'open' && <small>{outcomeText(proposal)}</small>}
       </span>
       <time>{at === null ? leftText(proposal) : clock(at, shownAt.value)}</time>
       <SmallTally proposal={proposal} />
@@ -79,8 +81,8 @@ export function markOf(status: Proposal['status']): { readonly glyph: Glyph; rea
   return marks[status];
 }
 
-export function titleOf({ description, proposal_type: type }: Proposal): string {
-  return description === '' ? type : description;
+export function outcomeText({ status, choice }: Pick<Proposal, 'status' | 'choice'>): string {
+  return choice === undefined ? status : `${status}: ${choice}`;
 }
 
 /** `1:48 left`, or the deadline if the page is not live. */

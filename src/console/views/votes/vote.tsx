@@ -6,10 +6,11 @@ import { shownAt, time } from '../../state/shown.ts';
 import { forecastOf } from './ballot.ts';
 import { AwaitingTask, Proposer } from './approval.tsx';
 import { Ballots } from './ballots.tsx';
-import { markOf, titleOf } from './vote-list.tsx';
+import { markOf, outcomeText } from './vote-list.tsx';
 import { barsOf } from './shares.ts';
 import { BigTally } from './tally.tsx';
 import { YourBallot } from './your-ballot.tsx';
+import { subjectOf, titleOf } from './subject.ts';
 
 export function Vote({ proposal }: { readonly proposal: Proposal }) {
   const { proposal_type: type, proposer, opened_at: openedAt, status } = proposal;
@@ -20,8 +21,10 @@ export function Vote({ proposal }: { readonly proposal: Proposal }) {
         <div class="title">
           <div>
             <h1>{titleOf(proposal)}</h1>
+            {proposal.task === null && <p class="subject">{subjectOf(proposal)}</p>}
             <p class="dim">
-              {type}, proposed by <Proposer name={proposer} /> at {clock(openedAt, shownAt.value)}
+              {proposal.description === '' ? 'Proposed' : `${type}, proposed`} by <Proposer name={proposer} />{' '}
+              at {clock(openedAt, shownAt.value)}
             </p>
           </div>
           {status === 'open' ? <Left proposal={proposal} /> : <Outcome proposal={proposal} />}
@@ -30,6 +33,9 @@ export function Vote({ proposal }: { readonly proposal: Proposal }) {
         {barsOf(proposal).map((bar) => (
           <BigTally key={bar.needs} bar={bar} />
         ))}
+        {proposal.panel?.choices !== undefined && (
+          <p class="dim">Choices: {proposal.panel.choices.join(', ')}</p>
+        )}
         {first !== undefined && (
           <p>
             {first} <span class="dim">{rest}</span>
@@ -58,12 +64,13 @@ function Left({ proposal }: { readonly proposal: Proposal }) {
   );
 }
 
-function Outcome({ proposal: { status, decided_at: at } }: { readonly proposal: Proposal }) {
+function Outcome({ proposal }: { readonly proposal: Proposal }) {
+  const { status, decided_at: at } = proposal;
   const { glyph, tone } = markOf(status);
   return (
     <p class="clock">
       <span class={tone === 'bad' ? 'bad' : ''}>
-        <Icon of={glyph} /> {status}
+        <Icon of={glyph} /> {outcomeText(proposal)}
       </span>
       {at !== null && <span class="dim">{clock(at, shownAt.value)}</span>}
     </p>

@@ -11,6 +11,7 @@ import { Context } from './context.tsx';
 import { NewProposal } from './new-proposal.tsx';
 import { Vote } from './vote.tsx';
 import { VoteList } from './vote-list.tsx';
+import { SUBJECT_LENGTH } from './subject.ts';
 
 const idOf = ({ proposal_id: id }: Proposal): string => id;
 const path = 'consensus/proposals';
@@ -21,9 +22,9 @@ export function Votes() {
     status: 'open',
     order: 'newest',
     limit: 100,
-    preview: 0,
+    preview: SUBJECT_LENGTH,
   });
-  const past = usePages<Proposal>(path, { order: 'newest', preview: 0 }, idOf);
+  const past = usePages<Proposal>(path, { order: 'newest', preview: SUBJECT_LENGTH }, idOf);
   const open = data?.items ?? [];
   const decided = past.rows.filter(({ status }) => status !== 'open');
   const listed = [...open, ...decided];

@@ -1,0 +1,89 @@
+/** The rows of a vote's ballots: its people, then its seats or its electorate. */
+import { errorIn, isErrorBallot } from '../../../domain/base/proposal.ts';
+import type { Overview, Proposal } from '../../api/shapes.ts';
+import { count, plural } from '../../parts/wording.ts';
+import type { Decision } from './ballot.ts';
+
+/** The result of an `ask` has no times. */
+export type CastBallot = Omit<Proposal['ballots'][number], 'at'> & { readonly at?: number };
+
+export interface BallotRow {
+  readonly state: Decision | 'error' | 'not voted';
+  readonly choice?: string | undefined;
+  /** The seat, or else the voter. */
+  readonly name: string;
+  /** The seat's agent, or the voter's weight. */
+  readonly beside?: string;
+  readonly note: string;
+  /** The error of a seat that has voted since. */
+  readonly earlier?: string;
+  readonly at?: number | undefined;
+  /** The user may be this voter. */
+  readonly isAwaited?: true;
+}
+
+export function rowOfBallot(ballot: CastBallot): BallotRow {
+  const { voter, seat, decision, choice, reason, at } = ballot;
+  if (seat === undefined && isErrorBallot(ballot))
+    return { state: 'error', name: voter, note: errorIn(reason), at };
+  return {
+    state: decision,
+    choice,
+    name: seat ?? voter,
+    ...(seat !== undefined && { beside: voter }),
+    note: reason ?? '',
+    at,
+  };
+}
+
+export function ballotRowsOf(proposal: Proposal, members: Overview['members']): BallotRow[] {
+  const { electorate, ballots, people, panel, weighting, status } = proposal;
+  const awaited = (name: string, note: string): BallotRow => ({
+    state: 'not voted',
+    name,
+    note: status === 'open' ? note : '',
+    isAwaited: true,
+  });
+  const ofPeople = [
+    ...(people?.ballots ?? []).map(rowOfBallot),
+    ...(people?.awaited ?? []).map((name) => awaited(name, 'named approver')),
+  ];
+  if (panel !== undefined) return [...ofPeople, ...panel.seats.map((seat) => rowOfSeat(seat, proposal))];
+  const voted = new Set(ballots.map(({ voter }) => voter));
+  const weights = new Map(electorate.map(({ id, weight }) => [id, weight]));
+  const ofFleet = [
+    ...ballots.map(rowOfBallot),
+    ...electorate.filter(({ id }) => !voted.has(id)).map(({ id }) => awaited(id, noteOn(id, members))),
+  ];
+  const weighted = (row: BallotRow): BallotRow => ({ ...row, beside: count(weights.get(row.name) ?? 0) });
+  return [...ofPeople, ...(weighting === 'equal' ? ofFleet : ofFleet.map(weighted))];
+}
+
+type Seat = NonNullable<Proposal['panel']>['seats'][number];
+
+function rowOfSeat({ seat: name, error }: Seat, { ballots, status }: Proposal): BallotRow {
+  const ballot = ballots.find(({ seat }) => seat === name);
+  if (ballot !== undefined) {
+    const earlier = error && `after ${plural(error.count, 'error')}; ${error.agent}: ${error.message}`;
+    return { ...rowOfBallot(ballot), ...(earlier !== null && { earlier }) };
+  }
+  if (error === null)
+    return { state: 'not voted', name, note: status === 'open' ? 'no agent has answered yet' : '' };
+  const note = error.count === 1 ? error.message : `${error.message} (${count(error.count)} errors)`;
+  return { state: 'error', name, beside: error.agent, note, at: error.at };
+}
+
+function noteOn(name: string, members: Overview['members']): string {
+  const state = members.find(({ id }) => id === name)?.state;
+  if (state === 'dead' || state === 'left') return `${state}: awaited for at most 30 s`;
+  return state === 'suspect' ? 'suspect: no response yet' : 'no response yet';
+}
+
+/** A sentence for each agent that has filled several seats, whose ballots are therefore not independent. */
+export function sharedSeatsOf(ballots: readonly CastBallot[]): string[] {
+  const seated = ballots.filter(({ seat }) => seat !== undefined);
+  return [...new Set(seated.map(({ voter }) => voter))].flatMap((agent) => {
+    const seats = seated.filter(({ voter }) => voter === agent).map(({ seat }) => seat);
+    return seats.length > 1 ? `One agent, ${agent}, filled ${seats.length} seats: ${seats.join(', ')}.` : [];
+  });
+}
