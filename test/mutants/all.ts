@@ -67,6 +67,7 @@ import { rooms } from './rooms.ts';
 import { actorLifetimes } from './actor-lifetimes.ts';
 import { plainActors } from './plain-actors.ts';
 import { panels } from './panels.ts';
+import { typeApprovals } from './type-approvals.ts';
 
 export const mutants: readonly Mutant[] = [
   ...writing,
@@ -120,6 +121,7 @@ export const mutants: readonly Mutant[] = [
   ...archiveDeletion,
   ...sources,
   ...hold,
+  ...typeApprovals,
   ...panels,
   ...archivedRuns,
   ...hooks,

@@ -69,7 +69,7 @@ const allowLists: { readonly [Type in ListedType]: AllowList<Omit<EventOf<Type>,
     lingers: true,
   },
   'task.attemptLost': { ...ofAttempt, reason: true, loss: true },
-  'task.attemptReturned': { ...ofAttempt, reason: true, needsVersion: true },
+  'task.attemptReturned': { ...ofAttempt, reason: true, needsVersion: true, proposal: true },
   'task.attemptResumed': ofAttempt,
   'task.cancelling': requested,
   'task.retried': {
