@@ -268,7 +268,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     'TaskSelection',
   ],
   ['Options of cancelMany, retryMany and deleteMany', '', 'BulkOptions'],
-  ['A proposal', '', 'ProposalInput', 'PeopleInput'],
+  ['A proposal', '', 'ProposalInput', 'PanelInput', 'PeopleInput'],
   ['A ballot', 'Either `person` or `voter`, which is the name of who votes, and:', 'Ballot'],
   ['Proposal result', '', 'ProposalResult'],
   [

@@ -63,8 +63,8 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'a ballot in a held fleet is late',
     file: 'src/domain/votes/decide-proposals.ts',
-    find: 'arrivalTime(context.state, context.at)',
-    replace: 'context.at',
+    find: 'arrivalTime(state, at)',
+    replace: 'at',
     tests: named('a ballot beats its deadline'),
   },
   {
