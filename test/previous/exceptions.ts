@@ -2,6 +2,13 @@
 import type { TestException } from './verdict.ts';
 
 export const exceptions: readonly TestException[] = [
+  {
+    file: 'test/python/test_worker.py',
+    test: 'test_a_worker_votes',
+    error: 'error: ',
+    kind: 'corrected result',
+    reason: 'A voter that raises still abstains, and its ballot now has the error as its reason.',
+  },
   ...['with_requests', 'with_httpx'].map((client): TestException => ({
     file: 'test/python/test_errors.py',
     test: `test_a_response_keeps_its_status_and_headers_and_nothing_else[${client}]`,

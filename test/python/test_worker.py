@@ -82,8 +82,12 @@ def test_a_worker_votes(app, serve, fleet):
 
     serve(id="judge")
     until(lambda: any(each["id"] == "judge" for each in ask_leader(fleet, "agents", state="alive")["agents"]))
-    for data, decision in [({"vote": "approve"}, "approve"), ({"vote": "maybe"}, "abstain"), ({}, "abstain")]:
-        assert ballot(ask_leader(fleet, "propose", type="change", data=data)["id"]) == (decision, None)
+    for data, cast in [
+        ({"vote": "approve"}, ("approve", None)),
+        ({"vote": "maybe"}, ("abstain", "error: vote must be approve, reject or abstain, not 'maybe'")),
+        ({}, ("abstain", "error: 'vote'")),
+    ]:
+        assert ballot(fleet.open_proposal("change", data)) == cast
     task = fleet._thread.wait(fleet._twin._api.submit({"type": "ts-echo", "payload": "x" * 300_000, "approval": {}}))
     assert ballot(fleet.run(task).info()["proposal"]) == ("reject", "300000 characters")
 

@@ -8,16 +8,19 @@ from .app import App, Handler
 from .client import Actor, Fleet, Recipient, Run, connect
 from .context import Accepted, Context, step_key
 from .errors import ChildFailed, ConclaveError, DoNotRetry, Interrupted, RemoteError, RetryLater, TaskFailed, Unanswered
+from .proposals import Ballot, ProposalResult
 from .schedules import Tick
 from .tasks import TaskType, named
-from .votes import Proposal, Vote
+from .votes import Choice, Proposal, Vote
 from .worker import Worker, new_event_loop
 
 __all__ = [
     "Accepted",
     "Actor",
     "App",
+    "Ballot",
     "ChildFailed",
+    "Choice",
     "ConclaveError",
     "Context",
     "DoNotRetry",
@@ -27,6 +30,7 @@ __all__ = [
     "Interrupted",
     "Piece",
     "Proposal",
+    "ProposalResult",
     "Recipient",
     "RemoteError",
     "RetryLater",

@@ -32,6 +32,7 @@ from ._agent_messages import (
     WorkMessage,
 )
 from ._attempt import Attempt, Stale
+from ._ballots import Ballots
 from ._connection import Connection, log, random_id, retried
 from ._held import Held
 from ._output import Output
@@ -63,7 +64,6 @@ _OUTPUT_KEPT = 60
 _ANNOUNCE_EVERY = 5
 #: After the time for draining, cancelled handlers and the last request each get this long.
 _LAST_CHANCE = 2
-_BALLOTS_MAX = 10_000
 _SEEN_MAX = 20_000
 _ENDED_OUTPUTS_MAX = 10_000
 _ENDED_OUTPUT_BYTES_MAX = 32 * 1_048_576
@@ -108,8 +108,7 @@ class Agent:
         self._has_failure_hooks = False
         self._joining: asyncio.Task[None] | None = None
         self._inbox: Subscription | None = None
-        #: By proposal. None while the voter decides.
-        self._ballots: dict[str, Ballot | None] = {}
+        self._ballots = Ballots(self._vote, lambda ballot: self._ask("ballot", encode(ballot)))
         self._term = 0
         self._interval = 1.0
         self._beats = itertools.count(1)
@@ -401,10 +400,12 @@ class Agent:
             maxSilenceMs=self._options.max_silence_ms,
             running=[],
             reportsPending=0,
-            features=_FEATURES,
+            features=_FEATURES if self._app.voter is None else [*_FEATURES, "panels"],
             maxPayload=self._connection.nats.max_payload,
             versions=[],
         )
+        if panels := self._ballots.panels:
+            beat["voting"] = panels
         for name, versions in self._app.handlers.items():
             lowest, *higher = sorted(versions)
             beat["versions"].append(TypeVersions(type=name, version=lowest))
@@ -490,26 +491,22 @@ class Agent:
             if attempt := self._running.get((each["id"], each["attempt"])):
                 self._tell_handlers(lambda attempt: attempt.on_news(), attempt)
         for proposal in work["vote"]:
-            self._spawn(self._vote(proposal))
+            self._spawn(self._ballots.answer(proposal))
+        if closed := work.get("closedVotes"):
+            self._ballots.close(closed)
 
     async def _start_while_draining(self, attempts: list[Attempt]) -> None:
         """An operator may have resumed this agent. A workflow that it returns would then come back until it fails."""
         await self._ask("join", self._membership("drain"))
         self._tell_handlers(self._start, attempts)
 
-    async def _vote(self, request: VoteRequest) -> None:
-        """The voter decides once, although a new leader asks again. Without a ballot, the vote would have to wait."""
-        id = request["id"]
-        if self._app.voter is not None and id not in self._ballots:
-            self._ballots[id] = None
-            deciding = self._decide(self._app.voter, request)
-            decided = self._handler_context.copy().run(asyncio.run_coroutine_threadsafe, deciding, self._handlers)
-            self._ballots[id] = await asyncio.wrap_future(decided)
-            if len(self._ballots) > _BALLOTS_MAX:
-                del self._ballots[next(iter(self._ballots))]
-        if ballot := self._ballots.get(id, Ballot(proposal=id, decision="abstain")):
-            with contextlib.suppress(ConclaveError):  # The proposal has been decided.
-                await self._ask("ballot", encode(ballot))
+    async def _vote(self, request: VoteRequest) -> Ballot:
+        if self._app.voter is None:
+            # Without a ballot, the vote would have to wait.
+            return Ballot(proposal=request["id"], decision="abstain")
+        deciding = self._decide(self._app.voter, request)
+        decided = self._handler_context.copy().run(asyncio.run_coroutine_threadsafe, deciding, self._handlers)
+        return await asyncio.wrap_future(decided)
 
     def _report_starts(self, attempts: list[Attempt], ago: float) -> None:
         async def report(started: list[Attempt]) -> None:

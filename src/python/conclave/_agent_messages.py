@@ -49,6 +49,7 @@ class Heartbeat(TypedDict):
     features: list[str]
     maxPayload: int
     versions: list[TypeVersions]
+    voting: NotRequired[list[str]]
 
 
 class TermStart(TypedDict):
@@ -73,6 +74,8 @@ class VoteRequest(TypedDict):
     data: Any
     proposer: str
     deadlineMs: int
+    seat: NotRequired[str]
+    choices: NotRequired[list[str]]
     largePayload: NotRequired[Json]
 
 
@@ -102,6 +105,7 @@ class WorkMessage(LedgerStanding):
     assign: list[Assignment]
     abort: list[AttemptName]
     vote: list[VoteRequest]
+    closedVotes: NotRequired[list[str]]
     offer: NotRequired[list[AttemptName]]
     mail: NotRequired[list[AttemptName]]
     cleanup: NotRequired[list[NamedCleanup]]
@@ -111,6 +115,9 @@ class Ballot(TypedDict):
     proposal: str
     decision: str
     reason: NotRequired[str]
+    seat: NotRequired[str]
+    choice: NotRequired[str]
+    isError: NotRequired[Literal[True]]
 
 
 class BacklogRequest(AttemptName):

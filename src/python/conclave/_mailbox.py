@@ -20,7 +20,7 @@ class Mailbox:
         self.shown: int | None = None
         #: The leader will tell of the next message, and has told of none since the last fetch.
         self.is_current = False
-        #: The keys of the open children and requests, and the unread ends of the others.
+        #: The keys of the open children, votes and requests, and the unread ends of the others.
         self.open: set[str] = set(attempt.durable["open"])
         self.ends: dict[str, ChildEnd] = {}
         self.starts: dict[str, Started] = {}
@@ -32,7 +32,7 @@ class Mailbox:
         for each in messages:
             if each["kind"] == "sent":
                 self._sent[each["number"]] = each
-            elif each["kind"] == "child":
+            elif each["kind"] == "child" or each["kind"] == "vote":
                 self.open.discard(each["key"])
                 self.ends[each["key"]] = each
             elif each["kind"] == "started":

@@ -257,7 +257,7 @@ class Reply(Operation):
 
 
 class Keyed(Operation):
-    """A child or a request. Its outcome comes as a message whose key is the operation's name."""
+    """A child, a vote or a request. Its outcome comes as a message whose key is the operation's name."""
 
     needs_mail = True
 

@@ -20,6 +20,8 @@ from .errors import ConclaveError
 #: Leaves capacity for one value of the largest inline size in the same entry of the ledger.
 _COMMIT_BYTES_MAX = 100_000
 _CHILD_BYTES = 350
+#: The leader adds the electorate to each vote. This allows for about a hundred voters.
+_VOTE_BYTES = 5_000
 
 
 @dataclass(slots=True)
@@ -65,6 +67,7 @@ class Outbox:
         if children := change.fields.get("children"):
             # The leader adds these to each child.
             change.size += len(children) * (_CHILD_BYTES + size_of(dict(carried_in(self._attempt.assignment))))
+        change.size += len(change.fields.get("votes", ())) * _VOTE_BYTES
         self._changes.append(change)
 
     def add_soon(self, change: Change) -> None:
@@ -147,7 +150,7 @@ class Outbox:
                 return index
             if change.on_refused is not None:
                 return 1
-            keys.update(each["key"] for each in change.fields.get("children", ()))
+            keys.update(each["key"] for each in change.fields.get("children", []) + change.fields.get("votes", []))
         return count
 
     def _merged(self, changes: list[Change]) -> Changes:

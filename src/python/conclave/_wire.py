@@ -64,9 +64,9 @@ class Sent(_Stored):
 
 
 class ChildEnd(_Stored):
-    """Also the answer to a request."""
+    """Also the answer to a request, and the decision of a vote."""
 
-    kind: Literal["child"]
+    kind: Literal["child", "vote"]
     key: str
     id: str
     status: str
@@ -156,6 +156,7 @@ class Changes(TypedDict, total=False):
     accepted: list[int]
     answers: list[Json]
     children: list[Json]
+    votes: list[Json]
     starts: list[Json]
     sends: list[Json]
     cancel: list[str]

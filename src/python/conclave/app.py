@@ -166,7 +166,7 @@ class App:
         return decorate
 
     def vote(self) -> Callable[[V], V]:
-        """The function that decides each worker's vote on a proposal. Without one, or if it raises, they abstain."""
+        """The function that decides each worker's vote on a proposal. Without one they abstain, and take no seat."""
 
         def decorate(function: V) -> V:
             if self.voter is not None:

@@ -147,6 +147,9 @@ class Fleet(_Twin):
     schedule = _blocking(client.Fleet.schedule)
     unschedule = _blocking(client.Fleet.unschedule)
     schedules = _blocking(client.Fleet.schedules)
+    propose = _blocking(client.Fleet.propose)
+    open_proposal = _blocking(client.Fleet.open_proposal)
+    decision = _blocking(client.Fleet.decision)
 
     @overload
     def submit(self, type: TaskType[P, R], payload: P, /, **options: Unpack[TaskOptions]) -> Run[R]: ...

@@ -27,6 +27,7 @@ from ._special_values import BINARY_KEY
 from ._stored_errors import ErrorClasses, failure_of, reply_in
 from ._values import Codec, Json, codec_for, encode, plain
 from .errors import ConclaveError, TaskFailed, milliseconds
+from .proposals import ProposalOptions, ProposalResult, proposal_fields, result_in
 from .schedules import ScheduleOptions, schedule_fields
 from .tasks import (
     _NO_START,
@@ -48,6 +49,8 @@ _ACCEPT = {"Conclave-Value": "accept"}
 #: The leader holds a request of a wait session for 1.5 s.
 _HELD_TIMEOUT = 3.5
 _CONFIRMED_MAX = 250
+#: In seconds: the first and the longest pause between two reads of an open proposal.
+_POLL_FIRST, _POLL_MAX = 0.01, 1.0
 
 _WithUploads = Callable[[Transfer, Json], Awaitable[Json]]
 
@@ -361,6 +364,42 @@ class Fleet:
     async def run_schedule(self, name: str, type: TaskType[Any, R] | None = None) -> Run[R]:
         """Submits the schedule's task now. Raises `NOT_FOUND`."""
         return self.run((await self._api.call("runSchedule", {"name": name, "key": random_id()}))["id"], type)
+
+    async def propose(
+        self,
+        type: str,
+        data: object = None,
+        /,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[ProposalOptions],
+    ) -> ProposalResult:
+        """Opens a vote, and waits until it is decided. A no is a result, and raises nothing."""
+        return await self.decision(await self.open_proposal(type, data, idempotency_key=idempotency_key, **options))
+
+    async def open_proposal(
+        self,
+        type: str,
+        data: object = None,
+        /,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[ProposalOptions],
+    ) -> str:
+        """Returns the id of the proposal when it is stored."""
+        request = proposal_fields(type, data, options) | {"key": random_id()}
+        if idempotency_key is not None:
+            request["idempotencyKey"] = idempotency_key
+        return str((await self._api.call("propose", request))["id"])
+
+    async def decision(self, id: str, *, timeout: Duration | None = None) -> ProposalResult:
+        """Waits through elections and outages. Raises `NOT_FOUND`, or `TimeoutError`, which withdraws nothing."""
+        pause = _POLL_FIRST
+        async with _limit(timeout):
+            while (view := await self._api.call("proposal", {"id": id}, is_patient=True))["status"] == "open":
+                await asyncio.sleep(pause)
+                pause = min(2 * pause, _POLL_MAX)
+        return result_in(view)
 
     async def close(self) -> None:
         """Open waits raise `CLOSED`. Their tasks go on."""

@@ -12,6 +12,7 @@ from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypedDict, TypeVar, TypeVarTuple, Unpack, overload
 
 from ._annotations import annotation_of, name_of
+from ._ask import Ask
 from ._awaits import Awaits, must_be_awaited
 from ._carried import carried_in
 from ._effects import Send, Start
@@ -24,6 +25,7 @@ from ._stored_errors import cut
 from ._values import Json, codec_for, encode, plain
 from ._wire import Assignment, Completed
 from .errors import ConclaveError, DoNotRetry, invalid, milliseconds
+from .proposals import ProposalOptions, ProposalResult, proposal_fields
 from .schedules import Tick, tick_in
 from .tasks import Address, Duration, TaskOptions, TaskType, actor_address, call_message, task_fields, type_of
 
@@ -421,6 +423,22 @@ class Context:
         return await self._perform(
             Request(_checked_name(name), errors, send, codec, _optional_ms(timeout)), cancellable
         )
+
+    @must_be_awaited
+    async def ask(
+        self,
+        name: str,
+        type: str,
+        data: object = None,
+        /,
+        *,
+        cancellable: bool = True,
+        **options: Unpack[ProposalOptions],
+    ) -> ProposalResult:
+        """Opens a vote once, and waits without a slot until it is decided. A no is a result, and raises nothing."""
+        ask = Ask(_checked_name(name), proposal_fields(type, data, options))
+        result: ProposalResult = await self._perform(ask, cancellable)
+        return result
 
     def actor(self, type: str, name: str) -> "ActorCalls":
         return ActorCalls(self, actor_address(type, name))

@@ -10,6 +10,7 @@ from datetime import UTC, datetime
 from typing import Any, Generic, TypeVar
 
 from . import _loop
+from ._ask import Ask
 from ._carried import Carried, carried_field
 from ._effects import Send, Start
 from ._fake_cancellation import Cancellation
@@ -24,6 +25,7 @@ from ._wire import Assignment
 from .app import Handler
 from .context import Context, completion
 from .errors import RetryLater, TaskFailed, invalid
+from .proposals import ProposalResult
 from .schedules import Tick
 
 P = TypeVar("P")
@@ -43,6 +45,7 @@ class FakeContext(Generic[P, R]):
     `results` replaces the steps, children and requests of these names with a value, an exception, or a function, which
     gets the step's arguments, the payload or the message. `messages` are in the mailbox from the start. The task is
     cancelled when it reaches the operation `cancel_at`. `failure` is the error for the workflow of an `on_failure`.
+    The result of an `ask` is a status such as `"approved"`, or a `ProposalResult`.
     """
 
     def __init__(
@@ -204,6 +207,8 @@ class FakeContext(Generic[P, R]):
                 return operation.codec.load(operation.stored(await self._order.work(self._step(operation))), "result")
             case Call() | Request():
                 return await self._other_task(operation)
+            case Ask():
+                return await self._vote(operation)
             case Start():
                 payload = json_of(operation.task["payload"])
                 id = await self._given(name, payload) if name in self._results else f"STARTED-{len(self.started) + 1}"
@@ -263,6 +268,16 @@ class FakeContext(Generic[P, R]):
             failure = {"id": "CHILD", "status": "failed", "error": stored}
             return operation.result({"failure": failure}, {})
         return operation.codec.load(operation.codec.dump_checked(result, "result"), "result")
+
+    async def _vote(self, ask: Ask) -> ProposalResult:
+        if ask.name not in self._results:
+            await self._order.wait(math.inf, f"{ask.note}; give its outcome in results")
+        given = await self._order.work(self._given(ask.name, ask.proposal["data"]))
+        if isinstance(given, ProposalResult):
+            return given
+        if given not in ("approved", "rejected", "expired"):
+            self.refuse(f"the result of ask {ask.name} must be approved, rejected, expired or a ProposalResult")
+        return ProposalResult("VOTE", given)
 
     async def _receive(self, receive: Receive) -> Any:
         def takes(message: Any) -> bool:

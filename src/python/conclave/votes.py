@@ -1,5 +1,6 @@
 """A worker's votes on the fleet's proposals."""
 
+import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from datetime import timedelta
@@ -14,8 +15,18 @@ from .errors import invalid
 _REASON_LENGTH_MAX = 1024
 
 Decision = Literal["approve", "reject", "abstain"]
-#: A decision, alone or with its reason.
-Vote = Decision | tuple[Decision, str]
+
+
+@dataclass(frozen=True)
+class Choice:
+    """A vote for one of a proposal's `choices`."""
+
+    choice: str
+    reason: str | None = None
+
+
+#: A decision, alone or with its reason, or a choice.
+Vote = Decision | tuple[Decision, str] | Choice
 
 
 @dataclass(frozen=True)
@@ -28,22 +39,46 @@ class Proposal:
     proposer: str
     #: What was left until the deadline when the leader asked.
     time_left: timedelta
+    #: On a panel: the capability for which the worker is asked, and the answers to choose from, if there are any.
+    seat: str | None = None
+    choices: tuple[str, ...] | None = None
 
 
 Voter = Callable[[Proposal], Vote | Awaitable[Vote]]
 
 
 async def ballot_of(voter: Voter, request: VoteRequest, read: Transfer) -> Ballot:
-    """Abstains if the voter fails. Call it on the loop of the handlers."""
+    """If the voter fails, the worker abstains, or leaves its seat empty. Call it on the loop of the handlers."""
+    seat = request.get("seat")
     try:
-        vote = await _loop.call(voter, await _proposal_in(request, read))
+        ballot = _ballot_for(await _loop.call(voter, await _proposal_in(request, read)), request)
+    except (Exception, SystemExit, asyncio.CancelledError) as error:
+        if (task := asyncio.current_task()) is not None and task.cancelling():
+            raise asyncio.CancelledError from None
+        effect = "the worker abstains" if seat is None else f"seat {seat} stays empty"
+        log.warning("the vote on proposal %s has failed, so %s", request["id"], effect, exc_info=True)
+        ballot = _ballot_for(("abstain", f"error: {str(error) or type(error).__name__}"), request)
+        if seat is not None:
+            ballot["isError"] = True
+    if seat is not None:
+        ballot["seat"] = seat
+    return ballot
+
+
+def _ballot_for(vote: Vote, request: VoteRequest) -> Ballot:
+    """Raises `INVALID`."""
+    choices = request.get("choices", [])
+    if isinstance(vote, Choice):
+        if vote.choice not in choices:
+            raise invalid("choice", f"must be among the proposal's choices {choices}, not {vote.choice!r}")
+        ballot, reason = Ballot(proposal=request["id"], decision="approve", choice=vote.choice), vote.reason
+    else:
         decision, reason = vote if isinstance(vote, tuple) else (vote, None)
+        if choices and decision not in ("reject", "abstain"):
+            raise invalid("vote", f"must be a conclave.Choice among {choices}, reject or abstain, not {decision!r}")
         if decision not in get_args(Decision):
             raise invalid("vote", f"must be approve, reject or abstain, not {decision!r}")
-    except (Exception, SystemExit):
-        log.warning("the vote on proposal %s has failed, so the worker abstains", request["id"], exc_info=True)
-        decision, reason = "abstain", None
-    ballot = Ballot(proposal=request["id"], decision=decision)
+        ballot = Ballot(proposal=request["id"], decision=decision)
     if reason:
         ballot["reason"] = cut(str(reason), _REASON_LENGTH_MAX)
     return ballot
@@ -55,4 +90,7 @@ async def _proposal_in(request: VoteRequest, read: Transfer) -> Proposal:
         data = data | {"payload": await download(read, large["task"], "payload", large)}
         data.pop("payloadPreview", None)
     time_left = timedelta(milliseconds=request["deadlineMs"])
-    return Proposal(request["id"], request["type"], request["description"], data, request["proposer"], time_left)
+    seat, choices = request.get("seat"), tuple(request.get("choices", ())) or None
+    return Proposal(
+        request["id"], request["type"], request["description"], data, request["proposer"], time_left, seat, choices
+    )

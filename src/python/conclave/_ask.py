@@ -1,0 +1,68 @@
+"""`ask`: opens a vote, whose decision comes as a message under the operation's name."""
+
+import hashlib
+import json
+from typing import TYPE_CHECKING, Any
+
+from ._connection import log
+from ._operations import End, Keyed, escaped
+from ._values import Json
+from ._wire import Entry, Record
+from .proposals import result_in
+
+if TYPE_CHECKING:
+    from ._journal import Journal
+
+_PANELS_FORMAT = 8
+
+
+def _digest_of(proposal: Json) -> str:
+    """Identifies who decides about what."""
+    question = [proposal.get(key) for key in ("type", "data", "approvals", "needs")]
+    for key in ("people", "voters", "panel", "choices"):
+        names = proposal.get(key)
+        question.append(sorted(names, key=str) if isinstance(names, list) else names)
+    return hashlib.sha256(json.dumps(question, sort_keys=True).encode()).hexdigest()[:16]
+
+
+class Ask(Keyed):
+    kind = "ask"
+
+    def __init__(self, name: str, proposal: Json) -> None:
+        super().__init__(name)
+        self.proposal = proposal
+        self._digest = _digest_of(proposal)
+
+    def recall(self, record: Record) -> None:
+        """A deployment may mean new voters only for new votes, so a changed question is not refused."""
+        if (record["value"] or {}).get("digest", self._digest) != self._digest:
+            log.warning(
+                "the vote of ask %s was opened with another type, other data or other voters than the handler now "
+                "gives it, and its decision still counts; guard such a change with start_version",
+                self.name,
+            )
+
+    def start(self, journal: "Journal") -> None:
+        if not self.is_under_way(journal.mailbox):
+            if "panel" in self.proposal and journal.attempt.format < _PANELS_FORMAT:
+                return journal.fail(journal.attempt.lacking_format("a panel", _PANELS_FORMAT))
+            journal.mailbox.open.add(self.name)
+            vote: Json = {"key": self.name, "proposal": self.proposal}
+            if not self.is_cancellable:
+                vote["cancellable"] = False
+            self._record_beginning(journal, {"since": self.started_at, "digest": self._digest}, {"votes": [vote]})
+        return journal.wait(self)
+
+    def end_wait(self, journal: "Journal") -> End:
+        end = journal.mailbox.ends.pop(self.name)
+        value = {key: each for key, each in end.items() if key in ("id", "status", "approved", "choice", "ballots")}
+        # The record keeps what the voters were asked, whatever the code asks now.
+        value["digest"] = self._digest if self.record is None else self.record["value"]["digest"]
+        return End(value, end["at"], changes={"read": [end["number"]]})
+
+    def result(self, value: Any, journal: Entry) -> Any:
+        return result_in(value)
+
+    @property
+    def note(self) -> str:
+        return f"waits for the vote {escaped(self.name)}"

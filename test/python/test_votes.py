@@ -1,0 +1,138 @@
+"""Votes that Python opens, and its seats on panels."""
+
+import asyncio
+import threading
+
+import pytest
+from support import ask_leader, result, until
+
+import conclave
+from conclave.testing import FakeContext, WouldWait
+
+SEATS = ["dns", "edr", "intel"]
+
+
+def test_a_client_opens_a_panel_and_a_worker_fills_its_seats(app, serve, fleet):
+    @app.vote()
+    def judge(proposal):
+        return proposal.data, proposal.seat
+
+    serve(id="analyst", capabilities=SEATS)
+    options = {"panel": SEATS, "needs": 3, "timeout": 600}
+    yes = fleet.propose("quarantine", "approve", idempotency_key="host-1", **options)
+    assert (yes.status, bool(yes)) == ("approved", True)
+    assert set(yes.ballots) == {conclave.Ballot("analyst", "approve", each, seat=each) for each in SEATS}
+    assert fleet.open_proposal("quarantine", "approve", idempotency_key="host-1", **options) == yes.id
+    no = fleet.propose("quarantine", "reject", **options)
+    assert (no.status, bool(no)) == ("rejected", False)
+    assert fleet.propose("quarantine", panel=["nobody"], timeout=0.05).status == "expired"
+
+
+@pytest.mark.parametrize(
+    ("wrong", "message"),
+    [
+        (OSError("feed is down"), "feed is down"),
+        (asyncio.CancelledError(), "CancelledError"),
+        ("approve", "conclave.Choice"),
+        (conclave.Choice("c"), "not 'c'"),
+    ],
+)
+def test_an_error_is_shown_on_its_seat_which_is_asked_again(app, serve, fleet, wrong, message):
+    votes = [wrong]
+
+    @app.vote()
+    async def judge(proposal):
+        vote = votes.pop() if votes else conclave.Choice(proposal.choices[1])
+        if isinstance(vote, BaseException):
+            raise vote
+        return vote
+
+    serve(capabilities=["dns"])
+    decided = fleet.propose("triage", panel=["dns"], choices=["a", "b"], timeout=600)
+    assert (decided.choice, [each.choice for each in decided.ballots]) == ("b", ["b"])
+    assert message in ask_leader(fleet, "proposal", id=decided.id)["panel"]["seats"][0]["error"]["message"]
+
+
+def test_a_voter_is_cancelled_when_its_panel_has_decided(app, serve, fleet, caplog):
+    begun, stopped = threading.Event(), threading.Event()
+
+    @app.vote()
+    async def judge(proposal):
+        if proposal.seat == "dns":
+            await asyncio.to_thread(begun.wait)
+            return "approve"
+        begun.set()
+        try:
+            await asyncio.Future()
+        finally:
+            stopped.set()
+
+    serve(capabilities=SEATS)
+    assert fleet.propose("quarantine", panel=["dns", "edr"], needs=1, timeout=600)
+    until(stopped.is_set)
+    assert "has failed" not in caplog.text
+
+
+def test_ask_opens_one_vote_and_replays_its_result(app, serve, fleet):
+    seen = []
+
+    @app.vote()
+    def judge(proposal):
+        return conclave.Choice(proposal.data, "seen before")
+
+    @app.workflow()
+    async def triage(ctx) -> str:
+        seen.append(await ctx.ask("verdict", "triage", "b", panel=["dns"], choices=["a", "b"], timeout=600))
+        await ctx.step("note", lambda: None)
+        if len(seen) == 1:
+            raise conclave.RetryLater(0)
+        return seen[-1].choice
+
+    serve(id="chooser", capabilities=["dns"])
+    assert result(fleet.submit(triage)) == "b"
+    assert seen[0] == seen[1]
+    assert seen[0].ballots == (conclave.Ballot("chooser", "approve", "seen before", seat="dns", choice="b"),)
+
+
+def test_an_ask_waits_without_a_slot_and_is_withdrawn_with_its_branch(app, serve, fleet):
+    @app.workflow()
+    async def impatient(ctx):
+        asking = asyncio.create_task(ctx.ask("sign-off", "wipe", people=["alice"]))
+        await ctx.receive("give up")
+        asking.cancel()
+        await ctx.receive("end")
+
+    serve()
+    run = fleet.submit(impatient)
+    until(lambda: run.info()["status"] == "suspended")
+    [vote] = ask_leader(fleet, "workflow", id=run.id)["children"]
+    with pytest.raises(TimeoutError):
+        fleet.decision(vote["id"], timeout=0.05)
+    run.send(None)
+    assert fleet.decision(vote["id"]).status == "withdrawn"
+    run.cancel()
+
+
+@pytest.mark.parametrize("options", [{"pannel": SEATS}, {"panel": "dns"}, {"needs": 4, "panel": SEATS}])
+def test_a_wrong_option_is_named(app, serve, fleet, options):
+    @app.workflow()
+    async def mistaken(ctx):
+        await ctx.ask("verdict", "quarantine", **options)
+
+    serve()
+    field = next(iter(options))
+    with pytest.raises(conclave.ConclaveError, match=field):
+        fleet.propose("quarantine", **options)
+    with pytest.raises(conclave.TaskFailed, match=field):
+        result(fleet.submit(mistaken, max_retries=0))
+
+
+def test_a_unit_test_gives_the_outcome(app):
+    @app.workflow()
+    async def gated(ctx) -> bool:
+        return (await ctx.ask("verdict", "quarantine", panel=SEATS)).approved
+
+    assert asyncio.run(FakeContext(gated, results={"verdict": "approved"}).run())
+    assert not asyncio.run(FakeContext(gated, results={"verdict": conclave.ProposalResult("1", "expired")}).run())
+    with pytest.raises(WouldWait, match="vote verdict"):
+        asyncio.run(FakeContext(gated).run())
