@@ -28,7 +28,7 @@ import {
   checkedStepOptions,
 } from '../sdk/steps/library.ts';
 import { codecFor, isExact } from '../values/codec.ts';
-import { approvalKey, openGate } from '../runtime/agent/attempts/approval-gate.ts';
+import { approvalKey, openGate } from '../domain/votes/approval-gate.ts';
 
 const ID = '00000000000000000000000000';
 

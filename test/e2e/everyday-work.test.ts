@@ -394,7 +394,8 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
   });
 
   test('lists tasks and votes without their values, and loads those of the open one', async () => {
-    const data = { note: 'only in the open vote' };
+    // The list of votes reads the first 400 characters, to say what each is about.
+    const data = { lead: 'x'.repeat(400), note: 'only in the open vote' };
     await submit({ task_type: 'echo', payload: data, approval: { people: ['ada'] } });
     const page = await open();
     for (const [view, list] of [

@@ -23,7 +23,7 @@ import { findingOf, type ReplayFinding, type Skip } from './findings.ts';
 import { type CheckedInput, hasCheckpoints } from './read-input.ts';
 import { catchingStrays } from './stray-errors.ts';
 import { watchSaved } from '../steps/strict/exemptions.ts';
-import { openGate } from '../../runtime/agent/attempts/approval-gate.ts';
+import { openGate } from '../../domain/votes/approval-gate.ts';
 
 type Host = Pick<FleetSession, 'clock' | 'random' | 'log'>;
 

@@ -1,8 +1,7 @@
 /** The option `approval` of a task type. */
 import { invalidField } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
-import { approvalKey, type ApprovalGate } from '../../runtime/agent/attempts/approval-gate.ts';
-import { finalIfLasting } from '../../runtime/agent/attempts/lasting-refusals.ts';
+import { approvalKey, type ApprovalGate } from '../../domain/votes/approval-gate.ts';
 import type { TaskApproval } from './task.ts';
 import { journalKey } from '../steps/definition.ts';
 
@@ -46,10 +45,6 @@ export async function requireApproval<Payload>(
     const approval: unknown = typeof rule === 'function' ? await rule(payload) : rule;
     // A forgotten `return` or a failed look-up gives undefined, and must not let the task run.
     if (approval === null) return;
-    if (!isRecord(approval))
-      throw finalIfLasting(
-        invalidField('approval', 'must return an object, or null for a task that needs none'),
-      );
     gate.request(approval);
   } catch (error) {
     // Otherwise a wrapper could record a step in its `catch`, and the next attempt would take the task for one that has begun.

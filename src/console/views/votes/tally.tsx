@@ -26,7 +26,7 @@ export function BigTally({ bar }: { readonly bar: Bar }) {
       </div>
       {isBelow && (
         <p class="counts" aria-hidden="true">
-          {segments.map(({ kind, text }) => (
+          {segments.map(({ text }) => (
             <span key={text}>{text}</span>
           ))}
         </p>

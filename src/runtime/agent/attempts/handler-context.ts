@@ -7,7 +7,7 @@ import { workflowKey, type WorkflowAttempt } from '../workflows/workflow-attempt
 import type { RunningAttempt } from './running-attempt.ts';
 import type { CarryingTask } from './running-task.ts';
 import { originKey, type PayloadOrigin } from './payload-origin.ts';
-import { approvalKey, type ApprovalGate } from './approval-gate.ts';
+import { approvalKey, type ApprovalGate } from '../../../domain/votes/approval-gate.ts';
 
 export interface AttemptContext {
   /** Aborted when the task is cancelled, ran too long, suspends, or belongs to another agent now. */

@@ -1,5 +1,5 @@
 /** Implements `ApprovalGate` for a running attempt. */
-import { errorOf, renamed } from '../../../domain/base/errors.ts';
+import { errorOf, invalidField, renamed } from '../../../domain/base/errors.ts';
 import { given, isRecord } from '../../../domain/base/fields.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { approvalRetryMs } from '../../../domain/reports/decide-approval.ts';
@@ -8,7 +8,7 @@ import { roundVoteTimeout } from '../../../wire/messages/durations.ts';
 import { ApprovalSchema } from '../../../wire/messages/submit.ts';
 import { validatorFor } from '../../../wire/validation/validator.ts';
 import type { Log } from '../../messaging/log.ts';
-import type { ApprovalGate } from './approval-gate.ts';
+import type { ApprovalGate } from '../../../domain/votes/approval-gate.ts';
 import { finalIfLasting } from './lasting-refusals.ts';
 import { RetryLater } from './retry-later.ts';
 import type { RunningAttempt } from './running-attempt.ts';
@@ -36,13 +36,18 @@ function hasOwnWork({ saved, supervisor }: Journal, begun: (name: string) => boo
 }
 
 function request({ id, attempt }: RunningAttempt, journal: Journal, approval: unknown): void {
-  const copy = isRecord(approval) ? given({ ...approval }) : approval;
-  if (isRecord(copy)) roundVoteTimeout(copy);
+  if (!isRecord(approval))
+    throw finalIfLasting(
+      invalidField('approval', 'must return an object, or null for a task that needs none'),
+    );
+  const copy = given({ ...approval });
+  roundVoteTimeout(copy);
   const checked = validator.check(copy);
   if (checked.kind === 'bad')
-    void journal.fail(finalIfLasting(renamed(errorOf(checked.problem), (field) => `approval.${field}`)));
-  else if (journal.reachableFormat < formatFor.typeApprovals) {
+    throw finalIfLasting(renamed(errorOf(checked.problem), (field) => `approval.${field}`));
+  if (journal.reachableFormat < formatFor.typeApprovals) {
     const message = `the approval of its type needs ledger format ${formatFor.typeApprovals}: upgrade every electable agent, and check formatMax`;
-    void journal.fail(new RetryLater({ afterMs: approvalRetryMs(attempt, journal.randomness()), message }));
-  } else journal.handlerEnded({ kind: 'returned', id, attempt, approval: checked.value });
+    throw new RetryLater({ afterMs: approvalRetryMs(attempt, journal.randomness()), message });
+  }
+  journal.handlerEnded({ kind: 'returned', id, attempt, approval: checked.value });
 }

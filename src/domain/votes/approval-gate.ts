@@ -1,5 +1,4 @@
-/** What a type with `approval` asks of its agent before the handler runs. */
-import type { Log } from '../../messaging/log.ts';
+/** What a type with `approval` asks of its agent before the handler runs. Clients load types, and none of the agent's code. */
 
 export interface ApprovalGate {
   /**
@@ -9,10 +8,10 @@ export interface ApprovalGate {
   isNeeded(begun: (name: string) => boolean): boolean;
   /** Ends the attempt with this error. */
   fail(error: unknown): void;
-  /** Ends the attempt with a request for the vote, or with a failure if `approval` is invalid. */
+  /** Ends the attempt with a request for the vote. Throws `INVALID`, or `RetryLater` if the fleet cannot store that yet. */
   request(approval: unknown): void;
   /** The agent's log. */
-  readonly log?: Log;
+  readonly log?: { warn(fields: { readonly type: string }, text: string): void };
 }
 
 /** The member of a handler's context that returns the gate. The same symbol in every copy of this package. */
