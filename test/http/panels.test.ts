@@ -38,9 +38,9 @@ test('errors and expiries reach the proposal, the metric and the overview, and l
     expect(reasons).toEqual([]);
   }, PATIENCE_MS);
   expect(await errors()).toBeGreaterThan(1);
-  expect((await call(`${root}/consensus/proposals/${body.proposal_id}`)).body.panel.seats).toMatchObject([
-    { seat: 'intel', decision: null, error: { agent: 'bob' } },
-  ]);
+  expect(
+    (await call(`${root}/consensus/proposals/${String(body.proposal_id)}`)).body.panel.seats,
+  ).toMatchObject([{ seat: 'intel', decision: null, error: { agent: 'bob' } }]);
   const { stdout } = await conclave(['proposal', body.proposal_id, '--servers', servers, '--fleet', fleet]);
   expect(stdout).toMatch(/intel +bob +error .* feed is down/);
 });

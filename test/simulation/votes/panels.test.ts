@@ -315,7 +315,7 @@ describe('the signal', () => {
     const intel = (proposal) =>
       new Promise((_, reject) => {
         seen.push(proposal);
-        proposal.signal.addEventListener('abort', () => reject(proposal.signal.reason));
+        proposal.signal.addEventListener('abort', () => reject(new Error('aborted')));
       });
     const slow = () => site.sleep(2_000).then(yes);
     const site = await siteOf({ intel, dns: slow, edr: slow });
