@@ -38,7 +38,15 @@ import {
 import { Limiter } from './limiter.ts';
 import { Offers } from './offers.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
-import { firstTask, MAIN_LANE, nextBucket, Queues, type Bucket, type Queue, type Wanted } from './queues.ts';
+import {
+  firstTask,
+  MAIN_LANE,
+  nextBucket,
+  Queues,
+  type Bucket,
+  type Queue,
+  type QueueNeeds,
+} from './queues.ts';
 import { isCachedAfter, isResidentAfter } from '../workflows/cached-values.ts';
 import type { PlacementOptions } from './placement-options.ts';
 import { changesRequirement, endsWait } from './queue-changes.ts';
@@ -398,7 +406,7 @@ export class Placement {
   }
 
   /** Whether the agent could take such tasks if it had a free slot. */
-  #isAble(id: AgentId, { requirement }: Wanted): boolean {
+  #isAble(id: AgentId, { requirement }: QueueNeeds): boolean {
     const ability = this.#classOf.get(id)?.ability;
     if (ability === undefined || !canTake(ability, requirement)) return false;
     if (ability.isRetired !== true && requirement.decliners === undefined) return true;
@@ -485,7 +493,7 @@ export class Placement {
     return mayBeIsolated && (room.used === 0 || this.#emptied.size === 0) ? room : undefined;
   }
 
-  #quietest(wanted: Wanted, penalty = this.avoidance.barsOf(wanted)): QuietRoom | undefined {
+  #quietest(wanted: QueueNeeds, penalty = this.avoidance.barsOf(wanted)): QuietRoom | undefined {
     const classes = this.#matchingClasses(wanted);
     for (const each of classes) this.#sortQuiet(each);
     if (penalty !== undefined)
@@ -510,7 +518,7 @@ export class Placement {
     unsorted.clear();
   }
 
-  #matchingClasses(queue: Wanted): readonly AgentClass[] {
+  #matchingClasses(queue: QueueNeeds): readonly AgentClass[] {
     const able = this.#ableClasses(queue);
     if (queue.requirement.continuesVersion !== true || !able.some(hasRetiredRoom)) return able;
     this.#present ??= presentAbilities(this.#state, this.#options);
@@ -518,7 +526,7 @@ export class Placement {
     return able.filter(({ ability }) => ability.isRetired !== true);
   }
 
-  #ableClasses(queue: Wanted): readonly AgentClass[] {
+  #ableClasses(queue: QueueNeeds): readonly AgentClass[] {
     if (queue.requirement.decliners !== undefined) return this.#classesWithOtherCode(queue);
     let matching = this.#matching.get(queue.signature);
     if (matching === undefined) {
@@ -528,7 +536,7 @@ export class Placement {
     return matching;
   }
 
-  #classesWithOtherCode({ requirement }: Wanted): readonly AgentClass[] {
+  #classesWithOtherCode({ requirement }: QueueNeeds): readonly AgentClass[] {
     this.#present ??= presentAbilities(this.#state, this.#options);
     const avoided = codesToAvoid(requirement, this.#present);
     return [...this.#classes.values()].filter(

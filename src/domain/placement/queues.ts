@@ -33,7 +33,7 @@ export interface Queue {
 }
 
 /** What a queue's tasks ask of an agent. */
-export type Wanted = Pick<Queue, 'signature' | 'requirement' | 'isAlone' | 'lane'>;
+export type QueueNeeds = Pick<Queue, 'signature' | 'requirement' | 'isAlone' | 'lane'>;
 
 /** The buckets of one priority in a queue. */
 interface Level {
@@ -110,7 +110,7 @@ export class Queues {
   }
 
   /** Whether a lane between the main lane and this one has a task with the same requirement that is not parked. */
-  hasLowerLane({ signature, lane }: Wanted): boolean {
+  hasLowerLane({ signature, lane }: QueueNeeds): boolean {
     for (let lower = MAIN_LANE + 1; lower < lane; lower += 1) {
       const queue = this.#queues.get(keyOf(signature, lower));
       if (queue !== undefined && nextBucket(queue) !== undefined) return true;

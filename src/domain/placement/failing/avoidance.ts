@@ -13,11 +13,11 @@ import type { AgentId, TaskId } from '../../base/ids.ts';
 import { isPresent, type Attempt, type FleetState, type Member, type Task } from '../../base/state.ts';
 import type { Penalty } from '../agent-class.ts';
 import type { PlacementOptions } from '../placement-options.ts';
-import { MAIN_LANE, type Queue, type Queues, type Wanted } from '../queues.ts';
+import { MAIN_LANE, type Queue, type Queues, type QueueNeeds } from '../queues.ts';
 import type { FailingAgent } from './failing-agent.ts';
 import { FailureMemory } from './failure-memory.ts';
 import { CLEANUP_LANE } from './lanes.ts';
-import { exclude, noteProbe, type Streak } from './streaks.ts';
+import { exclude, noteProbe, type FailureStreak } from './streaks.ts';
 
 /** Each failure of the task on an agent is a penalty of 1, so a streak only decides between agents that have failed it equally often. */
 const STREAK_PENALTY = 0.5;
@@ -28,7 +28,7 @@ const FAILURES_BEFORE_BARRED = 2;
 interface AvoidanceOptions extends Pick<PlacementOptions, 'healthOf' | 'excludeAfterFailures'> {
   readonly queues: Queues;
   /** Whether the agent could take such tasks if it had a free slot. */
-  readonly isAble: (agent: AgentId, wanted: Wanted) => boolean;
+  readonly isAble: (agent: AgentId, wanted: QueueNeeds) => boolean;
   /** Whether it can take one now. */
   readonly isFree: (agent: AgentId, queue: Queue) => boolean;
   /** The free agent with the lowest finite penalty. */
@@ -39,7 +39,7 @@ interface AvoidanceOptions extends Pick<PlacementOptions, 'healthOf' | 'excludeA
 
 /** The agents that could take the tasks of one requirement. */
 interface Candidates {
-  readonly excluded: readonly Streak[];
+  readonly excluded: readonly FailureStreak[];
   readonly hasUnexcluded: boolean;
   /** One of them has no streak, and has lately run the type. */
   readonly hasSound: boolean;
@@ -107,7 +107,7 @@ export class Avoidance {
   }
 
   /** Rules out the agents that no task of the queue may go to now. Undefined if there are none. */
-  barsOf(queue: Wanted): Penalty | undefined {
+  barsOf(queue: QueueNeeds): Penalty | undefined {
     const candidates = this.#candidatesFor(queue);
     const isWaiting = queue.lane > MAIN_LANE;
     if (candidates?.hasUnexcluded !== true) return undefined;
@@ -196,23 +196,23 @@ export class Avoidance {
   }
 
   /** The streak that keeps such a task from the agent, if any does. */
-  #barOf(agent: AgentId, queue: Wanted, isWaiting: boolean): Streak | undefined {
+  #barOf(agent: AgentId, queue: QueueNeeds, isWaiting: boolean): FailureStreak | undefined {
     const streak = this.memory.streaks.longOf(agent, queue.requirement.type);
     if (streak === undefined || queue.lane === CLEANUP_LANE) return undefined;
     const { hasUnexcluded = false, hasSound = false } = this.#candidatesFor(queue) ?? {};
     return (streak.stage === 'excluded' ? hasUnexcluded : isWaiting && hasSound) ? streak : undefined;
   }
 
-  #mayProbe({ probeAt }: Streak, queue: Wanted): boolean {
+  #mayProbe({ probeAt }: FailureStreak, queue: QueueNeeds): boolean {
     return probeAt <= this.#now && !queue.isAlone && !this.#options.queues.hasLowerLane(queue);
   }
 
-  #candidatesFor(wanted: Wanted): Candidates | null {
+  #candidatesFor(wanted: QueueNeeds): Candidates | null {
     if (this.memory.streaks.long.size === 0) return null;
     return getOrMake(this.#candidates, wanted.signature, () => this.#findCandidates(wanted));
   }
 
-  #findCandidates(wanted: Wanted): Candidates | null {
+  #findCandidates(wanted: QueueNeeds): Candidates | null {
     const { streaks, recentTypes } = this.memory;
     const { type, agent } = wanted.requirement;
     if (agent !== undefined) return null;
@@ -232,7 +232,7 @@ export class Avoidance {
   }
 
   /** Whether the agent reports a health of 0, and another that handles the type reports more. */
-  #isUnhealthiest({ agent, type }: Streak): boolean {
+  #isUnhealthiest({ agent, type }: FailureStreak): boolean {
     const { healthOf } = this.#options;
     if (healthOf?.(agent) !== 0) return false;
     for (const member of this.#state.members.values()) {

@@ -18,7 +18,7 @@ const FINISHED_MIN = 3;
 export const TYPES_MAX = 1_000;
 
 /** An agent's failures of one type since its last success. The times are ledger times. */
-export interface Streak {
+export interface FailureStreak {
   readonly agent: AgentId;
   readonly incarnation: Incarnation;
   readonly type: string;
@@ -37,9 +37,9 @@ export interface Streak {
 
 export class Streaks {
   /** The streaks that are not `short`. */
-  readonly long = new Set<Streak>();
+  readonly long = new Set<FailureStreak>();
   readonly #length: number;
-  readonly #byType = new Map<string, Map<AgentId, Streak>>();
+  readonly #byType = new Map<string, Map<AgentId, FailureStreak>>();
 
   /** `length`: the number of tasks from which a streak has an effect. With 0, none is kept. */
   constructor(length: number) {
@@ -51,12 +51,12 @@ export class Streaks {
     return this.#byType.size;
   }
 
-  ofType(type: string): ReadonlyMap<AgentId, Streak> | undefined {
+  ofType(type: string): ReadonlyMap<AgentId, FailureStreak> | undefined {
     return this.#byType.size === 0 ? undefined : this.#byType.get(type);
   }
 
   /** The agent's streak, unless it is `short`. */
-  longOf(agent: AgentId, type: string): Streak | undefined {
+  longOf(agent: AgentId, type: string): FailureStreak | undefined {
     const streak = this.ofType(type)?.get(agent);
     return streak?.stage === 'short' ? undefined : streak;
   }
@@ -106,7 +106,7 @@ export class Streaks {
    * A recovery may be the end of a shared outage, so the other failing agents get their probes at once. The end of a short streak does that
    * only once for each, because the occasional errors of sound agents would otherwise feed a broken one.
    */
-  #recovered(own: Streak, at: number): void {
+  #recovered(own: FailureStreak, at: number): void {
     this.#remove(own);
     for (const peer of this.ofType(own.type)?.values() ?? []) {
       if (peer.stage !== 'failing' || (own.stage === 'short' && peer.hadEarlyProbe)) continue;
@@ -116,8 +116,8 @@ export class Streaks {
   }
 
   /** Returns the type's streaks, and makes it the last to be forgotten. */
-  #renew(type: string): Map<AgentId, Streak> {
-    const peers = this.#byType.get(type) ?? new Map<AgentId, Streak>();
+  #renew(type: string): Map<AgentId, FailureStreak> {
+    const peers = this.#byType.get(type) ?? new Map<AgentId, FailureStreak>();
     this.#byType.delete(type);
     if (this.#byType.set(type, peers).size > TYPES_MAX) {
       const [oldest] = this.#byType.values();
@@ -126,7 +126,7 @@ export class Streaks {
     return peers;
   }
 
-  #remove(streak: Streak): void {
+  #remove(streak: FailureStreak): void {
     const peers = this.#byType.get(streak.type);
     peers?.delete(streak.agent);
     if (peers?.size === 0) this.#byType.delete(streak.type);
@@ -134,7 +134,7 @@ export class Streaks {
   }
 }
 
-function newStreak({ agent, incarnation }: Attempt, type: string, since: number): Streak {
+function newStreak({ agent, incarnation }: Attempt, type: string, since: number): FailureStreak {
   const probes = { probeAt: Infinity, probeMs: PROBE_MS, hadEarlyProbe: false };
   return {
     agent,
@@ -149,12 +149,12 @@ function newStreak({ agent, incarnation }: Attempt, type: string, since: number)
   };
 }
 
-export function exclude(streak: Streak, at: number): void {
+export function exclude(streak: FailureStreak, at: number): void {
   streak.stage = 'excluded';
   streak.probeAt = at + PROBE_MS;
 }
 
-export function noteProbe(streak: Streak, at: number): void {
+export function noteProbe(streak: FailureStreak, at: number): void {
   if (streak.stage === 'excluded') streak.probeMs = Math.min(2 * streak.probeMs, PROBE_MS_MAX);
   streak.probeAt = at + streak.probeMs;
 }
