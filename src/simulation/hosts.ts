@@ -16,6 +16,8 @@ export interface AgentHost {
 }
 
 export class SimulatedHosts {
+  /** The hosts on which every handler throws. */
+  readonly broken = new Set<string>();
   readonly #world: SimulatedWorld;
   readonly #byHost = new Map<string, AgentHost>();
   /** The host on which each agent id joined most recently. */

@@ -30,6 +30,7 @@ import { handlersOf } from '../sdk/options/handlers.ts';
 import { plainAwait, type Awaiter } from '../sdk/requests/awaiter.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { checkNames, type NamesOf } from '../wire/validation/unknown-name.ts';
+import { throwIfBroken } from './broken-agents.ts';
 import { Crashes } from './crashes.ts';
 import { FleetIdlePolicy } from './idle.ts';
 import type { SimulatedHost } from './host.ts';
@@ -207,7 +208,7 @@ async function joinOn(
   const { tasks, vote, whileLeading } = options;
   const tracked = {
     ...options,
-    tasks: trackedHandlers(world, handlersOf(tasks)),
+    tasks: trackedHandlers(world, handlersOf(tasks), () => throwIfBroken(hosts.broken, host.id)),
     ...(vote === undefined ? {} : { vote: trackedVote(world, vote) }),
     whileLeading: whileLeading && trackedWhileLeading(world, host, whileLeading),
   };

@@ -6,13 +6,19 @@ import type { WhileLeading } from '../sdk/agent/while-leading.ts';
 import type { SimulatedHost } from './host.ts';
 import type { SimulatedWorld } from './world.ts';
 
+/** `before` is called at the start of each attempt, and may throw in place of the handler. */
 export function trackedHandlers(
   world: SimulatedWorld,
   handlers: Readonly<Record<string, AnyHandler>>,
+  before?: () => void,
 ): Record<string, AnyHandler> {
   const tracked = (handler: AnyHandler): AnyHandler => {
     const code = codeOf(handler);
-    const wrapper: AnyHandler = (task, context) => track(world, () => handler(task, context));
+    const wrapper: AnyHandler = (task, context) =>
+      track(world, () => {
+        before?.();
+        return handler(task, context);
+      });
     return withCode(
       wrapper,
       code?.higher === undefined ? code : { ...code, higher: code.higher.map(tracked) },

@@ -5,6 +5,7 @@ import type { Agent } from '../sdk/agent/agent.ts';
 import type { JoinOptions } from '../sdk/options/options.ts';
 import { plainAwait, type Awaiter } from '../sdk/requests/awaiter.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
+import { breakAgents } from './broken-agents.ts';
 import type { FaultRates } from './engine/faults.ts';
 import type { SeededRandom } from './engine/random.ts';
 import type { SimulatedHosts } from './hosts.ts';
@@ -20,6 +21,8 @@ export interface TroubleOptions {
   readonly pace?: Pace | undefined;
   /** Upper bounds of the fault rates per message, append or read. Default: `worstRates`. */
   readonly rates?: Partial<FaultRates> | undefined;
+  /** Whether the handlers of one agent at a time throw, for up to two minutes. That uses the retries of tasks. Default false. */
+  readonly brokenAgents?: boolean | undefined;
 }
 
 export interface Troubled {
@@ -38,7 +41,7 @@ export async function trouble(
   { world, hosts, wait, join }: Troubled,
   options: TroubleOptions,
 ): Promise<Partial<Record<StrikeKind, number>>> {
-  checkNames(options, { forMs: true, fleet: true, pace: true, rates: true });
+  checkNames(options, { forMs: true, fleet: true, pace: true, rates: true, brokenAgents: true });
   const { forMs, fleet = DEFAULT_FLEET, pace, rates } = options;
   const names = hosts.inFleet(fleet).map(({ host }) => host.id);
   if (names.length === 0) throw new Error(`no agent has joined the fleet ${fleet}`);
@@ -65,6 +68,12 @@ export async function trouble(
   const random = world.random(`trouble/${world.now}`);
   const strike = async (ms: number): Promise<void> => {
     unleash(victims, { random, untilMs: world.now + ms, hosts: names, ...given({ pace, rates }), onStrike });
+    if (options.brokenAgents === true)
+      breakAgents(world, hosts.broken, {
+        random: random.fork(`broken/${world.now}`),
+        untilMs: world.now + ms,
+        hosts: names,
+      });
     await world.advance(ms);
     world.heal();
     for (const hostId of names) if (!victims.isRunning(hostId)) victims.revive(hostId);

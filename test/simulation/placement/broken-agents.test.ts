@@ -165,6 +165,23 @@ test('the log, the status and explain name an excluded agent and its error, unti
   expect(logged).toContain('agent bad is no longer excluded from `job`');
 });
 
+test.each([true, undefined])(
+  'trouble breaks agents only on request, and repairs them: %s',
+  async (brokenAgents) => {
+    const { joinFleet, connectFleet, trouble } = simulateFleet({ seed: 1 });
+    await joinFleet({ id: 'only', tasks: { job: () => 'done' } });
+    const fleet = await connectFleet();
+    const [task] = await submit(fleet, 1, { delayMs: 2_000, maxRetries: 0 });
+    const [never, brief] = [
+      { min: 60_000, max: 60_000 },
+      { min: 1, max: 1 },
+    ];
+    await trouble({ forMs: 20_000, brokenAgents, pace: { lullMs: never, phaseMs: never, lastsMs: brief } });
+    expect((await task.outcome()).status).toBe(brokenAgents ? 'failed' : 'completed');
+    await expectCompleted(await submit(fleet, 1, { maxRetries: 0 }));
+  },
+);
+
 test('a cleanup waits for no sound agent', async () => {
   const cleaned = [];
   const type = defineTask('job', { cleanupMs: 5_000 });

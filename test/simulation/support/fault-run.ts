@@ -1,4 +1,5 @@
 /** Runs one seed: a random fleet works under injected faults, and then all work must end in a healed world. */
+import { breakAgents } from '../../../src/simulation/broken-agents.ts';
 import { FORMAT_BASE, FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { hookHandlers, keepFailing } from './hook-workload.ts';
 import { charts } from '../../../actors/table.ts';
@@ -120,6 +121,7 @@ async function run(options: RunOptions): Promise<Verdict> {
     untilMs: faultsMs,
     askMs: profile.askMs,
     hasLimits: hasLimits(seed),
+    broken: new Set<string>(),
   };
   const workflows = new Workflows(work);
   const hosts = Array.from({ length: profile.agents }, (_, i) => `agent-${i + 1}`);
@@ -152,6 +154,8 @@ async function run(options: RunOptions): Promise<Verdict> {
     options.onStrike?.(kind, hostId, world.now);
   };
   unleash(fleet, { ...profile, random: random.fork('nemesis'), untilMs: faultsMs, hosts, onStrike });
+  if (hasBrokenAgents(seed))
+    breakAgents(world, work.broken, { random: random.fork('broken'), untilMs: faultsMs, hosts });
 
   const look = async (): Promise<void> => {
     await world.advance(POLL_MS);
@@ -200,6 +204,9 @@ function firstFormatOf(seed: number): number {
 
 /** Two fifths of the fleets have groups and limits. */
 const hasLimits = (seed: number): boolean => seed % 5 === 1 || seed % 5 === 4;
+
+/** In four of thirteen fleets, the handlers of one agent at a time throw. */
+const hasBrokenAgents = (seed: number): boolean => seed % 13 >= 9;
 
 /** Half of the fleets have schedules. */
 const hasSchedules = (seed: number): boolean => seed % 4 >= 2;

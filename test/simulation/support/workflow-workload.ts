@@ -4,6 +4,7 @@
  * submitted once (by its mark, which the checker counts). Also that a caught failure and the winner of a race stay the same, and that a
  * cancelled workflow cleans up. The run itself checks that every task ends.
  */
+import { throwIfBroken } from '../../../src/simulation/broken-agents.ts';
 import type {
   ChildOutcome,
   WorkflowContext,
@@ -85,7 +86,7 @@ export class Workflows {
   }
 
   handlerOn(hostId: string): WorkflowHandler {
-    const { fleet, checker } = this.#options;
+    const { fleet, checker, broken = new Set() } = this.#options;
     const random = this.#options.random.fork(`workflows/${hostId}`);
     return async (task, context) => {
       checker.handlerStarted(hostId, task);
@@ -101,6 +102,7 @@ export class Workflows {
               `attempt ${task.attempt} of ${task.id} runs step ${name}, which attempt ${saved.attempt} saved`,
             );
           await pause();
+          throwIfBroken(broken, hostId);
           if (random.next() < 0.05) throw Object.assign(new Error('on purpose'), { stack: '' });
           return `${hostId} ${task.attempt}`;
         });

@@ -3,6 +3,7 @@ import type { AttemptHandler } from '../../../src/runtime/agent/attempts/handler
 import { DoNotRetry } from '../../../src/values/errors/do-not-retry.ts';
 import type { RunningTask } from '../../../src/runtime/agent/attempts/running-task.ts';
 import type { Range, SeededRandom, SimulatedFleet } from '../../../src/simulation/index.ts';
+import { throwIfBroken } from '../../../src/simulation/broken-agents.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { ProposalInput, TaskInput } from '../../../src/index.ts';
 import type { Clock } from '../../../src/ports.ts';
@@ -24,6 +25,8 @@ export interface WorkloadOptions {
   readonly askMs: Range;
   /** Tasks have groups and costs, and clients change limits. */
   readonly hasLimits?: boolean;
+  /** The hosts on which plain tasks and steps throw. */
+  readonly broken?: ReadonlySet<string>;
 }
 
 /** The errors that a caller may get during faults. */
@@ -48,7 +51,7 @@ const RESTART_MS = 300;
 export function handlerOn(
   hostId: string,
   id: string,
-  { fleet, checker, random }: WorkloadOptions,
+  { fleet, checker, random, broken = new Set() }: WorkloadOptions,
 ): AttemptHandler {
   const draw = random.fork(`handler/${hostId}`);
   return (task, { signal }) => {
@@ -56,6 +59,7 @@ export function handlerOn(
     const incarnation = fleet.nodes.get(hostId)?.incarnation ?? '';
     checker.handlerStarted(id, task);
     if (task.payload === null) checker.note(`${id} runs ${task.id} without its payload`);
+    throwIfBroken(broken, hostId);
     signal.addEventListener('abort', () => {
       const node = fleet.nodes.get(hostId);
       const isLeaving = node === undefined || !/active|joining|offline/.test(node.worker.state);
