@@ -176,7 +176,6 @@ export const formatTable = [
     adds: {
       panels: 'votes with fixed seats, their choices and their errors',
       resumedVotes: 'when the hold of an open vote ended',
-
       typeApprovals: "the approval that a task's type requires",
     },
   },

@@ -188,7 +188,7 @@ const table = {
     format: formatFor.callTraces,
     requires: null,
     copy: { ...derived, agent: 'drop' },
-    bytes: { ...uncounted, memory: (from) => valueBytes({ from }) },
+    bytes: { ...uncounted, memory: (from: string) => valueBytes({ from }) },
     isPublic: true,
     digest: null,
   },
