@@ -145,7 +145,7 @@ export type { StandardSchema } from './values/standard-schema.ts';
 export type { EventKind, EventPattern } from './wire/views/event-kinds.ts';
 export type { EventPlace } from './sdk/requests/event-subscription.ts';
 export type { PageFilter } from './sdk/options/page.ts';
-export type { ConnectOptions, JoinOptions } from './sdk/options/options.ts';
+export type { ConnectOptions, JoinOptions, PanelJoinOptions } from './sdk/options/options.ts';
 export type { Carried, CarriedInput } from './domain/base/carried.ts';
 export type { AroundHook, LogHook, TaskLogLine, Work, WorkOutcome } from './sdk/hooks/types.ts';
 export type { OpenTelemetryApi } from './sdk/tasks/tracing.ts';

@@ -12,7 +12,13 @@ import { subjectsOf } from '../wire/subjects.ts';
 import type { Agent } from './agent/agent.ts';
 import { addressOf } from './connect.ts';
 import { defaultLog } from './options/log.ts';
-import { checkJoin, checkLedgerWay, profileFrom, settingsOf, type JoinOptions } from './options/options.ts';
+import {
+  checkJoin,
+  checkLedgerWay,
+  profileFrom,
+  settingsOf,
+  type PanelJoinOptions,
+} from './options/options.ts';
 import { endOfProcess, isEnding, leaveOnSignals } from './agent/signals.ts';
 import { untraced } from './tasks/tracing.ts';
 import { Takeover } from './agent/takeover.ts';
@@ -26,13 +32,13 @@ import { Takeover } from './agent/takeover.ts';
  * Also throws `INVALID`, listing every invalid option; `NO_NATS` if it cannot connect; and `ID_TAKEN` if another live process has
  * this id. If this process already has an agent with the id (hot reload), the old agent leaves first and ends with `REPLACED`.
  */
-export function joinFleet(options: JoinOptions): Promise<Agent> {
+export function joinFleet(options: PanelJoinOptions): Promise<Agent> {
   return joinOnServer(options, { isLocal: false });
 }
 
 /** `isLocal`: the server is that of `conclave up`, which starts a new fleet whoever still waits for the previous one. */
 export async function joinOnServer(
-  options: JoinOptions,
+  options: PanelJoinOptions,
   server: { readonly isLocal: boolean },
 ): Promise<Agent> {
   const takeover = new Takeover();
@@ -46,7 +52,7 @@ export async function joinOnServer(
   }
 }
 
-async function join(options: JoinOptions, takeover: Takeover, isLocal: boolean): Promise<Agent> {
+async function join(options: PanelJoinOptions, takeover: Takeover, isLocal: boolean): Promise<Agent> {
   const profile = profileFrom(options);
   if (profile.electable) checkLedgerWay(options);
   const settings = settingsOf(options.settings);

@@ -8,7 +8,7 @@ import type { AgentId } from '../domain/base/ids.ts';
 import { effectiveSettings, ignoredSettings, type PublicSettings } from '../compat/settings.ts';
 import { silentLog, type Log } from '../runtime/messaging/log.ts';
 import { FleetNode, type NodeCharts, type NodeOptions } from '../runtime/node.ts';
-import type { PanelVoteHandler } from '../runtime/agent/vote-handler.ts';
+import type { VoteHandler } from '../runtime/agent/vote-handler.ts';
 import { Fleet } from '../sdk/fleet.ts';
 import type { AnyHandler } from '../sdk/tasks/handler.ts';
 import { withSteps } from '../sdk/steps/with-steps.ts';
@@ -24,7 +24,7 @@ export interface SimulatedAgentOptions {
   readonly electable?: boolean;
   readonly maxSilenceMs?: number | undefined;
   readonly handlers?: Readonly<Record<string, AnyHandler>>;
-  readonly vote?: PanelVoteHandler;
+  readonly vote?: VoteHandler;
   /** Default: a host named after the agent. Two processes with the same id need two hosts. */
   readonly host?: string;
   readonly joinTimeoutMs?: number;

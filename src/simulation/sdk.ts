@@ -25,6 +25,7 @@ import {
   settingsOf,
   type ConnectOptions,
   type JoinOptions,
+  type PanelJoinOptions,
 } from '../sdk/options/options.ts';
 import { handlersOf } from '../sdk/options/handlers.ts';
 import { plainAwait, type Awaiter } from '../sdk/requests/awaiter.ts';
@@ -99,6 +100,8 @@ const names: NamesOf<SimulationOptions> = {
 
 /** What `simulateFleet` returns. Later releases may add members. */
 export interface StreamSimulation extends Simulation {
+  /** Works as on NATS, but does not handle the real process's signals. */
+  readonly joinFleet: (options: PanelJoinOptions) => Promise<Agent>;
   /** The stream of this name, from which sources read. It is created unless it exists. */
   readonly stream: (name: string) => SimulatedUserStream;
 }
@@ -115,8 +118,8 @@ export function simulateFleet(given: SimulationOptions): StreamSimulation {
   const streams = new UserStreams(world);
   const idle = new FleetIdlePolicy(world, hosts, skipsIdleTime);
   world.idlePolicy = idle;
-  const pendingJoins = new Set<JoinOptions>();
-  const isJoining = (joining: JoinOptions): boolean => pendingJoins.has(joining);
+  const pendingJoins = new Set<PanelJoinOptions>();
+  const isJoining = (joining: PanelJoinOptions): boolean => pendingJoins.has(joining);
   const crashes = new Crashes({
     world,
     hosts,
@@ -129,7 +132,7 @@ export function simulateFleet(given: SimulationOptions): StreamSimulation {
     if (idle.changesTask(fleet, events)) world.noteChange();
     crashes.stored(fleet, events);
   });
-  const join = (joining: JoinOptions, waitForJoin: Awaiter): Promise<Agent> => {
+  const join = (joining: PanelJoinOptions, waitForJoin: Awaiter): Promise<Agent> => {
     historyOf(joining.fleet ?? DEFAULT_FLEET);
     idle.fleets.add(joining.fleet ?? DEFAULT_FLEET);
     pendingJoins.add(joining);
@@ -193,7 +196,7 @@ interface Site {
 
 async function joinOn(
   { world, hosts, streams, wait, waitForJoin }: Site,
-  options: JoinOptions,
+  options: PanelJoinOptions,
 ): Promise<Agent> {
   checkJoin(options);
   const profile = profileFrom(options);

@@ -19,7 +19,7 @@ import { refuseWebSocket, serverUrls } from '../../nats/connection/server-urls.t
 import type { AnyHandler } from '../tasks/handler.ts';
 import type { Inspect } from '../../runtime/messaging/inspect-option.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
-import type { PanelVoteHandler } from '../../runtime/agent/vote-handler.ts';
+import type { PanelVoteHandler, VoteHandler } from '../../runtime/agent/vote-handler.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
 import { ProfileSchema } from '../../wire/messages/members.ts';
 import { plain } from '../../wire/encoding/plain.ts';
@@ -128,7 +128,7 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   /** Gets each line that this agent's handlers log, with its task. A replay repeats none. Default none. */
   readonly onLog?: LogHook | undefined;
   /** Votes on proposals. Without this function the agent abstains, and fills no seat of a panel. */
-  readonly vote?: PanelVoteHandler | undefined;
+  readonly vote?: VoteHandler | undefined;
   /**
    * Called when this agent starts to lead, and aborted through its `signal` when it stops. Calls in one process never overlap. If
    * it throws, it is called again after a backoff. Default none.
@@ -176,6 +176,12 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   readonly handleSignals?: boolean | undefined;
 }
 
+/** What `joinFleet` takes: `JoinOptions`, with a `vote` function that may also return one of a panel's `choices`. */
+export interface PanelJoinOptions extends Omit<JoinOptions, 'vote'> {
+  /** Votes on proposals. Without this function the agent abstains, and fills no seat of a panel. */
+  readonly vote?: PanelVoteHandler | undefined;
+}
+
 /** Option names, checked against the types by the compiler. A misspelt option is rejected with a suggestion. */
 const address = {
   servers: addresses,
@@ -203,7 +209,7 @@ const address = {
 
 export const connectNames: NamesOf<ConnectOptions> = { ...address, inboxPrefix: true };
 
-export const joinNames: NamesOf<JoinOptions> = {
+export const joinNames: NamesOf<PanelJoinOptions> = {
   ...address,
   id: true,
   capabilities: true,
@@ -233,7 +239,7 @@ const clientNames = { ...connectNames, ...joinNames };
 const profileValidator = validatorFor(ProfileSchema);
 
 /** Throws `INVALID`. */
-export function profileFrom(options: JoinOptions): Profile {
+export function profileFrom(options: PanelJoinOptions): Profile {
   const fields: FieldProblem[] = [];
   if (typeof options.id !== 'string' || !isIdName(options.id)) {
     fields.push({ field: 'id', message: nameProblem('id') });
@@ -274,7 +280,7 @@ export function profileFrom(options: JoinOptions): Profile {
 }
 
 /** Throws `INVALID`. */
-export function checkJoin(options: JoinOptions): void {
+export function checkJoin(options: PanelJoinOptions): void {
   checkConnect(options, joinNames);
   if (isRecord(options.tasks)) warnOfInheritedHandlers(warningLogOf(options), options.tasks);
   if (options.ledgerPlacement !== undefined)
