@@ -98,6 +98,8 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/limits/',
       'test/plain-actors/backlog.test.ts',
       'test/simulation/capacity/full-fleet.test.ts',
+      'test/simulation/cold/plentiful-memory.test.ts',
+      'test/simulation/cold/stored-logs.test.ts',
       'test/simulation/fleet/large-fleets.test.ts',
       'test/simulation/fleet/soak.test.ts',
       'test/workflows/wide-fan-out.test.ts',
@@ -126,6 +128,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/hooks/failure-causes.test.ts',
       'test/integration/faults.test.ts',
       'test/links/partitions.test.ts',
+      'test/restores/bank.test.ts',
       'test/restores/survivors.test.ts',
       'test/sources/cluster.test.ts',
       // It removes each transition of the protocol's charts in turn.
