@@ -128,6 +128,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/hooks/failure-causes.test.ts',
       'test/integration/faults.test.ts',
       'test/links/partitions.test.ts',
+      'test/links/server-search.test.ts',
       'test/restores/bank.test.ts',
       'test/restores/survivors.test.ts',
       'test/sources/cluster.test.ts',
