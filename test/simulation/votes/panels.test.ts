@@ -118,6 +118,21 @@ describe('seats', () => {
     expect(agentsOf(await site.fleet.decision(id))).toEqual(['dns', 'edr-2', null]);
   });
 
+  test.each([0, 1])('a silent seat also goes to a replica, and call %i may answer first', async (first) => {
+    const signals = [];
+    const vote = ({ signal }) =>
+      signals.push(signal) - 1 === first ? site.sleep(first === 0 ? 20_000 : 1).then(yes) : never();
+    const site = await siteOf({ dns: yes, 'edr-1': vote, 'edr-2': vote });
+    expect((await site.fleet.propose(asked)).status).toBe('approved');
+    await site.pass(1_000);
+    expect([signals.length, signals[1 - first].aborted]).toEqual([2, true]);
+  });
+
+  test('a silent seat does not go to an agent that has another', async () => {
+    const { fleet } = await siteOf({ 'dns-edr': yes, edr: never });
+    expect((await fleet.propose(asked)).status).toBe('expired');
+  });
+
   test('a slow voter is called once', async () => {
     let calls = 0;
     const site = await siteOf({ dns: yes, edr: () => ((calls += 1), site.sleep(50_000).then(yes)) });

@@ -29,6 +29,10 @@ interface OpenSeat extends Required<VoteItem> {
   holder: Pick<Member, 'id' | 'incarnation'> | null;
   /** Monotonic time of the next request. */
   dueAt: number;
+  /** Monotonic time at which the holder was first asked. */
+  heldSince: number;
+  /** Earlier holders that were too slow. They may still answer first. */
+  readonly slow: AgentId[];
   failures: number;
   /** For each agent that has failed this seat, the value of `failures` after its latest failure. */
   readonly failedAs: Map<string, number>;
@@ -56,7 +60,16 @@ export class Seating {
     const seats = panel.seats.map((seat): OpenSeat => {
       const error = seatErrors?.find((each) => each.seat === seat);
       const failedAs = new Map(error === undefined ? [] : [[error.agent, error.count]]);
-      return { id, seat, holder: null, dueAt: -Infinity, failures: error?.count ?? 0, failedAs };
+      return {
+        id,
+        seat,
+        holder: null,
+        dueAt: -Infinity,
+        heldSince: 0,
+        slow: [],
+        failures: error?.count ?? 0,
+        failedAs,
+      };
     });
     this.#panels.set(id, seats);
     this.#review([id]);
@@ -69,10 +82,12 @@ export class Seating {
     this.#vacate(seat, seat.holder.id, delayMs);
   }
 
-  /** The agents that have been asked for a seat which has no ballot. */
+  /** The agents that may still be deciding. */
   awaitedIn({ spec, ballots }: Proposal): AgentId[] {
     const seats = this.#panels.get(spec.id) ?? [];
-    return seats.flatMap(({ seat, holder }) => (holder === null || ballots.has(seat) ? [] : holder.id));
+    return seats.flatMap(({ seat, holder, slow }) =>
+      holder === null || ballots.get(seat)?.agent === holder.id ? slow : [...slow, holder.id],
+    );
   }
 
   stop(): void {
@@ -96,11 +111,17 @@ export class Seating {
       }
       for (const seat of seats) this.#checkHolder(seat);
       const due = seats.filter(({ holder, dueAt }) => holder === null && dueAt <= clock.now());
-      if (due.length === 0) continue;
+      const patienceMs = (proposal.spec.deadlineAt - proposal.openedAt) / 2;
+      const overdue = seats.filter(
+        ({ holder, heldSince }) => holder !== null && clock.now() - heldSince >= patienceMs,
+      );
+      if (due.length + overdue.length === 0) continue;
       const seated = new Set([
         ...Array.from(proposal.ballots.values(), ({ agent }) => agent),
-        ...seats.map(({ holder }) => holder?.id),
+        ...seats.flatMap(({ holder, slow }) => [holder?.id, ...slow]),
       ]);
+      for (const seat of overdue) this.#askAnother(seat, ableFor(seat.seat), seated);
+      if (due.length === 0) continue;
       this.#turn += 1;
       this.#fill(new Map(due.map((seat) => [seat, this.#preferred(seat, ableFor(seat.seat))])), seated);
     }
@@ -126,6 +147,19 @@ export class Seating {
     else if (withdraw(member.id, seat) || this.#receivers(seat, [member]).length === 0)
       this.#vacate(seat, member.id);
     else this.#ask(seat, member);
+  }
+
+  /** A silent holder may hang, or only be slow. That doubt is no reason to give any agent a second seat. */
+  #askAnother(seat: OpenSeat, able: readonly Member[], seated: Set<string | undefined>): void {
+    const [other] = this.#preferred(
+      seat,
+      able.filter(({ id }) => !seated.has(id)),
+    );
+    if (other === undefined || seat.holder === null) return;
+    seat.slow.push(seat.holder.id);
+    this.#vacate(seat, seat.holder.id);
+    this.#ask(seat, other);
+    seated.add(other.id);
   }
 
   #vacate(seat: OpenSeat, agent: AgentId, delayMs = 0): void {
@@ -174,6 +208,7 @@ export class Seating {
   }
 
   #ask(seat: OpenSeat, { id, incarnation }: Member): void {
+    if (seat.holder === null) seat.heldSince = this.#options.clock.now();
     seat.holder = { id, incarnation };
     seat.dueAt = this.#options.clock.now() + ASK_AGAIN_MS;
     this.#options.ask(id, seat);
