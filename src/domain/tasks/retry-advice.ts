@@ -56,7 +56,8 @@ export function obstacleOf(state: FleetState, task: Task): RetryAdvice | null {
   const { id } = task.spec;
   // A retry would bypass the vote.
   if (wasNotApproved(task)) {
-    const text = `task ${id} was not approved, or expired before it ran; submit it again to request a new approval`;
+    const how = task.spec.options?.name === undefined ? '' : ', with `replaces`, since it keeps its name';
+    const text = `task ${id} was not approved, or expired before it ran; submit it again to request a new approval${how}`;
     return { allows: 'none', text };
   }
   // A retry would run it beside the task that has the name or key. A source's refused message is checked again instead.

@@ -88,6 +88,8 @@ test.each([
   ['returns false', () => false, /must return an object/],
   ['throws', () => Promise.reject(new Error('no directory')), /no directory/],
   ['has a misspelt field', { peple: ['alice'] }, /peple/],
+  ['finds no people', () => ({ people: undefined }), /approval.people/],
+  ['finds no panel', () => ({ panel: undefined }), /approval.panel/],
   ['names nobody', { people: [] }, /people/],
   ['needs more people than it names', { ...approval, approvals: 2 }, /approval.approvals/],
 ])('an approval that %s fails the task, also after a retry', async (_, wrong, message) => {
@@ -161,6 +163,15 @@ test('a deployment asks no cold run that has steps, until `fresh` discards them'
   await site.fleet.cancel(task.id);
   await site.pass(SECOND);
   expect([site.statusOf(task), site.open()]).toEqual(['cancelled', []]);
+});
+
+test('the remedy for a named task that was not approved opens a new vote', async () => {
+  const site = await siteOf();
+  const task = await site.fleet.submit({ ...job, name: 'host' });
+  await site.decide('reject');
+  await expect(site.fleet.retry(task.id)).rejects.toThrow('`replaces`');
+  await site.fleet.submit({ ...job, name: 'host', replaces: true });
+  expect((await site.decide('approve')).status).toBe('completed');
 });
 
 test('a deployment that removes the option releases no waiting task', async () => {

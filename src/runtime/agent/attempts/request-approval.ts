@@ -35,11 +35,24 @@ function hasOwnWork({ saved, supervisor }: Journal, begun: (name: string) => boo
   return records.some(([name, { journal }]) => journal?.isInner !== true && !begun(journal?.of ?? name));
 }
 
+/** A failed look-up, as in `{ people: owners[host] }`, must not leave the decision to whichever agents are present. */
+function checkDeciders(approval: Readonly<Record<string, unknown>>): void {
+  const field = ['people', 'panel'].find((name) => name in approval);
+  if (field !== undefined && (approval['people'] ?? approval['panel']) === undefined)
+    throw finalIfLasting(
+      invalidField(
+        `approval.${field}`,
+        'is undefined; name who decides, or omit the field for a vote of all agents',
+      ),
+    );
+}
+
 function request({ id, attempt }: RunningAttempt, journal: Journal, approval: unknown): void {
   if (!isRecord(approval))
     throw finalIfLasting(
       invalidField('approval', 'must return an object, or null for a task that needs none'),
     );
+  checkDeciders(approval);
   const copy = given({ ...approval });
   roundVoteTimeout(copy);
   const checked = validator.check(copy);
