@@ -8,7 +8,7 @@ import { joinFleet, type Agent, type JoinOptions } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { openClient } from '../../src/sdk/client.ts';
 import { adminSubjects } from '../../src/wire/admin-commands.ts';
-import { isNew, isRead, apiSubjects, type ApiSubject } from '../../src/wire/operations.ts';
+import { firstReleaseOf, isRead, apiSubjects, type ApiSubject } from '../../src/wire/operations.ts';
 import {
   permissionsFolder,
   startPermittedServer,
@@ -73,7 +73,9 @@ test('a leader under the permission files of 0.2.0 works, and warns once', async
   const folder = mkdtempSync(join(tmpdir(), 'conclave-permissions-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(permissionsFolder, folder, { recursive: true });
-  const added = apiSubjects.filter(isNew).map((name) => `api.${name}`);
+  const added = apiSubjects
+    .filter((name) => !['0.1.0', '0.2.0'].includes(firstReleaseOf(name)))
+    .map((name) => `api.${name}`);
   const role = join(folder, 'electable-agent.conf');
   const isAdded = (line: string): boolean =>
     /\.(output|backlog)\./.test(line) || added.some((each) => line.endsWith(`.${each}"`));

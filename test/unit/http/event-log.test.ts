@@ -31,11 +31,13 @@ class Source {
   }
 
   /** `data`: of each of them. */
-  add(n: number, id?: object): void {
+  add(n: number, data?: object): void {
     this.state.sequence += 1;
     const events = Array.from({ length: n }, (_, i) => ({
       type: 'task.due' as const,
-      id: id ?? (`task-${i}` as TaskId),
+      id: `task-${i}` as TaskId,
+      // Only declared fields are published, and users' data is not converted.
+      ...(data === undefined ? {} : { type: 'member.updated', profile: { labels: data } }),
     }));
     const entry = {
       v: 1,
@@ -180,11 +182,7 @@ describe('the event log', () => {
   it('renders an event lazily and only once', () => {
     const { source, log } = logOf();
     let written = 0;
-    source.add(3, {
-      get text() {
-        return (written += 1);
-      },
-    });
+    source.add(3, { toJSON: () => (written += 1) });
     expect([log.end, written]).toEqual([3, 0]);
     expect(log.at(1)?.text).toBe(log.at(1)?.text);
     expect(written).toBe(1);
