@@ -1,5 +1,5 @@
 /** One call of an actor is dropped: it never changes the state, and the other calls take effect once. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { UNREAD_MAX } from '../../src/domain/base/workflow-bounds.ts';
 import { RetryLater } from '../../src/index.ts';
 import { actorFleet, counterWith } from '../simulation/support/actor-fleet.ts';
@@ -23,6 +23,8 @@ const spoil = ({ step }) => step('pay', () => 1).then(Symbol);
 async function blockedBy(method, options = {}) {
   const all = await actorFleet({ method }, options);
   const { one, fleet, pass } = all;
+  // An unanswered call would keep its simulation running for a virtual hour, and starve the next file in this process.
+  onTestFinished(() => fleet.close());
   await one.call('add', 5);
   const patient = { timeoutMs: HOUR };
   const answers = outcomesOf([one.call('method', undefined, patient), one.call('add', 1, patient)]);
