@@ -2,16 +2,13 @@
 
 import hashlib
 import json
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ._connection import log
-from ._operations import End, Keyed, escaped
+from ._operations import End, Keyed, Scheduler, escaped
 from ._values import Json
 from ._wire import Entry, Record
 from .proposals import result_in
-
-if TYPE_CHECKING:
-    from ._journal import Journal
 
 _PANELS_FORMAT = 8
 
@@ -42,7 +39,7 @@ class Ask(Keyed):
                 self.name,
             )
 
-    def start(self, journal: "Journal") -> None:
+    def start(self, journal: Scheduler) -> None:
         if not self.is_under_way(journal.mailbox):
             if "panel" in self.proposal and journal.attempt.format < _PANELS_FORMAT:
                 return journal.fail(journal.attempt.lacking_format("a panel", _PANELS_FORMAT))
@@ -53,7 +50,7 @@ class Ask(Keyed):
             self._record_beginning(journal, {"since": self.started_at, "digest": self._digest}, {"votes": [vote]})
         return journal.wait(self)
 
-    def end_wait(self, journal: "Journal") -> End:
+    def end_wait(self, journal: Scheduler) -> End:
         end = journal.mailbox.ends.pop(self.name)
         value = {key: each for key, each in end.items() if key in ("id", "status", "approved", "choice", "ballots")}
         # The record keeps what the voters were asked, whatever the code asks now.

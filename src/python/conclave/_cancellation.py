@@ -10,13 +10,13 @@ The cancellation or expiry of a task with `cleanup`. It has three stages.
 
 import asyncio
 import math
-from typing import TYPE_CHECKING
 
+from ._branches import Branches
 from ._connection import log
-from ._operations import Operation
-
-if TYPE_CHECKING:
-    from ._journal import Journal
+from ._history import History
+from ._open_work import OpenWork
+from ._operations import Operation, Scheduler
+from ._turns import Turns
 
 #: In seconds: the longest time for the repeat of a step that a crash has cut off.
 _REPEAT_TIME_MAX = 60
@@ -27,14 +27,24 @@ class Cancelled(Exception):
 
 
 class Cancellation:
-    def __init__(self, journal: "Journal", cleanup_ms: int | None) -> None:
+    def __init__(
+        self,
+        journal: Scheduler,
+        history: History,
+        work: OpenWork,
+        turns: Turns,
+        branches: Branches,
+        cleanup_ms: int | None,
+    ) -> None:
         self.has_cleanup = cleanup_ms is not None
         #: How long a step that was cut off may take to tell its result, while the cancellation is pending.
         self.repeat_time = min(_REPEAT_TIME_MAX, (cleanup_ms or math.inf) / 2000)
         self._journal = journal
         self._attempt = journal.attempt
-        self._work = journal.work
-        self._branches = journal.activity.branches
+        self._history = history
+        self._work = work
+        self._turns = turns
+        self._branches = branches
 
     @property
     def is_delivered(self) -> bool:
@@ -62,7 +72,7 @@ class Cancellation:
         if self._attempt.cancellation is None or self.is_delivered or not operation.is_cancellable:
             return False
         # Work that a deployment has added may stand before recorded steps that need cleaning up.
-        return self._journal.history.missing is None
+        return self._history.missing is None
 
     def end_time(self, operation: Operation, at: float) -> float:
         """When a wait ends that is due `at`: never, if the cancellation comes first. A step gets no further try."""
@@ -74,7 +84,7 @@ class Cancellation:
         for each in self._work.running:
             if each.kind == "step" and self.concerns(each):
                 each.stop(self._journal)
-        self._journal.turns.schedule()
+        self._turns.schedule()
 
     def due_operation(self) -> Operation | None:
         """The operation that the pending cancellation ends now, if nothing must end before it."""
@@ -94,7 +104,7 @@ class Cancellation:
     def deliver(self) -> None:
         if not self.is_delivered:
             self._branches.begin_cancellation()
-        self._journal.turns.schedule()
+        self._turns.schedule()
 
     def spread(self) -> bool:
         """Cancels one more branch, and returns whether there was one. Call it before anything starts or ends."""

@@ -1,16 +1,13 @@
 """`start` and `send`. The leader does each in the entry that stores its first record, and so exactly once."""
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ._keys import cause_field
 from ._mailbox import Mailbox
-from ._operations import End, Operation, recipient_of
+from ._operations import End, Operation, Scheduler, recipient_of
 from ._values import Json
 from ._wire import Changes, Entry, Started
 from .errors import ConclaveError
-
-if TYPE_CHECKING:
-    from ._journal import Journal
 
 
 class Send(Operation):
@@ -22,7 +19,7 @@ class Send(Operation):
         self.send = send
         self.recipient = recipient_of(send)
 
-    def start(self, journal: "Journal") -> None:
+    def start(self, journal: Scheduler) -> None:
         value = {"to": self.recipient}
 
         def sent() -> None:
@@ -44,7 +41,7 @@ class Start(Operation):
         super().__init__(name)
         self.task = task
 
-    def start(self, journal: "Journal") -> None:
+    def start(self, journal: Scheduler) -> None:
         starts = journal.mailbox.starts
         if self.record is not None:
             if self.name in starts:
@@ -65,7 +62,7 @@ class Start(Operation):
     def arrival(self, mailbox: Mailbox) -> Started | None:
         return mailbox.starts.get(self.name)
 
-    def end_wait(self, journal: "Journal") -> End:
+    def end_wait(self, journal: Scheduler) -> End:
         started = journal.mailbox.starts.pop(self.name)
         return End({"id": started["id"]}, started["at"], changes={"read": [started["number"]]})
 

@@ -9,13 +9,10 @@ import math
 import re
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
+from ._operations import Operation
 from ._values import Json
 from ._wire import Record
-
-if TYPE_CHECKING:
-    from ._operations import Operation
 
 #: The part that says which language has written a task's records. Those of TypeScript have none.
 _LANGUAGE: Record = {"name": "(language)", "kind": "part", "value": "python"}
@@ -117,7 +114,7 @@ class History:
     def require_nothing(self) -> None:
         self._required.clear()
 
-    def begin(self, operation: "Operation") -> str | None:
+    def begin(self, operation: Operation) -> str | None:
         """Gives the operation what its record says. Returns how it contradicts that record, if it does."""
         recorded = self.recorded.get(operation.name)
         if recorded is None:
@@ -146,11 +143,11 @@ class History:
             operation.record = record
         return None
 
-    def may_start_early(self, operation: "Operation") -> bool:
+    def may_start_early(self, operation: Operation) -> bool:
         """Whether it may start although a record is missing."""
         return (operation.is_added or self._is_changed(operation.name)) and self._may_go_early(operation)
 
-    def take_claim(self) -> "tuple[Recorded, Operation] | None":
+    def take_claim(self) -> tuple[Recorded, Operation] | None:
         """The next recorded outcome that may be delivered."""
         while self._claims and self._claims[0][2].is_closed:
             heapq.heappop(self._claims)
@@ -169,14 +166,14 @@ class History:
         heapq.heapify(self._claims)
         return claim[1], claim[2]
 
-    def _may_go_early(self, operation: "Operation", order: float = math.inf) -> bool:
+    def _may_go_early(self, operation: Operation, order: float = math.inf) -> bool:
         """
         Exempt work may end before its turn, since it may lead to what is missing. It must not beat I/O outside steps.
         """
         blocker = self._blocker_of(operation, order)
         return operation.is_added or blocker is None or not blocker.is_unprompted
 
-    def _blocker_of(self, operation: "Operation", order: float) -> Recorded | None:
+    def _blocker_of(self, operation: Operation, order: float) -> Recorded | None:
         """
         The missing record for which an outcome with this order must wait. That is any with an earlier outcome. Work
         that had only begun by then counts too where a race could get another winner: if I/O outside steps has led to

@@ -2,16 +2,17 @@
 
 import itertools
 import math
-from typing import TYPE_CHECKING
+from typing import Protocol
 
+from ._cancellation import Cancellation
 from ._connection import log
 from ._history import Recorded
-from ._operations import Keyed, Receive
+from ._loop import Activity
+from ._open_work import OpenWork
+from ._operations import Keyed, Operation, Receive, Scheduler
 from ._stored_errors import cut
-from ._wire import Changes, Suspended, Wake
-
-if TYPE_CHECKING:
-    from ._journal import Journal
+from ._turns import Turns
+from ._wire import Changes, Completed, Outcome, Suspended, Wake
 
 _WAKE_TYPES_MAX = 64
 #: A shorter wait keeps its slot, in milliseconds. The other times are in seconds.
@@ -27,7 +28,20 @@ _PLAIN_WORK_DELAY = 10
 _MAIL_POLL = 5
 
 
-def rest(journal: "Journal", missing: Recorded | None) -> None:
+class _Resting(Scheduler, Protocol):
+    """A journal between two turns, with the ways to end its attempt."""
+
+    activity: Activity
+    turns: Turns
+    work: OpenWork
+    cancellation: Cancellation
+    handler_end: Completed | Exception | None
+
+    def end(self, report: Outcome) -> None: ...
+    def diverge(self, what: str, expected: Recorded, instead: Operation | None) -> None: ...
+
+
+def rest(journal: _Resting, missing: Recorded | None) -> None:
     """`missing` is the first record that the handler has yet to begin."""
     work, turns = journal.work, journal.turns
     # This is so twice for each plain step: while it runs, and while its result is stored.
@@ -64,7 +78,7 @@ def rest(journal: "Journal", missing: Recorded | None) -> None:
     return None
 
 
-def stall(journal: "Journal", missing: Recorded) -> None:
+def stall(journal: _Resting, missing: Recorded) -> None:
     """Gives the handler time to reach the missing record, and then diverges."""
     work, activity, end = journal.work, journal.activity, journal.handler_end
     # A handler that waits for nothing of the journal's is busy with I/O outside steps, however long that takes.
@@ -85,7 +99,7 @@ def stall(journal: "Journal", missing: Recorded) -> None:
     journal.diverge(f"the handler {conduct} without reaching {missing.kind} {missing.name}", missing, instead)
 
 
-def _suspension(journal: "Journal", until: float) -> Suspended:
+def _suspension(journal: _Resting, until: float) -> Suspended:
     waiting = journal.work.waiting
     receives = [each.types for each in waiting if isinstance(each, Receive)]
     types = list(dict.fromkeys(name for each in receives for name in each or ()))

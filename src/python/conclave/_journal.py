@@ -13,7 +13,8 @@ A step has not ended until its function has. While that of a cancelled step stil
 attempt does not end, so a compensation or a retry cannot overtake it.
 
 This file decides what starts and what is delivered. `_history.py` has the rule for a replay, `_recorder.py` writes the
-records, `_idle.py` suspends or diverges, and `_workflow.py` calls the handler and stops it.
+records, `_idle.py` suspends or diverges, and `_workflow.py` calls the handler and stops it. The journal's parts
+do not import it: each declares what it needs as a protocol.
 """
 
 import asyncio
@@ -57,7 +58,9 @@ class Journal:
         self.mailbox = Mailbox(attempt, self.turns.schedule, self._on_trouble)
         self.recorder = Recorder(attempt, self.history, self.mailbox, cleanup_ms, self._on_trouble)
         self.outbox = self.recorder.outbox
-        self.cancellation = Cancellation(self, cleanup_ms)
+        self.cancellation: Cancellation = Cancellation(
+            self, self.history, self.work, self.turns, self.activity.branches, cleanup_ms
+        )
         self.saves = WorkflowSaves(self)
         self._causes = Causes()
         #: The names of the operations that the handler has begun.

@@ -4,26 +4,25 @@ of that record, so a first run and a replay cannot differ.
 """
 
 import asyncio
+import contextvars
 import math
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine
 from dataclasses import dataclass, field
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import Any, ClassVar, Protocol
 
+from ._attempt import Attempt
 from ._connection import log
 from ._keys import cause_field
 from ._mailbox import Mailbox
 from ._marked import on_wire, value_in
-from ._outbox import Change
+from ._outbox import Change, Outbox
 from ._output import Try
 from ._stored_errors import ErrorClasses, failure_of, reply_in, restored_error, stored_error
 from ._values import Codec, Json, Mismatch
-from ._wire import Changes, ChildEnd, Entry, Message, Record, Sent, TakenMessage
+from ._wire import Blame, Changes, ChildEnd, Entry, Message, Record, Sent, TakenMessage
 from .errors import ChildFailed, ConclaveError
-
-if TYPE_CHECKING:
-    from ._journal import Journal
 
 _AMBIGUOUS = re.compile(
     r"(;(?= +(?:waits|sleeps|is cancelled|then continues|and \d))"
@@ -55,6 +54,51 @@ class End:
 
 def failed_end(error: Exception, at: float) -> End:
     return End({"error": stored_error(error)}, at, is_failure=True, traceback=error.__traceback__)
+
+
+class _Recorder(Protocol):
+    def open(
+        self, operation: "Operation", value: Json | None, kind: str = "", entry: Entry | None = None
+    ) -> Record: ...
+
+
+class _Work(Protocol):
+    postponed: dict["Operation", None]
+    running: dict["Operation", None]
+
+    def spawn(self, work: Coroutine[Any, Any, None], context: contextvars.Context) -> None: ...
+
+
+class _Cancellation(Protocol):
+    has_cleanup: bool
+    repeat_time: float
+
+    def concerns(self, operation: "Operation") -> bool: ...
+
+
+class Scheduler(Protocol):
+    """What an operation may use of its journal. It reports its progress, and cannot order or deliver an outcome."""
+
+    attempt: Attempt
+    mailbox: Mailbox
+    outbox: Outbox
+
+    @property
+    def recorder(self) -> _Recorder: ...
+    @property
+    def work(self) -> _Work: ...
+    @property
+    def cancellation(self) -> _Cancellation: ...
+    @property
+    def is_ending(self) -> bool: ...
+    def wait(self, operation: "Operation") -> None: ...
+    def finish(self, operation: "Operation", end: End | None) -> None: ...
+    def commit_beginning(
+        self, operation: "Operation", value: Json | None, changes: Changes, on_stored: Callable[[], object]
+    ) -> None: ...
+    def on_news(self) -> None: ...
+    def fail(self, error: Exception, blame: Blame | None = None) -> None: ...
+    def fail_for_result(self, step: "Operation", error: ConclaveError, advice: str) -> None: ...
 
 
 class Operation:
@@ -114,14 +158,14 @@ class Operation:
     def delays_cancellation(self, mailbox: Mailbox) -> bool:
         return not self.is_cancellable
 
-    def start(self, journal: "Journal") -> None:
+    def start(self, journal: Scheduler) -> None:
         raise NotImplementedError
 
     def arrival(self, mailbox: Mailbox) -> Message | None:
         """The message that ends this wait, if it has come in time."""
         return None
 
-    def end_wait(self, journal: "Journal") -> End | None:
+    def end_wait(self, journal: Scheduler) -> End | None:
         """Called when the wait is due. Returns None if the operation goes on."""
         raise NotImplementedError
 
@@ -134,11 +178,11 @@ class Operation:
     def result(self, value: Any, journal: Entry) -> Any:
         return None
 
-    def stop(self, journal: "Journal") -> Changes:
+    def stop(self, journal: Scheduler) -> Changes:
         """The handler no longer waits for it. Returns the changes that end its work elsewhere."""
         return {}
 
-    def _record_beginning(self, journal: "Journal", value: Json, changes: Changes) -> None:
+    def _record_beginning(self, journal: Scheduler, value: Json, changes: Changes) -> None:
         journal.outbox.add_soon(Change(changes | {"values": [journal.recorder.open(self, value)]}))
 
     @property
@@ -155,7 +199,7 @@ class Sleep(Operation):
         super().__init__(name)
         self.until_after = until
 
-    def start(self, journal: "Journal") -> None:
+    def start(self, journal: Scheduler) -> None:
         self.until = self.until_after(self.started_at) if self.record is None else self.record["value"]["until"]
         if self.record is None:
             record = journal.recorder.open(self, {"until": self.until})
@@ -163,7 +207,7 @@ class Sleep(Operation):
             journal.outbox.add_soon(Change({"values": [record]}))
         journal.wait(self)
 
-    def end_wait(self, journal: "Journal") -> End:
+    def end_wait(self, journal: Scheduler) -> End:
         return End({"until": self.until}, self.until)
 
     @property
@@ -189,7 +233,7 @@ class Receive(Operation):
         self.timeout_ms = timeout_ms
         self.accepts = accepts
 
-    def start(self, journal: "Journal") -> None:
+    def start(self, journal: Scheduler) -> None:
         if self.timeout_ms is not None:
             self.until = (self.record["value"] if self.record else {}).get("until", self.started_at + self.timeout_ms)
         if self.record is None:
@@ -206,7 +250,7 @@ class Receive(Operation):
         sent = mailbox.oldest(self.types)
         return sent if sent is not None and (sent["at"] < self.until or sent["at"] <= self.started_at) else None
 
-    def end_wait(self, journal: "Journal") -> End | None:
+    def end_wait(self, journal: Scheduler) -> End | None:
         sent = self.arrival(journal.mailbox)
         if sent is None:
             return End(None, self.until, {"mark": "timedOut"})
@@ -251,7 +295,7 @@ class Reply(Operation):
         super().__init__(name)
         self.answer = answer
 
-    def start(self, journal: "Journal") -> None:
+    def start(self, journal: Scheduler) -> None:
         end = End(None, journal.attempt.now(), changes={"answers": [self.answer]}, is_stored_first=True)
         journal.finish(self, end)
 
@@ -268,7 +312,7 @@ class Keyed(Operation):
         end = mailbox.ends.get(self.name)
         return end if end is not None and end["at"] < self.until else None
 
-    def stop(self, journal: "Journal") -> Changes:
+    def stop(self, journal: Scheduler) -> Changes:
         if not self.is_under_way(journal.mailbox):
             return {}
         journal.mailbox.forget(self.name)
@@ -287,7 +331,7 @@ class Call(Keyed):
     def _value(self) -> Json:
         return {"since": self.started_at, "count": 1, "submitted": 1, "to": self.recipient}
 
-    def start(self, journal: "Journal") -> None:
+    def start(self, journal: Scheduler) -> None:
         if not self.is_under_way(journal.mailbox):
             journal.mailbox.open.add(self.name)
             child: Json = {"key": self.name, "task": self.task}
@@ -308,7 +352,7 @@ class Call(Keyed):
         is_awaited = self.record is not None and "awaitsChildren" in self.record["value"]
         return not self.is_cancellable or (is_awaited and self.name in mailbox.open)
 
-    def end_wait(self, journal: "Journal") -> End:
+    def end_wait(self, journal: Scheduler) -> End:
         end = journal.mailbox.ends.pop(self.name)
         outcome = {key: value for key, value in end.items() if key in ("id", "status", "error")}
         if end["status"] == "completed":
@@ -343,7 +387,7 @@ class Request(Keyed):
         self.timeout_ms = timeout_ms
         self.recipient = recipient_of(send)
 
-    def start(self, journal: "Journal") -> None:
+    def start(self, journal: Scheduler) -> None:
         if self.record is not None:
             self.until = self.record["value"].get("until", math.inf)
             if self.is_under_way(journal.mailbox):
@@ -360,7 +404,7 @@ class Request(Keyed):
         send = self.send | {"request": request} | cause_field(journal.attempt.ledger_format, self.name)
         journal.commit_beginning(self, value, {"sends": [send]}, lambda: journal.wait(self))
 
-    def end_wait(self, journal: "Journal") -> End:
+    def end_wait(self, journal: Scheduler) -> End:
         end = self.arrival(journal.mailbox)
         if end is None:
             return End({"to": self.recipient}, self.until, {"mark": "timedOut"}, self.stop(journal))

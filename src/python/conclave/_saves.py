@@ -8,18 +8,16 @@ import collections
 import copy
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from ._attempt import Attempt, Stale, is_passing
-from ._history import FIRST_PARTS
-from ._outbox import Change
+from ._history import FIRST_PARTS, History
+from ._outbox import Change, Outbox
 from ._output import current_try
+from ._turns import Turns
 from ._values import encode
 from ._wire import Record
 from .errors import ConclaveError
-
-if TYPE_CHECKING:
-    from ._journal import Journal
 
 
 class SavedValues(Mapping[str, Any]):
@@ -76,8 +74,25 @@ class _Pause:
     is_over: bool = False
 
 
+class _Replay(Protocol):
+    """What a save needs of its journal, mainly how far the replay has come."""
+
+    attempt: Attempt
+    history: History
+    outbox: Outbox
+    turns: Turns
+    names: set[str]
+    position: int
+    is_replaying: bool
+
+    @property
+    def is_ending(self) -> bool: ...
+    def refuse(self, mistake: str) -> None: ...
+    def on_checkpoint_found(self) -> None: ...
+
+
 class WorkflowSaves:
-    def __init__(self, journal: "Journal") -> None:
+    def __init__(self, journal: _Replay) -> None:
         self.values = SavedValues(journal.attempt, self._on_found)
         #: The names that this attempt has used.
         self.names: set[str] = set()

@@ -10,23 +10,20 @@ import contextvars
 import random
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from . import _loop
 from ._annotations import name_of
 from ._attempt import forbids_retry
 from ._connection import log
 from ._mailbox import Mailbox
-from ._operations import End, Operation, escaped, failed_end
+from ._operations import End, Operation, Scheduler, escaped, failed_end
 from ._outbox import Change
 from ._output import Try, current_try
 from ._stored_errors import ErrorClasses, cut, description_of
 from ._values import Codec, Json
 from ._wire import Changes, Entry, Record
 from .errors import ConclaveError, Interrupted, RetryLater
-
-if TYPE_CHECKING:
-    from ._journal import Journal
 
 _BACKOFF_MS_MAX = 60_000
 _AT_MOST_ONCE_FORMAT = 7
@@ -91,7 +88,7 @@ class Step(Operation):
     def delays_cancellation(self, mailbox: Mailbox) -> bool:
         return self._is_cut_off or not self.is_cancellable
 
-    def start(self, journal: "Journal") -> None:
+    def start(self, journal: Scheduler) -> None:
         attempt = journal.attempt
         if self.given_up_value is _SPENT:
             end = failed_end(Interrupted(self.name), attempt.now())
@@ -105,7 +102,7 @@ class Step(Operation):
                 return journal.wait(self)
         return self.end_wait(journal)
 
-    def end_wait(self, journal: "Journal") -> None:
+    def end_wait(self, journal: Scheduler) -> None:
         """Makes a try once all that has led to it is stored. A draining agent leaves it to the next attempt."""
         if journal.attempt.link.is_draining:
             journal.work.postponed[self] = None
@@ -115,7 +112,7 @@ class Step(Operation):
             self._record_tries(journal, {"isRunning": True})
         journal.outbox.after_stored(lambda: self._try(journal))
 
-    def _record_tries(self, journal: "Journal", state: Json, entry: Entry | None = None) -> None:
+    def _record_tries(self, journal: Scheduler, state: Json, entry: Entry | None = None) -> None:
         # Release 0.6.0 reads `until` from every such record.
         value: Json = {"use": 1, "generation": journal.attempt.generation, "until": journal.attempt.now()} | state
         if self.tries.is_once:
@@ -123,13 +120,13 @@ class Step(Operation):
         record = journal.recorder.open(self, value, "try", (entry or Entry()) | {"tries": self._failures})
         journal.outbox.add_soon(Change({"values": [record]}))
 
-    def _retract_beginning(self, journal: "Journal") -> None:
+    def _retract_beginning(self, journal: Scheduler) -> None:
         is_announced = self.record is not None and "isRunning" in self.record["value"]
         if is_announced and not (self._is_cut_off or self.is_closed or journal.attempt.is_aborted):
             self._record_tries(journal, {})
             journal.outbox.flush()
 
-    def _try(self, journal: "Journal") -> None:
+    def _try(self, journal: Scheduler) -> None:
         if self.is_closed or journal.is_ending or (journal.cancellation.concerns(self) and not self._is_cut_off):
             self._retract_beginning(journal)
             return journal.finish(self, None)
@@ -143,7 +140,7 @@ class Step(Operation):
         context.run(_enter, current)
         return journal.work.spawn(self._call(journal, current), context)
 
-    async def _call(self, journal: "Journal", current: Try) -> None:
+    async def _call(self, journal: Scheduler, current: Try) -> None:
         self._task = asyncio.current_task()
         cancellation, hooks = journal.cancellation, journal.attempt.hooks
         timers: list[asyncio.TimerHandle] = []
@@ -177,7 +174,7 @@ class Step(Operation):
             return self._returned(journal, current, result)
         return journal.finish(self, None) if error is None or self.is_closed else self._failed(journal, current, error)
 
-    def _returned(self, journal: "Journal", current: Try, result: object) -> None:
+    def _returned(self, journal: Scheduler, current: Try, result: object) -> None:
         try:
             value = self.stored(result)
         except ConclaveError as error:
@@ -197,7 +194,7 @@ class Step(Operation):
         retries = self.tries.expected_retries if isinstance(error, tuple(self.errors)) else self.tries.retries
         return failures <= retries and not forbids_retry(error) and not self.tries.is_once
 
-    def _failed(self, journal: "Journal", current: Try, error: Exception) -> None:
+    def _failed(self, journal: Scheduler, current: Try, error: Exception) -> None:
         if isinstance(error, RetryLater) and not self.tries.is_once:
             journal.fail(error, {"step": self.name})
         elif journal.is_ending or not self.has_retry(error, self._failures + 1):
@@ -211,7 +208,7 @@ class Step(Operation):
         if not self.tries.is_once:
             self._retract_beginning(journal)
 
-    def _pause(self, journal: "Journal", current: Try, error: Exception) -> None:
+    def _pause(self, journal: Scheduler, current: Try, error: Exception) -> None:
         self._failures += 1
         log.info("step %s of task %s failed, and is tried again: %r", self.name, journal.attempt.id, error)
         journal.attempt.output.withdraw(current)
@@ -226,7 +223,7 @@ class Step(Operation):
     def result(self, value: Any, journal: Entry) -> Any:
         return self.codec.load(value, "result")
 
-    def stop(self, journal: "Journal") -> Changes:
+    def stop(self, journal: Scheduler) -> Changes:
         if self._current is not None and not self._current.is_stopped:
             self._current.is_stopped = True
             if self._task is not None:

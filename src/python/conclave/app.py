@@ -1,72 +1,26 @@
 """The handlers of a worker."""
 
-import inspect
 from collections.abc import Callable, Coroutine, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import replace
 from typing import Any, Protocol, TypeVar, overload
 
-from ._annotations import annotation_of, signature_of
 from ._around import Around, Hook
 from ._failure import OnFailure, as_workflow, hook_type_of
-from ._history import patterns_of
-from ._step import Tries
+from ._handler import DEFAULT_TRIES
+from ._handler import Handler as Handler
+from ._handler import Migrate as Migrate
 from .context import Context, StepOptions, tries_with
 from .errors import invalid, milliseconds
-from .tasks import Duration, TaskType
+from .tasks import Duration
 from .votes import Voter
 
 P = TypeVar("P")
 R = TypeVar("R")
 V = TypeVar("V", bound=Voter)
 
-#: The five pauses last between one and two minutes in all, which outlasts the restart of a database.
-_DEFAULT_TRIES = Tries(retries=5, backoff_ms=4000, timeout_ms=None, expected_retries=0)
 _VERSIONS_MAX = 16
 _CLEANUP_MS_MAX = 365 * 86_400_000
-
-#: Gets a payload as plain JSON, and the version that wrote it, if that is known. It may be an `async def`.
-Migrate = Callable[[Any, int | None], object]
-
-
-class Handler(TaskType[P, R]):
-    """A task type with its function. Submit it, or call it with a fake context in a test."""
-
-    def __init__(
-        self,
-        function: Callable[..., Any],
-        name: str | None,
-        version: int,
-        *,
-        is_workflow: bool,
-        tries: Tries = _DEFAULT_TRIES,
-        errors: Sequence[type[Exception]] = (),
-        changed: Sequence[str] = (),
-        cleanup_ms: int | None = None,
-        migrate: Migrate | None = None,
-    ) -> None:
-        if migrate is not None and not callable(migrate):
-            raise invalid("migrate", "must be a function, as in (payload, from_version)")
-        name = name or function.__name__
-        parameters = list(signature_of(function).parameters.values())
-        if not parameters or any(each.default is each.empty for each in parameters[2:]):
-            raise invalid(name, "must take a context and at most one payload, as in (ctx, order: Order)")
-        if is_workflow and not inspect.iscoroutinefunction(function):
-            raise invalid(name, "must be an async def, because it is a workflow")
-        payload = annotation_of(function, parameters[1].name) if len(parameters) > 1 else Any
-        super().__init__(name, payload=payload, result=annotation_of(function, "return"), version=version)
-        self.function = function
-        self.takes_payload = len(parameters) > 1
-        self.is_workflow = is_workflow
-        self.tries = tries
-        self.errors = tuple(errors)
-        self.is_changed = patterns_of(tuple(changed))
-        self.cleanup_ms = cleanup_ms
-        self.migrate = migrate
-        self.has_warned_of_payload = False
-        #: Those of its app.
-        self.around: Sequence[Hook] = ()
-        self.__doc__ = function.__doc__
 
 
 class _Decorator(Protocol):
@@ -144,7 +98,7 @@ class App:
         if not isinstance(changed, list | tuple) or not all(isinstance(each, str) for each in changed):
             raise invalid("changed", "must be a list of names")
         options = StepOptions(retries=step_retries, backoff=step_backoff, timeout=step_timeout)
-        tries = replace(tries_with(_DEFAULT_TRIES, options, "step_"), expected_retries=0)
+        tries = replace(tries_with(DEFAULT_TRIES, options, "step_"), expected_retries=0)
         cleanup_ms = None if cleanup is None else milliseconds(cleanup, "cleanup")
         if cleanup_ms is not None and not 1 <= cleanup_ms <= _CLEANUP_MS_MAX:
             raise invalid("cleanup", "must be from a millisecond to a year")

@@ -9,13 +9,14 @@ import uuid
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Any, Generic, Protocol, TypedDict, TypeVar, TypeVarTuple, Unpack, overload
+from typing import Any, Generic, Protocol, TypedDict, TypeVar, TypeVarTuple, Unpack, overload
 
 from ._annotations import annotation_of, name_of
 from ._ask import Ask
 from ._awaits import Awaits, must_be_awaited
 from ._carried import carried_in
 from ._effects import Send, Start
+from ._handler import Handler
 from ._keys import key_id
 from ._losses import warn_once
 from ._operations import Call, Operation, Receive, Reply, Request, Sleep, rejection
@@ -28,9 +29,6 @@ from .errors import ConclaveError, DoNotRetry, invalid, milliseconds
 from .proposals import ProposalOptions, ProposalResult, proposal_fields
 from .schedules import Tick, tick_in
 from .tasks import Address, Duration, TaskOptions, TaskType, actor_address, call_message, task_fields, type_of
-
-if TYPE_CHECKING:
-    from .app import Handler
 
 P = TypeVar("P")
 T = TypeVar("T")
@@ -160,7 +158,7 @@ class Accepted(Generic[T]):
 class Context:
     """The methods that take a `name` are for workflows. Each name may be used once in a task."""
 
-    def __init__(self, handler: "Handler[Any, Any]", host: Host, assignment: Assignment) -> None:
+    def __init__(self, handler: Handler[Any, Any], host: Host, assignment: Assignment) -> None:
         self._handler = handler
         self._host = host
         self._awaits = Awaits()

@@ -1,0 +1,61 @@
+"""A task type together with its function and its options."""
+
+import inspect
+from collections.abc import Callable, Sequence
+from typing import Any, TypeVar
+
+from ._annotations import annotation_of, signature_of
+from ._around import Hook
+from ._history import patterns_of
+from ._step import Tries
+from .errors import invalid
+from .tasks import TaskType
+
+P = TypeVar("P")
+R = TypeVar("R")
+
+#: The five pauses last between one and two minutes in all, which outlasts the restart of a database.
+DEFAULT_TRIES = Tries(retries=5, backoff_ms=4000, timeout_ms=None, expected_retries=0)
+
+#: Gets a payload as plain JSON, and the version that wrote it, if that is known. It may be an `async def`.
+Migrate = Callable[[Any, int | None], object]
+
+
+class Handler(TaskType[P, R]):
+    """A task type with its function. Submit it, or call it with a fake context in a test."""
+
+    def __init__(
+        self,
+        function: Callable[..., Any],
+        name: str | None,
+        version: int,
+        *,
+        is_workflow: bool,
+        tries: Tries = DEFAULT_TRIES,
+        errors: Sequence[type[Exception]] = (),
+        changed: Sequence[str] = (),
+        cleanup_ms: int | None = None,
+        migrate: Migrate | None = None,
+    ) -> None:
+        if migrate is not None and not callable(migrate):
+            raise invalid("migrate", "must be a function, as in (payload, from_version)")
+        name = name or function.__name__
+        parameters = list(signature_of(function).parameters.values())
+        if not parameters or any(each.default is each.empty for each in parameters[2:]):
+            raise invalid(name, "must take a context and at most one payload, as in (ctx, order: Order)")
+        if is_workflow and not inspect.iscoroutinefunction(function):
+            raise invalid(name, "must be an async def, because it is a workflow")
+        payload = annotation_of(function, parameters[1].name) if len(parameters) > 1 else Any
+        super().__init__(name, payload=payload, result=annotation_of(function, "return"), version=version)
+        self.function = function
+        self.takes_payload = len(parameters) > 1
+        self.is_workflow = is_workflow
+        self.tries = tries
+        self.errors = tuple(errors)
+        self.is_changed = patterns_of(tuple(changed))
+        self.cleanup_ms = cleanup_ms
+        self.migrate = migrate
+        self.has_warned_of_payload = False
+        #: Those of its app.
+        self.around: Sequence[Hook] = ()
+        self.__doc__ = function.__doc__
