@@ -124,6 +124,7 @@ export class Avoidance {
    */
   choose(queue: Queue, task: Task, usual: AgentId): AgentId | undefined {
     if (queue.requirement.agent !== undefined) return usual;
+    if (task.attempt === 0 && this.memory.streaks.long.size === 0) return usual;
     const failures = this.memory.outcomes.failuresOf(task);
     if (failures.length > 0 || queue.lane !== MAIN_LANE)
       return this.#chooseForRetry(queue, task, failures, usual);

@@ -17,6 +17,8 @@ export class FailureMemory {
   /** The tasks whose cleanup has begun since the last pass of placement. They may have to change their lane. */
   readonly newCleanups = new Set<TaskId>();
   readonly #state: FleetState;
+  /** False while `size` is known to be 0. The first record comes from `count` or a saved value, since only a streak sends a task to a lane. */
+  #mayHaveRecords = false;
 
   constructor(state: FleetState, streakLength: number) {
     this.#state = state;
@@ -30,16 +32,22 @@ export class FailureMemory {
 
   /** Counts the task's current attempt as a failure of its agent. */
   readonly count = (task: Task, error: TaskError, at: number): void => {
+    this.#mayHaveRecords = true;
     this.streaks.failed(task, currentAttempt(task) as Attempt, errorText(error), at);
   };
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     const { type } = event;
-    if (type === 'task.saved') this.outcomes.saved(event);
-    else if (type === 'member.joined' || type === 'member.forgotten' || type === 'member.removed')
+    if (type === 'task.saved') {
+      this.outcomes.saved(event);
+      this.#mayHaveRecords ||= this.outcomes.size > 0;
+    } else if (type === 'member.joined' || type === 'member.forgotten' || type === 'member.removed')
       this.#memberChanged(event.id);
-    else if (this.size > 0) this.#observeTask(event);
+    else if (this.#mayHaveRecords) {
+      this.#observeTask(event);
+      this.#mayHaveRecords = this.size > 0;
+    }
   }
 
   #observeTask(event: LedgerEvent): void {
