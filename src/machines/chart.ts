@@ -47,6 +47,7 @@ export interface ChartSettings {
   /** The task type of its promises, callbacks and observables. */
   readonly actorType: string;
   readonly actors: Readonly<Record<string, ActorOptions>>;
+  readonly inheritPlacement?: boolean | undefined;
   readonly errors: readonly ErrorClass[];
   readonly systemId?: string | undefined;
   /** Absent if a cancellation ends an instance at once. */

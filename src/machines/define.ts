@@ -65,6 +65,11 @@ export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, O
    * machine of the tree. Default: no retry and no time limit.
    */
   readonly actors?: Readonly<Record<string, ActorOptions>> | undefined;
+  /**
+   * Gives promises, callbacks and observables the `agent` and `requiredCapabilities` of their instance, unless `actors` gives them either.
+   * Default: they run on any agent, with one warning if an instance has such an option. `false` omits the warning.
+   */
+  readonly inheritPlacement?: boolean | undefined;
   /** The `systemId` of the instance's own machine, as in the options of `createActor`. Default none. */
   readonly systemId?: string | undefined;
   /** Classes that stored errors get at once, such as `{ CardDeclined }`. Any other class comes back at the first `instanceof` with it. Default: the built-in ones. */
@@ -134,6 +139,7 @@ export function defineMachine<
     output,
     actorType,
     actors,
+    inheritPlacement: options.inheritPlacement,
     errors,
     cleanup,
     systemId: options.systemId,
@@ -263,6 +269,7 @@ function checkDefinition(machine: unknown, options: unknown): void {
     systemId: (value: unknown) =>
       typeof value === 'string' && value !== '' ? null : 'must be a string that is not empty',
     actors: (value: unknown) => (isRecord(value) ? null : 'must be an object of options by actor'),
+    inheritPlacement: flag,
     errors: classesCheck,
   });
   const known = { ...Object.fromEntries(actorOptionNames.map((name) => [name, true])), cancellable: flag };

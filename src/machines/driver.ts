@@ -14,7 +14,7 @@ import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import { HAND_BACK_MS, NeedsVersion } from '../runtime/agent/attempts/versions.ts';
 import { RetryLater } from '../runtime/agent/attempts/retry-later.ts';
 import type { RunningTask } from '../runtime/agent/attempts/running-task.ts';
-import type { Cancellation, Changes, MailboxMessage } from '../wire/messages/workflows.ts';
+import type { Cancellation, Changes, InstanceInput, MailboxMessage } from '../wire/messages/workflows.ts';
 import type { CompiledChart } from './chart.ts';
 import { ACTOR_MESSAGE } from '../domain/base/actor-tasks.ts';
 import {
@@ -44,6 +44,7 @@ import { answerAmong } from './answers.ts';
 import { isAboutToForget, withIgnored, type IgnoredRuns } from '../wire/messages/ignored-events.ts';
 import { rejection } from '../values/errors/stored-error.ts';
 import { VALUES_RECORD, valuesRecordOf } from '../domain/workflows/step-kinds.ts';
+import { inheritedPlacement, requireKnownPlacement } from './placement.ts';
 
 export interface InstanceAttempt {
   readonly task: Pick<RunningTask, 'id' | 'attempt' | 'payload' | 'name' | 'parent'>;
@@ -174,6 +175,10 @@ class Batch implements StepSite {
     });
   }
 
+  placementFor(actor: string): InstanceInput['placement'] {
+    return inheritedPlacement(this.#chart, this.#attempt.durable, actor);
+  }
+
   now(): number {
     return this.#attempt.durable.now();
   }
@@ -182,6 +187,7 @@ class Batch implements StepSite {
 
   async run(): Promise<unknown> {
     const { durable } = this.#attempt;
+    requireKnownPlacement(this.#chart, durable.reachableFormat);
     const steps = this.#steps;
     let stored = this.#stored;
     this.#dropped = stored?.dropped ?? [];

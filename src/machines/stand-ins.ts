@@ -125,8 +125,10 @@ function actorTask(tree: Host, node: TreeNode, input: unknown): StepEffect {
     input: tree.references.serialize(input, `${name}.input`),
   };
   const { cancellable: _, ...own } = optionsOf(tree.chart, node);
+  const isPlaced = (own.agent ?? own.requiredCapabilities) !== undefined;
   const options = {
     maxRetries: 0,
+    ...(!isPlaced && tree.site.placementFor?.(name)),
     ...own,
     ...(version > FIRST_VERSION && { minVersion: version }),
   };

@@ -3,6 +3,7 @@ import type { AnyActor, AnyActorLogic, AnyEventObject, AnyMachineSnapshot } from
 import type { CompiledChart } from './chart.ts';
 import type { ActorKind } from './sources.ts';
 import { type Lateness, type StoredActor } from './stored.ts';
+import type { InstanceInput } from '../wire/messages/workflows.ts';
 
 /** When the event of a step has happened, in ledger time. */
 export interface StepTime extends Pick<Lateness, 'until'> {
@@ -34,6 +35,8 @@ export interface StepSite {
   readonly hasEventTimes: boolean;
   /** That of the current step. Null for a migration. */
   readonly time: StepTime | null;
+  /** The task options that the actor of this name inherits from the instance. Absent if no task is submitted. */
+  placementFor?(actor: string): InstanceInput['placement'];
   /** Waits for asynchronous actions. */
   awaitActions(actions: Promise<unknown>): Promise<unknown>;
   /** Ledger time. */

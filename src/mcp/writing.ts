@@ -55,7 +55,10 @@ export function submitTool({ submit: types, hasApproval, send }: Grants): Tool {
       const approval = hasApproval || needsApproval === true ? {} : undefined;
       const one = { ...task, ...given({ approval }) };
       const idempotencyKey = keyOf(key);
-      if (toEach === true) return ask('submit', { tasks: [one], toEach, idempotencyKey });
+      if (toEach === true) {
+        const each = await ask('submit', { tasks: [one], toEach, idempotencyKey });
+        return 'ids' in each ? { ids: each.ids } : each;
+      }
       const answer = await ask('submit', { tasks: [{ ...one, idempotencyKey }] });
       return 'ids' in answer ? { id: answer.ids[0] } : answer;
     },

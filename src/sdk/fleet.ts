@@ -32,6 +32,7 @@ import type {
 import type { PayloadOf, TaskType, TypedTask } from './tasks/task-type.ts';
 import type {
   CancelOptions,
+  EachOptions,
   Receipt,
   RetryOptions,
   SendOptions,
@@ -131,15 +132,16 @@ export class Fleet {
   /**
    * Atomically submits one task for each agent that is alive now and has the handler and capabilities, in the order of their ids.
    * Each has the option `agent`, and by default expires ten minutes after it is due. Returns an empty list if there is no such
-   * agent. Throws the same errors as `submitMany`.
+   * agent, and logs those that it leaves out. With `agents: [ids]`, each of those gets a task instead, in that order, even if it is away.
+   * Throws the same errors as `submitMany`.
    */
   submitToEach<Input, Result, Message = unknown>(
     type: TaskType<Input, unknown, unknown, Result, Message, unknown>,
-    ...given: PayloadOf<Input>
+    ...given: PayloadOf<Input, EachOptions>
   ): Promise<TaskHandle<Result, Message>[]>;
-  submitToEach<Result>(task: TypedTask<Result>): Promise<TaskHandle<Result>[]>;
-  submitToEach(task: TaskInput): Promise<TaskHandle[]>;
-  submitToEach(task: TaskInput | TaskType, payload?: unknown, options?: TaskOptions): Promise<TaskHandle[]> {
+  submitToEach<Result>(task: TypedTask<Result> & EachOptions): Promise<TaskHandle<Result>[]>;
+  submitToEach(task: TaskInput & EachOptions): Promise<TaskHandle[]>;
+  submitToEach(task: TaskInput | TaskType, payload?: unknown, options?: EachOptions): Promise<TaskHandle[]> {
     return submitToEach(this.#session, task, payload, options);
   }
 

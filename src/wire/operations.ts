@@ -183,9 +183,13 @@ const SNAPSHOT_WAITS = 'waiting for the snapshots of an instance';
 const withOwnSubject = {
   submit: {
     since: '0.1.0',
+    newerFields: [{ field: 'agents', since: '0.8.0', feature: 'submitting to a list of agents' }],
     asks: Type.Union([SubmittedTaskSchema, SubmitManySchema]),
     isAddressedByHandler: true,
-    answers: Type.Union([Type.Object({ ids: Type.Array(Id) }), IdSchema]),
+    answers: Type.Union([
+      Type.Object({ ids: Type.Array(Id), leftOut: Type.Optional(Type.String()) }),
+      IdSchema,
+    ]),
     isValidatedByHandler: true,
   },
   task: { since: '0.1.0', asks: OneTaskSchema, answers: TaskViewSchema, isRead: true, hasLargeReply: true },

@@ -3,6 +3,22 @@ import { of, type Mutant } from './mutant.ts';
 
 export const machines: readonly Mutant[] = [
   {
+    rule: 'machines, placement',
+    breaks: 'only the actors of the first state run where their instance may',
+    file: 'src/runtime/leader/dispatch/instance-input.ts',
+    find: 'const placement = placementOf(task);',
+    replace: 'const placement = undefined;',
+    tests: of('machines/placement'),
+  },
+  {
+    rule: 'machines, placement',
+    breaks: 'an instance starts actors although its leader may not have said where',
+    file: 'src/machines/driver.ts',
+    find: 'requireKnownPlacement(this.#chart, durable.reachableFormat);',
+    replace: '',
+    tests: of('machines/placement'),
+  },
+  {
     rule: 'machines, timers',
     breaks: 'a due timer overtakes an event that was stored before it',
     file: 'src/machines/agenda.ts',

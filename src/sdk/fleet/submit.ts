@@ -36,7 +36,13 @@ export async function submitToEach(
   try {
     let sent = asSent(session, one);
     if (hasSchema(one)) [sent = one] = await session.wait(checkedCopies([sent], [typeOf(one)]));
-    return (await session.submits.toEach(sent)).map((id) => taskHandle(session, id, typeOf(one)));
+    const { ids, leftOut } = await session.submits.toEach(sent);
+    if (leftOut !== undefined)
+      session.log.warn(
+        { type: one.type },
+        `these agents get no task: ${leftOut}; a task that names its agent waits for it`,
+      );
+    return ids.map((id) => taskHandle(session, id, typeOf(one)));
   } catch (error) {
     throw atCall(asOfOne(error));
   }

@@ -3,7 +3,7 @@ import { ConclaveError, type Problem } from '../../domain/base/errors.ts';
 import type { Clock, Random } from '../../ports.ts';
 import { Batcher } from './batcher.ts';
 import type { AskOptions, Caller } from './caller.ts';
-import type { TaskInput } from '../tasks/task.ts';
+import type { EachOptions, TaskInput } from '../tasks/task.ts';
 import { given } from '../../domain/base/fields.ts';
 
 export interface SubmitsOptions {
@@ -36,13 +36,17 @@ export class Submits {
     return this.#send(tasks, {});
   }
 
-  /** Resolves to the ids of one task for each able agent. The task's idempotency key covers all of them. */
-  async toEach({ idempotencyKey, ...task }: TaskInput): Promise<readonly string[]> {
+  /** Resolves to the ids of one task for each agent, and a text that names those left out. The task's idempotency key covers all tasks. */
+  async toEach({
+    idempotencyKey,
+    agents,
+    ...task
+  }: TaskInput & EachOptions): Promise<{ readonly ids: readonly string[]; readonly leftOut?: string }> {
     this.#batcher.flush();
     const { caller, random } = this.#options;
-    const keys = { key: random.id(), ...given({ idempotencyKey }) };
-    const answer = await caller.call('submit', { ...keys, tasks: [task], toEach: true });
-    return 'ids' in answer ? answer.ids : [answer.id];
+    const request = { key: random.id(), ...given({ idempotencyKey, agents }) };
+    const answer = await caller.call('submit', { ...request, tasks: [task], toEach: true });
+    return 'ids' in answer ? answer : { ids: [answer.id] };
   }
 
   /** Rejects unsent and future single submissions with this problem. */

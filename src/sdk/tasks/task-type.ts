@@ -366,9 +366,9 @@ function arrivingAs(type: object, returned: unknown): PackedValue | null {
 }
 
 /** The arguments of `submit` after the task type. The payload is optional only if the type accepts any value. */
-export type PayloadOf<Input> = unknown extends Input
-  ? [payload?: Input, options?: TaskOptions]
-  : [payload: Input, options?: TaskOptions];
+export type PayloadOf<Input, Options = TaskOptions> = unknown extends Input
+  ? [payload?: Input, options?: Options]
+  : [payload: Input, options?: Options];
 
 export function isTaskType(value: unknown): value is TaskType {
   return isRecord(value) && typeof value['task'] === 'function' && typeof value['handle'] === 'function';

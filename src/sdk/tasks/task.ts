@@ -185,3 +185,9 @@ export function resultOf<Result>(outcome: TaskOutcome<Result>): Result {
   const { id, status, error } = outcome;
   throw new ConclaveError('CONFLICT', `task ${id} is ${status}: ${errorText(error)}`, { cause: error });
 }
+
+/** The options of `fleet.submitToEach`. */
+export interface EachOptions extends TaskOptions {
+  /** Ids of the agents that get a task, present or not. Each task waits for its agent until `expiresMs`. Default: all that can run it now. */
+  readonly agents?: readonly string[] | undefined;
+}

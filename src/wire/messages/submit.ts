@@ -1,7 +1,7 @@
 /** Schemas of the submit request. */
 import { Type, type Static } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
-import { idempotencyKey, key, LONGEST_MS, Ms, Text, PersonName, TypeName } from './fields.ts';
+import { idempotencyKey, key, LONGEST_MS, Ms, Name, Text, PersonName, TypeName } from './fields.ts';
 import { panel, people } from './votes.ts';
 import { optionSchemas } from './task-options.ts';
 import { typeMarks, UploadId } from './values.ts';
@@ -42,6 +42,11 @@ export const SubmitManySchema = Closed({
     Type.Boolean({
       description:
         'submit each task once for every agent that is alive and can run it; by default these expire ten minutes after they are due',
+    }),
+  ),
+  agents: Type.Optional(
+    Type.Array(Name, {
+      description: 'with toEach: the agents that get a task, whether or not they are present',
     }),
   ),
   key,

@@ -485,6 +485,13 @@ export const InstanceInputSchema = Type.Object({
   inputMarks: Type.Optional(Type.String()),
   fromSnapshot: Type.Optional(Type.Boolean()),
   delayedActors: Type.Optional(Type.Array(DelayedActorSchema)),
+  /** The instance's task options of these names, if it has either. */
+  placement: Type.Optional(
+    Type.Object({
+      agent: Type.Optional(Type.String()),
+      requiredCapabilities: Type.Optional(Type.Array(Type.String())),
+    }),
+  ),
   /** For a plain actor: the method of its first message has begun a step. */
   isInCall: Type.Optional(Type.Boolean()),
   /** Present if an attempt was lost or ran too long since the task last suspended: how many of those count against the task. */

@@ -121,6 +121,17 @@ describe("a task's status", () => {
     expect(sentenceOf('failed', expired)).toBe('failed before it ran: not approved: the proposal expired');
   });
 
+  it.each([
+    [{ status: 'pending' }, 'site-c: waiting for this agent'],
+    [{ status: 'failed', error: { message: 'boom' } }, 'site-c: boom'],
+    [{ status: 'cancelled', agent: null }, 'site-c'],
+    [{ status: 'completed', agent: 'site-c' }, 'site-c'],
+  ])('names the agent that a task is for: %j', (fields, text) => {
+    const task = taskOf({ ...fields, for_agent: 'site-c', required_capabilities: [] });
+    const work = [{ type: task.task_type, state: 'stuck', why: 'site-b is away' }];
+    expect(reasonOf(task, { overview: { work, status: { pauses: [] } }, now: 0 })).toBe(text);
+  });
+
   it('includes the reason for a retry, and is red only when action is needed', () => {
     const error = { message: 'boom' };
     const task = taskOf({

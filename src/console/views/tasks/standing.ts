@@ -47,7 +47,14 @@ interface FleetFacts {
   readonly now: number;
 }
 
+/** A task for one agent always names it, since nothing else tells the tasks of a broadcast apart. */
 export function reasonOf(task: Task, facts: FleetFacts): string {
+  const [text, agent] = [statusText(task, facts), task.for_agent];
+  if (typeof agent !== 'string' || text === agent) return text;
+  return text === '' ? agent : `${agent}: ${text}`;
+}
+
+function statusText(task: Task, facts: FleetFacts): string {
   const { overview, now } = facts;
   if (task.diverged !== undefined)
     return `since ${clock(task.diverged.since, now)}, ${departureText(task.diverged)}`;
@@ -86,10 +93,11 @@ function suspendedText({ waiting }: Task, now: number): string {
 }
 
 function pendingText(task: Task, { overview, limits = [], now }: FleetFacts): string {
+  const held = heldText(task, { pauses: overview?.status.pauses ?? [], limits, now });
+  if (task.for_agent !== undefined) return held ?? 'waiting for this agent';
   const work = workOf(task.task_type, overview);
   const why = work?.why ?? 'waiting for an agent';
   if (work?.state === 'stuck') return why;
-  const held = heldText(task, { pauses: overview?.status.pauses ?? [], limits, now });
   // The overview describes the oldest task of the type, whose pause or limit may be that of another group.
   return held ?? (work?.state === 'paused' || why.endsWith(' at its limit') ? 'queued' : why);
 }

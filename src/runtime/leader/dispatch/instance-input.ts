@@ -53,14 +53,21 @@ function machineInputOf(task: Task, { state, versions }: Facts): InstanceInput |
   const { spec, durable } = task;
   if (durable?.saved.get(MACHINE)?.kind === MACHINE) {
     const delayedActors = durable.children.size === 0 ? [] : delayedActorsOf(state, task);
-    return delayedActors.length === 0 ? undefined : { delayedActors };
+    const placement = placementOf(task);
+    return delayedActors.length === 0 ? placement && { placement } : given({ delayedActors, placement });
   }
   if (versions === 'none' || runningRoleOf(spec) !== undefined) return undefined;
   const mayBeMachine =
     versions?.some(({ type, digest }) => type === spec.type && digest !== undefined) ?? true;
   const [inputMarks, fromSnapshot] = [spec.options?.inputMarks, spec.options?.fromSnapshot];
   if (!mayBeMachine && (inputMarks ?? fromSnapshot) === undefined) return undefined;
-  return given({ dueAt: dueAtOf(state, task), inputMarks, fromSnapshot });
+  return given({ dueAt: dueAtOf(state, task), inputMarks, fromSnapshot, placement: placementOf(task) });
+}
+
+function placementOf({ spec: { requiredCapabilities, options } }: Task): InstanceInput['placement'] {
+  const agent = options?.agent;
+  if (requiredCapabilities.length > 0) return given({ agent, requiredCapabilities });
+  return agent === undefined ? undefined : { agent };
 }
 
 /** A task may have waited for its time, its name or its approval. One that was retried with `fresh` starts with its attempt. */

@@ -3,7 +3,12 @@ import { announcedVersions } from '../../heartbeats/announcements.ts';
 import { warnOfApprovalVoters } from '../../../compat/approval-voters.ts';
 import { withFormat1SubmitKeys } from '../../../compat/format-1/keys.ts';
 import { decideSubmit, type TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
-import { ableAgents, forEachAgent } from '../../../domain/placement/each-agent.ts';
+import {
+  forEachAgent,
+  leftOutText,
+  qualifiedAgents,
+  type LeftOutAgent,
+} from '../../../domain/placement/each-agent.ts';
 import type { Incoming } from '../../../ports.ts';
 import { withoutDelayDigests } from '../requests/delay-digests.ts';
 import type { Leader } from '../leader.ts';
@@ -11,6 +16,8 @@ import { bytesOfTasks } from '../requests/request-bytes.ts';
 import { limitsOf, readSubmission } from '../requests/submission.ts';
 import { requireTypeMarks } from '../requests/type-marks.ts';
 import { lookupsOfRequest, lookupsOfTasks } from '../../../domain/tasks/request-lookups.ts';
+import type { Member } from '../../../domain/base/state.ts';
+import { repeatOf } from '../../../domain/keys/request-keys.ts';
 
 export function submit(leader: Leader, _: unknown, message: Incoming): void {
   const { settings, random, subjects, log } = leader.options;
@@ -24,15 +31,17 @@ export function submit(leader: Leader, _: unknown, message: Incoming): void {
     leader.requestQueue.reject(message, read.problem);
     return;
   }
-  const { request, isMany, toEach, hasTypeMarks, sent } = read.value;
+  const { request, isMany, toEach, agents, hasTypeMarks, sent } = read.value;
   for (const task of request.tasks) warnOfApprovalVoters(log, task);
-  const tasks = toEach ? expanded(leader, request.tasks) : request.tasks;
+  const expansion = toEach ? expanded(leader, request.tasks, agents) : null;
+  const { tasks } = expansion ?? request;
   const tooLarge = toEach ? limitsOf(tasks, settings) : null;
   if (tooLarge !== null) {
     leader.requestQueue.refuse(message, tooLarge);
     return;
   }
   leader.retention.makeRoom(tasks.length);
+  let leftOut: string | undefined;
   leader.requestQueue.decide(message, {
     addresses: () => [...lookupsOfRequest(request), ...lookupsOfTasks(tasks)],
     bytes: bytesOfTasks(tasks, leader.state),
@@ -41,24 +50,42 @@ export function submit(leader: Leader, _: unknown, message: Incoming): void {
       const tooNew = requireTypeMarks(context, hasTypeMarks);
       if (tooNew !== null) return tooNew;
       const named = withoutDelayDigests(context, request);
+      // A repeat gets the tasks of the first request, for which other agents may have been away.
+      if (expansion !== null && expansion.leftOut.length > 0 && repeatOf(context, named) === undefined)
+        leftOut = leftOutText(expansion.leftOut);
       return decideSubmit(
         context,
         toEach ? { ...named, tasks } : withFormat1SubmitKeys(context, named, sent),
       );
     },
-    view: (ids) => (isMany ? { ids } : { id: ids[0] }),
+    view: (ids) => {
+      if (leftOut === undefined) return isMany ? { ids } : { id: ids[0] };
+      log.info({ type: request.tasks[0]?.type }, `a submit to each agent left out ${leftOut}`);
+      return { ids, leftOut };
+    },
   });
 }
 
 /** Stops soon after `submitTasksMax`, since the request is refused then. */
-function expanded({ state, liveness, options }: Leader, given: readonly TaskRequest[]): TaskRequest[] {
-  const alive = [...state.members.values()].filter(({ id }) => liveness.stateOf(id) === 'alive');
+function expanded(
+  { state, liveness, options }: Leader,
+  given: readonly TaskRequest[],
+  named: readonly string[] | undefined,
+): { readonly tasks: TaskRequest[]; readonly leftOut: LeftOutAgent[] } {
+  const facts = {
+    stateOf: ({ id, status }: Member) => (status === 'alive' ? liveness.stateOf(id) : status),
+    versionsOf: announcedVersions(options.roster),
+  };
   let tasks: TaskRequest[] = [];
+  const leftOut = new Map<string, LeftOutAgent>();
   for (const task of given) {
-    tasks = tasks.concat(
-      forEachAgent(task, ableAgents(alive, task, announcedVersions(options.roster)), options.ledgerNow()),
-    );
+    const found =
+      named === undefined
+        ? qualifiedAgents(state.members.values(), task, facts)
+        : { able: named, leftOut: [] };
+    tasks = tasks.concat(forEachAgent(task, found.able, options.ledgerNow()));
+    for (const each of found.leftOut) leftOut.set(each.agent, each);
     if (tasks.length > options.settings.submitTasksMax) break;
   }
-  return tasks;
+  return { tasks, leftOut: [...leftOut.values()] };
 }

@@ -52,6 +52,8 @@ export interface Submission {
   readonly isMany: boolean;
   /** Each task is to be submitted once for every able agent. */
   readonly toEach: boolean;
+  /** With `toEach`: the distinct agents that get a task instead of the able ones. */
+  readonly agents: readonly string[] | undefined;
   readonly hasTypeMarks: boolean;
   /** Task `i` as it was sent, with its payload decoded. */
   readonly sent: (i: number) => TaskMessage;
@@ -90,6 +92,8 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
   const list = 'tasks' in admitted.value ? admitted.value : { tasks: [admitted.value] };
   const fields: FieldProblem[] = [];
   const toEach = 'toEach' in list && list.toEach;
+  const agents = 'agents' in list ? [...new Set(list.agents)] : undefined;
+  if (agents !== undefined && !toEach) fields.push({ field: 'agents', message: 'requires toEach' });
   list.tasks.forEach((task, i) => {
     roundTaskDurations(task);
     for (const { field, message } of taskConflicts(task, toEach))
@@ -118,6 +122,7 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
       request: Object.assign(nameOf(content, data, options.key), { tasks }),
       isMany,
       toEach,
+      agents,
       hasTypeMarks: list.tasks.some(bringsTypeMarks),
       sent,
     },

@@ -1,0 +1,108 @@
+/** Where the actors of an instance run that belongs to a place. */
+import { expect, test } from 'vitest';
+import { createMachine, fromCallback, fromObservable, fromPromise, setup } from 'xstate';
+import { defineMachine } from '../../src/machines/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { simulateFleet } from '../../src/simulation/index.ts';
+
+/** Three sites run one machine, which starts a promise at once and the other kinds of actor after an event. */
+async function sites(options, settings = {}) {
+  const simulation = simulateFleet({ seed: 1 });
+  const [ran, warnings] = [{}, []];
+  const log = { ...silentLog, warn: (_, text) => text.includes('inheritPlacement') && warnings.push(text) };
+  const join = (id, more = {}) => {
+    const note = (name) => void (ran[name] = id);
+    const actors = {
+      reboot: fromPromise(async () => note('reboot')),
+      watch: fromCallback(() => note('watch')),
+      readings: fromObservable(() => {
+        note('readings');
+        return { subscribe: () => ({ unsubscribe() {} }) };
+      }),
+      child: createMachine({ invoke: { src: fromPromise(async () => note('nested')) } }),
+    };
+    const machine = setup({ actors }).createMachine({
+      initial: 'booting',
+      states: {
+        booting: { invoke: { src: 'reboot' }, on: { watch: 'watching' } },
+        watching: { invoke: [{ src: 'watch' }, { src: 'readings' }, { src: 'child' }] },
+      },
+    });
+    const tasks = [defineMachine('gateway', machine, options).handle()];
+    return simulation.joinFleet({ id, log, slots: 4, capabilities: [`site-${id}`], tasks, ...more });
+  };
+  const first = await join('a', { settings });
+  for (const id of 'bc') await join(id);
+  const fleet = await simulation.connectFleet();
+  const run = async (placement) => {
+    const task = await fleet.submit({ type: 'gateway', ...placement });
+    await simulation.pass(1_000);
+    await task.send({ type: 'watch' });
+    await simulation.pass(1_000);
+    return task;
+  };
+  const actorTasks = async () => (await fleet.tasks({ type: 'gateway:actor' })).tasks;
+  return { simulation, fleet, first, run, actorTasks, ran, warnings };
+}
+
+const allAtC = { reboot: 'c', watch: 'c', readings: 'c', nested: 'c' };
+
+test.each([{ agent: 'c' }, { requiredCapabilities: ['site-c'] }])(
+  'every actor inherits %j',
+  async (placement) => {
+    const { run, ran, warnings } = await sites({ inheritPlacement: true });
+    await run(placement);
+    expect(ran).toEqual(allAtC);
+    expect(warnings).toEqual([]);
+  },
+);
+
+test('an actor that the option actors places inherits nothing', async () => {
+  const actors = { reboot: { agent: 'b' }, watch: { requiredCapabilities: [] }, readings: { maxRetries: 1 } };
+  const { run, ran, actorTasks } = await sites({ inheritPlacement: true, actors });
+  await run({ agent: 'c', requiredCapabilities: ['site-c'] });
+  expect(ran).toMatchObject({ reboot: 'b', readings: 'c' });
+  const watch = (await actorTasks()).find(({ target }) => target === 'watch');
+  expect([watch.forAgent, watch.requiredCapabilities]).toEqual([undefined, []]);
+});
+
+test('a callback waits for its site instead of moving to another', async () => {
+  const { simulation, fleet, run, ran } = await sites({ inheritPlacement: true });
+  await run({ requiredCapabilities: ['site-c'] });
+  await fleet.drain('c');
+  await simulation.pass(30_000);
+  expect(ran).toEqual(allAtC);
+});
+
+test.each([
+  [undefined, { agent: 'c' }, 1],
+  [undefined, { requiredCapabilities: ['site-c'] }, 1],
+  [undefined, {}, 0],
+  [false, { agent: 'c' }, 0],
+])(
+  'with inheritPlacement %s and %j, actors run anywhere, with %i warnings',
+  async (inheritPlacement, placement, count) => {
+    const { run, actorTasks, warnings } = await sites({ inheritPlacement });
+    await run(placement);
+    await run(placement);
+    const places = (await actorTasks()).map((task) => task.forAgent ?? task.requiredCapabilities[0]);
+    expect(places).toEqual(Array.from({ length: 8 }));
+    expect(warnings).toHaveLength(count);
+  },
+);
+
+test('an instance waits while an agent of an earlier format may lead', async () => {
+  const { simulation, fleet, first, run, ran } = await sites({ inheritPlacement: true }, { formatMax: 7 });
+  const { id } = await run({ agent: 'c', maxRetries: 0 });
+  expect(ran).toEqual({});
+  expect(await fleet.task(id)).toMatchObject({ status: 'scheduled' });
+  await first.leave();
+  await simulation.pass(60_000);
+  expect(ran).toEqual(allAtC);
+});
+
+test('inheritPlacement must be a boolean', () => {
+  expect(() => defineMachine('a', createMachine({}), { inheritPlacement: 'yes' })).toThrow(
+    /inheritPlacement/,
+  );
+});
