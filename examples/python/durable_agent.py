@@ -5,13 +5,16 @@ from datetime import timedelta
 from typing import Any, Literal
 
 from pydantic import BaseModel
-from pydantic_ai import DeferredToolResults, ToolDenied
+from pydantic_ai import ApprovalRequired, DeferredToolResults, ToolDenied
 from pydantic_ai.capabilities import AbstractCapability
 from pydantic_ai.messages import ModelResponse, PartDeltaEvent, PartStartEvent, TextPart, TextPartDelta
 from pydantic_ai.models.wrapper import WrapperModel
 from pydantic_ai.toolsets import WrapperToolset
 
 import conclave
+
+#: The key of the result that a step saves when its tool asks for an approval.
+ASKS = "$approvalRequired"
 
 
 class Approval(BaseModel):
@@ -25,6 +28,8 @@ class Durable(AbstractCapability):
 
     def __init__(self, workflow: conclave.Context, name: str = "agent"):
         self.workflow, self.name, self.requests = workflow, name, 0
+        #: The steps whose tools have asked for an approval.
+        self.asking: set[str] = set()
 
     def get_wrapper_model(self, model):
         return SteppedModel(model, self)
@@ -36,7 +41,10 @@ class Durable(AbstractCapability):
         results = DeferredToolResults()
         for call in requests.approvals:
             id = f"{self.name}-{self.requests}-{call.tool_call_id}"
-            self.workflow.write({"approve": id, "tool": call.tool_name, "arguments": call.args_as_dict()})
+            question = {"approve": id, "tool": call.tool_name, "arguments": call.args_as_dict()}
+            if metadata := requests.metadata.get(call.tool_call_id):
+                question["metadata"] = metadata
+            self.workflow.write(question)
             approved = await self.decision(id)
             results.approvals[call.tool_call_id] = approved or ToolDenied("Nobody has approved this call.")
         return results
@@ -58,7 +66,20 @@ class SteppedTools(WrapperToolset):
 
     async def call_tool(self, name, tool_args, ctx, tool):
         step = f"{self.durable.name}-{self.durable.requests}-{name}-{ctx.tool_call_id}"
-        return await self.durable.workflow.step(step, self.wrapped.call_tool, name, tool_args, ctx, tool, returns=Any)
+        if step in self.durable.asking:
+            step += "-approved"
+        result = await self.durable.workflow.step(step, self.called, name, tool_args, ctx, tool)
+        if isinstance(result, dict) and result.keys() == {ASKS}:
+            self.durable.asking.add(step)
+            raise ApprovalRequired(result[ASKS])
+        return result
+
+    async def called(self, *call) -> Any:
+        try:
+            return await self.wrapped.call_tool(*call)
+        except ApprovalRequired as request:
+            # As an error, the request would be retried.
+            return {ASKS: request.metadata}
 
 
 class SteppedModel(WrapperModel):

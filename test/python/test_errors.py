@@ -1,9 +1,12 @@
 """An error keeps its class, and the attributes by which a handler decides."""
 
+import collections
 import dataclasses
 import enum
 import http.server
 import json
+import smtplib
+import subprocess
 import sys
 import threading
 import types
@@ -17,6 +20,7 @@ from pydantic import BaseModel, Field, TypeAdapter, ValidationError, field_valid
 from pydantic_core import PydanticCustomError
 from support import result, until_status
 
+from conclave._marked import are_marks_extended
 from conclave._stored_errors import restored_error, stored_error
 from conclave._values import encode
 
@@ -190,3 +194,58 @@ def test_a_handler_decides_alike_in_its_first_run_and_in_a_replay(app, serve, fl
     run.send("go")
     result(run)
     assert seen == [("price",), (Reason.FUNDS, Decimal("2.50"))] * 2
+
+
+def having(**attributes):
+    error = ValueError("failed")
+    vars(error).update(attributes)
+    return error
+
+
+def test_bytes_and_mappings_are_kept(warned):
+    refused = again(again(smtplib.SMTPRecipientsRefused({"a@example.test": (550, b"\xffunknown")})))
+    assert refused.recipients == refused.args[0] == {"a@example.test": (550, b"\xffunknown")}
+    limits, meta = types.MappingProxyType({1: Decimal(2)}), httpx2.Headers({"Retry-After": "7"})
+    got = again(again(having(limits=limits, meta=meta, buffer=bytearray(b"a"))))
+    assert (got.limits, got.meta["RETRY-after"], type(got.buffer)) == ({1: Decimal(2)}, "7", bytearray)
+    assert warned() == []
+
+
+def test_long_bytes_are_cut_between_characters_and_displace_nothing(warned):
+    error = subprocess.CalledProcessError(1, "make", output="€".encode() * 100_000, stderr=b"broken")
+    error.__cause__ = having(amounts=[Decimal(1)] * 700)
+    got = again(error)
+    assert (set(got.stdout.decode()), got.stderr, len(got.__cause__.amounts)) == ({"€"}, b"broken", 700)
+    assert len(got.stdout) == 2046
+    assert [each.split()[0] for each in warned()] == ["CalledProcessError.output"]
+
+
+def test_only_bytes_and_mappings_without_a_plain_form_are_filtered():
+    sent = types.MappingProxyType({"user": {"id": 1, b"Password": "private"}, "api_key": "private"})
+    got = again(having(sent=sent, raw=[(b"cookie", b"private"), (b"a", b"b")], secret=b"private", config=sent))
+    assert vars(got) == {"sent": {"user": {"id": 1}}, "raw": [(b"a", b"b")]}
+    got = again(having(plain=collections.OrderedDict({1: "a", "token": "b"}), typed={"token": Decimal(1)}))
+    assert vars(got) == {"plain": {"1": "a", "token": "b"}, "typed": {"token": Decimal(1)}}
+
+
+def test_a_group_keeps_the_members_that_fit(warned):
+    inner = ExceptionGroup("inner", [having(body=bytes([number])) for number in range(15)])
+    got = again(ExceptionGroup("outer", [*map(KeyError, range(12)), inner]))
+    assert [each.body[0] for each in got.exceptions[12].exceptions] == list(range(15)) and warned() == []
+    many = ExceptionGroup("many", list(map(KeyError, range(5000))))
+    assert len(encode(stored_error(many))) < 20_000 and len(again(many).exceptions) > 50
+    assert [each.split()[0] for each in warned()] == ["ExceptionGroup.exceptions"]
+
+
+def test_bytes_never_make_an_error_too_long_for_a_parent():
+    error = having(**{f"text{number}": "x" * 8000 for number in range(8)}, body=b"x" * 8000)
+    assert len(encode(stored_error(error))) <= 65_536 and again(error).body
+
+
+def test_below_format_8_an_error_has_no_bytes_and_ten_members():
+    token = are_marks_extended.set(False)
+    try:
+        got = again(ExceptionGroup("uploads", [having(body=b"a")] * 15))
+    finally:
+        are_marks_extended.reset(token)
+    assert [vars(each) for each in got.exceptions] == [{}] * 10

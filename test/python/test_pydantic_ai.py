@@ -3,7 +3,7 @@
 import json
 
 from durable_agent import Approval, Durable
-from pydantic_ai import Agent, ModelRetry
+from pydantic_ai import Agent, ApprovalRequired, ModelRetry, RunContext
 from pydantic_ai.models.function import DeltaToolCall, FunctionModel
 from support import result, shown, until_status
 
@@ -59,3 +59,38 @@ def test_an_agent_goes_on_after_an_approval_on_another_worker(app, cluster, flee
             assert result(run) == f"Result: {text}"
         assert sorted(calls) == ["model 0", "model 1", "model 2", "model 2", "price 0", "price 17", *effects]
         assert shown(run.output()) == ["Looking. ", question, "Result: ", text]
+
+
+def test_a_tool_may_ask_for_its_own_approval(app, serve, fleet):
+    calls = []
+
+    async def script(messages, _):
+        call = {0: DeltaToolCall("pay", "{}", tool_call_id="a")}
+        yield call if len(messages) == 1 else str(messages[-1].parts[0].content)
+
+    agent = Agent(FunctionModel(stream_function=script))
+
+    @agent.instructions
+    def instructions() -> str:
+        return "Be brief."
+
+    @agent.tool
+    def pay(ctx: RunContext) -> str:
+        calls.append(ctx.tool_call_approved)
+        if not ctx.tool_call_approved:
+            raise ApprovalRequired({"reason": "large"})
+        return "paid"
+
+    @app.workflow()
+    async def paying(ctx) -> str:
+        return (await agent.run("Pay", capabilities=[Durable(ctx)])).output
+
+    serve()
+    for approved, expected in [(True, ("paid", [False, True])), (False, ("Nobody has approved this call.", [False]))]:
+        calls.clear()
+        run = fleet.submit(paying)
+        until_status(run, "suspended")
+        question = next(run.output()).value
+        assert question["metadata"] == {"reason": "large"}
+        run.send(Approval(call=question["approve"], approved=approved))
+        assert (result(run), calls) == expected

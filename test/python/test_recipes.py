@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import re
+import shlex
 import signal
 import socket
 import subprocess
@@ -12,7 +13,7 @@ import urllib.request
 from urllib.parse import urlsplit
 
 import pytest
-from support import HERE, NODE, PATIENCE, ROOT, result, until
+from support import COMMAND, HERE, NODE, PATIENCE, ROOT, result, until
 
 pytestmark = pytest.mark.release
 
@@ -118,3 +119,34 @@ def test_each_order_is_booked_once(cluster, fleet, database, tmp_path, index, mo
         for each in processes:
             each.terminate()
             assert each.wait(PATIENCE) in (0, -signal.SIGTERM)
+
+
+SHOP_TEST = """
+import pytest, shop
+from django.test import Client
+from django.utils import timezone, translation
+
+@pytest.mark.parametrize("language, zone", [("de", "Europe/Berlin"), ("ja", "Asia/Tokyo")])
+def test_order(conclave_fleet, monkeypatch, language, zone):
+    seen = []
+    monkeypatch.setattr(shop, "book", lambda *_: seen.append(shop.active_locale()))
+    conclave_fleet.serve(shop.app, threads=1)
+    browser = Client(SERVER_NAME="127.0.0.1")
+    with translation.override(language), timezone.override(zone):
+        id = browser.put("/orders/1").json()["task"]
+    assert browser.put("/orders/1").json()["task"] == id
+    conclave_fleet.client.run(id).result(timeout=120)
+    conclave_fleet.client.submit(shop.fulfil, "2").result(timeout=120)
+    assert seen == [{"language": language, "zone": zone}] * 2 + [shop.active_locale()] * 2
+"""
+
+
+def test_each_test_of_django_reaches_its_own_fleet_with_its_locale(cluster, database, tmp_path):
+    (tmp_path / "shop.py").write_text(samples("python")[1])
+    (tmp_path / "test_shop.py").write_text(SHOP_TEST)
+    options = ["-p", "conclave.pytest_plugin", "-o", f"conclave_command={shlex.join(COMMAND)}"]
+    variables = cluster.environment(CONCLAVE_NATS_SERVER=str(cluster._command[0]))
+    ended = subprocess.run(
+        [sys.executable, "-m", "pytest", *options], cwd=tmp_path, env=variables, capture_output=True, text=True
+    )
+    assert ended.returncode == 0, ended.stdout + ended.stderr

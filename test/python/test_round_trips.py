@@ -129,9 +129,10 @@ class Generator:
         if depth > 0 and self.chance.random() < 0.4:
             items = [self.attribute(depth - 1) for _ in range(2)]
             return self.chance.choice([items, tuple(items), {2: items[0], "a": items[1]}])
-        cls, make = self.scalar(0)
-        self.may_lose |= cls is bytes
-        return make()
+        if self.chance.random() < 0.05:
+            self.may_lose = True
+            return range(3)
+        return self.scalar(0)[1]()
 
 
 def test_a_value_comes_back_equal_or_warns(warned):

@@ -5,7 +5,8 @@ import contextlib
 import threading
 
 import pytest
-from support import PATIENCE, result, until
+from anyio.to_thread import run_sync
+from support import PATIENCE, result, until, until_status
 
 
 def test_an_attempt_reuses_at_most_32_threads_and_ends_them(app, serve, fleet):
@@ -99,3 +100,27 @@ def test_a_step_that_waits_for_a_shared_thread_has_not_begun(app, serve, fleet):
     until(lambda: calls)
     result(fleet.submit(queues, max_retries=0))
     assert calls == [(name, calls[0][1]) for name in ("holder", "timed")]
+
+
+def test_a_thread_of_anyio_delays_the_suspension_until_it_ends(app, serve, fleet, monkeypatch, caplog):
+    monkeypatch.setattr("conclave._idle._PLAIN_WORK_DELAY", 0)
+    gate, answers = threading.Event(), []
+
+    @app.workflow()
+    async def listening(ctx):
+        stop = asyncio.create_task(ctx.receive("stop"))
+        prompt = await run_sync(gate.wait, PATIENCE)
+        with pytest.raises(ValueError):
+            await run_sync(int, "no number")
+        await ctx.step("answer", run_sync, answers.append, prompt)
+        return await stop
+
+    serve()
+    run = fleet.submit(listening)
+    until(lambda: "keeps its slot" in caplog.text)
+    gate.set()
+    until_status(run, "suspended")
+    assert answers == [True]
+    run.send("stop")
+    assert (result(run), answers) == ("stop", [True])
+    assert asyncio.run(run_sync(int, "7")) == 7

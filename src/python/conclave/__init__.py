@@ -7,12 +7,24 @@ from ._reader import Piece
 from .app import App, Handler
 from .client import Actor, Fleet, Recipient, Run, connect
 from .context import Accepted, Context, step_key
-from .errors import ChildFailed, ConclaveError, DoNotRetry, Interrupted, RemoteError, RetryLater, TaskFailed, Unanswered
+from .errors import (
+    ChildFailed,
+    ConclaveError,
+    ConclaveException,
+    DoNotRetry,
+    Interrupted,
+    RemoteError,
+    RetryLater,
+    TaskFailed,
+    Unanswered,
+)
 from .proposals import Ballot, ProposalResult
 from .schedules import Tick
 from .tasks import TaskType, named
 from .votes import Choice, Proposal, Vote
 from .worker import Worker, new_event_loop
+
+__version__ = "0.8.0"
 
 __all__ = [
     "Accepted",
@@ -22,6 +34,7 @@ __all__ = [
     "ChildFailed",
     "Choice",
     "ConclaveError",
+    "ConclaveException",
     "Context",
     "DoNotRetry",
     "FailedTask",

@@ -55,6 +55,7 @@ _FEATURES = [
     "anyKeys",
     "causalKeys",
     "typeMarks",
+    "extendedMarks",
     "atMostOnce",
 ]
 #: In seconds: how long an attempt runs before its start is reported, and how long its output outlasts it.

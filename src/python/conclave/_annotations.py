@@ -3,6 +3,7 @@
 import dataclasses
 import functools
 import inspect
+import re
 import sys
 import types
 import typing
@@ -14,6 +15,10 @@ from pydantic import GetCoreSchemaHandler, GetPydanticSchema, PydanticUserError,
 from pydantic_core import CoreSchema, core_schema
 
 from .errors import invalid
+
+#: The type that an option `returns` names, and the default of that option.
+Returned = typing_extensions.TypeVar("Returned", default=Any)
+PLAIN_JSON: Any = Any
 
 if sys.version_info >= (3, 14):
     import annotationlib
@@ -43,6 +48,9 @@ def _unwrapped(function: Callable[..., Any]) -> Any:
 
 def name_of(function: Callable[..., Any]) -> str:
     target = _unwrapped(function)
+    if type(target).__module__ == "unittest.mock":
+        # Only its text has the name of what a mock replaces.
+        return re.sub(r" id='\d+'", "", repr(target))
     name: str = getattr(target, "__qualname__", type(target).__qualname__).replace(".<locals>", "")
     return f"{name} in line {target.__code__.co_firstlineno}" if name.endswith("<lambda>") else name
 
@@ -50,10 +58,11 @@ def name_of(function: Callable[..., Any]) -> str:
 def annotation_of(function: Callable[..., Any], name: str) -> Any:
     """The type of one parameter, or of `return`. The other annotations need not be resolvable."""
     target = _unwrapped(function)
-    if inspect.isclass(target):
-        return target
-    if not inspect.isroutine(target):
-        target = type(target).__call__
+    if type(target) is not types.FunctionType:
+        if inspect.isclass(target):
+            return target
+        if not inspect.isroutine(target):
+            target = type(target).__call__
     try:
         annotation = _annotations_of(target).get(name, Any)
         if annotation is None or inspect.isclass(annotation):

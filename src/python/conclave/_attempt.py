@@ -11,10 +11,10 @@ from ._around import AttemptHooks
 from ._connection import INLINE_BYTES_MAX, download, is_upload_gone, log, with_message_uploads, with_upload
 from ._keys import CROCKFORD, key_id
 from ._mark_record import MarkRecord
-from ._marked import FIELD, MARKS_FORMAT, are_marks_stored, on_wire, value_in
+from ._marked import EXTENDED_MARKS_FORMAT, FIELD, MARKS_FORMAT, are_marks_extended, are_marks_stored, on_wire, value_in
 from ._output import Output, Try
 from ._reports import Reports
-from ._stored_errors import cut, reported_error, stored_error
+from ._stored_errors import THROWN_BYTES_MAX, cut, reported_error, stored_error
 from ._values import Json, encode
 from ._wire import (
     Assignment,
@@ -32,7 +32,6 @@ from ._wire import (
 )
 from .errors import ConclaveError, DoNotRetry, RetryLater, field_of
 
-_THROWN_BYTES_MAX = 65_536
 _VALUE_FIELDS = {"sent": "data", "child": "result"}
 
 
@@ -124,6 +123,7 @@ class Attempt:
         """Completes the assignment with its large payload, and the pages of saved values and messages."""
         # The handler and its steps inherit the context of this call.
         are_marks_stored.set(self.format >= MARKS_FORMAT)
+        are_marks_extended.set(self.format >= EXTENDED_MARKS_FORMAT)
         self.assignment["payload"] = value_in(self.assignment, "payload")
         if "largePayload" in self.assignment:
             self.assignment["payload"] = await self._read("payload", self.assignment["largePayload"])
@@ -236,7 +236,7 @@ class Attempt:
             report["blame"] = blame
         if "parent" in self.assignment and self.format >= 5:
             thrown = encode(stored_error(error))
-            if len(thrown) <= _THROWN_BYTES_MAX:
+            if len(thrown) <= THROWN_BYTES_MAX:
                 report["thrown"] = thrown.decode()
         return report
 

@@ -3,9 +3,11 @@ The attributes of errors that plain JSON would change. They have no annotation, 
 either a scalar, or a list of its kind and its data. No module is imported to read one.
 """
 
+import base64
 import enum
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from typing import Any
@@ -14,7 +16,7 @@ from zoneinfo import ZoneInfo
 
 from ._annotations import is_numpy_scalar
 from ._mark_reader import in_zone
-from ._responses import Headers, Response, is_response, stored_headers, stored_response
+from ._responses import CONFIDENTIAL, Headers, Response, is_response, stored_headers, stored_response
 from ._shapes import path_of
 
 _DEPTH_MAX = 8
@@ -30,7 +32,43 @@ def imported(path: str) -> Any:
     return found
 
 
-def tagged(value: Any, room: int, depth: int = 0) -> Any:
+@dataclass
+class Trimming:
+    """Lets `tagged` take bytes and any mapping. It cuts long bytes, and leaves out entries that suggest credentials."""
+
+    bytes_max: int
+    has_trimmed: bool = False
+
+    def cut(self, value: bytes | bytearray) -> bytes | bytearray:
+        end = self.bytes_max
+        if len(value) > end:
+            self.has_trimmed = True
+            # Text in UTF-8 must still be decodable, so the cut moves to the start of a character.
+            while end > self.bytes_max - 3 and value[end] & 0xC0 == 0x80:
+                end -= 1
+        return value[:end]
+
+    def filtered(self, items: Any) -> list[Any]:
+        """For the entries of a mapping, and for lists, since raw headers are a list of pairs."""
+        kept = [each for each in items if not _is_confidential_pair(each)]
+        self.has_trimmed |= len(kept) < len(items)
+        return kept
+
+
+def _is_confidential_pair(item: object) -> bool:
+    key = item[0] if isinstance(item, tuple | list) and len(item) == 2 else None
+    name = key.decode("latin-1") if isinstance(key, bytes) else key
+    return isinstance(name, str) and CONFIDENTIAL.search(name) is not None
+
+
+def _ignores_case(mapping: Mapping[Any, Any]) -> bool:
+    keys = set(mapping)
+    if not all(isinstance(key, str) for key in keys):
+        return False
+    return any(key.swapcase() not in keys and key.swapcase() in mapping for key in keys)
+
+
+def tagged(value: Any, room: int, depth: int = 0, trimming: Trimming | None = None) -> Any:
     """Raises `ValueError` for what cannot be stored. `room` is in characters; the caller checks the final length."""
     cls = type(value)
     if value is None or cls in (bool, int, float, str):
@@ -47,12 +85,19 @@ def tagged(value: Any, room: int, depth: int = 0) -> Any:
     for kind in (date, Decimal, UUID):
         if isinstance(value, kind):
             return [kind.__name__, str(value)]
+    if trimming and isinstance(value, bytes | bytearray):
+        return ["bytes" if isinstance(value, bytes) else "bytearray", base64.b64encode(trimming.cut(value)).decode()]
     if depth < _DEPTH_MAX:
         if is_numpy_scalar(cls):
             return tagged(value.item(), room, depth + 1)
-        if (cls is dict or cls in _COLLECTIONS) and len(value) < room:
-            items = [each for pair in value.items() for each in pair] if cls is dict else value
-            return [cls.__name__, *(tagged(each, room // len(value), depth + 1) for each in items)]
+        is_mapping = cls is dict or (trimming and isinstance(value, Mapping) and not is_response(value))
+        if (is_mapping or cls in _COLLECTIONS) and len(value) < room:
+            name, items = cls.__name__, list(value.items() if is_mapping else value)
+            if trimming:
+                items = trimming.filtered(items)
+            if is_mapping:
+                name, items = "caseless" if _ignores_case(value) else "dict", [each for pair in items for each in pair]
+            return [name, *(tagged(each, room // len(value), depth + 1, trimming) for each in items)]
     if is_response(value):
         return ["response", stored_response(value, room * 3 // 4)]
     raise ValueError(f"a {cls.__name__} cannot be stored")
@@ -99,4 +144,7 @@ _READERS: dict[str, Callable[..., Any]] = {
     "frozenset": lambda *items: frozenset(map(untagged, items)),
     "response": Response,
     "headers": Headers,
+    "caseless": lambda *items: Headers(untagged(["dict", *items])),
+    "bytes": base64.b64decode,
+    "bytearray": lambda text: bytearray(base64.b64decode(text)),
 }

@@ -10,7 +10,7 @@ import math
 from collections.abc import Callable
 from typing import Any
 
-from . import _ordering
+from . import _anyio_threads, _ordering
 from ._branches import Branches
 from ._threads import in_thread
 
@@ -70,6 +70,7 @@ class HandlerLoop(asyncio.SelectorEventLoop):
     def __init__(self) -> None:
         super().__init__()
         _ordering.install(_ordered_branches)
+        _anyio_threads.install(activity.get)
 
     def create_task(self, coro: Any, **options: Any) -> asyncio.Task[Any]:
         task: asyncio.Task[Any] = super().create_task(coro, **options)

@@ -15,14 +15,17 @@ from typing import Any
 from zoneinfo import ZoneInfo
 
 from pydantic import BaseModel, TypeAdapter
+from pydantic_core import SchemaValidator
 
 from ._losses import warn_once
 from ._marks import Marks
 from ._shapes import JSON_TYPES, ROOT, SETS, Shape, fields_in, name_in, parts_of
 from ._special_values import BINARY_KEY, SECRETS, masked
 
+Validator = TypeAdapter[Any] | SchemaValidator
 
-def read(adapter: TypeAdapter[Any], shape: Shape, data: Any, marks: Marks, place: str) -> Any:
+
+def read(adapter: Validator, shape: Shape, data: Any, marks: Marks, place: str) -> Any:
     """Raises what validation raises. The result shares nothing with `data`."""
     first, second = _Reading(builds_members=False), _Reading(builds_members=True)
     try:
@@ -43,7 +46,7 @@ class _Reading:
         #: How many parts are Python objects already. Input with any of those cannot be validated as JSON.
         self._built = 0
 
-    def read(self, adapter: TypeAdapter[Any], shape: Shape, data: Any, marks: Marks, place: str) -> Any:
+    def read(self, adapter: Validator, shape: Shape, data: Any, marks: Marks, place: str) -> Any:
         prepared = self._prepared(json.loads(json.dumps(data)), shape, marks)
         return self._restored(_validated(adapter, prepared, self._built == 0), shape, data, marks, place)
 
@@ -102,7 +105,7 @@ class _Reading:
         return _changed(value, changes) if changes else value
 
 
-def _validated(adapter: TypeAdapter[Any], data: Any, is_json: bool) -> Any:
+def _validated(adapter: Validator, data: Any, is_json: bool) -> Any:
     # Strict validation takes a date as text only from JSON.
     return adapter.validate_json(json.dumps(data)) if is_json else adapter.validate_python(data, strict=False)
 

@@ -7,16 +7,21 @@ only to workers with the feature. In turn, a workflow that has begun without the
 
 The same part keeps a workflow from workers of release 0.6.0 once it has used `save` or `cleanup`. They would fail at
 its saved value, and would go on with its ordinary work after a cancellation.
+
+The part `(extended marks)` and the feature `extendedMarks` do the same for the marks that format 8 has added.
 """
 
 import json
 from typing import Any
 
 from ._marked import FIELD, Marked, are_marks_stored, json_of
-from ._stored_errors import has_marks
+from ._stored_errors import marks_in
 from ._values import Json
 
 _NAME = "(marks)"
+_EXTENDED = {"name": "(extended marks)", "kind": "part", "value": True}
+#: The kinds of record whose values may hold errors.
+_OUTCOME_KINDS = ("failure", "call", "request")
 
 
 class MarkRecord:
@@ -29,29 +34,44 @@ class MarkRecord:
         self._can_be_stored = are_marks_stored.get()
 
     def added_to(self, report: Json) -> Json:
-        """The report with the part, if its records are the first that depend on marks."""
+        """The report with the parts that its records need."""
         values = report.get("changes", {}).get("values")
-        if self._is_stored or not values or report["kind"] == "completed":
+        if not values or report["kind"] == "completed":
             return report
-        of_payload = isinstance(self.payload, Marked)
-        is_too_new = "cleanupMs" in report["changes"] or any("kind" not in each for each in values)
-        if not (of_payload or (is_too_new and self._can_be_stored) or any(map(_depends_on_marks, values))):
-            return report
-        part = {"name": _NAME, "kind": "part", "value": {"ofPayload": of_payload}}
-        return report | {"changes": report["changes"] | {"values": [*values, part]}}
+        parts = [_EXTENDED] if _has_extended_marks(values) else []
+        if not self._is_stored:
+            of_payload = isinstance(self.payload, Marked)
+            is_too_new = "cleanupMs" in report["changes"] or any("kind" not in each for each in values)
+            if of_payload or (is_too_new and self._can_be_stored) or any(map(_depends_on_marks, values)):
+                parts.append({"name": _NAME, "kind": "part", "value": {"ofPayload": of_payload}})
+        return report | {"changes": report["changes"] | {"values": [*values, *parts]}} if parts else report
 
     def note_stored(self, report: Json) -> None:
-        self._is_stored |= any(each["name"] == _NAME for each in report.get("changes", {}).get("values", ())[-1:])
+        if not self._is_stored and (values := report.get("changes", {}).get("values")):
+            self._is_stored = values[-1]["name"] == _NAME
 
 
 def _depends_on_marks(record: Json) -> bool:
-    value, kind = record["value"], record.get("kind")
-    if kind not in ("failure", "call", "request") or not isinstance(value, dict):
+    value = record["value"]
+    if record.get("kind") not in _OUTCOME_KINDS or not isinstance(value, dict):
         return isinstance(value, Marked)
     # The result of a child and the answer to a request are inside their records, with their marks beside them.
-    if any(FIELD in each for each in value.get("outcomes", [value])):
-        return True
-    if value.get("status") == "rejected":
-        return has_marks(value["value"])
-    thrown = value.get("failure", {}).get("thrown")
-    return has_marks(json.loads(thrown) if thrown else value.get("error"))
+    return any(FIELD in each for each in value.get("outcomes", [value])) or any(marks_in(_error_in(value)))
+
+
+def _has_extended_marks(records: list[Json]) -> bool:
+    for record in records:
+        value = record["value"]
+        if type(value) is Marked and value.is_extended:
+            return True
+        is_outcome = type(value) is dict and record.get("kind") in _OUTCOME_KINDS
+        if is_outcome and any("extended" in each for each in marks_in(_error_in(value))):
+            return True
+    return False
+
+
+def _error_in(outcome: Json) -> Any:
+    if outcome.get("status") == "rejected":
+        return outcome.get("value")
+    thrown = outcome.get("failure", {}).get("thrown")
+    return json.loads(thrown) if thrown else outcome.get("error")

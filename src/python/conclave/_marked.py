@@ -16,9 +16,12 @@ from .errors import ConclaveError
 
 FIELD = "typeMarks"
 MARKS_FORMAT = 7
+#: Adds the marks of refused fields, and those of the bytes and mappings of errors.
+EXTENDED_MARKS_FORMAT = 8
 
-#: False in an attempt whose fleet cannot reach that format. A first run must not get more than a replay would.
+#: False in an attempt whose fleet cannot reach their format. A first run must not get more than a replay would.
 are_marks_stored = contextvars.ContextVar("conclave.are_marks_stored", default=True)
+are_marks_extended = contextvars.ContextVar("conclave.are_marks_extended", default=True)
 
 #: Longer marks are compressed. Those of a list of rows differ only in their indexes.
 _PLAIN_LENGTH_MAX = 256
@@ -36,6 +39,8 @@ _LISTS = frozenset({"tasks", "values", "answers", "children", "starts", "sends"}
 class Marked:
     json: Any
     marks: str
+    #: Set by the writer of extended marks, so that no commit has to unpack them.
+    is_extended: bool = False
 
 
 def json_of(stored: Any) -> Any:

@@ -5,7 +5,7 @@ nodes only where there is something to say. This module writes them, and `_mark_
 
 from collections.abc import Callable
 from datetime import datetime, time
-from typing import Any, TypedDict
+from typing import Any, Literal, TypedDict
 from zoneinfo import ZoneInfo
 
 from pydantic import BaseModel
@@ -28,6 +28,11 @@ class Marks(TypedDict, total=False):
     zone: str
     binary: bool
     masked: bool
+    #: Format 8, for `_unchecked.py`: the place is assembled from its parts, validated by its bare type, or taken as is.
+    unchecked: Literal["parts", "type", "value"]
+    #: With `parts`, the names of the fields that the JSON may lack. With `value`, the value if it is not plain JSON.
+    absent: list[str]
+    tagged: Any
     parts: dict[str, "Marks"]
 
 

@@ -5,7 +5,6 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NoReturn
 
 from ._losses import warn_once
-from ._values import Json
 
 #: Names that suggest credentials. It must agree with `src/values/errors/copy.ts`.
 CONFIDENTIAL = re.compile(
@@ -61,7 +60,7 @@ class _EmptyContent(bytes):
 
 
 class Response:
-    def __init__(self, stored: Json) -> None:
+    def __init__(self, stored: dict[str, Any]) -> None:
         vars(self).update({name: stored[name] for name in _STATUS_NAMES if name in stored})
         self.headers = Headers(stored["headers"])
         self._is_true: bool = stored["isTrue"]
@@ -87,7 +86,7 @@ def is_response(value: object) -> bool:
     return "headers" in names and ("status_code" in names or (is_named and "status" in names))
 
 
-def stored_response(response: Any, room: int) -> Json:
+def stored_response(response: Any, room: int) -> dict[str, Any]:
     status = {name: value for name in _STATUS_NAMES if isinstance(value := getattr(response, name, None), int | str)}
     return status | {"isTrue": bool(response), "headers": stored_headers(response.headers, room)}
 

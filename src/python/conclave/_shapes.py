@@ -96,6 +96,15 @@ def is_json_only(annotation: Any) -> bool:
     return is_composed and not is_ambiguous and all(map(is_json_only, arguments))
 
 
+def is_same_json(value: Any, data: Any) -> bool:
+    cls = type(value)
+    if cls is not type(data):
+        return cls is float and type(data) is int
+    if cls is dict:
+        return list(value) == list(data) and all(map(is_same_json, value.values(), data.values()))
+    return cls is not list or (len(value) == len(data) and all(map(is_same_json, value, data)))
+
+
 class Shape:
     """The types that may stand at one place, without None. Those of its parts are resolved when they are needed."""
 

@@ -221,7 +221,7 @@ class Step(Operation):
         journal.wait(self)
 
     def result(self, value: Any, journal: Entry) -> Any:
-        return self.codec.load(value, "result")
+        return self.codec.load(value, "result", is_step=True)
 
     def stop(self, journal: Scheduler) -> Changes:
         if self._current is not None and not self._current.is_stopped:

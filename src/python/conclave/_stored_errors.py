@@ -8,25 +8,29 @@ import contextlib
 import json
 import traceback
 import types
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any, cast
 
 from pydantic import ValidationError
 
 from ._error_attributes import imported, tagged_attribute, untagged
+from ._error_extras import Extra, fitting
 from ._losses import warn_once
-from ._marked import are_marks_stored, json_of, value_in
+from ._marked import are_marks_extended, are_marks_stored, json_of, value_in
 from ._responses import CONFIDENTIAL
-from ._shapes import name_in
+from ._shapes import is_same_json, name_in
 from ._validation_errors import restored_validation, stored_validation
-from ._values import Json, as_stored, encode, is_same_json
-from .errors import ChildFailed, ConclaveError, RemoteError, TaskFailed, Unanswered
+from ._values import Json, as_stored, encode
+from .errors import ChildFailed, ConclaveError, ConclaveException, RemoteError, TaskFailed, Unanswered
 
 ErrorClasses = Sequence[type[Exception]]
 
 _DEPTH_MAX = 4
 _FIELD_BYTES_MAX = 8192
+#: Further members of a group are stored only in the space that the marks leave.
 _GROUP_MAX = 10
+#: The longest error of a child that reaches its parent whole.
+THROWN_BYTES_MAX = 65_536
 #: Characters of marks, for an error together with its causes and members.
 _MARKS_LENGTH_MAX = 16_384
 _DESCRIBING = frozenset({"message", "stack", "cause", "errors"})
@@ -57,11 +61,19 @@ def _name_of(error: BaseException) -> str:
 
 def stored_error(error: BaseException) -> Json:
     """Never raises. Warns of the attributes that it leaves out."""
-    return _stored(error, 0, _Marker())
+    marker = _Marker()
+    stored = _stored(error, 0, marker)
+    marker.extend(stored)
+    for name in marker.lost:
+        warn_once("", f"{type(error).__name__}.{name}", "is not stored as it is; decide by it inside the step")
+    return stored
 
 
 def _stored(error: BaseException, depth: int, marker: "_Marker") -> Json:
-    classes = [each for each in type(error).__mro__ if issubclass(each, BaseException)]
+    # The common base says nothing about an error, and workers of earlier releases lack it.
+    classes = [
+        each for each in type(error).__mro__ if issubclass(each, BaseException) and each is not ConclaveException
+    ]
     fields = _slots_of(error) | vars(error)
     if isinstance(error, OSError):
         fields |= {key: getattr(error, key) for key in _OS_ERROR_FIELDS if getattr(error, key) is not None}
@@ -77,13 +89,15 @@ def _stored(error: BaseException, depth: int, marker: "_Marker") -> Json:
     }
     if not isinstance(error, BaseExceptionGroup):
         fields["args"], kept["args"] = list(error.args), stored["$python"]["args"]
-    if marks := marker.marks_of(error, fields, kept, warns=depth == 0):
+    if marks := marker.marks_of(error, fields, kept, stored["$python"], warns=depth == 0):
         stored["$python"]["marks"] = json.dumps(marks, separators=(",", ":"))
     if depth < _DEPTH_MAX and error.__cause__ is not None:
         stored["cause"] = _stored(error.__cause__, depth + 1, marker)
     if depth < _DEPTH_MAX and isinstance(error, BaseExceptionGroup):
         stored["errors"] = [_stored(each, depth + 1, marker) for each in error.exceptions[:_GROUP_MAX]]
         stored["$python"]["args"] = [cut(error.message, 8192)]
+        if len(error.exceptions) > _GROUP_MAX:
+            marker.long_groups.append((stored["errors"], error.exceptions[_GROUP_MAX:], depth + 1))
     return stored
 
 
@@ -98,9 +112,14 @@ class _Marker:
 
     def __init__(self) -> None:
         self._room = _MARKS_LENGTH_MAX if are_marks_stored.get() else 0
+        self._extras: list[Extra] = []
+        #: The stored members of each such group, its further members, and their depth.
+        self.long_groups: list[tuple[list[Json], Sequence[BaseException], int]] = []
+        #: The names of the outermost error's attributes that do not come back as they are.
+        self.lost: list[str] = []
 
-    def marks_of(self, error: BaseException, fields: Json, kept: Json, *, warns: bool) -> Json:
-        """`kept` is what plain JSON has made of `fields`."""
+    def marks_of(self, error: BaseException, fields: Json, kept: Json, holder: Json, *, warns: bool) -> Json:
+        """`kept` is what plain JSON has made of `fields`, and `holder` is where the marks will go."""
         marks: Json = {}
         lost = []
         if self._room > 0 and isinstance(error, ValidationError):
@@ -122,9 +141,41 @@ class _Marker:
                 marks.setdefault("attributes", {}).update(found)
             elif not is_confidential:
                 lost.append(name)
-        for name in lost if warns else ():
-            warn_once("", f"{type(error).__name__}.{name}", "is not stored as it is; decide by it inside the step")
+                # What has a plain form, such as an `OrderedDict` of texts, comes back in that form.
+                if not _plain_fields({name: value}):
+                    self._extras.append(Extra(holder, name, value))
+        self.lost += lost if warns else []
         return marks
+
+    def extend(self, outermost: Json) -> None:
+        """Gives the space that is left to further members of groups, and then to bytes and mappings."""
+        if not (self.long_groups or self._extras):
+            return
+        # Nothing that is added may keep the error from a parent. Escaping can double the length of marks.
+        spare = (THROWN_BYTES_MAX - len(encode(outermost))) // 2
+        self._room = min(self._room, spare) if are_marks_extended.get() else 0
+        # A member that is a long group itself is appended to this list.
+        for members, further, depth in self.long_groups:
+            if not all(self._add_member(members, each, depth) for each in further):
+                self.lost.append("exceptions")
+        for extra in fitting(self._extras, self._room) if self._room > 0 else ():
+            marks = json.loads(extra.holder.get("marks", "{}"))
+            marks.setdefault("extended", {})[extra.name] = extra.stored
+            extra.holder["marks"] = json.dumps(marks, separators=(",", ":"))
+            if extra.is_whole and extra.holder is outermost["$python"]:
+                self.lost.remove(extra.name)
+
+    def _add_member(self, members: list[Json], error: BaseException, depth: int) -> bool:
+        """Returns whether there was space for it."""
+        own = _Marker()
+        member = _stored(error, depth, own)
+        if (length := len(encode(member))) > self._room:
+            return False
+        members.append(member)
+        self._room -= length
+        self._extras += own._extras
+        self.long_groups += own.long_groups
+        return True
 
     def _attribute(self, name: str, value: object) -> Json | None:
         # Also a property of the application's that raises.
@@ -136,11 +187,12 @@ class _Marker:
         return None
 
 
-def has_marks(stored: Any) -> bool:
-    """Whether a worker that ignores marks would restore another error."""
-    if not isinstance(stored, dict) or not isinstance(stored.get("$python"), dict):
-        return False
-    return "marks" in stored["$python"] or any(map(has_marks, [stored.get("cause"), *stored.get("errors", ())]))
+def marks_in(stored: Any) -> Iterator[Json]:
+    """The marks of an error, its causes and its members. A worker that ignored them would restore another error."""
+    if isinstance(stored, dict) and isinstance(stored.get("$python"), dict):
+        yield json.loads(stored["$python"].get("marks", "{}"))
+        for each in (stored.get("cause"), *stored.get("errors", ())):
+            yield from marks_in(each)
 
 
 def _plain_fields(fields: Json) -> Json:
@@ -180,7 +232,7 @@ def restored_error(stored: Any, listed: ErrorClasses = ()) -> Exception:
     for key, value in (fields | python.get("fields", {})).items():
         with contextlib.suppress(AttributeError, TypeError):
             _assign(error, key, value)
-    for key, value in marks.get("attributes", {}).items():
+    for key, value in (marks.get("attributes", {}) | marks.get("extended", {})).items():
         # A mark that no longer fits is ignored.
         with contextlib.suppress(Exception):
             _assign(error, key, untagged(value))
@@ -233,7 +285,13 @@ def _blank(cls: type[Exception], stored: Json, marks: Json, listed: ErrorClasses
 
 
 def _saying(cls: type[Exception], message: str) -> Any:
-    members = {"__str__": lambda _: message, "__module__": cls.__module__, "__qualname__": cls.__qualname__}
+    members = {
+        "__str__": lambda _: message,
+        "__module__": cls.__module__,
+        "__qualname__": cls.__qualname__,
+        # pickle would look this subclass up by its name, and find its base.
+        "__reduce__": lambda error: (restored_error, (stored_error(error), [cls])),
+    }
     return type(cls.__name__, (cls,), members)
 
 

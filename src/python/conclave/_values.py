@@ -1,6 +1,8 @@
 """Converts typed values to the JSON and the marks that the fleet stores, and back."""
 
 import contextlib
+import copy
+import dataclasses
 import functools
 import inspect
 import json
@@ -13,10 +15,11 @@ from pydantic import PydanticUserError, ValidationError
 from ._annotations import adapter_for
 from ._losses import Place, ValidatedField, losses_of, warn_once
 from ._mark_reader import read
-from ._marked import Marked, are_marks_stored, json_of, packed, text_suffix, unpacked
+from ._marked import Marked, are_marks_extended, are_marks_stored, json_of, packed, text_suffix, unpacked
 from ._marks import Marks, OwnMarks, marks_after_change, marks_at, marks_of
-from ._shapes import Shape, is_json_only
+from ._shapes import Shape, is_json_only, is_same_json
 from ._special_values import writable
+from ._unchecked import Node, is_refusal, mark_refused, read_unchecked
 from .errors import ConclaveError, invalid
 
 Json = dict[str, Any]
@@ -75,10 +78,12 @@ def _is_array_index(key: str) -> bool:
 class Mismatch(ConclaveError):
     """A value does not have its declared type."""
 
-    def __init__(self, field: str, error: ValidationError) -> None:
-        problems = [
-            {"field": ".".join([field, *map(str, each["loc"])]), "message": each["msg"]} for each in error.errors()[:10]
-        ]
+    def __init__(self, field: str, error: Exception) -> None:
+        if isinstance(error, ValidationError):
+            lines = error.errors()[:10]
+            problems = [{"field": ".".join([field, *map(str, each["loc"])]), "message": each["msg"]} for each in lines]
+        else:
+            problems = [{"field": field, "message": f"validation raises {type(error).__name__}: {str(error)[:500]}"}]
         super().__init__("INVALID", "; ".join(f"{each['field']}: {each['message']}" for each in problems), problems)
 
 
@@ -109,19 +114,27 @@ class Codec:
     def _json(self, value: object) -> Any:
         return as_stored(self._adapter.dump_python(value, mode="json", by_alias=True, round_trip=True, warnings=False))
 
-    def load(self, stored: Any, field: str) -> Any:
+    def load(self, stored: Any, field: str, *, is_step: bool = False) -> Any:
         """Raises `Mismatch`. The result shares nothing with `stored`."""
         data = json_of(stored)
         try:
             if data is not stored:
                 # Marks that do not fit are ignored. If the JSON is at fault, reading it alone says so.
                 with contextlib.suppress(Exception):
-                    return read(self._adapter, self._shape, data, unpacked(stored.marks), field)
+                    marks = unpacked(stored.marks)
+                    if is_step and "unchecked" in marks:
+                        return read_unchecked(Node(self._shape, data, marks, field))
+                    return read(self._adapter, self._shape, data, marks, field)
             if self._is_plain:
                 return json.loads(encode(data)) if isinstance(data, dict | list) else data
             return self._adapter.validate_json(encode(data))
         except ValidationError as error:
             raise Mismatch(field, error) from None
+        except Exception as error:
+            # The step has had its effect, so its handler must not take a validator's `KeyError` for its failure.
+            if is_step and is_refusal(error):
+                raise Mismatch(field, error) from error
+            raise
 
     def dump_checked(self, value: object, field: str, owner: str = "") -> Any:
         """The stored form of what another process reads. Refuses what that would refuse. Warnings name `owner`."""
@@ -141,28 +154,38 @@ class Codec:
         return packed(data, marks)
 
     def recorded(self, value: object, field: str, owner: str = "") -> Any:
-        """The stored form of what this codec reads in each replay. A value that it would refuse is stored too."""
+        """The stored form of a step's result. A value that this codec would refuse is stored too."""
         data = self.dump(value, field, allows_binary=are_marks_stored.get())
         if self._is_json_only and is_same_json(value, data):
             return data
-        return self.pinned(packed(data, self._lenient_marks(value, data, field, owner)))
+        marks = self._lenient_marks(value, data, field, owner, is_step=True)
+        stored = self.pinned(packed(data, marks))
+        return dataclasses.replace(stored, is_extended=True) if "unchecked" in marks else stored
 
     def _marks_of(self, value: object, data: Any, field: str, own_marks: OwnMarks | None = None) -> Marks:
         return marks_of(value, data, self._shape, field, own_marks) if are_marks_stored.get() else {}
 
-    def _lenient_marks(self, value: object, data: Any, field: str, owner: str) -> Marks:
+    def _lenient_marks(self, value: object, data: Any, field: str, owner: str, *, is_step: bool = False) -> Marks:
         marks: Marks = {}
         # The reader's own load reports what is wrong with the value.
         with contextlib.suppress(Exception):
             marks = self._marks_of(value, data, field)
-            self._verify(value, data, marks, field, owner)
+            try:
+                self._verify(value, data, marks, field, owner, is_step=is_step)
+            except Mismatch:
+                if is_step and are_marks_stored.get() and are_marks_extended.get():
+                    extended = copy.deepcopy(marks)
+                    for place in mark_refused(value, Node(self._shape, data, extended, field)):
+                        warn_once(owner, place, "fails validation, and is kept as it is; correct its class")
+                    marks = extended
+                    self._verify(value, data, marks, field, owner, is_step=True)
         return marks
 
-    def _verify(self, value: object, data: Any, marks: Marks, field: str, owner: str) -> None:
+    def _verify(self, value: object, data: Any, marks: Marks, field: str, owner: str, *, is_step: bool = False) -> None:
         """Adds marks for the fields that change at every validation, and warns of what is lost. Raises `Mismatch`."""
         marked: set[ValidatedField] = set()
         while True:
-            back = self.load(packed(data, marks), field)
+            back = self.load(packed(data, marks), field, is_step=is_step)
             losses = list(losses_of(value, back, Place(field)))
             changed = {place.field for place, _ in losses if place.field is not None}
             # A field that is put right may show further changes inside it, which the next round finds.
@@ -249,15 +272,6 @@ def with_json(stored: Any, data: Any) -> Any:
         with contextlib.suppress(Exception):
             return packed(data, marks_after_change(unpacked(stored.marks), stored.json, data))
     return data
-
-
-def is_same_json(value: Any, data: Any) -> bool:
-    cls = type(value)
-    if cls is not type(data):
-        return cls is float and type(data) is int
-    if cls is dict:
-        return list(value) == list(data) and all(map(is_same_json, value.values(), data.values()))
-    return cls is not list or (len(value) == len(data) and all(map(is_same_json, value, data)))
 
 
 def _own_marks(value: object, data: Any, place: str) -> Marks:

@@ -9,9 +9,12 @@ import uuid
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
+from types import UnionType
 from typing import Any, Generic, Protocol, TypedDict, TypeVar, TypeVarTuple, Unpack, overload
 
-from ._annotations import annotation_of, name_of
+from typing_extensions import TypeForm
+
+from ._annotations import PLAIN_JSON, Returned, annotation_of, name_of
 from ._ask import Ask
 from ._awaits import Awaits, must_be_awaited
 from ._carried import carried_in
@@ -38,19 +41,22 @@ Arguments = TypeVarTuple("Arguments")
 _NAME_LENGTH_MAX = 200
 
 
-class StepOptions(TypedDict, total=False):
+class _UntypedStepOptions(TypedDict, total=False):
     #: Tries after the first. `math.inf` has no limit.
     retries: float
     #: The longest pause before the second try. Each later one is twice as long, up to a minute.
     backoff: Duration
     #: The time limit of each try.
     timeout: Duration | None
-    #: The type of the result. Default: the function's annotation, or else plain JSON.
-    returns: Any
     #: The function is never called a second time. If it was cut off, the step raises `Interrupted`.
     at_most_once: bool
     #: False lets the step begin and finish although its task, which has `cleanup`, is cancelled.
     cancellable: bool
+
+
+class StepOptions(_UntypedStepOptions, total=False):
+    #: The type of the result. Default: the function's annotation, or else plain JSON.
+    returns: Any
 
 
 class ChildOptions(TaskOptions, total=False):
@@ -253,6 +259,27 @@ class Context:
     async def step(
         self,
         name: str,
+        function: Callable[[*Arguments], object],
+        /,
+        *arguments: *Arguments,
+        returns: TypeForm[Returned],
+        **options: Unpack[_UntypedStepOptions],
+    ) -> Returned: ...
+    # mypy also tries `A | B` as a value. Without this overload, it would then prefer the function's own type.
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[[*Arguments], object],
+        /,
+        *arguments: *Arguments,
+        returns: UnionType | type,
+        **options: Unpack[_UntypedStepOptions],
+    ) -> Any: ...
+    @overload
+    async def step(
+        self,
+        name: str,
         function: Callable[[*Arguments], Awaitable[T]],
         /,
         *arguments: *Arguments,
@@ -408,19 +435,19 @@ class Context:
         message: object,
         /,
         *,
-        returns: Any = Any,
+        returns: TypeForm[Returned] = PLAIN_JSON,
         timeout: Duration | None = None,
         cancellable: bool = True,
-    ) -> Any:
+    ) -> Returned:
         """
         Sends a message once, to a task's id or to `conclave.named(...)`, and returns the reply. Raises the rejection,
         `Unanswered`, or `TimeoutError`, which does not withdraw the message.
         """
         send = _outgoing(to, message)
         codec, errors = codec_for(returns, "returns"), self._handler.errors
-        return await self._perform(
-            Request(_checked_name(name), errors, send, codec, _optional_ms(timeout)), cancellable
-        )
+        request = Request(_checked_name(name), errors, send, codec, _optional_ms(timeout))
+        reply: Returned = await self._perform(request, cancellable)
+        return reply
 
     @must_be_awaited
     async def ask(
@@ -466,10 +493,10 @@ class ActorCalls:
         argument: object = None,
         /,
         *,
-        returns: Any = Any,
+        returns: TypeForm[Returned] = PLAIN_JSON,
         timeout: Duration | None = None,
         cancellable: bool = True,
-    ) -> Any:
+    ) -> Returned:
         """A `request` with this `name` that calls the method."""
         message = call_message(method, argument)
         return await self._context.request(

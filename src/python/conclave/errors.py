@@ -1,11 +1,25 @@
 """The errors that Conclave raises, and those that a handler raises to steer its retries."""
 
+import pickle
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Any
 
 
-class ConclaveError(Exception):
+class ConclaveException(Exception):
+    """The base of every error class in this module."""
+
+    def __reduce__(self) -> str | tuple[Any, ...]:
+        """By default, pickle calls the constructor with the message alone, and drops the cause."""
+        # A subclass with the constructor of the application, or of a base such as `OSError`, may rely on that call.
+        constructor = next(each for each in type(self).__mro__ if "__init__" in vars(each))
+        if constructor is not Exception and constructor.__module__.partition(".")[0] != __package__:
+            return super().__reduce__()
+        cause = {} if self.__cause__ is None else {"__cause__": _picklable(self.__cause__)}
+        return _blank, (type(self), self.args), vars(self) | cause
+
+
+class ConclaveError(ConclaveException):
     """A refusal by the fleet or by this package. `code` is stable, as in `NOT_FOUND` or `INVALID`."""
 
     def __init__(self, code: str, message: str, fields: Sequence[Mapping[str, str]] = ()) -> None:
@@ -14,11 +28,11 @@ class ConclaveError(Exception):
         self.fields = [dict(each) for each in fields]
 
 
-class DoNotRetry(Exception):
+class DoNotRetry(ConclaveException):
     """Raise this from a step or a handler if another try cannot help."""
 
 
-class RetryLater(Exception):
+class RetryLater(ConclaveException):
     """Ends the attempt without using a retry. The task runs again `after` this time, or these seconds."""
 
     def __init__(self, after: timedelta | float, message: str = "retry later") -> None:
@@ -26,7 +40,7 @@ class RetryLater(Exception):
         self.after_ms = milliseconds(after, "after")
 
 
-class Interrupted(Exception):
+class Interrupted(ConclaveException):
     """A step with `at_most_once` was cut off, so its effect is unknown. `step` is its name."""
 
     def __init__(self, step: str) -> None:
@@ -34,14 +48,14 @@ class Interrupted(Exception):
         self.step = step
 
 
-class RemoteError(Exception):
+class RemoteError(ConclaveException):
     """An error whose class this process does not have, such as one from TypeScript. It keeps its fields."""
 
     name: str = "Error"
     code: Any = None
 
 
-class TaskFailed(Exception):
+class TaskFailed(ConclaveException):
     """The awaited task has failed, or was cancelled. Its error is the `__cause__`."""
 
     def __init__(self, message: str, id: str, status: str) -> None:
@@ -54,13 +68,28 @@ class ChildFailed(TaskFailed, DoNotRetry):
     """What `call` raises. Uncaught, it fails the parent at once, since the child has used its own retries."""
 
 
-class Unanswered(Exception):
+class Unanswered(ConclaveException):
     """The task has not answered. `reason` is `completed`, `continued`, `cancelled`, `failed` or `skipped`."""
 
     def __init__(self, id: str, reason: str) -> None:
         super().__init__(f"task {id} has not answered the request: {reason}")
         self.id = id
         self.reason = reason
+
+
+def _blank(cls: type[Exception], args: tuple[object, ...]) -> Exception:
+    return cls.__new__(cls, *args)
+
+
+def _picklable(error: BaseException) -> BaseException:
+    """The error itself, or else a substitute with its name and text."""
+    try:
+        pickle.loads(pickle.dumps(error))
+    except Exception:
+        substitute = RemoteError(str(error))
+        substitute.name = type(error).__name__
+        return substitute
+    return error
 
 
 def invalid(field: str, problem: str) -> ConclaveError:

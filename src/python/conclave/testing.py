@@ -204,7 +204,7 @@ class FakeContext(Generic[P, R]):
         await asyncio.sleep(0)
         match operation:
             case Step():
-                return operation.codec.load(operation.stored(await self._order.work(self._step(operation))), "result")
+                return operation.result(operation.stored(await self._order.work(self._step(operation))), {})
             case Call() | Request():
                 return await self._other_task(operation)
             case Ask():

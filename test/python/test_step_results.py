@@ -1,0 +1,266 @@
+"""A step that has had its effect gives its result to the handler, or stops the task. It never looks like a failure."""
+
+import asyncio
+import collections
+import copy
+import dataclasses
+import enum
+from collections.abc import Mapping, Sequence
+from datetime import date, datetime
+from decimal import Decimal
+from typing import Annotated, Any, Generic, Literal, NamedTuple, TypedDict, TypeVar
+from unittest.mock import AsyncMock, Mock
+from zoneinfo import ZoneInfo
+
+import pydantic
+import pytest
+from marked_values import stored
+from pydantic import (
+    AfterValidator,
+    Base64Bytes,
+    BaseModel,
+    BeforeValidator,
+    Field,
+    RootModel,
+    create_model,
+    model_validator,
+)
+from support import until_status
+
+import conclave
+from conclave._check.replay import judge
+from conclave._history import FIRST_PARTS
+from conclave._mark_record import MarkRecord
+from conclave._marked import are_marks_extended
+from conclave._stored_errors import stored_error
+from conclave._values import Mismatch, codec_for, encode
+from conclave.testing import FakeContext
+
+T = TypeVar("T")
+NOON = datetime(2026, 1, 1, 12, tzinfo=ZoneInfo("Europe/Oslo"))
+Plan = enum.Enum("Plan", {"FREE": "free"})
+
+
+class Customer(BaseModel):
+    id: int
+    nickname: str = None
+
+
+class Receipt(BaseModel, frozen=True):
+    created: Annotated[datetime, BeforeValidator(lambda value: datetime.fromtimestamp(value, NOON.tzinfo))]
+
+
+class Rich(BaseModel, extra="allow", use_enum_values=True, defer_build=True):
+    tier: Literal["auto"] = "other"
+    at: datetime = Field(serialization_alias="when")
+    file: Base64Bytes
+    raw: bytes
+    cents: Annotated[int, AfterValidator(lambda value: value * 100)]
+    plan: Plan
+    _cache: int = 7
+
+
+class Tree(BaseModel):
+    size: int = Field(0, gt=0)
+    children: list["Tree"] = []
+
+
+class Unwrapped(BaseModel):
+    day: date
+
+    @model_validator(mode="before")
+    @classmethod
+    def unwrap(cls, data):
+        return data["data"]
+
+
+@dataclasses.dataclass(frozen=True, slots=True)
+class Import:
+    day: date
+    errors: list[str] = None
+
+
+@dataclasses.dataclass
+class Parsed:
+    day: date
+
+    def __post_init__(self):
+        self.day = date.fromisoformat(self.day)
+
+
+@dataclasses.dataclass
+class Box(Generic[T]):
+    item: T
+    label: str = None
+
+
+@pydantic.dataclasses.dataclass
+class Checked:
+    day: date
+    note: str = None
+
+
+class Pair(NamedTuple):
+    day: date
+    note: str = None
+
+
+class Page(TypedDict):
+    day: date
+    first: Customer
+
+
+ADA = Customer(id=1)
+
+
+def written(annotation, value):
+    return codec_for(annotation, "").recorded(value, "it")
+
+
+def read(annotation, record):
+    return codec_for(annotation, "").load(stored(record), "it", is_step=True)
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value", "place"),
+    [
+        (Customer, ADA, "it.nickname"),
+        (Customer, Customer.model_construct(nickname="no id"), "it"),
+        (Receipt, Receipt(created=1), "it.created"),
+        (Rich, Rich(at=NOON, file=b"aGk=", raw=b"\xff", cents=2, plan="free", more=[1]), "it.tier"),
+        (Tree, Tree(size=1, children=[Tree(size=1), Tree()]), "it.children.*.size"),
+        (Unwrapped, Unwrapped(data={"day": date.min}), "it"),
+        (Import, Import(date.min), "it.errors"),
+        (Import, Import(NOON, []), "it.day"),
+        (Import, Import(date.min, ["a", None]), "it.errors.*"),
+        (Parsed, Parsed("2026-01-01"), "it"),
+        (Box[date], Box(date.min), "it.label"),
+        (Checked, Checked(date.min), "it.note"),
+        (Pair, Pair(date.min), "it.*"),
+        (Page, {"day": date.min, "first": ADA}, "it.first.nickname"),
+        (RootModel[list[Customer]], RootModel[list[Customer]]([ADA]), "it.root.*.nickname"),
+        (Receipt | Customer | None, ADA, "it.nickname"),
+        (Sequence[Customer | None], [None, ADA, ADA], "it.*.nickname"),
+        (tuple[Decimal, Customer], (Decimal(1), ADA), "it.*.nickname"),
+        (frozenset[Import], frozenset([Import(date.min)]), "it.*.errors"),
+        (Mapping[int, Customer], {1: ADA}, "it.*.nickname"),
+        (collections.defaultdict[str, list[Customer]], collections.defaultdict(list, a=[ADA]), "it.a.*.nickname"),
+    ],
+)
+def test_an_instance_that_its_class_refuses_is_kept_and_warns(annotation, value, place, warned):
+    got = read(annotation, written(annotation, value))
+    assert (got, repr(got), copy.deepcopy(got)) == (value, repr(value), value)
+    assert getattr(got, "model_fields_set", None) == getattr(value, "model_fields_set", None)
+    assert [each.partition(",")[0] for each in warned()] == [f"{place} fails validation"]
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value"),
+    [
+        (Customer, {"id": "one"}),
+        (Receipt, ADA),
+        (list[Customer], [ADA, None]),
+        (Annotated[list[int], Field(min_length=1)], []),
+        (Annotated[str, AfterValidator(Decimal)], "no number"),
+        (Annotated[Tree, AfterValidator(lambda tree: tree.children[0])], Tree(size=1)),
+    ],
+)
+def test_what_is_wrong_outside_an_instance_is_a_mismatch(annotation, value):
+    with pytest.raises(Mismatch):
+        read(annotation, written(annotation, value))
+
+
+def test_changed_code_validates_the_other_fields():
+    record = written(Customer, ADA)
+    assert read(create_model("Customer", __base__=Customer, age=(int, 3)), record).age == 3
+    assert read(Any, record) == {"id": 1, "nickname": None}
+    for fields in ({"age": (int, ...)}, {"id": (int, Field(gt=1))}):
+        with pytest.raises(Mismatch):
+            read(create_model("Customer", __base__=Customer, **fields), record)
+
+
+def test_the_mark_counts_only_for_a_step_and_from_format_8():
+    with pytest.raises(Mismatch):
+        codec_for(Customer, "").load(written(Customer, ADA), "payload")
+    token = are_marks_extended.set(False)
+    try:
+        with pytest.raises(Mismatch, match="TypeError"):
+            read(Receipt, written(Receipt, Receipt(created=1)))
+    finally:
+        are_marks_extended.reset(token)
+
+
+def test_an_error_of_the_application_passes():
+    class Fraud(KeyError): ...
+
+    def screen(value):
+        raise Fraud
+
+    model = create_model("Screened", id=(Annotated[int, AfterValidator(screen)], ...))
+    with pytest.raises(Fraud):
+        read(model, written(model, model.model_construct(id=1)))
+
+
+def test_only_extended_marks_need_a_worker_that_reads_them():
+    def needs(kind, value):
+        report = {"kind": "saved", "changes": {"values": [{"name": "a", "kind": kind, "value": value}]}}
+        values = MarkRecord([], None).added_to(report)["changes"]["values"]
+        return any(each["name"] == "(extended marks)" for each in values)
+
+    error = stored_error(ExceptionGroup("all", [ValueError(b"a")]))
+    assert needs("step", written(Customer, ADA)) and needs("failure", {"error": error})
+    assert needs("call", {"failure": {"thrown": encode(error).decode()}})
+    assert not needs("step", written(datetime, NOON))
+    assert not needs("failure", {"error": stored_error(ValueError(NOON))})
+
+
+Rated = Annotated[str, AfterValidator(lambda currency: {"EUR": currency}[currency])]
+
+
+def test_a_replay_gets_the_kept_result_and_a_key_error_stops_the_task(app, serve, fleet):
+    seen = []
+
+    @app.workflow()
+    async def converting(ctx):
+        seen.append(await ctx.step("find", lambda: ADA, returns=Customer))
+        await ctx.receive("go")
+        try:
+            await ctx.step("charge", lambda: "NOK", returns=Rated)
+        except Exception:
+            seen.append("charged again")
+
+    serve()
+    run = fleet.submit(converting)
+    until_status(run, "suspended")
+    run.send("go")
+    assert "has run, but its result: validation raises KeyError" in until_status(run, "failed")["error"]["message"]
+    assert seen == [ADA, ADA]
+
+
+def test_the_check_reports_a_validator_that_raises(app):
+    @app.workflow()
+    async def checked(ctx):
+        await ctx.step("charge", str, returns=Rated)
+
+    entry = {"after": 0, "order": 1, "startedAt": 0}
+    record = {"name": "charge", "kind": "step", "value": "NOK", "tookMs": 0, "journal": entry}
+    assignment = {"id": "A", "attempt": 2, "durable": {"saved": [record, *FIRST_PARTS], "messages": [], "open": []}}
+    with asyncio.Runner(loop_factory=conclave.new_event_loop) as runner:
+        finding = runner.run(judge(checked, assignment, 120))
+    assert finding.verdict == "diverges" and "KeyError" in finding.reason
+
+
+def same(value: T) -> T:
+    return value
+
+
+@pytest.mark.parametrize("function", [same, AsyncMock(name="same", wraps=same), Mock(name="same", wraps=same)])
+def test_the_warning_for_a_generic_or_mocked_function_names_it_and_the_remedy(app, function, warned):
+    @app.workflow()
+    async def untyped(ctx):
+        assert await ctx.step("typed", function, date.min, returns=date) == date.min
+        assert await ctx.step("untyped", function, date.min) == "0001-01-01"
+
+    asyncio.run(FakeContext(untyped).run())
+    [line] = warned()
+    assert "same" in line and "returns=" in line
