@@ -339,12 +339,40 @@ export const samples: readonly Sample[] = [
   ),
   ...bodies(
     'no-release-after-wait',
-    ['try { await call("a", child) } finally { await lock?.unlock() }'],
     [
+      'try { await call("a", child) } finally { await lock?.unlock() }',
+      'using lock = take(); await sleep("a", 1)',
+      'await using db = await open(); await Promise.all(payload.map((id) => receive(id)))',
+      'const rest = () => sleep("a", 1); using lock = take(); await rest()',
+      'for (using file of files) await receive(file.name)',
+    ],
+    [
+      'await sleep("a", 1); using lock = take(); await step("b", work)',
+      '{ using lock = take(); await step("b", work) } await sleep("a", 1)',
+      'await step("b", async () => { await using db = await open() }); await sleep("a", 1)',
+      'using lock = take(await receive("a"))',
+      'let rest; { using lock = take(); rest = () => sleep("a", 1) } await rest()',
       'try { await step("a", work) } finally { c.release() } await sleep("b", 1)',
       'try { await sleep("b", 1) } finally { await step("a", () => c.release()) }',
       'signal.addEventListener("abort", free); try { await sleep("b", 1) } finally { c.release() }',
     ],
+  ),
+  ...bodies(
+    'no-unstable-value',
+    [
+      'await step(`day-${Temporal.Now.plainDateISO("UTC")}`, work)',
+      'if (Temporal.Instant.compare(Temporal.Now.instant(), payload.ends) < 0) await step("a", work)',
+      'if (payload.ends.since(globalThis.Temporal.Now.instant()).sign > 0) await step("a", work)',
+    ],
+    [
+      'const day = await step("day", () => Temporal.Now.plainDateISO("UTC")); await step(`a-${day}`, work)',
+      'if (Temporal.Instant.compare(payload.starts, payload.ends) < 0) await step("a", work)',
+    ],
+  ),
+  ...bodies(
+    'no-clock-in-schema',
+    ['await receive("a", { schema: z.any().default(Temporal.Now.instant) })'],
+    [],
   ),
   ...bodies(
     'no-attempt-comparison',

@@ -1,7 +1,7 @@
 import type { Node } from 'estree';
-import { contains, dottedNameOf, is, parentOf, propertyOf } from '../nodes.ts';
+import { contains, is, parentOf, propertyOf } from '../nodes.ts';
 import { ruleOf } from '../rule.ts';
-import { readsClock } from '../sources.ts';
+import { isClockFunction, readsClock } from '../sources.ts';
 import type { Workflows } from '../workflows.ts';
 
 export const noClockInSchema = ruleOf(
@@ -45,9 +45,8 @@ function replayedSchemasOf(workflows: Workflows): Node[] {
   ];
 }
 
-/** As in `.default(Date.now)`. */
 function isPassedClock(node: Node): boolean {
-  if (node.type !== 'MemberExpression' || dottedNameOf(node) !== 'Date.now') return false;
+  if (!isClockFunction(node)) return false;
   const parent = parentOf(node);
   return parent?.type === 'CallExpression' && !is(parent.callee, node);
 }

@@ -21,6 +21,8 @@ import { isLogged, readsClock } from '../sources.ts';
 import type { RecordedCall, Workflows } from '../workflows.ts';
 
 const chance = /^(?:Math\.random|(?:\w+\.)?random(?:UUID|Bytes|Int)|uuid(?:v[47]|\.v[47])?|nanoid|ulid)$/;
+/** Temporal has no operators, so times are compared by its static functions and by these methods. */
+const ofTemporal = /(?:^|\.)Temporal\.|\.(?:since|until|equals)$/;
 
 export const noUnstableValue = ruleOf(
   'The time and random values must come from a step if steps depend on them',
@@ -113,7 +115,6 @@ function derivedFrom(node: Node, file: LintedFile): readonly Node[] {
   if (parent.type === 'AssignmentExpression') return is(parent.right, node) ? file.readsOf(parent.left) : [];
   if (isFunction(parent)) return listFor(parent) === undefined ? [] : ancestorsOf(parent).slice(0, 1);
   if (parent.type !== 'CallExpression' && parent.type !== 'NewExpression') return [parent];
-  return is(parent.callee, node) || /^(?:Math|String|Number|Date)$/.test(nameOf(rootOf(parent.callee)))
-    ? [parent]
-    : [];
+  const isBuiltIn = /^(?:Math|String|Number|Date)$/.test(nameOf(rootOf(parent.callee)));
+  return is(parent.callee, node) || isBuiltIn || ofTemporal.test(dottedNameOf(parent.callee)) ? [parent] : [];
 }
