@@ -35,7 +35,7 @@ const bill = (count: number | undefined, _key: string): number => bills.push(cou
 const guarded = defineTask<ModelMessage[]>('guarded').handle(async ({ payload }, context) => {
   const chat = chatSession(context, { history: payload });
   const classify = durable(context, generateText, { name: 'guardrail' });
-  const stream = durable(context, streamText, { chat });
+  const stream = durable(context, streamText, { chat, wholeAnswers: true });
   for (let turn = 0; turn < 10; turn += 1) {
     const question = await chat.question();
     await chat.answer(async () => {
@@ -43,7 +43,7 @@ const guarded = defineTask<ModelMessage[]>('guarded').handle(async ({ payload },
       if (verdict.text === 'BLOCK') return 'I cannot help with that.';
       return stream({
         model,
-        messages: chat.messages,
+        messages: [...recentTurns(chat.messages.slice(0, -1), 100_000), question],
         onStepFinish: async ({ stepNumber, usage }) => {
           await context.step(`bill-${turn}-${stepNumber}`, ({ key }) => bill(usage.totalTokens, key));
         },
@@ -63,4 +63,26 @@ test('a chat goes on after a failed guardrail, and bills only its answers', asyn
     await pass(60_000);
   }
   expect(bills).toEqual([2, 2]);
+});
+
+test('every prompt is bounded, and has the files of its question', async () => {
+  const { joinFleet, connectFleet, pass } = simulateFleet({ seed: 1 });
+  await joinFleet({ id: 'ada', tasks: [guarded] });
+  const fleet = await connectFleet();
+  const { id } = await fleet.submit({ type: 'guarded', payload: [] });
+  const file = { type: 'file', mediaType: 'image/png', url: 'data:image/png;base64,AAAA' };
+  for (const letter of 'abcd') {
+    await fleet.send(id, {
+      type: 'question',
+      id: letter,
+      parts: [{ type: 'text', text: letter.repeat(40_000) }, file],
+    });
+    await pass(5_000);
+  }
+  const withNote = { content: [{ type: 'text' }, { type: 'text' }] };
+  expect(model.doStreamCalls.at(-1)?.prompt).toMatchObject([
+    withNote,
+    withNote,
+    { content: [{ type: 'text' }, { type: 'file' }] },
+  ]);
 });

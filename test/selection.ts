@@ -53,6 +53,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
     inCi: 'test/integration/client-v3.test.ts',
     files: [
       'test/ai/other-versions.test.ts',
+      'test/ai/providers.test.ts',
       'test/ai/recipes.test.ts',
       'test/compat/xstate.test.ts',
       'test/hooks/sentry.test.ts',

@@ -43,10 +43,11 @@ const tools = {
 
 const support = defineTask<ModelMessage[]>('chat').handle(async ({ payload }, context) => {
   const chat = chatSession(context, { history: payload, errorText: () => 'Sorry, that did not work.' });
-  const stream = durable(context, streamText, { chat });
+  const stream = durable(context, streamText, { chat, wholeAnswers: true });
   for (let turn = 0; turn < 10; turn += 1) {
-    await chat.question();
-    await chat.answer(stream({ model, system, tools, messages: chat.messages, stopWhen: stepCountIs(50) }));
+    const question = await chat.question();
+    const messages = [...recentTurns(chat.messages.slice(0, -1), 100_000), question];
+    await chat.answer(stream({ model, system, tools, messages, stopWhen: stepCountIs(50) }));
   }
   return context.continueAsNew(recentTurns(chat.history, 100_000));
 });

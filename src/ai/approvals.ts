@@ -6,7 +6,9 @@ import { digestOf } from '../wire/encoding/digest.ts';
 import { anyMessage } from './conditions.ts';
 import type { Generation } from './generation.ts';
 import type { ToolCall } from './live-output.ts';
-import type { ApprovalRequest } from './options.ts';
+import type { HostedRequest } from './hosted-approvals.ts';
+import { inputIn } from './stream-parts.ts';
+import type { Approval, ApprovalRequest } from './options.ts';
 import { calledToolsOf, shortName } from './history/saved-answer.ts';
 import { isOfRelease4 } from './saved-rounds.ts';
 import { valueAt, type ExecuteOptions } from './sdk.ts';
@@ -18,8 +20,8 @@ const MAY_HAVE_RUN =
 
 export class Approvals {
   readonly #generation: Generation;
-  /** The calls, by round and id, for which a rule asks for an approval. */
-  readonly #asked = new Set<string>();
+  /** The calls, by round and id, for which a rule asks for an approval, each with the rule's reason. */
+  readonly #asked = new Map<string, unknown>();
 
   constructor(generation: Generation) {
     this.#generation = generation;
@@ -44,8 +46,7 @@ export class Approvals {
   /** Whatever the rules say now, an approval that was requested stays, and a call that has run without one needs none. */
   isNeeded(name: string, toolCallId: string): boolean {
     const { work, round, hasNextRound, hasEnded, options } = this.#generation;
-    const requests = [`${name}/approval request`, `${name}/approval`, inputName(name)];
-    if (requests.some((each) => work.hasRecord(each))) return true;
+    if (this.#wasRequested(name)) return true;
     if (!this.#asked.has(`${round} ${toolCallId}`)) return false;
     // Under release 0.4.0, an `approve` that names its waits itself has left no sign of its request.
     if (options.approve !== undefined && isOfRelease4(this.#generation)) return true;
@@ -54,9 +55,52 @@ export class Approvals {
 
   /** Returns the call with the input that was approved. Throws if it is denied. */
   async approved(given: ToolCall): Promise<ToolCall> {
-    const { options, recorder, aborted, output, context, work, round } = this.#generation;
+    const { work, round } = this.#generation;
+    const call = {
+      ...given,
+      input: this.#firstInput(given),
+      reason: this.#asked.get(`${round} ${given.toolCallId}`),
+    };
+    const { approved, reason } = await this.#decision(call);
+    if (approved) return call;
+    // The rule is newer than this call, which a crash may have cut off after its effect.
+    const doubt =
+      calledToolsOf(work, round).ungated?.includes(call.toolName) === true ? MAY_HAVE_RUN : undefined;
+    throw await this.#deny(call, reason, doubt);
+  }
+
+  /** Null if the request is left to the application: a step cannot wait, and an earlier release may have gone on without a decision. */
+  hostedCall({ call: hosted, reason }: HostedRequest): ToolCall | null {
+    const generation = this.#generation;
+    const { work, hasNextRound, hasEnded } = generation;
+    const { toolName = '', toolCallId = '' } = hosted;
+    const name = generation.nameIn(shortName(toolName));
+    const wasDecided = work.hasRecord(`${name} begun`) || work.hasRecord(`${name}/approval denied`);
+    const wasPassed = (hasNextRound || hasEnded) && !wasDecided && !this.#wasRequested(name);
+    if (work.scope !== null || wasPassed) return null;
+    return { name, toolName, toolCallId, input: inputIn(hosted['input']), isGated: true, reason, hosted };
+  }
+
+  /** Waits for the decision on a tool that the provider runs, and shows it on the pages. */
+  async hostedDecision(call: ToolCall): Promise<Approval> {
+    const { context, output, chat } = this.#generation;
+    const approval = await this.#decision(call);
+    if (approval.approved) {
+      await context.step(`${call.name} begun`, () => output.toolBegan(call), libraryStep());
+      output.hostedApproved(call);
+      chat?.toolBegan(call.toolCallId);
+    } else await this.#deny(call, approval.reason, undefined);
+    return approval;
+  }
+
+  #wasRequested(name: string): boolean {
+    const requests = [`${name}/approval request`, `${name}/approval`, inputName(name)];
+    return requests.some((each) => this.#generation.work.hasRecord(each));
+  }
+
+  async #decision(call: ToolCall): Promise<Approval> {
+    const { options, recorder, aborted } = this.#generation;
     const { approve } = options;
-    const call = { ...given, input: this.#firstInput(given) };
     const { toolName, toolCallId, input } = call;
     const request = { name: `${call.name}/approval`, toolName, toolCallId, input };
     const invocation = {
@@ -74,17 +118,23 @@ export class Approvals {
             if (aborted.aborted) await Promise.allSettled(operations.map(({ promise }) => promise));
           }
         }));
-    if (valueAt(approval, ['approved']) === true) return call;
-    // The rule is newer than this call, which a crash may have cut off after its effect.
-    const doubt = calledToolsOf(work, round).ungated?.includes(toolName) === true ? MAY_HAVE_RUN : undefined;
-    if (output.shows(call))
-      await context.step(`${request.name} denied`, () => output.denied(call, doubt), libraryStep());
     const reason = valueAt(approval, ['reason']);
+    return {
+      approved: valueAt(approval, ['approved']) === true,
+      reason: typeof reason === 'string' ? reason : undefined,
+    };
+  }
+
+  /** Shows the denial, and returns it as the tool's error. */
+  async #deny(call: ToolCall, reason: string | undefined, doubt: string | undefined): Promise<Error> {
+    const { context, output, chat } = this.#generation;
+    if (output.shows(call))
+      await context.step(`${call.name}/approval denied`, () => output.denied(call, doubt), libraryStep());
     const error = new Error(
-      doubt ?? `The call was not approved${typeof reason === 'string' ? `: ${reason}` : '.'}`,
+      doubt ?? `The call was not approved${reason === undefined ? '.' : `: ${reason}`}`,
     );
-    this.#generation.chat?.toolEnded(toolCallId, { error });
-    throw error;
+    chat?.toolEnded(call.toolCallId, { error });
+    return error;
   }
 
   /** A schema's defaults and transforms run again on replay, and may give another value than the one that was shown for approval. */
@@ -160,7 +210,7 @@ export class Approvals {
       tool !== undefined &&
       (tool.execute !== undefined || (options.chat !== undefined && tool.type !== 'provider'));
     if (!isRunHere || (type !== true && type !== 'user-approval')) return status ?? undefined;
-    this.#asked.add(`${round} ${toolCallId}`);
+    this.#asked.set(`${round} ${toolCallId}`, valueAt(status, ['reason']));
     return undefined;
   }
 }

@@ -3,9 +3,9 @@
  * handler that reads `totalUsage` after each answer would lose the whole conversation, to an error that the turn has already dealt with.
  */
 import type { ModelMessage } from 'ai';
-import { isRecord } from '../domain/base/fields.ts';
 import type { Round } from './chat-round.ts';
 import { isVersion7 } from './sdk.ts';
+import { addedUsage } from './usage.ts';
 
 const NO_USAGE = {
   inputTokens: 0,
@@ -37,7 +37,7 @@ export function settleWithAnswerSoFar(
   finishReason: string,
 ): void {
   const last = rounds.at(-1);
-  const totalUsage = rounds.map(({ usage }) => usage).reduce(added, NO_USAGE);
+  const totalUsage = rounds.map(({ usage }) => usage).reduce(addedUsage, NO_USAGE);
   const said = messages.findLast(({ role }) => role === 'assistant')?.content;
   const ofLastRound = (name: string): unknown => last && Reflect.get(last, name);
   const step = {
@@ -60,13 +60,4 @@ export function settleWithAnswerSoFar(
     const settled = value === totalUsage ? given.then(() => value) : given;
     Object.defineProperty(result, name, { value: settled.catch(() => value), configurable: true });
   }
-}
-
-/** Adds the numbers in two reports of usage, at any depth. */
-function added(sum: unknown, more: unknown): unknown {
-  if (typeof more === 'number') return more + (typeof sum === 'number' ? sum : 0);
-  if (!isRecord(more)) return sum;
-  const earlier = isRecord(sum) ? sum : {};
-  const sums = Object.entries(more).map(([key, each]) => [key, added(earlier[key], each)] as const);
-  return { ...earlier, ...Object.fromEntries(sums) };
 }

@@ -2,7 +2,8 @@
  * The round of the SDK's loop that is under way: a model call and its tool calls. The SDK reports only whole rounds. If Stop cuts one off,
  * the model must still learn what the user has read, and above all which tools have had their effect.
  */
-import type { JSONValue, ModelMessage, ToolCallPart, ToolResultPart } from 'ai';
+import type { AssistantContent, JSONValue, ModelMessage, ToolCallPart, ToolResultPart } from 'ai';
+import { hostedRequestsIn, isLocalCall } from './hosted-approvals.ts';
 import { isVersion5, type Part } from './sdk.ts';
 import { shown, type Chunk } from './ui-chunks.ts';
 
@@ -63,6 +64,11 @@ function withAllResults(messages: ModelMessage[]): ModelMessage[] {
 export class OpenRound {
   /** The calls of the latest answer. The SDK runs none that is invalid, or that a rule denies. */
   readonly #calls = new Map<string, Call>();
+  /** The hosted calls of the latest answer that need an approval. The provider runs them in its next answer. */
+  readonly #hosted = new Map<string, Pick<Call, 'state'>>();
+  /** Gives the content of the round's saved answers, if they have a tool call. A replay writes no chunks for them. */
+  #savedContent: (() => Promise<Part[]>) | undefined;
+  /** The text that the pages have beyond that content. */
   #text = '';
   #isReported = false;
   /** The calls that the SDK has reported as invalid, as the transforms have left them. */
@@ -74,7 +80,12 @@ export class OpenRound {
     if (chunk.type === 'text-delta') this.#text += String(chunk['delta']);
   }
 
-  modelAnswered(parts: readonly (Chunk & Readonly<Record<string, unknown>>)[]): void {
+  modelAnswered(parts: readonly Part[], savedContent?: () => Promise<Part[]>): void {
+    this.#savedContent = savedContent;
+    if (savedContent !== undefined) this.#text = '';
+    this.#hosted.clear();
+    for (const { call } of hostedRequestsIn(parts))
+      this.#hosted.set(String(call.toolCallId), { state: 'waiting' });
     this.#calls.clear();
     this.#invalid = [];
     this.#isReported = false;
@@ -86,7 +97,7 @@ export class OpenRound {
   }
 
   toolIs(toolCallId: string, state: Call['state']): void {
-    const call = this.#calls.get(toolCallId);
+    const call = this.#calls.get(toolCallId) ?? this.#hosted.get(toolCallId);
     if (call !== undefined) call.state = state;
   }
 
@@ -94,31 +105,40 @@ export class OpenRound {
   reported(content: readonly Part[]): void {
     this.#invalid = content.filter(({ type, invalid }) => type === 'tool-call' && invalid === true);
     this.#isReported = true;
+    this.#savedContent = undefined;
     this.#text = '';
   }
 
   /** The chunks that end the calls which have no outcome. */
-  closingChunks(errorText: (error: unknown) => string): Part[] {
-    return [...this.#calls].flatMap(([toolCallId, { state }]): Part | Part[] => {
-      if (typeof state !== 'string') return [];
-      const invalid = this.#invalid.find((each) => each.toolCallId === toolCallId);
-      if (invalid === undefined)
-        return { type: 'tool-output-error', toolCallId, errorText: reasonFor(state) };
-      const { toolName, input, error } = invalid;
-      // Two chunks, because a long input and a long error would not fit into one piece of output.
-      return [
-        { type: 'tool-input-error', toolCallId, toolName, input: shown(input), errorText: NOT_RUN },
-        { type: 'tool-output-error', toolCallId, errorText: errorText(error) },
-      ];
-    });
+  closingChunks(errorText: (error: unknown) => string, endsTurn: boolean): Part[] {
+    return [...this.#calls, ...(endsTurn ? this.#hosted : [])].flatMap(
+      ([toolCallId, { state }]): Part | Part[] => {
+        if (typeof state !== 'string') return [];
+        const invalid = this.#invalid.find((each) => each.toolCallId === toolCallId);
+        if (invalid === undefined)
+          return { type: 'tool-output-error', toolCallId, errorText: reasonFor(state) };
+        const { toolName, input, error } = invalid;
+        // Two chunks, because a long input and a long error would not fit into one piece of output.
+        return [
+          { type: 'tool-input-error', toolCallId, toolName, input: shown(input), errorText: NOT_RUN },
+          { type: 'tool-output-error', toolCallId, errorText: errorText(error) },
+        ];
+      },
+    );
   }
 
   /** What the SDK has not reported. Every call has a result, because providers refuse a prompt with an open one. */
   async messages(hasText: boolean): Promise<ModelMessage[]> {
     const calls = this.#isReported ? [] : [...this.#calls.values()];
     const texts = hasText && this.#text.trim() !== '' ? [{ type: 'text', text: this.#text } as const] : [];
+    // Some providers refuse a tool call without the reasoning that has led to it, so the content is kept whole.
+    const saved = (await this.#savedContent?.()) ?? [];
+    const known = saved.filter((part) => !isLocalCall(part) || this.#calls.has(String(part.toolCallId)));
+    const others = calls
+      .map(({ part }) => part)
+      .filter((part) => !known.some(({ toolCallId }) => toolCallId === part.toolCallId));
     const messages: ModelMessage[] = [
-      { role: 'assistant', content: [...texts, ...calls.map(({ part }) => part)] },
+      { role: 'assistant', content: [...known, ...texts, ...others] as AssistantContent },
       { role: 'tool', content: await Promise.all(calls.map(resultOf)) },
     ];
     return messages.filter(({ content }) => content.length > 0);

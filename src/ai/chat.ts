@@ -27,7 +27,7 @@ import {
   type ChatQuestion,
 } from './question.ts';
 import { asJson } from './recent-turns.ts';
-import { valueAt } from './sdk.ts';
+import { valueAt, type Part } from './sdk.ts';
 import { loaded, storedLeniently } from './stored.ts';
 import { chunksOf, TEXT_LENGTH_MAX, type Chunk } from './ui-chunks.ts';
 
@@ -256,8 +256,8 @@ export class Chat implements Conversation {
   }
 
   /** Call with the answer of each model call, also on replay. */
-  modelAnswered(parts: readonly Chunk[]): void {
-    this.#turn.round.modelAnswered(parts as readonly (Chunk & Readonly<Record<string, unknown>>)[]);
+  modelAnswered(parts: readonly Part[], savedContent: (() => Promise<Part[]>) | undefined): void {
+    this.#turn.round.modelAnswered(parts, savedContent);
   }
 
   toolBegan(toolCallId: string): void {
@@ -276,8 +276,8 @@ export class Chat implements Conversation {
   }
 
   /** Call inside the step that follows a round. */
-  closeRound(round: OpenRound = this.#turn.round): void {
-    for (const chunk of round.closingChunks((error) => this.errorText(error))) this.write(chunk);
+  closeRound(round: OpenRound = this.#turn.round, { endsTurn = false } = {}): void {
+    for (const chunk of round.closingChunks((error) => this.errorText(error), endsTurn)) this.write(chunk);
   }
 
   /** Call inside a step. */
@@ -359,7 +359,7 @@ export class Chat implements Conversation {
       `${turn.name}/answered`,
       async (): Promise<unknown> => {
         const isStopped = turn.stop.signal.aborted;
-        this.closeRound(former?.round);
+        this.closeRound(former?.round, { endsTurn: true });
         this.#showEnd(failure, fixed === undefined ? turn.rounds.at(-1)?.finishReason : 'stop');
         if (!isStopped && failure === null && former === null) return null;
         const end: EarlyEnd = {

@@ -2,7 +2,7 @@
  * What a chat's pages and `onText` get while a call runs. It is written inside the steps, so that readers have it exactly once. The SDK
  * sees an answer only later, when it is saved, so the parts pass through a second instance of the call's transforms here.
  */
-import { wellFormed } from '../lib/cut-text.ts';
+import { truncated, wellFormed } from '../lib/cut-text.ts';
 import type { Chat } from './chat.ts';
 import type { CallWork } from './history/call-work.ts';
 import type { ApprovalRequest, DurableOptions } from './options.ts';
@@ -10,7 +10,7 @@ import type { SdkOptions, Part } from './sdk.ts';
 import { loaded, storedLeniently } from './stored.ts';
 import { endingOf, inputIn, streamPartsOf, traitsOf } from './stream-parts.ts';
 import { TransformChain } from './transform-chain.ts';
-import { chunksOf, shown } from './ui-chunks.ts';
+import { chunksOf, shown, TEXT_LENGTH_MAX } from './ui-chunks.ts';
 
 /** What a tool has returned or thrown. */
 export type ShownOutcome =
@@ -19,6 +19,10 @@ export type ShownOutcome =
 
 export interface ToolCall extends ApprovalRequest {
   readonly isGated: boolean;
+  /** Why it needs an approval, if a rule or the provider has said so. */
+  readonly reason?: unknown;
+  /** The provider's part, for a tool that the provider runs. */
+  readonly hosted?: Part;
 }
 
 interface Source {
@@ -50,6 +54,11 @@ export class LiveOutput {
   #sdkResults: readonly Part[] = [];
   /** The tool calls of this round that the transforms have let through. */
   readonly #visible = new Set<string | undefined>();
+  /** For each model call that the current instance of the transforms has had, what has come out of it. */
+  #transformed: Part[][] = [];
+  #savedCount = 0;
+  /** The hosted calls that are approved. Their provider announces them again in its next answer, when the pages already have them. */
+  readonly #approved = new Set<string | undefined>();
 
   constructor(source: Source, caller: LiveOutput | undefined) {
     this.#source = source;
@@ -94,10 +103,27 @@ export class LiveOutput {
   roundSaved(said: readonly Part[]): void {
     this.#isUnsaved = false;
     this.#said = [...said];
+    this.#savedCount += 1;
     this.#ran.clear();
+    this.#approved.clear();
     if (!this.hasTransforms) return;
-    const parts = said.flatMap((part, index) => streamPartsOf(part, index, this.#source.call.tools));
+    const parts = this.#streamParts(said);
     for (const part of [roundStart, ...parts, ...endingOf(said).slice(0, 1)]) this.#history.push(part);
+  }
+
+  /** Returns a function that gives the answer which was saved last, after the transforms. Call that inside a step, since it may run them. */
+  latestAnswer(): () => Promise<readonly Part[]> {
+    const [said, index] = [this.#said, this.#savedCount - 1];
+    return async () => {
+      if (!this.hasTransforms) return this.#streamParts(said);
+      if (this.#chain === null) await this.#pass([], () => undefined);
+      return this.#transformed[index] ?? [];
+    };
+  }
+
+  /** Call when a hosted call is approved, also on replay. */
+  hostedApproved({ toolCallId }: ToolCall): void {
+    this.#approved.add(toolCallId);
   }
 
   /** The SDK runs some tools itself, such as `toolSearch`. They have no step, so the next model call shows their results. */
@@ -115,8 +141,12 @@ export class LiveOutput {
   }
 
   async approvalRequested(call: ToolCall, approvalId: string): Promise<void> {
-    await this.#showInput(call, this.#isInherited);
-    this.pages?.write({ type: 'tool-approval-request', approvalId, toolCallId: this.#idOf(call) });
+    // A hosted call that has the id of an approved one was not shown.
+    await this.#showInput(call, this.#isInherited || call.hosted !== undefined);
+    const reason = typeof call.reason === 'string' && {
+      reason: truncated(wellFormed(call.reason), TEXT_LENGTH_MAX),
+    };
+    this.pages?.write({ type: 'tool-approval-request', approvalId, toolCallId: this.#idOf(call), ...reason });
   }
 
   /** With an `errorText`, the pages show that instead of a denial, which would say that nothing has happened. */
@@ -153,20 +183,25 @@ export class LiveOutput {
       this.#write({ ...part, input: null });
   }
 
+  #streamParts(said: readonly Part[]): Part[] {
+    return said.flatMap((part, index) => streamPartsOf(part, index, this.#source.call.tools));
+  }
+
   /** A sub-agent's model may use the same ids as its caller's. */
   #idOf({ name, toolCallId }: ToolCall): string {
     return this.#isInherited ? name : toolCallId;
   }
 
   #partOf(call: ToolCall, outcome: ShownOutcome | null): Part {
-    const { toolName, input } = call;
+    const { toolName, input, hosted } = call;
     const type = outcome === null ? 'tool-call' : 'error' in outcome ? 'tool-error' : 'tool-result';
     const values = type === 'tool-error' ? { input, ...outcome } : copyOf({ input, ...outcome });
     return {
       type,
       toolCallId: this.#idOf(call),
       toolName,
-      ...traitsOf({ toolName }, this.#source.call.tools),
+      ...traitsOf(hosted ?? { toolName }, this.#source.call.tools),
+      ...(hosted && { providerExecuted: true }),
       ...values,
     };
   }
@@ -175,10 +210,16 @@ export class LiveOutput {
     const { options, aborted } = this.#source;
     if (this.#isInherited && options.onText === undefined) return;
     await this.#pass(parts, (part) => {
-      if (aborted.aborted) return;
-      if (isStreamed && part.type === 'text-delta') options.onText?.(wellFormed(part.text ?? ''));
+      if (this.hasTransforms) this.#transformed.at(-1)?.push(part);
+      if (aborted.aborted || this.#isRepeated(part)) return;
+      if (isStreamed && part.type === 'text-delta' && part.text !== '')
+        options.onText?.(wellFormed(part.text ?? ''));
       if (!this.#isInherited) this.#write(part);
     });
+  }
+
+  #isRepeated({ type, providerExecuted, toolCallId }: Part): boolean {
+    return type === 'tool-call' && providerExecuted === true && this.#approved.has(toolCallId);
   }
 
   /** Tools run in parallel, and take turns at the transforms. */
@@ -189,7 +230,7 @@ export class LiveOutput {
     }
     const passed = this.#queue.then(async () => {
       const chain = this.#chain ?? (await this.#newChain());
-      for (const part of parts) await chain.push(part, (each) => emit(this.#noted(each)));
+      for (const part of parts) await this.#push(chain, part, emit);
     });
     this.#queue = Promise.allSettled([passed]);
     await passed;
@@ -203,8 +244,15 @@ export class LiveOutput {
       // The SDK's instance may not meet the same error, and the answer that it has cut short must not pass for a whole one.
       (error) => (this.#source.failure ??= { error }),
     );
-    for (const part of this.#history) await chain.push({ ...part }, (each) => void this.#noted(each));
+    this.#transformed = [];
+    for (const part of this.#history)
+      await this.#push(chain, { ...part }, (each) => this.#transformed.at(-1)?.push(each));
     return (this.#chain = chain);
+  }
+
+  #push(chain: TransformChain, part: Part, emit: (part: Part) => void): Promise<void> {
+    if (part.type === roundStart.type) this.#transformed.push([]);
+    return chain.push(part, (each) => emit(this.#noted(each)));
   }
 
   #noted(part: Part): Part {

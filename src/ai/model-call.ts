@@ -10,10 +10,13 @@ import { defineTask, type TaskHandler } from '../sdk/tasks/task-type.ts';
 import { joined, separated } from './deltas.ts';
 import { anyOf, type Generation } from './generation.ts';
 import type { CalledTools } from './history/saved-answer.ts';
+import { withResponses, type PromptMessage } from './hosted-approvals.ts';
+import { answerOfRound, type ModelAnswer } from './model-round.ts';
 import { retryAfter } from './retry-after.ts';
 import { checkNewRound } from './saved-rounds.ts';
 import { isVersion7, valueAt, type SdkObject, type Part } from './sdk.ts';
 import { storedLeniently, withMarks } from './stored.ts';
+import { checkWhole } from './whole-answers.ts';
 
 interface Request extends SdkObject {
   readonly tools?: readonly SdkObject[] | undefined;
@@ -31,6 +34,7 @@ interface Answer extends SdkObject {
 }
 
 type Method = (request: Request) => PromiseLike<Answer>;
+type AddedMessages = () => Promise<PromptMessage[]>;
 
 const PERMIT = 'ai.permit';
 /** The handler of the tasks that take a model call through `limits`. They do nothing: only their start counts. */
@@ -69,55 +73,75 @@ function callModel(
   isStreamed: boolean,
   model: object,
 ): PromiseLike<Answer> {
-  const { context, options, call, work, output, chat } = generation;
-  const { journal } = work;
+  const { work, chat } = generation;
   // A middleware from `prepareStep` has wrapped this model, and the step around that middleware is running.
-  if (journal.currentStep()?.step === generation.round) return method(request);
+  if (work.journal.currentStep()?.step === generation.round) return method(request);
   return generation.guarded(async () => {
     checkNewRound(generation, request.tools ?? []);
     const standIn = generation.rounds > 0 || generation.hasNextRound ? null : (chat?.standInText ?? null);
     if (standIn !== null) return fixedAnswer(standIn, model, isStreamed);
-    if (generation.hasEnded && !generation.hasNextRound)
-      throw new ConclaveError(
-        'CONFLICT',
-        `${generation.name} had ended before this model call, which is therefore not made`,
-      );
-    generation.rounds += 1;
-    generation.time.roundBegan();
-    const name = generation.round;
-    const tasks = (options.limits ?? []).map(({ group, counts }) => ({
-      type: PERMIT,
-      group,
-      cost: counts === 'tokens' ? tokensIn(request) : 1,
-    }));
-    if (tasks.length > 0 && (work.hasRecord(`${name}/permit`) || !work.hasRecord(name)))
-      await generation.abortable(() => context.call(`${name}/permit`, tasks));
-    const retries = Math.max(call.maxRetries ?? RETRIES, call.streamRetries ?? 0);
-    const { abortSignal } = request as Partial<Request>;
-    const pause: typeof retryAfter = (error, time) =>
-      abortSignal?.aborted !== true && retryAfter(error, time);
-    const { parts, ...answer } = (await generation
-      .step(name, { field: 'answer', retries, retryAfter: pause }, async ({ signal }) => {
-        const given = await ask(generation, method, { ...request, abortSignal: anyOf(signal, abortSignal) });
-        return { ...storedLeniently(given, 'answer'), ...calledTools(generation, request, given) };
-      })
-      .catch((error: unknown) => {
-        throw withMarks(error);
-      })) as Answer;
-    if (isStreamed !== (parts !== undefined))
-      return generation.refuse(`the saved answer of ${name} is that of another kind of call`);
-    // Release 0.4.0 made a second, inner step for a wrapped model, and named the round's tools after that.
-    while (journal.recordsInside(name).has(`${generation.name}/${generation.rounds + 1}`))
-      generation.rounds += 1;
-    const said = parts?.flatMap(separated) ?? answer.content;
-    // Embeddings, images and the like have no loop to skip, and a record would double their size.
-    if (said === undefined) generation.recorder.discard();
-    else {
-      output.roundSaved(said);
-      chat?.modelAnswered(said);
-    }
-    return parts === undefined ? answer : { ...answer, stream: streamOf(said ?? []) };
+    const step = (added?: AddedMessages): Promise<ModelAnswer> =>
+      savedAnswer(generation, method, request, isStreamed, added);
+    const { answer, said } = await (chat === undefined ? step() : answerOfRound(generation, chat, step));
+    if (said === undefined) return answer;
+    return isStreamed ? { ...answer, stream: streamOf(said) } : { ...answer, content: said };
   });
+}
+
+/** The step of one model call, after its permits. */
+async function savedAnswer(
+  generation: Generation,
+  method: Method,
+  request: Request,
+  isStreamed: boolean,
+  added: AddedMessages | undefined,
+): Promise<ModelAnswer> {
+  const { context, options, call, work, output } = generation;
+  const { journal } = work;
+  if (generation.hasEnded && !generation.hasNextRound)
+    throw new ConclaveError(
+      'CONFLICT',
+      `${generation.name} had ended before this model call, which is therefore not made`,
+    );
+  generation.rounds += 1;
+  generation.time.roundBegan();
+  const name = generation.round;
+  const tasks = (options.limits ?? []).map(({ group, counts }) => ({
+    type: PERMIT,
+    group,
+    cost: counts === 'tokens' ? tokensIn(request) : 1,
+  }));
+  if (tasks.length > 0 && (work.hasRecord(`${name}/permit`) || !work.hasRecord(name)))
+    await generation.abortable(() => context.call(`${name}/permit`, tasks));
+  const retries = Math.max(call.maxRetries ?? RETRIES, call.streamRetries ?? 0);
+  const { abortSignal } = request as Partial<Request>;
+  const pause: typeof retryAfter = (error, time) => abortSignal?.aborted !== true && retryAfter(error, time);
+  const { parts, ...answer } = (await generation
+    .step(name, { field: 'answer', retries, retryAfter: pause }, async ({ signal }) => {
+      const completed = withWholePrompt(request, await added?.());
+      const given = await ask(generation, method, { ...completed, abortSignal: anyOf(signal, abortSignal) });
+      return { ...storedLeniently(given, 'answer'), ...calledTools(generation, request, given) };
+    })
+    .catch((error: unknown) => {
+      throw withMarks(error);
+    })) as Answer;
+  if (isStreamed !== (parts !== undefined))
+    return generation.refuse(`the saved answer of ${name} is that of another kind of call`);
+  // Release 0.4.0 made a second, inner step for a wrapped model, and named the round's tools after that.
+  while (journal.recordsInside(name).has(`${generation.name}/${generation.rounds + 1}`))
+    generation.rounds += 1;
+  const said = parts?.flatMap(separated) ?? answer.content;
+  // Embeddings, images and the like have no loop to skip, and a record would double their size.
+  if (said === undefined) generation.recorder.discard();
+  else output.roundSaved(said);
+  return { answer, said };
+}
+
+function withWholePrompt(request: Request, added: readonly PromptMessage[] = []): Request {
+  const { prompt } = request;
+  return Array.isArray(prompt)
+    ? { ...request, prompt: withResponses([...(prompt as PromptMessage[]), ...added]) }
+    : request;
 }
 
 /** What the SDK gets in place of a model's answer, for a turn that has ended without one. It uses no tokens. */
@@ -196,6 +220,7 @@ async function partsOf(
     stopTimer();
     void Promise.allSettled([reader.cancel()]);
   });
+  if (!output.isStopped) checkWhole(generation, parts);
   await output.endRound();
   // A transform may depend on where the deltas were cut.
   return output.hasTransforms ? parts : parts.map(({ cuts: _, ...part }) => part);

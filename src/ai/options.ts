@@ -11,6 +11,11 @@ export interface DurableOptions {
   readonly name?: string | undefined;
   /** A `chatSession`, whose pages get the answer as it arrives, with its tool calls and approvals. Default none. */
   readonly chat?: ChatSession | undefined;
+  /**
+   * With true, a stream that ends without a finish reason, as when a proxy cuts it off, fails its try. Use false for a provider that ends
+   * whole answers so. Default: such an answer is accepted, with one warning.
+   */
+  readonly wholeAnswers?: boolean | undefined;
   /** False keeps the model's reasoning from the chat's pages. Default true. */
   readonly sendReasoning?: boolean | undefined;
   /** False keeps the model's sources from the chat's pages. Default true. */
@@ -61,6 +66,7 @@ export function checkOptions(options: DurableOptions): void {
   const known = {
     name: true,
     chat: true,
+    wholeAnswers: true,
     onText: true,
     approve: true,
     tools: true,
@@ -75,7 +81,7 @@ export function checkOptions(options: DurableOptions): void {
   for (const field of ['onText', 'approve'] as const)
     if (options[field] !== undefined && typeof options[field] !== 'function')
       throw invalidField(field, 'must be a function');
-  for (const field of ['sendReasoning', 'sendSources'] as const)
+  for (const field of ['wholeAnswers', 'sendReasoning', 'sendSources'] as const)
     if (typeof (options[field] ?? true) !== 'boolean') throw invalidField(field, 'must be true or false');
   const { sendToolResults: sent = true } = options;
   if (typeof sent !== 'boolean' && !(Array.isArray(sent) && sent.every((each) => typeof each === 'string')))

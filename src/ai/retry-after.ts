@@ -16,26 +16,35 @@ export function retryAfter(
 ): number | false | undefined {
   if (!isRecord(error)) return undefined;
   // The gateway wraps the provider's error.
-  const { statusCode, responseHeaders, responseBody } =
-    isRecord(error['cause']) && 'responseHeaders' in error['cause'] ? error['cause'] : error;
+  const original = isRecord(error['cause']) && 'responseHeaders' in error['cause'] ? error['cause'] : error;
+  const { statusCode, responseHeaders, responseBody, data } = original;
+  const inBody = errorIn(parsed(responseBody));
+  // An error inside a stream has no body. It is the provider's event, or has that event as `data`.
+  if ([inBody, errorIn(original), errorIn(data)].some(isExhaustedQuota)) return false;
   if (statusCode !== 429) {
     // Providers report a stream that ends early, as at a proxy's timeout, in this way.
     if (error['name'] === 'AI_InvalidResponseDataError') return undefined;
     const isRetryable = error['isRetryable'] ?? !String(error['name']).startsWith('AI_');
     return isRetryable === true ? undefined : false;
   }
-  const { code, type, details } = errorIn(responseBody);
-  if (code === 'insufficient_quota' || type === 'insufficient_quota') return false;
   const leftMs = time.leftMs === Infinity ? RATE_LIMITED_MS_MAX - time.tookMs : time.leftMs;
-  const askedMs = pauseIn(isRecord(responseHeaders) ? responseHeaders : {}, details);
+  const askedMs = pauseIn(isRecord(responseHeaders) ? responseHeaders : {}, inBody['details']);
   const pauseMs = Math.max(RATE_LIMIT_MS_MIN, askedMs ?? Math.min(RATE_LIMIT_MS, Math.floor(leftMs / 2)));
   return pauseMs < leftMs ? pauseMs : false;
 }
 
-function errorIn(body: unknown): SdkObject {
+/** The codes of OpenAI and of Anthropic. */
+function isExhaustedQuota({ code, type }: SdkObject): boolean {
+  return code === 'insufficient_quota' || type === 'insufficient_quota' || type === 'billing_error';
+}
+
+function errorIn(json: unknown): SdkObject {
+  return Object(valueAt(json, ['error']) ?? valueAt(json, ['response', 'error']) ?? json) as SdkObject;
+}
+
+function parsed(body: unknown): unknown {
   try {
-    const json: unknown = JSON.parse(String(body));
-    return Object(valueAt(json, ['error']) ?? json) as SdkObject;
+    return JSON.parse(String(body));
   } catch {
     return {};
   }

@@ -17,7 +17,8 @@ export function streamPartsOf(part: Part, index: number, tools: Tools | undefine
     case 'text-delta':
     case 'reasoning-delta': {
       const { delta = '', ...rest } = part;
-      return delta === '' ? [] : [{ ...rest, text: delta }];
+      // The signature of a reasoning may come in a delta without text.
+      return delta === '' && rest['providerMetadata'] === undefined ? [] : [{ ...rest, text: delta }];
     }
     case 'tool-input-start':
       return [{ ...part, ...traitsOf(part, tools) }];

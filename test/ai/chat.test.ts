@@ -3,14 +3,14 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { chatSession, durable, recentTurns, stepOf } from '../../src/ai/index.ts';
 import { chunksIn, Transcript } from '../../src/browser/transcript.ts';
-import { Cancelled, defineTask, type ValuePiece } from '../../src/index.ts';
+import { Cancelled, defineTask } from '../../src/index.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+import { chunksOf, partsOf, question } from './support/chat-page.ts';
 import { ai, apiError, isVersion7, scriptedModel, text, toolCall } from './support/scripted-model.ts';
 
-const { generateText, streamText, stepCountIs, tool, ToolLoopAgent, readUIMessageStream } = ai;
+const { generateText, streamText, stepCountIs, tool, ToolLoopAgent } = ai;
 const loop = { stopWhen: stepCountIs(50), onError() {} };
 const toolOf = (execute, more = {}) => tool({ inputSchema: z.looseObject({}), execute, ...more });
-const question = (id: string, ...parts: object[]) => ({ type: 'question', id, parts });
 
 const ways = {
   streamText: (context, options, call) => durable(context, streamText, options)({ ...loop, ...call }),
@@ -38,25 +38,9 @@ async function converse(generate, call: (context) => object, options = {}) {
   const task = await simulation.fleet.submit({ type: 'chat' });
   const chunks = async () => {
     await simulation.pass(5_000);
-    let kept: ValuePiece[] = [];
-    for await (const piece of task.output({ follow: false })) {
-      if (piece.kind === 'value') kept.push(piece);
-      if (piece.kind === 'restart')
-        kept = kept.filter(({ attempt, number }) => attempt < piece.attempt || number <= piece.kept);
-    }
-    return kept.map(({ value }) => value);
+    return chunksOf(task);
   };
   return { ...simulation, task, chunks, check: () => simulation.fleet.check(tasks) };
-}
-
-/** The parts that the SDK builds from the chunks of one answer, after its own check of each. */
-async function partsOf(chunks: object[]) {
-  for (const chunk of chunks)
-    expect(await ai.uiMessageChunkSchema().validate(chunk)).toMatchObject({ success: true });
-  const stream = ReadableStream.from(chunks);
-  let last;
-  for await (const message of readUIMessageStream({ stream, terminateOnError: true })) last = message;
-  return last.parts.filter(({ type }) => type !== 'step-start');
 }
 
 describe.each(Object.entries(ways))('%s', (_name, generate) => {

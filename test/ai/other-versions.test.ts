@@ -11,6 +11,7 @@ const groups = [
   ['7.1.5', 'turns'],
   ['7.1.5', 'differential'],
   ['7.1.5', 'history, options'],
+  ['7.1.5', 'unfinished, providers'],
   ['5.0.299', 'differential'],
 ];
 

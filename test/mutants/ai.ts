@@ -50,4 +50,20 @@ export const ai: readonly Mutant[] = [
       'withholds reasoning, sources and tool results from the page, but not from the model',
     ),
   },
+  {
+    rule,
+    breaks: 'a stream that is cut off is saved as the answer',
+    file: 'src/ai/model-call.ts',
+    find: 'if (!output.isStopped) checkWhole(generation, parts);',
+    replace: '',
+    tests: of('ai/unfinished', 'fails the call after its retries'),
+  },
+  {
+    rule,
+    breaks: 'a provider runs an approved tool in a later turn',
+    file: 'src/ai/hosted-approvals.ts',
+    find: 'nextQuestion >= 0',
+    replace: 'false',
+    tests: of('ai/unfinished', 'does not outlast a turn that has failed'),
+  },
 ];

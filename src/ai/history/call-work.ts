@@ -174,7 +174,9 @@ export class CallWork {
     const onEnd = (end: WorkEnd): void => {
       for (const listener of listeners) listener(end);
     };
-    return { action: 'proceed', signal: around[0]?.signal, onEnd };
+    // Only the frames of the call's own waits, such as an approval, have a signal.
+    const signal = around[0]?.signal;
+    return { action: 'proceed', signal, isUsedByLibrary: signal !== undefined, onEnd };
   }
 
   /** Returns the function to call at the operation's end. */

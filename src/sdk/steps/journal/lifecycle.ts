@@ -314,7 +314,8 @@ export class Lifecycle implements Supervisor, ScopeListener {
     if (record?.mark === 'cancelled' && 'error' in outcome) cancellation.thrown(outcome.error, operation);
     else cancellation.settled();
     const isOvertaken = operation.deliveries < this.#handler.deliveries - 1;
-    if (isOvertaken && record?.message !== undefined && operation.behaviour.isBackground !== true)
+    const { isBackground, isUsedByLibrary } = operation.behaviour;
+    if (isOvertaken && record?.message !== undefined && isBackground !== true && isUsedByLibrary !== true)
       (this.#ignored ??= new IgnoredMessages()).add(operation);
     late.ended(operation.name, !isReplayed);
     if (operation.kind !== 'step' || 'value' in outcome) this.#lastMessage = record?.message?.number;

@@ -108,6 +108,8 @@ export interface Behaviour {
    * itself, and has a record only if its message comes. When it is withdrawn, it stays unsettled.
    */
   readonly isBackground?: boolean;
+  /** A library acts on its outcome, or did so in an earlier attempt. Its message is not lost, even if no step or wait follows. */
+  readonly isUsedByLibrary?: boolean;
 }
 
 /**

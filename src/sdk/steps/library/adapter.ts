@@ -100,12 +100,20 @@ export class JournalAdapter implements LibraryJournal {
   }
 
   claim(name: string, kind: StepKind): Promise<SavedValue> {
-    const behaviour = { replay: (saved: SavedValue) => ({ value: saved }), run: forever };
+    const behaviour = {
+      replay: (saved: SavedValue) => ({ value: saved }),
+      run: forever,
+      isUsedByLibrary: true,
+    };
     return this.#journal.begin(name, kind, () => behaviour) as Promise<SavedValue>;
   }
 
   suspensionHold(msMax: number): SuspensionHold {
     return (this.#holds ??= new SuspensionHolds(this.#journal)).add(msMax);
+  }
+
+  warnOnce(matter: string, text: string): void {
+    this.#journal.warnings.once(matter, text);
   }
 
   fail(error: unknown): Promise<never> {

@@ -47,6 +47,9 @@ export interface LibraryJournal {
   /** Returns an inactive hold. Its code may be awaiting a wait of the handler, so it delays a suspension by at most `msMax` at a time. */
   suspensionHold(msMax: number): SuspensionHold;
 
+  /** Warns in the agent's log and the task's, unless this process has already warned of this `matter` for the handler. */
+  warnOnce(matter: string, text: string): void;
+
   /** Ends the attempt with this error, where no `catch` of the handler sees it. The promise never settles. */
   fail(error: unknown): Promise<never>;
 
@@ -119,6 +122,8 @@ export type WorkVerdict =
   | {
       readonly action: 'proceed';
       readonly signal?: AbortSignal | undefined;
+      /** The library acts on the outcome, so a message is not reported as lost if no step follows it. Default false. */
+      readonly isUsedByLibrary?: boolean;
       /** Called before the code that awaits the work gets its outcome, and never if the work is given up. */
       readonly onEnd?: (end: WorkEnd) => void;
     }

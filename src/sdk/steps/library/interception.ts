@@ -19,7 +19,8 @@ export function intercepted(
       .then((outcome) => operation.settle(outcome));
     return promise;
   }
-  const { signal, onEnd } = verdict;
+  const { signal, onEnd, isUsedByLibrary } = verdict;
+  if (isUsedByLibrary === true) Object.assign(behaviour, { isUsedByLibrary });
   if (signal !== undefined && behaviour.signal === undefined && journal.isOrdered)
     Object.assign(behaviour, { signal });
   if (onEnd === undefined) return null;

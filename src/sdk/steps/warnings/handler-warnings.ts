@@ -70,6 +70,11 @@ export class HandlerWarnings {
       );
   }
 
+  /** For a warning that its caller words. */
+  once(matter: string, text: string): void {
+    if (this.#settle(matter)) this.#attempt.warn(text);
+  }
+
   /** Returns whether the matter is new. */
   #settle(matter: string): boolean {
     const settled = getOrMake(settledByHandler, this.#handler, () => new Set<string>());
