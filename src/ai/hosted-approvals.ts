@@ -6,7 +6,6 @@
  * call. The SDK copies that into every later prompt, where `withResponses` turns it into the message that the provider expects.
  */
 import { given } from '../domain/base/fields.ts';
-import type { Approval } from './options.ts';
 import { valueAt, type Part, type SdkObject } from './sdk.ts';
 
 /** A message of a prompt, as a provider gets it. */
@@ -21,12 +20,15 @@ export interface HostedRequest {
   readonly reason: unknown;
 }
 
-interface Decision extends Approval {
+/** The fields of the part `tool-approval-response`. */
+interface Decision {
   readonly approvalId: string;
+  readonly approved: boolean;
+  readonly reason?: string | undefined;
 }
 
 const REQUEST = 'tool-approval-request';
-const UNFINISHED: Approval = { approved: false, reason: 'The answer ended before this call had a result.' };
+const UNFINISHED = { approved: false, reason: 'The answer ended before this call had a result.' };
 
 export function hostedRequestsIn(said: readonly Part[]): HostedRequest[] {
   return said.flatMap(({ type, toolCallId, approvalId, reason }) => {
@@ -39,7 +41,7 @@ export function hostedRequestsIn(said: readonly Part[]): HostedRequest[] {
 /** Puts the decisions in the place of these requests. A request that has no decision counts as denied. */
 export function withDecisions(
   parts: readonly Part[],
-  decisions: ReadonlyMap<HostedRequest, Approval | null>,
+  decisions: ReadonlyMap<HostedRequest, Omit<Decision, 'approvalId'> | null>,
 ): readonly Part[] {
   if (decisions.size === 0) return parts;
   return parts.flatMap((part) => {
