@@ -131,7 +131,7 @@ test-integration: build ## run the tests that need a real nats-server
 	$(vitest) test/conformance test/integration test/http examples test/infra
 
 e2e: build ## test the console in Chromium against a real fleet (a minute)
-	@infra/scripts/setup-chromium.sh
+	@infra/scripts/setup-http-tools.sh; infra/scripts/setup-chromium.sh
 	$(vitest) test/e2e
 
 scenarios-update: setup ## rewrite the transcripts in test/scenarios; review the diff afterwards

@@ -45,6 +45,7 @@ const sources = [
   ...['replay', 'replay-entries', 'verify', 'verify-entries'].map((name) => `src/sdk/ledger/${name}.ts`),
   'src/http/start.ts',
   'src/http/options.ts',
+  'src/http/access/proxy-options.ts',
   'src/http/mint.ts',
   ...['connection', 'message-sender', 'remote-actor', 'remote-snapshot', 'remote-task', 'remote-chat'].map(
     (name) => `src/browser/${name}.ts`,
@@ -283,6 +284,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Options of lowerVersion', '', 'LowerVersionOptions'],
   ['Options of drain, pause, resume and remove', '', 'OrderOptions'],
   ['Options of startHttpServer', 'The options of `connectFleet`, and:', 'HttpOptions'],
+  ['Options of proxy', 'For `startHttpServer`. All are required.', 'ProxySignInOptions'],
   ['Options of mintTaskToken', '', 'TaskTokenOptions'],
   [
     'Options of remoteActor',

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Puts nginx (conda-forge's) and promtool (Debian's) into .local/bin, for test/http/interoperability.test.ts. If it cannot, those tests use the
-# programs in PATH, or print SKIPPED.
+# Puts nginx and oauth2-proxy (conda-forge's) and promtool (Debian's) into .local/bin, for test/http/interoperability.test.ts and
+# test/e2e/sign-in.test.ts. If it cannot, those tests use the programs in PATH, or print SKIPPED.
 set -uo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
@@ -10,6 +10,10 @@ cd "$tools" || exit
 
 if [ ! -x "$bin/nginx" ] && command -v micromamba >/dev/null; then
   micromamba create -y -q -p "$tools/nginx" -c conda-forge nginx && ln -sf "$tools/nginx/sbin/nginx" "$bin/nginx"
+fi
+if [ ! -x "$bin/oauth2-proxy" ] && command -v micromamba >/dev/null; then
+  micromamba create -y -q -p "$tools/oauth2-proxy" -c conda-forge oauth2-proxy &&
+    ln -sf ../http-tools/oauth2-proxy/bin/oauth2-proxy "$bin/oauth2-proxy"
 fi
 if [ ! -x "$bin/promtool" ] && command -v apt-get >/dev/null; then
   # With package lists of its own, this changes nothing in the system and needs no root.

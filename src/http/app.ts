@@ -1,6 +1,6 @@
 /**
  * Assembles the Fastify application's plugins, checks and routes. A request passes through, in order: id and log line, origin,
- * CORS, token, shutdown, rate limit, scope, body, schema, route.
+ * CORS, caller, shutdown, rate limit, scope, body, schema, route.
  */
 import helmet from '@fastify/helmet';
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyRequest } from 'fastify';
@@ -10,6 +10,8 @@ import { guardTaskTokens } from './access/task-access.ts';
 import { kindOfRequest, PageLimit } from './access/task-limits.ts';
 import type { TaskTokens } from './access/task-tokens.ts';
 import { errorFor } from './access/task-views.ts';
+import type { AuditLog } from './audit/audit-log.ts';
+import { auditRequests, auditUnparsed } from './audit/request-audit.ts';
 import type { Backend } from './backend.ts';
 import { serveConsole } from './console.ts';
 import { REQUEST_ID_HEADER, SEQUENCE_HEADER } from './requests/headers.ts';
@@ -18,6 +20,7 @@ import {
   CONNECTIONS_MAX,
   HEADER_BYTES_MAX,
   KEEP_ALIVE_MS,
+  PROXY_HEADER_BYTES_MAX,
   REQUEST_RECEIVED_MS,
   SLOW_REQUEST_POLL_MS,
   URL_LENGTH_MAX,
@@ -68,6 +71,7 @@ const bare = {
 
 export interface AppOptions extends Access, LiveSources {
   readonly backend: Backend;
+  readonly audit: AuditLog | null;
   readonly taskTokens: TaskTokens;
   readonly requestsPerSecond: number;
   readonly visitorRequestsPerSecond: number;
@@ -77,12 +81,13 @@ export interface AppOptions extends Access, LiveSources {
   readonly shutdown: Shutdown;
 }
 
-export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
-  const { log, publicUrl } = options;
+/** The application with its limits on connections, and without hooks or routes. */
+function emptyApp(options: AppOptions): FastifyInstance {
+  const { publicUrl, audit } = options;
   const app = Fastify({
     bodyLimit: BODY_BYTES_MAX,
     http: {
-      maxHeaderSize: HEADER_BYTES_MAX,
+      maxHeaderSize: headerBytesOf(options),
       headersTimeout: REQUEST_RECEIVED_MS,
       connectionsCheckingInterval: SLOW_REQUEST_POLL_MS,
     },
@@ -96,14 +101,25 @@ export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
     rewriteUrl: ({ url = '/' }) => (publicUrl === null ? url : withoutPublicPath(url, publicUrl)),
     genReqId: requestIdOf,
     requestIdHeader: false,
-    clientErrorHandler: refuseGarbled,
+    clientErrorHandler: (error, socket) => refuseGarbled(error, socket, options),
     frameworkErrors: (error, request, reply) => {
       // Hooks do not run for framework errors.
+      auditUnparsed(audit, request.socket, documentOf(error, request.id));
       void sendProblem(reply.headers({ ...bare, [REQUEST_ID_HEADER]: request.id }), request, error);
     },
   });
   app.server.maxConnections = CONNECTIONS_MAX;
-  watchBodies(app, (socket) => refuseGarbled(new Error('the body has stalled'), socket));
+  return app;
+}
+
+function headerBytesOf({ signIn }: Access): number {
+  return signIn === null ? HEADER_BYTES_MAX : PROXY_HEADER_BYTES_MAX;
+}
+
+export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
+  const { log, publicUrl, audit } = options;
+  const app = emptyApp(options);
+  watchBodies(app, (socket) => refuseGarbled(new Error('the body has stalled'), socket, options));
   app.setValidatorCompiler(compileCheck);
   app.setSerializerCompiler(() => (value) => JSON.stringify(value));
   app.setErrorHandler<FastifyError>((error, request, reply) => {
@@ -116,6 +132,7 @@ export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
   app.addHook('onClose', () => bodies.close());
   readJsonOnly(app, (body) => bodies.parse(body));
   lineUp(app, options);
+  if (audit !== null) auditRequests(app, audit);
   await guard(app, options);
   options.shutdown.track(app);
   refuseUnknownRoutes(app);
@@ -159,11 +176,11 @@ function addRoutes(app: FastifyInstance, options: AppOptions): void {
   addHistoryRoutes(app, backend);
   addSessionRoutes(app, tokens);
   addTaskTokenRoute(app, taskTokens);
-  addMcpRoute(app, backend);
+  addMcpRoute(app, backend, options.audit);
 }
 
 /** Answers input that cannot be parsed as HTTP. There is no reply object, so it writes to the socket. */
-function refuseGarbled(error: Error & { readonly code?: string }, socket: Socket): void {
+function refuseGarbled(error: Error & { readonly code?: string }, socket: Socket, options: AppOptions): void {
   // A browser opens spare connections, and would take a response on one as the answer to its next request.
   if (error.code === 'ECONNRESET' || !socket.writable || socket.bytesRead === 0) {
     socket.destroy();
@@ -171,9 +188,10 @@ function refuseGarbled(error: Error & { readonly code?: string }, socket: Socket
   }
   const isTooLarge = error.code === 'HPE_HEADER_OVERFLOW';
   const cause = isTooLarge
-    ? new HttpError('HEADERS_TOO_LARGE', `the URL and headers exceed ${HEADER_BYTES_MAX} bytes`)
+    ? new HttpError('HEADERS_TOO_LARGE', `the URL and headers exceed ${headerBytesOf(options)} bytes`)
     : Object.assign(new Error('the request is not valid HTTP, or arrived too slowly'), { statusCode: 400 });
   const document = documentOf(cause, requestIdOf({ headers: {} }));
+  auditUnparsed(options.audit, socket, document);
   const body = JSON.stringify(document);
   const head = [
     `HTTP/1.1 ${document.status} ${document.title}`,

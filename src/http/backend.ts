@@ -39,7 +39,7 @@ export interface Backend {
   readonly answers: Answers;
   readonly replica: Pick<ReadReplica, 'state' | 'restores'>;
   readonly shutdown: Pick<Shutdown, 'onBegin' | 'hasBegun'>;
-  /** Whether callers are identified by tokens. */
+  /** Whether callers are identified, by tokens or by a proxy. */
   readonly hasTokens: boolean;
   /** Returns a random request key. */
   readonly freshKey: () => string;
@@ -108,5 +108,7 @@ export function untilSeen<T>(
     const timer = clock.setTimeout(giveUp, timeoutMs);
     socket.once('close', giveUp);
     see();
+    // The client may have left before the wait began.
+    if (socket.destroyed) giveUp();
   });
 }

@@ -13,6 +13,9 @@ import {
 import type { NamesOf } from '../wire/validation/unknown-name.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
 import { isLoopback, isOrigin } from './access/origin.ts';
+import type { Log } from '../runtime/messaging/log.ts';
+import { isRecord } from '../domain/base/fields.ts';
+import { checkProxy, type ProxySignInOptions } from './access/proxy-options.ts';
 import { publicUrlOf } from './access/public-url.ts';
 import { checkSigningKeys, checkTokens, type TokenEntry } from './access/tokens.ts';
 
@@ -21,22 +24,30 @@ export interface HttpOptions extends Omit<ConnectOptions, 'settings'> {
   readonly timeoutMs?: number | undefined;
   /** Default 8200. 0 picks a free port. */
   readonly port?: number | undefined;
-  /** Address to listen on. Default 127.0.0.1. Anything that is not loopback needs `tokens`. */
+  /** Address to listen on. Default 127.0.0.1. Anything that is not loopback needs `tokens` or `proxy`. */
   readonly host?: string | undefined;
   /** Accepted tokens, as `conclave token` prints their entries. Default: no authentication. */
   readonly tokens?: readonly TokenEntry[] | undefined;
   /**
    * Secrets of at least 32 random characters for [task tokens](../guides/browser.md), the same on all servers. The first signs, and all
-   * are accepted. Default: none or, on a server without `tokens`, a random one.
+   * are accepted. Default: none or, on a server without `tokens` and `proxy`, a random one.
    */
   readonly signingKeys?: readonly string[] | undefined;
   /** Origins of web pages that may call, such as `https://ops.example.org`. Default: only the server's own. */
   readonly origins?: readonly string[] | undefined;
   /** This server's public address behind a reverse proxy, such as `https://ops.example.org/conclave`. */
   readonly publicUrl?: string | undefined;
+  /** Gives a name and scopes to the people whom [a proxy has signed in](../guides/sign-in.md). Every other caller then needs a token. */
+  readonly proxy?: ProxySignInOptions | undefined;
+  /**
+   * Writes [a line for each write and each refused request](http.md#audit-log), at the level `info`: to the given logger or, with true, to
+   * `log` or else to standard error. Default false.
+   */
+  readonly audit?: boolean | Pick<Log, 'info'> | undefined;
   /**
    * States that the proxy in front of this server authenticates every caller. Without it, a server that has no `tokens`
-   * refuses forwarded requests, and all requests if `publicUrl` is not local. No effect with `tokens`. Default false.
+   * refuses forwarded requests, and all requests if `publicUrl` is not local. It cannot tell people apart, and has no effect with
+   * `tokens` or `proxy`. Default false.
    */
   readonly proxyAuthenticates?: boolean | undefined;
   /** Rate limit per client. Default 1,000. */
@@ -57,7 +68,7 @@ export interface HttpServer {
   readonly port: number;
   /**
    * Replaces the accepted tokens from the next request on, and closes WebSockets whose token was removed or changed. Throws
-   * `INVALID` for an invalid list, or if the server was started without `tokens`.
+   * `INVALID` for an invalid list, or if the server was started without `tokens` and `proxy`.
    */
   setTokens(tokens: readonly TokenEntry[]): void;
   /**
@@ -82,6 +93,11 @@ const names: NamesOf<HttpOptions> = {
   origins: texts,
   publicUrl: true,
   proxyAuthenticates: flag,
+  proxy: true,
+  audit: (value: unknown) =>
+    typeof value === 'boolean' || (isRecord(value) && typeof value['info'] === 'function')
+      ? null
+      : 'must be true, false or a logger',
   requestsPerSecond: true,
   visitorRequestsPerSecond: true,
   taskRequestsPerSecond: true,
@@ -91,6 +107,11 @@ const names: NamesOf<HttpOptions> = {
 
 const rates = ['requestsPerSecond', 'visitorRequestsPerSecond', 'taskRequestsPerSecond'] as const;
 
+/** Whether every caller must prove who it is. Otherwise the server trusts local callers, and serves no others. */
+export function identifiesCallers({ tokens, proxy }: HttpOptions): boolean {
+  return tokens !== undefined || proxy !== undefined;
+}
+
 /** Throws `INVALID`. */
 export function checkHttp(options: HttpOptions): void {
   checkConnect(options, names);
@@ -98,13 +119,14 @@ export function checkHttp(options: HttpOptions): void {
   settingsOf(options.settings);
   const { port = DEFAULT_HTTP_PORT, host = DEFAULT_HTTP_HOST, tokens, origins = [], publicUrl } = options;
   if (!Number.isInteger(port) || port < 0 || port > 65_535) throw invalidField('port', 'must be 0 to 65535');
-  if (tokens === undefined && !isLoopback(host)) {
+  if (!identifiesCallers(options) && !isLoopback(host)) {
     throw invalidField(
       'host',
       `${host} is reachable from other machines: configure tokens (conclave token), or use 127.0.0.1`,
     );
   }
   if (tokens !== undefined) checkTokens(tokens);
+  if (options.proxy !== undefined) checkProxy(options.proxy, 'proxy');
   checkSigningKeys(options.signingKeys ?? []);
   const foreign = origins.find((origin) => !isOrigin(origin));
   if (foreign !== undefined)

@@ -33,10 +33,13 @@ import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
 import { KnownTokens } from './access/known-tokens.ts';
 import { TaskTokens } from './access/task-tokens.ts';
 import { checkTokens, localCaller } from './access/tokens.ts';
-import { publicUrlRefusal, type ProxyOptions } from './access/local-only.ts';
+import { NAMELESS_CALLERS, publicUrlRefusal } from './access/local-only.ts';
+import type { Access } from './access/auth.ts';
+import { proxySignIn } from './access/proxy-sign-in.ts';
+import { AuditLog } from './audit/audit-log.ts';
 import { MachineViews } from './live/machines.ts';
 import { createMetrics } from './metrics/metrics.ts';
-import { checkHttp, type HttpOptions, type RunningHttpServer } from './options.ts';
+import { checkHttp, identifiesCallers, type HttpOptions, type RunningHttpServer } from './options.ts';
 import { PastThread } from './past/thread.ts';
 import { publicUrlOf } from './access/public-url.ts';
 import { readsOf } from './requests/reads.ts';
@@ -50,15 +53,16 @@ export async function serve(options: HttpOptions): Promise<RunningHttpServer> {
   const log = options.log ?? defaultLog('http');
   const observer = await openObserver({ ...options, log }, 'http', options.timeoutMs ?? WRITE_PATIENCE_MS);
   const { close: closeParts, ...parts } = partsOn(observer, options, log);
-  const tokens = options.tokens === undefined ? null : new KnownTokens(checkTokens(options.tokens));
+  const access = accessOf(options);
+  const { tokens } = access;
   const taskTokens = new TaskTokens(
     parts.subjects.fleet,
     signingKeysOf(options),
     tokens?.entries ?? [localCaller],
   );
-  const proxy = proxyOptionsOf(options);
-  const refusal = tokens === null ? publicUrlRefusal(proxy) : null;
+  const refusal = tokens === null ? publicUrlRefusal(access) : null;
   if (refusal !== null) log.error({ publicUrl: options.publicUrl }, refusal);
+  if (tokens === null && access.proxyAuthenticates) log.warn({}, NAMELESS_CALLERS);
   let app: FastifyInstance | undefined;
   const close = once(async () => {
     const requests = await parts.shutdown.drain();
@@ -70,10 +74,9 @@ export async function serve(options: HttpOptions): Promise<RunningHttpServer> {
   try {
     app = await buildApp({
       ...parts,
-      tokens,
+      ...access,
       taskTokens,
-      origins: options.origins ?? [],
-      ...proxy,
+      audit: auditLogOf(options, parts),
       ...limitsOf(options),
     });
     parts.readReplica.start();
@@ -87,8 +90,8 @@ export async function serve(options: HttpOptions): Promise<RunningHttpServer> {
 }
 
 /** A local server needs no configuration to mint task tokens. With tokens there may be several servers, which must share a key. */
-function signingKeysOf({ signingKeys, tokens }: HttpOptions): readonly string[] {
-  return signingKeys ?? (tokens === undefined ? [randomBytes(32).toString('base64')] : []);
+function signingKeysOf(options: HttpOptions): readonly string[] {
+  return options.signingKeys ?? (identifiesCallers(options) ? [] : [randomBytes(32).toString('base64')]);
 }
 
 function limitsOf(options: HttpOptions) {
@@ -103,8 +106,29 @@ function limitsOf(options: HttpOptions) {
   };
 }
 
-function proxyOptionsOf({ publicUrl, proxyAuthenticates = false }: HttpOptions): ProxyOptions {
-  return { publicUrl: publicUrl === undefined ? null : publicUrlOf(publicUrl), proxyAuthenticates };
+function accessOf(options: HttpOptions): Access {
+  const { tokens = [], origins = [], proxy, proxyAuthenticates = false } = options;
+  const publicUrl = options.publicUrl === undefined ? null : publicUrlOf(options.publicUrl);
+  return {
+    tokens: identifiesCallers(options) ? new KnownTokens(checkTokens(tokens)) : null,
+    signIn: proxy === undefined ? null : proxySignIn(proxy, publicUrl?.origin),
+    origins,
+    publicUrl,
+    proxyAuthenticates,
+  };
+}
+
+function auditLogOf(
+  options: HttpOptions,
+  { log, clock }: { readonly log: Log; readonly clock: Clock },
+): AuditLog | null {
+  const { audit = false } = options;
+  if (audit === false) return null;
+  return new AuditLog({
+    sink: audit === true ? (options.log ?? defaultLog('http', 'info')) : audit,
+    log,
+    clock,
+  });
 }
 
 /** Builds the parts without starting the replica, so that every subscriber sees the ledger from its first entry. */
@@ -155,7 +179,7 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
     answers,
     replica: readReplica,
     shutdown,
-    hasTokens: options.tokens !== undefined,
+    hasTokens: identifiesCallers(options),
     freshKey: () => random.id(),
     until: (request, timeoutMs, look) =>
       untilSeen({ clock, readReplica, shutdown, request, timeoutMs }, look),

@@ -1,7 +1,7 @@
 /** Handles one Model Context Protocol request over HTTP. No state is kept between requests. */
 import { createMcpHandler } from '@modelcontextprotocol/server';
-import type { Grants } from './grants.ts';
-import { serverOf } from './server.ts';
+import { readOnly, type Grants } from './grants.ts';
+import { serverOf, toolsFor } from './server.ts';
 import type { ToolContext } from './tool.ts';
 
 /** The caller has already authorised the request and parsed its body into `parsedBody`. */
@@ -11,4 +11,8 @@ export function answerMcp(
 ): Promise<Response> {
   const { toolContext, grants, parsedBody } = of;
   return createMcpHandler(() => serverOf(toolContext, grants)).fetch(request, { parsedBody });
+}
+
+export function isReadingTool(name: string): boolean {
+  return toolsFor(readOnly).some((tool) => tool.name === name);
 }

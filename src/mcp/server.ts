@@ -50,7 +50,7 @@ function addStatus(server: McpServer, toolContext: ToolContext): void {
 /** Tools are cached per set of grants, because the MCP package never releases a schema that it has compiled. */
 const known = new Map<string, readonly Tool[]>();
 
-function toolsFor(grants: Grants): readonly Tool[] {
+export function toolsFor(grants: Grants): readonly Tool[] {
   const name = JSON.stringify(grants);
   const tools = known.get(name) ?? grantedTools(grants);
   known.set(name, tools);

@@ -73,6 +73,7 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'GET /coordination/agents/{agent_id}',
     'GET /coordination/consensus/proposals',
     'GET /coordination/consensus/proposals/{proposal_id}',
+    'GET /coordination/consensus/proposals/{proposal_id}/payload',
     'GET /coordination/election',
     'GET /coordination/entries',
     'GET /coordination/events',
@@ -264,6 +265,8 @@ test('responses match the document', async () => {
   const ballot = { voter: 'grace', decision: 'approve' };
   await api('post', `${root}/consensus/proposals/{proposal_id}/ballots`, { json: ballot }, id);
   await api('get', `${root}/consensus/proposals/{proposal_id}`, {}, id);
+  const approval = String((await api('post', `${root}/tasks`, { json }))['proposal']);
+  await api('get', `${root}/consensus/proposals/{proposal_id}/payload`, {}, approval);
   await api('post', `${root}/election/trigger`);
   await api('get', `${root}/election`);
   await api('get', `${root}/status`);

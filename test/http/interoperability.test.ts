@@ -1,30 +1,16 @@
 /** The HTTP server as other programs meet it: browsers of other origins, proxies, nginx and promtool. */
 import { execa } from 'execa';
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { makeToken } from '../../src/http/access/tokens.ts';
+import { isMissing, pathOf, startNginx } from '../support/http-tools.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 import { root, withSites } from './site.ts';
 
 const site = withSites();
 const common = site.shared(() => site({ agents: [{ id: 'ada' }] }));
-
-/** Prefers the program that infra/scripts/setup-http-tools.sh installed. */
-function pathOf(program: string): string {
-  const installed = join(import.meta.dirname, '../../.local/bin', program);
-  return existsSync(installed) ? installed : program;
-}
-
-function isMissing(program: string): boolean {
-  const isAbsent = spawnSync(pathOf(program), ['-h']).error !== undefined;
-  if (isAbsent) process.stdout.write(`SKIPPED: ${program} is not installed\n`);
-  return isAbsent;
-}
 
 test('CORS allows the methods and headers of every route', async () => {
   const Origin = 'https://app.example';
@@ -72,27 +58,8 @@ test.skipIf(isMissing('nginx'))(
   async () => {
     const { token, entry } = makeToken('olga', ['read']);
     const { http, call } = await (await common()).another({ tokens: [entry] });
-    const folder = mkdtempSync(join(tmpdir(), 'nginx-'));
-    const socketPath = join(folder, 'socket');
-    const example = readFileSync('infra/nginx/conclave.conf', 'utf8')
-      .replace(/listen .*;/, `listen unix:${socketPath};`)
-      .replace(/proxy_pass .*;/, `proxy_pass ${http.url};`);
-    const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-      (each) => `${each}_temp_path ${folder};`,
-    );
-    const file = join(folder, 'nginx.conf');
-    // As root, nginx needs a user whose group exists.
-    const user = process.getuid?.() === 0 ? 'user root;' : '';
-    writeFileSync(
-      file,
-      `${user} daemon off; master_process off; pid ${folder}/pid; events {} http { access_log off; ${temporary.join(' ')}\n${example} }`,
-    );
-    const nginx = execa(pathOf('nginx'), ['-e', 'stderr', '-c', file], { reject: false });
-    onTestFinished(async () => {
-      nginx.kill();
-      await nginx;
-      rmSync(folder, { recursive: true });
-    });
+    const example = readFileSync('infra/nginx/conclave.conf', 'utf8');
+    const socketPath = startNginx(example.replace(/proxy_pass .*;/, `proxy_pass ${http.url};`));
     const headers = {
       Authorization: `Bearer ${token}`,
       Host: 'ops.example:8443',

@@ -54,7 +54,7 @@ describe.skipIf(!hasShell('bash'))('bash (skipped where there is none)', () => {
 
   test('completes the values of options and arguments', () => {
     expect(offered('tasks', '--status', 'comp')).toEqual(['completed']);
-    expect(offered('token', '--scope', '')).toEqual(['read', 'operate', 'admin']);
+    expect(offered('token', '--scope', '')).toEqual(['read', 'operate', 'admin', 'vote']);
     expect(offered('--log-level', 'de')).toEqual(['debug']);
     expect(offered('completion', '')).toEqual(expect.arrayContaining(['bash', 'zsh', 'fish']));
   });

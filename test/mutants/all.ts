@@ -67,6 +67,7 @@ import { rooms } from './rooms.ts';
 import { actorLifetimes } from './actor-lifetimes.ts';
 import { plainActors } from './plain-actors.ts';
 import { panels } from './panels.ts';
+import { signIn } from './sign-in.ts';
 import { typeApprovals } from './type-approvals.ts';
 
 export const mutants: readonly Mutant[] = [
@@ -123,6 +124,7 @@ export const mutants: readonly Mutant[] = [
   ...hold,
   ...typeApprovals,
   ...panels,
+  ...signIn,
   ...archivedRuns,
   ...hooks,
   ...gate,

@@ -120,9 +120,9 @@ export function fileSchema(): object {
   root.properties['$schema'] = { type: 'string' };
   for (const path of keyPaths) {
     const { shape, fallback, unit, reason } = keyAt(path);
-    const [first = '', second] = path.split('.');
-    const place = second === undefined ? root : groupAt(root, first);
-    place.properties[second ?? first] = {
+    const names = path.split('.');
+    const name = names.pop() ?? '';
+    names.reduce(groupAt, root).properties[name] = {
       description: unit === '' ? reason : `${reason} (${unit})`,
       anyOf: [shape.schema, withPlaceholder],
       ...(fallback === undefined ? {} : { default: fallback }),

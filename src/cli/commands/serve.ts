@@ -4,6 +4,8 @@ import { watchFile } from 'node:fs';
 import { given } from '../../domain/base/fields.ts';
 import { DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
 import { checkSigningKeys, tokensFrom, type TokenEntry } from '../../http/access/tokens.ts';
+import { checkProxy, type ProxySignInOptions } from '../../http/access/proxy-options.ts';
+import type { Configuration } from '../config/configuration.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';
@@ -20,6 +22,7 @@ const help = `
 Without --tokens, local callers have full access, and requests from other machines, proxies and web
 origins are refused. With --tokens each caller has the scopes of its token: see \`conclave token --help\`.
 The file is reloaded when it changes, so removing a token revokes it.
+With the --proxy-… headers and groups, and CONCLAVE_HTTP_PROXY_SECRET, people sign in through a proxy.
 With --signing-keys, which is reloaded too, a backend can mint tokens with which a page follows one task.
 The server keeps a copy of the fleet's ledger and answers reads from it; any number of servers may run.`;
 
@@ -35,7 +38,11 @@ export function addServe(program: Command): void {
     ['http.signingKeys', '--signing-keys <file>', 'file of keys for task tokens, one on each line'],
     ['http.origins', '--cors <origin>', 'allow requests from this web origin; may be repeated'],
     ['http.publicUrl', '--public-url <url>', 'URL of the server behind a proxy'],
+    ['http.proxy.userHeader', '--proxy-user-header <name>', 'header in which the proxy names the person'],
+    ['http.proxy.groupsHeader', '--proxy-groups-header <name>', "header with the person's groups"],
+    ['http.proxy.groups', '--proxy-group <group=scopes>', 'scopes of a group; may be repeated'],
     ['http.proxyAuthenticates', '--proxy-authenticates', 'without --tokens: the proxy checks every caller'],
+    ['http.audit', '--audit', 'log each write and each refused request'],
     ['http.requestsPerSecond', '--rate-limit <n>', 'requests per second per client (default: 1000)'],
     [
       'http.visitorRequestsPerSecond',
@@ -58,6 +65,7 @@ async function serve(_options: object, command: Command): Promise<void> {
   const configuration = configurationFor(command);
   const tokensPath = configuration.given('http.tokens');
   const keysPath = configuration.given('http.signingKeys');
+  const { loggerOf } = await import('../output/logger.ts');
   const httpOptions = {
     port: configuration.value('http.port'),
     host: configuration.value('http.host'),
@@ -67,6 +75,8 @@ async function serve(_options: object, command: Command): Promise<void> {
     taskRequestsPerSecond: configuration.given('http.taskRequestsPerSecond'),
     taskStreamShare: configuration.value('http.taskStreamShare'),
     proxyAuthenticates: configuration.value('http.proxyAuthenticates'),
+    proxy: proxyOf(configuration),
+    audit: configuration.value('http.audit') && loggerOf({ ...shared, logLevel: 'info' }, 'http'),
     timeoutMs: configuration.value('http.timeoutMs'),
     ...given({ publicUrl: configuration.given('http.publicUrl') }),
   };
@@ -89,6 +99,22 @@ async function serve(_options: object, command: Command): Promise<void> {
   });
   await new Interrupt().happened;
   await server.close();
+}
+
+/** Undefined if no key of `http.proxy` is set. Throws `INVALID` if only some are. */
+function proxyOf(configuration: Configuration): ProxySignInOptions | undefined {
+  const groups = configuration.given('http.proxy.groups');
+  const proxy: object = given({
+    userHeader: configuration.given('http.proxy.userHeader'),
+    groupsHeader: configuration.given('http.proxy.groupsHeader'),
+    secret: configuration.given('http.proxy.secret'),
+    groups:
+      groups &&
+      Object.fromEntries(Object.entries(groups).map(([group, scopes]) => [group, scopes.split(',')])),
+  });
+  if (Object.keys(proxy).length === 0) return undefined;
+  checkProxy(proxy, 'http.proxy');
+  return proxy;
 }
 
 /** Reloads a file when it changes. An unusable file is logged, and its previous content stays in effect. */

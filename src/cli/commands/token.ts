@@ -16,7 +16,8 @@ interface Options {
 }
 
 const help = `
-Scopes: read (queries, events, metrics), operate (tasks, proposals, ballots), admin (elections, drain, resume).
+Scopes: read (queries, events, metrics), operate (tasks, proposals, ballots), admin (elections, drain, resume),
+vote (the proposals that name the owner, and the owner's ballots).
 No scope includes another. Add the printed entry to the file of \`conclave serve --tokens\`: {"tokens":[ entry, … ]}.
 The file holds only digests. \`serve\` reloads it when it changes: remove an entry to revoke its token.`;
 

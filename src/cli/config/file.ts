@@ -136,11 +136,15 @@ function unknownKey(path: string): ConclaveError {
 function valueOf(reading: Reading, path: KeyPath, node: unknown): unknown {
   const { shape } = keyAt(path);
   const textOf = (each: unknown): string => scalarText(path, resolved(reading, path, each));
+  const mapValueOf = (each: unknown): string => {
+    const value = resolved(reading, path, each);
+    return shape.hasListValues === true && isSeq(value) ? value.items.map(textOf).join() : textOf(value);
+  };
   if (isSeq(node) && shape.fromList !== undefined) return shape.fromList(path, node.items.map(textOf));
   if (isMap(node) && shape.fromMap !== undefined)
     return shape.fromMap(
       path,
-      node.items.map(({ key, value }) => [keyText(key), textOf(value)]),
+      node.items.map(({ key, value }) => [keyText(key), mapValueOf(value)]),
     );
   return shape.parse(path)(textOf(node));
 }

@@ -27,6 +27,7 @@ import {
   decimal,
   duration,
   flag,
+  groupScopes,
   share,
   labels,
   many,
@@ -233,7 +234,7 @@ const http = {
   'http.host': set(
     words(255),
     DEFAULT_HTTP_HOST,
-    'Address to listen on. Any address other than loopback requires tokens.',
+    'Address to listen on. Any address other than loopback requires tokens or `http.proxy`.',
   ),
   'http.tokens': optional(
     path,
@@ -245,10 +246,19 @@ const http = {
   ),
   'http.origins': set(many(origin, 'origins'), [], 'Allowed CORS origins.'),
   'http.publicUrl': optional(publicUrl, 'External URL of a server behind a proxy. It may include a path.'),
+  'http.proxy.userHeader': optional(words(255), 'Header in which a proxy names the person who is signed in.'),
+  'http.proxy.groupsHeader': optional(words(255), "Header with that person's groups, separated by commas."),
+  'http.proxy.secret': optional(
+    words(4_096),
+    'What the proxy sends as the Basic password, or in `Conclave-Proxy-Secret`.',
+    { isSecret: true },
+  ),
+  'http.proxy.groups': optional(groupScopes, 'The scopes of each group, like `staff: [vote]`.'),
+  'http.audit': set(flag, false, '`serve` logs each write and each refused request, whatever `logLevel` is.'),
   'http.proxyAuthenticates': set(
     flag,
     false,
-    'Set it if a proxy authenticates every caller. Otherwise a server without tokens rejects proxied requests.',
+    'Gives every proxied request every scope, on a server without tokens. Prefer `http.proxy`, which tells people apart.',
   ),
   'http.requestsPerSecond': set(
     whole({ min: 1, max: 1_000_000 }),

@@ -6,6 +6,7 @@ import { invalidField } from '../../domain/base/errors.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { isOrigin } from '../../http/access/origin.ts';
 import { isPublicUrl, PUBLIC_URL_ALLOWED } from '../../http/access/public-url.ts';
+import { scopes } from '../../http/access/tokens.ts';
 import { parseBoolean } from '../../lib/parse/boolean.ts';
 import { exactByteSize, parseByteSize } from '../../lib/parse/byte-size.ts';
 import { exactDuration, parseDuration, type DurationOptions } from '../../lib/parse/duration.ts';
@@ -36,6 +37,8 @@ export interface ValueShape<T> {
   readonly fromList?: (field: string, items: readonly string[]) => T;
   /** Parses a map in the file. Default: a map is refused. */
   readonly fromMap?: (field: string, entries: readonly Entry[]) => T;
+  /** A value of the map may be a list, which `fromMap` gets joined by commas. */
+  readonly hasListValues?: boolean;
   /** The value is a path. In a file, `~` is expanded and a relative path starts at the file's folder. */
   readonly isPath?: boolean;
 }
@@ -144,15 +147,17 @@ interface MapKind {
   readonly parseKey: (field: string) => Parser<string>;
   /** Splits a variable into its pairs. */
   readonly split: (text: string) => readonly string[];
+  /** Default: any text. */
+  readonly parseValue?: (field: string, text: string) => string;
 }
 
 /** `key=value` pairs: comma-separated in a variable, a repeated option, or a map in the file. */
-function map({ allowed, keyPattern, parseKey, split }: MapKind): ValueShape<Texts> {
+function map({ allowed, keyPattern, parseKey, split, parseValue }: MapKind): ValueShape<Texts> {
   const fromMap = (field: string, entries: readonly Entry[]): Texts =>
     Object.fromEntries(
       entries.map(([key, value]) => {
         if (value === '') throw invalidField(field, `has no value for ${quoted(key)}`);
-        return [parseKey(field)(key), value];
+        return [parseKey(field)(key), parseValue?.(field, value) ?? value];
       }),
     );
   const fromList = (field: string, pairs: readonly string[]): Texts =>
@@ -191,6 +196,22 @@ export const programs = map({
   parseKey: (field) => (type) => (type === '*' ? type : name(field, 'type')(type)),
   split: splitPrograms,
 });
+
+const scopeList = many(choice<string>(scopes), 'scopes');
+
+/** Each group's scopes are joined by commas. */
+export const groupScopes: ValueShape<Texts> = {
+  ...map({
+    allowed: 'a map of groups to lists of scopes',
+    keyPattern: '',
+    parseKey: (field) => text(field, { min: 1, max: 1_024 }),
+    // The name of a group may contain spaces.
+    split: (given) => given.split(/[,\n](?=[^,\n=]+=)/),
+    parseValue: (field, given) => scopeList.parse(field)(given).join(),
+  }),
+  schema: { type: 'object', additionalProperties: scopeList.schema },
+  hasListValues: true,
+};
 
 function url(allowed: string, pattern: string, isValid: (text: string) => boolean): ValueShape<string> {
   return {

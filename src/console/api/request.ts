@@ -25,6 +25,9 @@ export class Silence extends Error {
 /** Whether a login is required. Null until the session request, which precedes all others, has been answered. */
 export const mustLogIn = signal<boolean | null>(null);
 
+/** The user has the scope `vote` and lacks `read`, so the server shows only their own proposals, and there is no live overview. */
+export const isVoterOnly = signal(false);
+
 let connection = new AbortController();
 
 /**

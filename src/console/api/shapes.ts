@@ -129,9 +129,11 @@ export interface Page<Item> {
 export interface Session {
   /** Null if the user is not logged in or no login is needed. */
   readonly name: string | null;
-  readonly scopes: readonly ('read' | 'operate' | 'admin')[];
+  readonly scopes: readonly ('read' | 'operate' | 'admin' | 'vote')[];
   /** Whether the server requires a token. */
   readonly has_tokens: boolean;
+  /** A proxy has signed the user in. */
+  readonly is_proxy_user?: boolean;
 }
 
 /** Form errors, keyed by the server's field names. */

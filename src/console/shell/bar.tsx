@@ -34,14 +34,37 @@ export function Bar() {
             <span>Find</span>
             <kbd>/</kbd>
           </button>
-          <button class="button plain" aria-label="Switch between light and dark theme" onClick={changeTheme}>
-            <Icon of="theme" />
-          </button>
+          <ThemeButton />
           <Who />
         </div>
       </div>
       {tab === 'fleet' && <Tabs name="Fleet" class="views inner" of={fleetTabs} current={view} />}
     </header>
+  );
+}
+
+/** The top bar for a user who may only vote. */
+export function VoterBar() {
+  return (
+    <header class="bar voter">
+      <a class="brand" href={hrefOf({ view: 'votes' })}>
+        <Icon of="brand" tone="accent" />
+        Your votes
+      </a>
+      <div class="state">
+        <span class="dim">{session.value?.name}</span>
+        <ThemeButton />
+        <Who />
+      </div>
+    </header>
+  );
+}
+
+function ThemeButton() {
+  return (
+    <button class="button plain" aria-label="Switch between light and dark theme" onClick={changeTheme}>
+      <Icon of="theme" />
+    </button>
   );
 }
 
@@ -88,11 +111,11 @@ function Brief({ fleet }: { readonly fleet: Overview }) {
   );
 }
 
-/** The logout button. Hidden if no user is logged in. */
+/** The logout button. Hidden if no user is logged in, or if only the proxy can end the session. */
 function Who() {
   const { problem, act } = useActing();
   const name = session.value?.name ?? null;
-  if (name === null) return null;
+  if (name === null || session.value?.is_proxy_user === true) return null;
   return (
     <button
       class="button plain out"

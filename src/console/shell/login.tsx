@@ -1,4 +1,4 @@
-/** The login form. The server exchanges the token for an HttpOnly session cookie. */
+/** What a user without access sees: the login form, or why a proxy's sign-in is not enough. */
 import { useState } from 'preact/hooks';
 import { errorMessage } from '../../lib/error-message.ts';
 import { change, mustLogIn } from '../api/request.ts';
@@ -7,20 +7,10 @@ import { Command } from '../parts/command.tsx';
 import { Ghost } from '../parts/ghost.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { reconnect } from '../state/live.ts';
-import { took } from '../state/session.ts';
+import { session, took } from '../state/session.ts';
 
 export function Login() {
-  const [problem, setProblem] = useState<string | null>(null);
-  const enter = async (form: HTMLFormElement): Promise<void> => {
-    const given = new FormData(form);
-    try {
-      took(await change<Session>('POST', 'session', { token: given.get('token'), keep: given.has('keep') }));
-      if (mustLogIn.value) setProblem('This token lacks the read scope, which the console requires');
-      else reconnect();
-    } catch (error) {
-      setProblem(errorMessage(error));
-    }
-  };
+  const who = session.value;
   return (
     <main>
       <div class="login">
@@ -28,37 +18,77 @@ export function Login() {
           <Icon of="brand" tone="accent" />
           Conclave
         </p>
-        <form
-          onSubmit={(event) => {
-            event.preventDefault();
-            void enter(event.currentTarget);
-          }}
-        >
-          <h1>Log in</h1>
-          <label for="token">Token</label>
-          <span class="field">
-            <input
-              id="token"
-              name="token"
-              type="password"
-              autocomplete="current-password"
-              required
-              autofocus
-              aria-describedby="refused"
-            />
-          </span>
-          <p id="refused" class="bad" role="alert">
-            {problem}
-          </p>
-          <label class="keep">
-            <input class="tick" type="checkbox" name="keep" /> Keep me logged in on this device for 12 hours
-          </label>
-          <button class="button main">Open the console</button>
-        </form>
-        <p class="dim">No token? An administrator can create one:</p>
-        <Command line="conclave token --name you --scope read" />
+        {who?.is_proxy_user === true ? <ProxyRefusal who={who} /> : <TokenForm />}
         <Ghost />
       </div>
     </main>
+  );
+}
+
+/** `who` is the last session that the server has confirmed. Loading the page again leads through the proxy's sign-in. */
+function ProxyRefusal({ who: { name, scopes } }: { readonly who: Session }) {
+  const hadAccess = scopes.includes('read') || scopes.includes('vote');
+  return (
+    <section>
+      <h1>{hadAccess ? 'Your sign-in has ended' : 'No access'}</h1>
+      {!hadAccess && (
+        <p>
+          You are signed in as <b>{name}</b>, but none of your groups has the scope read or vote. Ask an
+          administrator to add you to one.
+        </p>
+      )}
+      <button class="button main" onClick={() => location.reload()}>
+        {hadAccess ? 'Sign in again' : 'Try again'}
+      </button>
+    </section>
+  );
+}
+
+/** The server exchanges the token for an HttpOnly session cookie. */
+function TokenForm() {
+  const [problem, setProblem] = useState<string | null>(null);
+  const enter = async (form: HTMLFormElement): Promise<void> => {
+    const given = new FormData(form);
+    try {
+      took(await change<Session>('POST', 'session', { token: given.get('token'), keep: given.has('keep') }));
+      if (mustLogIn.value)
+        setProblem('This token lacks the read scope, which the console requires, or vote for your own votes');
+      else reconnect();
+    } catch (error) {
+      setProblem(errorMessage(error));
+    }
+  };
+  return (
+    <>
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          void enter(event.currentTarget);
+        }}
+      >
+        <h1>Log in</h1>
+        <label for="token">Token</label>
+        <span class="field">
+          <input
+            id="token"
+            name="token"
+            type="password"
+            autocomplete="current-password"
+            required
+            autofocus
+            aria-describedby="refused"
+          />
+        </span>
+        <p id="refused" class="bad" role="alert">
+          {problem}
+        </p>
+        <label class="keep">
+          <input class="tick" type="checkbox" name="keep" /> Keep me logged in on this device for 12 hours
+        </label>
+        <button class="button main">Open the console</button>
+      </form>
+      <p class="dim">No token? An administrator can create one:</p>
+      <Command line="conclave token --name you --scope read" />
+    </>
   );
 }

@@ -1,7 +1,7 @@
 /** The page layout: top bar, notice, current view, time rail and dialogs. */
 import type { FunctionComponent } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { mustLogIn } from '../api/request.ts';
+import { isVoterOnly, mustLogIn } from '../api/request.ts';
 import { healthText } from '../parts/health-text.ts';
 import { AskedQuestion } from '../parts/question.tsx';
 import { Textures } from '../parts/squares.tsx';
@@ -19,6 +19,7 @@ import { opened } from './dialogs.ts';
 import { Find } from './find.tsx';
 import { Login } from './login.tsx';
 import { Notice } from './notice.tsx';
+import { VoterPage } from './voter-page.tsx';
 import { Rail } from './rail.tsx';
 import { Dialog } from './dialog.tsx';
 import { keysShown } from './keys.ts';
@@ -59,6 +60,7 @@ export function Page() {
     if (title !== null) document.title = title;
   }, [title]);
   if (mustLogIn.value === true) return <Login />;
+  if (isVoterOnly.value) return <VoterPage />;
   const isMet = mustLogIn.value === false || time.value === 'stale';
   return (
     <>

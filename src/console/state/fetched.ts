@@ -5,8 +5,8 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { errorMessage } from '../../lib/error-message.ts';
-import { read, Silence, type Query } from '../api/request.ts';
-import { live } from './live.ts';
+import { isVoterOnly, read, Silence, type Query } from '../api/request.ts';
+import { live, VOTER_POLL_MS } from './live.ts';
 import { at } from './route.ts';
 
 export interface Fetched<Answer> {
@@ -90,10 +90,10 @@ export async function repeat(
   }
 }
 
-/** Resolves once the live overview differs from `seen`, after at least `pauseMs`. */
+/** Resolves once the live overview differs from `seen`, after at least `pauseMs`. A voter has no overview, and polls. */
 export async function whenMoved(seen: unknown, ended: AbortSignal, pauseMs = PAUSE_MS): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, pauseMs));
-  if (ended.aborted || live.value !== seen) return;
+  await new Promise((resolve) => setTimeout(resolve, isVoterOnly.value ? VOTER_POLL_MS : pauseMs));
+  if (ended.aborted || isVoterOnly.value || live.value !== seen) return;
   await new Promise<void>((resolve) => {
     const stop = live.subscribe((value) => {
       if (value !== seen) done();

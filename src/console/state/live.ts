@@ -4,7 +4,7 @@
  */
 import { computed, signal } from '@preact/signals';
 import { doubledMs } from '../../lib/backoff.ts';
-import { hangUp, mustLogIn } from '../api/request.ts';
+import { hangUp, isVoterOnly, mustLogIn } from '../api/request.ts';
 import type { Overview } from '../api/shapes.ts';
 import { closeSocket, openSocket } from '../api/socket.ts';
 import { SeenTerm } from './seen-term.ts';
@@ -15,6 +15,8 @@ const SILENCE_MS = 2_000;
 const PATIENCE_MS = 10_000;
 const RETRY_MS = 500;
 const RETRY_MS_MAX = 10_000;
+/** How often the page of a voter, which gets no overview, asks the server again. */
+export const VOTER_POLL_MS = 2_000;
 
 type Message = { readonly kind: 'overview'; readonly overview: Overview } | { readonly kind: 'beat' };
 
@@ -77,12 +79,21 @@ async function connect(): Promise<void> {
     const mayLook = await isWelcome();
     if (link !== opened) return;
     if (mayLook) open(opened);
+    else if (isVoterOnly.value) pollLater();
     else link = null;
   } catch {
     // The outage notice reports the failure.
     isSocketBlocked.value = false;
     if (link === opened) lost();
   }
+}
+
+/** For a voter, the answer about the session takes the place of the socket's beat. */
+function pollLater(): void {
+  link = null;
+  live.value = null;
+  heard({ kind: 'beat' });
+  retry = setTimeout(() => void connect(), VOTER_POLL_MS);
 }
 
 function open(opened: Link): void {
@@ -117,8 +128,8 @@ function heard(message: Message): void {
 function look(): void {
   const time = Date.now();
   if (time - now.value >= 1_000) now.value = time;
-  // Silence is expected before login.
-  if (mustLogIn.value === true) heardAt = time;
+  // Silence is expected before login, and between a voter's polls.
+  if (mustLogIn.value === true || (isVoterOnly.value && failures === 0)) heardAt = time;
   if (time - heardAt > SILENCE_MS) outage.value ??= { since: heardAt, retryAt };
   if (link === null) return;
   const isSilent = link.hasSpoken ? time - heardAt > SILENCE_MS : time - link.since > PATIENCE_MS;

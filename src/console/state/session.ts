@@ -1,6 +1,6 @@
 /** The current user and their scopes, for display only: the server authorises every request. */
-import { computed, signal } from '@preact/signals';
-import { change, mustLogIn, read } from '../api/request.ts';
+import { batch, computed, signal } from '@preact/signals';
+import { change, isVoterOnly, mustLogIn, read } from '../api/request.ts';
 import type { Session } from '../api/shapes.ts';
 import { canAct } from './shown.ts';
 
@@ -12,24 +12,31 @@ export const notNow = computed(() =>
 );
 
 /** Why an action that needs this scope is disabled, for a button's tooltip, or null. */
-export function forbids(scope: 'operate' | 'admin'): string | null {
+export function forbids(scope: 'operate' | 'admin' | 'vote'): string | null {
   if (notNow.value !== null) return notNow.value;
   if (session.value?.scopes.includes(scope) ?? false) return null;
-  return `Requires a token with the ${scope} scope`;
+  return `Requires a ${session.value?.is_proxy_user === true ? 'group' : 'token'} with the ${scope} scope`;
 }
 
 /** Why tasks and votes cannot be changed, or null. */
 export const whyNot = computed(() => forbids('operate'));
 
-/** Fetches the session. Returns false if the user must log in. */
+/** Why no ballot can be cast, or null. */
+export const whyNoBallot = computed(() => (whyNot.value === null ? null : forbids('vote')));
+
+/** Fetches the session. Returns whether the user may read the whole fleet. */
 export async function introduce(): Promise<boolean> {
   took(await read<Session>('session'));
-  return mustLogIn.value === false;
+  return mustLogIn.value === false && !isVoterOnly.value;
 }
 
 export function took(answer: Session): void {
-  session.value = answer;
-  mustLogIn.value = answer.has_tokens && !answer.scopes.includes('read');
+  const mayRead = answer.scopes.includes('read');
+  batch(() => {
+    session.value = answer;
+    isVoterOnly.value = !mayRead && answer.scopes.includes('vote');
+    mustLogIn.value = answer.has_tokens && !mayRead && !isVoterOnly.value;
+  });
 }
 
 /** Reloads the page afterwards, to discard all fleet data. */

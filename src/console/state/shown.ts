@@ -1,6 +1,6 @@
 /** The state that every view displays: the fleet now, or after a past entry. */
 import { computed, effect, signal } from '@preact/signals';
-import { mustLogIn, read } from '../api/request.ts';
+import { isVoterOnly, mustLogIn, read } from '../api/request.ts';
 import type { Overview } from '../api/shapes.ts';
 import { failureOf, repeat } from './fetched.ts';
 import { ledgerNow, live, outage, restores } from './live.ts';
@@ -58,7 +58,7 @@ export function followAddress(): void {
       past.value = null;
       return undefined;
     }
-    if (mustLogIn.value !== false) return undefined;
+    if (mustLogIn.value !== false || isVoterOnly.value) return undefined;
     const ended = new AbortController();
     const ask = async (): Promise<boolean> => {
       try {

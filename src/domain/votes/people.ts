@@ -19,6 +19,11 @@ export interface Votes {
   readonly peopleBallots: Ballots;
 }
 
+/** Whether the proposal asks this name as a person or an outside voter. An agent or a seat of the same name does not count. */
+export function namesVoter({ people, outsiders }: ProposalSpec, name: string): boolean {
+  return people?.names.includes(name) === true || outsiders.includes(name);
+}
+
 export interface PeopleTally {
   readonly approve: number;
   readonly reject: number;

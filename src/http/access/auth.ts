@@ -1,18 +1,19 @@
 /**
  * Authentication and authorization, applied before a request's body is read. Without tokens, local callers may do everything
- * and all others nothing. With tokens, each token has scopes. Public routes declare the scope `open`.
+ * and all others nothing. With tokens or a proxy that signs people in, each caller has a name and scopes. Public routes
+ * declare the scope `open`.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Socket } from 'node:net';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import type { KnownTokens } from './known-tokens.ts';
-import { URL_LENGTH_MAX } from '../requests/limits.ts';
+import { PROXY_STREAM_MS, URL_LENGTH_MAX } from '../requests/limits.ts';
 import { nonLocalRefusal, type ProxyOptions } from './local-only.ts';
 import { isAllowedOrigin } from './origin.ts';
 import { HttpError } from '../requests/problem.ts';
 import { sessionOf } from './session-cookie.ts';
-import type { Session } from './session.ts';
-import { identify, type Scope, type TokenEntry } from './tokens.ts';
+import { isProxyUser, type ProxySignIn, type ProxyUser } from './proxy-sign-in.ts';
+import { identify, type Identity, type Scope, type TokenEntry } from './tokens.ts';
 import { normalizePerson } from '../../lib/parse/name.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 
@@ -20,20 +21,24 @@ declare module 'fastify' {
   interface FastifyContextConfig {
     /** The required scope. Default: `read` for GET and HEAD, `admin` for other methods. */
     readonly scope?: Scope | 'open';
+    /** The scope `vote` is enough too. The route itself limits such a caller to its own proposals and ballots. */
+    readonly isForVoters?: true;
     /** A token that has this list needs no scope. The route checks its message with `checkMessageGrant`. */
     readonly grant?: 'send' | 'call';
     /** The response may stay open indefinitely, so it must end with its token or session, like a WebSocket. */
     readonly isStream?: true;
   }
   interface FastifyRequest {
-    /** The caller, or null if the server has no tokens or the request has no valid one. */
-    identity: TokenEntry | null;
+    /** The caller, or null if the server has no tokens or the request has no valid credentials. */
+    identity: TokenEntry | ProxyUser | null;
   }
 }
 
 export interface Access extends ProxyOptions {
-  /** Null if the server has no tokens, in which case it serves only local requests. */
+  /** Null if the server has neither tokens nor `signIn`, in which case it serves only local requests. */
   readonly tokens: KnownTokens | null;
+  /** Null unless a proxy signs people in. */
+  readonly signIn: ProxySignIn | null;
   /** Other origins whose pages may call the API with their own token. */
   readonly origins: readonly string[];
 }
@@ -73,46 +78,83 @@ export function guardOrigin(app: FastifyInstance, access: Access, log: Log): voi
 }
 
 /** Identifies the caller, then checks the scope. Rate limiting runs between the two, so token guessing is limited too. */
-export function guardScopes(app: FastifyInstance, { tokens, publicUrl }: Access): void {
+export function guardScopes(app: FastifyInstance, access: Access): void {
+  const { tokens } = access;
   app.decorateRequest('identity', null);
   if (tokens === null) return;
+  const refusals = new WeakMap<FastifyRequest, string>();
   app.addHook('onRequest', (request, reply, done) => {
     const { headers, raw } = request;
     const isStream = request.routeOptions.config.isStream === true;
     // The connection is tied to this request's token, so it must not carry another request.
     if (isStream) void reply.header('Connection', 'close');
     const isSocket = headers.upgrade !== undefined || isStream;
-    let caller: TokenEntry | null = null;
-    // Other schemes belong to a proxy, such as one that asks for Basic authentication.
-    if (!/^Bearer\b/i.test(headers.authorization ?? '')) {
-      const session = sessionOf(headers, { tokens: tokens.entries, ownOrigin: publicUrl?.origin });
-      caller = session?.identity ?? null;
-      if (session !== null && isSocket) endWith(session, raw.socket);
-    } else {
-      const token = bearerOf(request);
-      if (token !== null) caller = identify(tokens.entries, token);
-    }
-    if (caller !== null && isSocket) tokens.endWith(caller, raw.socket);
-    request.identity ??= caller;
+    const { identity, endsAt, refusal } = authenticate(request, tokens.entries, access);
+    if (refusal !== undefined) refusals.set(request, refusal);
+    if (isSocket && endsAt !== undefined) endAt(endsAt, raw.socket);
+    if (isSocket && identity !== null && !isProxyUser(identity)) tokens.endWith(identity, raw.socket);
+    request.identity ??= identity;
     done();
   });
   app.addHook('preParsing', (request, reply, _body, done) => {
     const scope = scopeOf(request);
     const { identity } = request;
-    const { grant } = request.routeOptions.config;
     // A task token has no scopes, and its own checks.
     if (scope === 'open' || request.taskToken !== null) done();
     else if (identity === null) {
-      done(unauthenticated(reply, 'log in, or send a valid token as Authorization: Bearer'));
-    } else if (!identity.scopes.includes(scope) && (grant && identity[grant]) === undefined) {
-      done(new ConclaveError('FORBIDDEN', `the token of ${identity.name} lacks the scope ${scope}`));
-    } else done();
+      done(
+        unauthenticated(
+          reply,
+          refusals.get(request) ?? 'log in, or send a valid token as Authorization: Bearer',
+        ),
+      );
+    } else done(scopeRefusal(request, identity, scope));
   });
 }
 
+interface Authentication {
+  readonly identity: FastifyRequest['identity'];
+  /** When the caller's streams must end, in milliseconds since 1970. */
+  readonly endsAt?: number;
+  /** Why there is no identity, where the usual text would mislead. */
+  readonly refusal?: string;
+}
+
+/** The first of these that a request has is judged alone: a Bearer token, the proxy's secret, the session cookie. */
+function authenticate(
+  request: FastifyRequest,
+  tokens: readonly TokenEntry[],
+  { signIn, publicUrl }: Access,
+): Authentication {
+  const { headers, raw } = request;
+  // Other schemes belong to a proxy, such as one that asks for Basic authentication.
+  if (/^Bearer\b/i.test(headers.authorization ?? '')) {
+    const token = bearerOf(request);
+    return { identity: token === null ? null : identify(tokens, token) };
+  }
+  const signed = signIn?.(raw);
+  if (signed?.kind === 'user') return { identity: signed.user, endsAt: Date.now() + PROXY_STREAM_MS };
+  const session =
+    signed?.kind === 'refused' ? null : sessionOf(headers, { tokens, ownOrigin: publicUrl?.origin });
+  return session ?? { identity: null, ...(signed && { refusal: signed.reason }) };
+}
+
+function scopeRefusal(
+  { routeOptions }: FastifyRequest,
+  identity: Identity,
+  scope: Scope,
+): ConclaveError | null {
+  const { grant, isForVoters } = routeOptions.config;
+  const { name, scopes } = identity;
+  const enough: readonly Scope[] = isForVoters === true ? [scope, 'vote'] : [scope];
+  if (enough.some((each) => scopes.includes(each)) || (grant && identity[grant]) !== undefined) return null;
+  const lacks = isProxyUser(identity) ? `no group of ${name} has` : `the token of ${name} lacks`;
+  return new ConclaveError('FORBIDDEN', `${lacks} the scope ${enough.join(' or ')}`);
+}
+
 /**
- * The name that a request acts under. A token acts under its own name; only an admin token may give another in the body.
- * Throws `FORBIDDEN`, or `INVALID` if there is no name at all.
+ * The name that a request acts under. A caller acts under its own name; only a token with `admin` and `operate` may give another in the
+ * body. Throws `FORBIDDEN`, or `INVALID` if there is no name at all.
  */
 export function actorOf(
   { identity }: FastifyRequest,
@@ -121,20 +163,20 @@ export function actorOf(
   otherwise?: string,
 ): string {
   const given = typed === undefined ? undefined : normalizePerson(typed);
-  if (
-    identity !== null &&
-    given !== undefined &&
-    given !== identity.name &&
-    !identity.scopes.includes('admin')
-  ) {
-    throw new ConclaveError('FORBIDDEN', `${field} must be ${identity.name}, the name of the token`);
+  if (identity !== null && given !== undefined && given !== identity.name && !mayActForOthers(identity)) {
+    const whose = isProxyUser(identity) ? 'who is signed in' : 'the name of the token';
+    throw new ConclaveError('FORBIDDEN', `${field} must be ${identity.name}, ${whose}`);
   }
   const name = given ?? identity?.name ?? otherwise;
   if (name === undefined) throw invalidField(field, 'is required');
   return name;
 }
 
-/** Whether the caller is the named person: the token has that name, or the server has no tokens and trusts local callers. */
+function mayActForOthers(identity: Identity): boolean {
+  return !isProxyUser(identity) && identity.scopes.includes('admin') && identity.scopes.includes('operate');
+}
+
+/** Whether the caller is the named person: it has that name, or the server has no tokens and trusts local callers. */
 export function isOwnWord({ identity }: FastifyRequest, name: string): boolean {
   const caller = identity?.name ?? name;
   return caller === name;
@@ -153,8 +195,8 @@ export function scopeOf(request: FastifyRequest): Scope | 'open' {
   return request.method === 'GET' || request.method === 'HEAD' ? 'read' : 'admin';
 }
 
-/** Closes a WebSocket when its session expires, because the session is checked only at the upgrade. */
-function endWith({ endsAt }: Session, socket: Socket): void {
+/** Closes a WebSocket or stream at that time, because its caller is checked only when it opens. */
+function endAt(endsAt: number, socket: Socket): void {
   const timer = setTimeout(() => {
     socket.destroy();
   }, endsAt - Date.now());

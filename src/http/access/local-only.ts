@@ -18,7 +18,10 @@ const proxyHeader =
   /^(forwarded|via|cdn-loop|x-forwarded(-.+)?|x-original-.+|x-envoy-.+|tailscale-.+|(.+-)?(real|client|connecting)-ip)$/;
 
 const REMEDY =
-  'give it tokens (--tokens), or set proxyAuthenticates (--proxy-authenticates) if the proxy authenticates every caller';
+  'give it tokens (--tokens), or set proxyAuthenticates (--proxy-authenticates) if the proxy authenticates every caller; with proxy (http.proxy), each person has a name and scopes';
+
+export const NAMELESS_CALLERS =
+  'proxyAuthenticates cannot tell people apart: every caller has every scope, and can vote under any name; set proxy (http.proxy) instead';
 
 /** The reason that a server without tokens rejects every request, or null if it serves local ones. */
 export function publicUrlRefusal({ publicUrl, proxyAuthenticates }: ProxyOptions): string | null {

@@ -51,7 +51,7 @@ function nameFor({ host }: Headers): string {
 }
 
 /** Browsers identify the calling page in `Sec-Fetch-Site` or `Origin`. Other clients send neither. */
-function isOwnPage(headers: Headers, ownOrigin: string | undefined): boolean {
+export function isOwnPage(headers: Headers, ownOrigin: string | undefined): boolean {
   const { 'sec-fetch-site': site = 'none', origin, host } = headers;
   const isOwnSite = site === 'same-origin' || site === 'none';
   return isOwnSite && isAllowedOrigin(origin, host, ownOrigin === undefined ? [] : [ownOrigin]);

@@ -17,7 +17,7 @@ const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
-/** `entry` must be the token's own entry. The result contains only `A-Za-z0-9_-.`. */
+/** `entry` must be the token's own entry. The result is its name, a dot and base64url. */
 export function seal(token: string, of: { readonly entry: TokenEntry; readonly endsAt: number }): string {
   const { entry, endsAt } = of;
   const nonce = randomBytes(NONCE_BYTES);
@@ -31,7 +31,8 @@ export function unseal(
   sealed: string,
   of: { readonly tokens: readonly TokenEntry[]; readonly now: number },
 ): Session | null {
-  const [name, bytes = ''] = sealed.split('.', 2);
+  // A name may contain dots, and base64url has none.
+  const [, name, bytes = ''] = /^(.*)\.([^.]*)$/s.exec(sealed) ?? [];
   for (const entry of of.tokens.filter((each) => each.name === name)) {
     const [, end, token = ''] =
       /^(\d+) (.*)$/s.exec(opened(entry, Buffer.from(bytes, 'base64url')) ?? '') ?? [];

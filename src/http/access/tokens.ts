@@ -9,8 +9,8 @@ import { unknownText } from '../../wire/validation/unknown-name.ts';
 import { isPersonName, nameProblem, normalizePerson } from '../../lib/parse/name.ts';
 import { isMessageGrant, MESSAGE_GRANT_FORM } from '../../lib/parse/message-grant.ts';
 
-/** `read`: queries. `operate`: tasks, proposals and ballots. `admin`: elections and agents. No scope implies another. */
-export const scopes = ['read', 'operate', 'admin'] as const;
+/** `read`: queries. `operate`: tasks, proposals and ballots. `admin`: elections and agents. `vote`: one's own proposals and ballots. No scope implies another. */
+export const scopes = ['read', 'operate', 'admin', 'vote'] as const;
 export type Scope = (typeof scopes)[number];
 
 /** One entry of the token file. Several entries may share a name, which allows rotation. */
@@ -29,8 +29,8 @@ export interface TokenEntry {
 /** An authenticated caller. */
 export type Identity = Pick<TokenEntry, 'name' | 'scopes' | 'send' | 'call'>;
 
-/** Mints the task tokens of a server without tokens. */
-export const localCaller: TokenEntry = { name: 'http', sha256: '', scopes };
+/** The caller of a server without tokens, which also mints its task tokens. `vote` would add nothing to its scopes. */
+export const localCaller: TokenEntry = { name: 'http', sha256: '', scopes: ['read', 'operate', 'admin'] };
 
 const TOKEN_BYTES = 32;
 const SIGNING_KEY_LENGTH_MIN = 32;
@@ -87,7 +87,7 @@ export function identify(tokens: readonly TokenEntry[], token: string): TokenEnt
   return found;
 }
 
-function digestOf(token: string): Buffer {
+export function digestOf(token: string): Buffer {
   return createHash('sha256').update(token).digest();
 }
 
@@ -119,6 +119,6 @@ function problemsOf(entry: unknown, at: string): FieldProblem[] {
     .map(([, field, message]) => ({ field: `${at}.${field}`, message }));
 }
 
-function areScopes(value: unknown): value is Scope[] {
+export function areScopes(value: unknown): value is Scope[] {
   return Array.isArray(value) && value.every((each) => scopes.includes(each as Scope));
 }

@@ -9,3 +9,5 @@ export const MIN_SEQUENCE_HEADER = 'Min-Sequence';
 export const IDEMPOTENCY_HEADER = 'Idempotency-Key';
 /** On requests and responses: identifies the request in the logs of this server and of the leader. */
 export const REQUEST_ID_HEADER = 'X-Request-Id';
+/** On a request: proves that it comes from the proxy that signs people in. */
+export const PROXY_SECRET_HEADER = 'Conclave-Proxy-Secret';

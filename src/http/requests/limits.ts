@@ -12,6 +12,8 @@ export const SUBMIT_BYTES_MAX = VALUE_BYTES_MAX + BODY_BYTES_MAX;
 export const LARGE_BYTES_MAX = 2 * SUBMIT_BYTES_MAX;
 /** Headers and URL of a request together. */
 export const HEADER_BYTES_MAX = 16_384;
+/** The same behind a proxy that signs people in, which adds their groups and its own cookies. */
+export const PROXY_HEADER_BYTES_MAX = 65_536;
 /** Longest token that a browser can log in with, since the encrypted token must fit in a cookie. */
 export const TOKEN_LENGTH_MAX = 1_024;
 /** Path and query of a request. */
@@ -68,6 +70,10 @@ export const ENVELOPE_BYTES_MAX = 4_096;
 
 /** How long a browser stays logged in. */
 export const SESSION_MS = 43_200_000;
+/** How long the stream of a proxy's user stays open. The proxy checks the person again when the page reconnects. */
+export const PROXY_STREAM_MS = 300_000;
+/** How long the audit log sums a caller's refusals for a rate. */
+export const AUDIT_SUM_MS = 1_000;
 
 /** How long start-up waits for the replica to catch up. The server already listens, and reports not ready, meanwhile. */
 export const CATCH_UP_WAIT_MS = 5_000;

@@ -16,7 +16,7 @@ interface ReadSchema extends FastifySchema {
   readonly refusals?: readonly number[];
 }
 
-type ItemQuery = 'explanation' | 'proposal' | 'agent';
+type ItemQuery = 'explanation' | 'agent';
 
 /** Route options for a read. */
 export function reading(reads: Reads, { gives, refusals = [404, 410], ...own }: ReadSchema) {

@@ -2,18 +2,22 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { castOwnBallot } from '../../compat/ballots.ts';
 import { noProposal } from '../../domain/votes/decide-proposals.ts';
-import type { BallotMessage, ProposeMessage } from '../../wire/messages/votes.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { withLargeValues } from '../../sdk/client.ts';
+import type { ProposalView } from '../../wire/views/views.ts';
+import type { BallotMessage, ProposalsQuery, ProposeMessage } from '../../wire/messages/votes.ts';
 import type { ProposalsPage } from '../../wire/views/list-pages.ts';
 import { actorOf, isOwnWord } from '../access/auth.ts';
+import { countsOf, isProposalOf, proposalFor, voterOf } from '../access/voters.ts';
 import type { Backend } from '../backend.ts';
 import { inputHeaders } from '../schemas/header-schemas.ts';
 import { DECISION_GRACE_MS, DECISION_WAIT_MS } from '../requests/limits.ts';
 import { answers, problems, ref, writing, written } from '../schemas/openapi.ts';
 import { byId, pages, queries } from '../schemas/pages.ts';
 import { fieldPath } from '../../wire/validation/naming.ts';
-import { addItem, addView } from '../requests/read-route.ts';
+import { reading } from '../requests/read-route.ts';
 import { asOf, exactly, examples, orNull, shapes, someOf } from '../schemas/schemas.ts';
-import { keysOf } from '../requests/writes.ts';
+import { keysOf, type Exchange } from '../requests/writes.ts';
 
 const path = '/coordination/consensus';
 const waitQuery = someOf({
@@ -68,32 +72,97 @@ async function decided({ queries, until }: Backend, request: FastifyRequest, id:
   await until(request, timeoutMs, () => (queries.proposal(id)?.status === 'open' ? undefined : true));
 }
 
-export function addProposals(app: FastifyInstance, { reads }: Backend): void {
-  addView(app, reads, `${path}/proposals`, {
+const forVoters = { config: { isForVoters: true } } as const;
+const OWN_ONLY =
+  'With the scope vote in place of read, only proposals that name the caller in people or voters are found.';
+
+export function addProposals(app: FastifyInstance, { reads, replica }: Backend): void {
+  const options = reading(reads, {
     operationId: 'listProposals',
     tags: ['consensus'],
     summary: 'List proposals',
+    description: OWN_ONLY,
     querystring: queries.proposals,
     gives: answers('a page of proposals', pages.proposals),
-    look: 'proposals',
-    bodyOf: pageBody,
   });
+  app.get<{ Querystring: ProposalsQuery }>(
+    `${path}/proposals`,
+    { ...options, ...forVoters },
+    (request, reply) => {
+      const voter = voterOf(request);
+      const bodyOf = ({ proposals, total, next, byStatus }: ProposalsPage): object => ({
+        items: proposals.map((each) => shapes.proposal.outward(proposalFor(request, each))),
+        total,
+        next_cursor: next,
+        statistics: { by_status: voter === undefined ? byStatus : countsOf(replica.state, voter) },
+      });
+      return reads.show(
+        { request, reply },
+        { look: 'proposals', asked: { ...request.query, voter }, bodyOf },
+      );
+    },
+  );
 }
 
-export function addProposal(app: FastifyInstance, { reads }: Backend): void {
-  addItem(app, reads, `${path}/proposals/:proposal_id`, {
+export function addProposal(app: FastifyInstance, backend: Backend): void {
+  const { reads } = backend;
+  const options = reading(reads, {
     operationId: 'getProposal',
     tags: ['consensus'],
     summary: 'Get a proposal with its tally and ballots',
+    description: OWN_ONLY,
+    params: byId('proposal_id'),
     gives: answers('the proposal', ref('Proposal')),
-    look: 'proposal',
-    missing: noProposal,
   });
+  app.get<ById>(`${path}/proposals/:proposal_id`, { ...options, ...forVoters }, (request, reply) =>
+    showProposal(backend, { request, reply }, (view) => shapes.proposal.outward(proposalFor(request, view))),
+  );
+  addPayload(app, backend);
 }
 
-function pageBody({ proposals, total, next, byStatus }: ProposalsPage): object {
-  const items = proposals.map((each) => shapes.proposal.outward(each));
-  return { items, total, next_cursor: next, statistics: { by_status: byStatus } };
+/** A proposal's data has only the start of a large payload, and a voter may not read the task. */
+function addPayload(app: FastifyInstance, backend: Backend): void {
+  const { reads, queries: fleet, values, largeBodies } = backend;
+  const options = reading(reads, {
+    operationId: 'getProposalPayload',
+    tags: ['consensus'],
+    summary: 'Get the whole payload of the task that a proposal approves',
+    description: OWN_ONLY,
+    params: byId('proposal_id'),
+    querystring: queries.now,
+    gives: answers('the payload', exactly({ payload: { description: 'any JSON' }, as_of: asOf })),
+    refusals: [404],
+  });
+  app.get<ById>(`${path}/proposals/:proposal_id/payload`, { ...options, ...forVoters }, (request, reply) =>
+    showProposal(backend, { request, reply }, async ({ id, task: taskId }) => {
+      const found = taskId === null ? null : await fleet.cold.completed(() => fleet.task(taskId));
+      // A dropped task that was continued gives its successor, whose payload nobody was asked about.
+      if (found === null || found.id !== taskId)
+        throw new ConclaveError('NOT_FOUND', `proposal ${id} approves no task, or its task was dropped`);
+      const { resultPreview: _, ...task } = found;
+      if (task.payloadPreview !== undefined) largeBodies.take(reply, task.payloadPreview.bytes);
+      const { payload, payloadPreview } = await withLargeValues(values, task);
+      if (payloadPreview !== undefined)
+        throw new ConclaveError('NOT_FOUND', `the payload of proposal ${id} is no longer stored`);
+      return { payload };
+    }),
+  );
+}
+
+/** For a voter, the proposal of others is like one that does not exist. */
+function showProposal(
+  { reads, replica }: Backend,
+  exchange: Exchange,
+  show: (view: ProposalView) => object | Promise<object>,
+): Promise<object> {
+  const { proposal_id: id } = exchange.request.params as ById['Params'];
+  const voter = voterOf(exchange.request);
+  const bodyOf = (view: ProposalView | null): object | Promise<object> => {
+    if (view === null || (voter !== undefined && !isProposalOf(replica.state, id, voter)))
+      throw new ConclaveError('NOT_FOUND', noProposal(id));
+    return show(view);
+  };
+  return reads.show(exchange, { look: 'proposal', asked: id, bodyOf });
 }
 
 const cast = exactly({
@@ -109,16 +178,17 @@ export function addBallots(app: FastifyInstance, { queries, reads, writes, hasTo
   app.post<ById & { Body: Omit<BallotMessage, 'proposal'> & { readonly voter?: string } }>(
     `${path}/proposals/:proposal_id/ballots`,
     writing('operate', {
+      isForVoters: true,
       echoes: ['voter', 'decision', 'reason'],
       operationId: 'castBallot',
       tags: ['consensus'],
       summary: 'Vote as a named voter or person',
       description:
-        'Repeating a ballot returns the first response; a different ballot is rejected. A named person must vote with a token of that name; no other token can vote for them, even with the admin scope.',
+        'Repeating a ballot returns the first response; a different ballot is rejected. A named person must sign in, or use a token, under that name; nobody else can vote for them, even with the admin scope.',
       params: byId('proposal_id'),
       body: {
         ...ballot,
-        // A token votes under its own name.
+        // An identified caller votes under its own name.
         required: required.filter((field) => field !== 'voter' || !hasTokens),
         examples: [examples.ballot],
       },

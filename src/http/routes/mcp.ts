@@ -2,6 +2,8 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { readOnly, type Grants } from '../../mcp/grants.ts';
 import type { ToolContext } from '../../mcp/tool.ts';
+import type { AuditLog } from '../audit/audit-log.ts';
+import { auditedAsk } from '../audit/mcp-audit.ts';
 import type { Backend } from '../backend.ts';
 import type { Identity } from '../access/tokens.ts';
 import { MIN_SEQUENCE_WAIT_MS } from '../requests/limits.ts';
@@ -11,22 +13,26 @@ import { mcpHeaders } from '../schemas/header-schemas.ts';
 export function addMcpRoute(
   app: FastifyInstance,
   { writes, values, reads, output, until, answers, largeBodies }: Backend,
+  audit: AuditLog | null,
 ): void {
   app.route({
     method: ['GET', 'POST', 'DELETE'],
     url: '/mcp',
-    config: { scope: 'read' },
+    // Fastify's own HEAD route fails on a Fetch API response.
+    exposeHeadRoute: false,
+    config: { scope: 'read', auditsOwnWrites: true },
     schema: { hide: true, headers: mcpHeaders },
     handler: async (request, reply) => {
       // Loaded lazily, because most servers never receive an MCP request.
-      const { answerMcp } = await import('../../mcp/http.ts');
+      const { answerMcp, isReadingTool } = await import('../../mcp/http.ts');
       let sequence = 0;
+      const ask: ToolContext['ask'] = async (operation, body) => {
+        const answer = await writes.ask(request, operation, body);
+        sequence = Math.max(sequence, answer.sequence);
+        return answer.value;
+      };
       const toolContext: ToolContext = {
-        ask: async (operation, body) => {
-          const answer = await writes.ask(request, operation, body);
-          sequence = Math.max(sequence, answer.sequence);
-          return answer.value;
-        },
+        ask: audit === null ? ask : auditedAsk(audit, { request, reply }, ask, isReadingTool),
         readValue: (address, range) => values.readValue(address, range),
         answer: (ticket, signal) =>
           answers.until({ ticket }, signal, (bytes) => largeBodies.takeWhenFree(reply, bytes, signal)),
@@ -39,15 +45,24 @@ export function addMcpRoute(
         keyOf: (key) => ownKey(request, key),
       };
       const { identity, body: parsedBody } = request;
-      return answerMcp(webRequestOf(request, reply), { toolContext, grants: grantsOf(identity), parsedBody });
+      const response = await answerMcp(webRequestOf(request, reply), {
+        toolContext,
+        grants: grantsOf(identity),
+        parsedBody,
+      });
+      // Fastify would take the status only after the hooks, one of which audits refusals.
+      void reply.code(response.status);
+      return response;
     },
   });
 }
 
-/** Write tools require a token with the scope `operate`, or with its own grants. A server without tokens is read-only over MCP. */
+/** Write tools require the scope `operate` or `vote`, or a token's own grants. A server without tokens is read-only over MCP. */
 function grantsOf(identity: Identity | null): Grants {
-  if (identity?.scopes.includes('operate') !== true)
-    return { ...readOnly, send: identity?.send ?? [], call: identity?.call ?? [] };
+  if (identity === null) return readOnly;
+  const { name, scopes, send = [], call = [] } = identity;
+  if (!scopes.includes('operate'))
+    return { ...readOnly, send, call, voter: scopes.includes('vote') ? name : null };
   return {
     submit: '*',
     send: '*',
@@ -55,7 +70,7 @@ function grantsOf(identity: Identity | null): Grants {
     hasApproval: false,
     propose: true,
     cancel: true,
-    voter: identity.name,
+    voter: name,
   };
 }
 

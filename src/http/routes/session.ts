@@ -10,19 +10,30 @@ import { answers, onlyProblems } from '../schemas/openapi.ts';
 import { HttpError } from '../requests/problem.ts';
 import { exactly } from '../schemas/schemas.ts';
 import { setSession } from '../access/session-cookie.ts';
+import { isProxyUser } from '../access/proxy-sign-in.ts';
 import { seal } from '../access/session.ts';
-import { identify, scopes, type Identity, type TokenEntry } from '../access/tokens.ts';
+import { identify, localCaller, scopes, type Identity, type TokenEntry } from '../access/tokens.ts';
 
 const path = '/coordination/session';
 
-const view = exactly({
+const always = exactly({
   name: {
     anyOf: [{ type: 'string' }, { type: 'null' }],
-    description: 'the name of the token; null: there is none',
+    description: 'the name of the token or of the person who is signed in; null: there is none',
   },
   scopes: { type: 'array', items: { enum: scopes }, description: 'scopes of the caller' },
-  has_tokens: { type: 'boolean', description: 'whether this server requires a token' },
+  has_tokens: { type: 'boolean', description: 'whether this server requires a token or a sign-in' },
 });
+const view: JsonSchema = {
+  ...always,
+  properties: {
+    ...always.properties,
+    is_proxy_user: {
+      type: 'boolean',
+      description: 'true if a proxy has signed the caller in, and otherwise absent',
+    },
+  },
+};
 
 const credentials: JsonSchema = {
   type: 'object',
@@ -52,8 +63,9 @@ interface Credentials {
 export function addSessionRoutes(app: FastifyInstance, tokens: KnownTokens | null): void {
   const told = (identity: Identity | null): object => ({
     name: identity?.name ?? null,
-    scopes: tokens === null ? scopes : (identity?.scopes ?? []),
+    scopes: tokens === null ? localCaller.scopes : (identity?.scopes ?? []),
     has_tokens: tokens !== null,
+    ...(isProxyUser(identity) && { is_proxy_user: true }),
   });
   app.get(
     path,
@@ -113,13 +125,16 @@ export function addSessionRoutes(app: FastifyInstance, tokens: KnownTokens | nul
 
 /** Throws `UNAUTHENTICATED`. */
 function logIn(
-  { body, headers }: FastifyRequest<{ Body: Credentials }>,
+  request: FastifyRequest<{ Body: Credentials }>,
   reply: FastifyReply,
   tokens: readonly TokenEntry[],
 ): Identity {
+  const { body, headers } = request;
   const { token, keep = false } = body;
   const entry = identify(tokens, token);
   if (entry === null) throw new HttpError('UNAUTHENTICATED', 'unknown token');
+  // The logs name who has logged in.
+  if (!isProxyUser(request.identity)) request.identity = entry;
   const sealed = seal(token, { entry, endsAt: Date.now() + SESSION_MS });
   setSession(reply, { headers, sealed, ...(keep ? { maxAgeMs: SESSION_MS } : {}) });
   return entry;

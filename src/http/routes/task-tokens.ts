@@ -5,6 +5,7 @@ import { normalizeId } from '../../lib/parse/id.ts';
 import { callerText } from '../../wire/messages/callers.ts';
 import { TASK_TOKEN_MS, type TaskTokenRequest } from '../../wire/messages/task-tokens.ts';
 import type { TaskGrants, TaskTokens } from '../access/task-tokens.ts';
+import { isProxyUser } from '../access/proxy-sign-in.ts';
 import { localCaller } from '../access/tokens.ts';
 import { answers, problems, writing } from '../schemas/openapi.ts';
 import { exactly, shapes } from '../schemas/schemas.ts';
@@ -30,6 +31,12 @@ const schema = {
 
 export function addTaskTokenRoute(app: FastifyInstance, tokens: TaskTokens): void {
   app.post('/coordination/task-tokens', writing('read', schema), async ({ body, identity }, reply) => {
+    // A task token is revoked with its minter's entry in the token file, and would outlast a person's access.
+    if (isProxyUser(identity))
+      throw new ConclaveError(
+        'FORBIDDEN',
+        'a person who is signed in through the proxy cannot mint task tokens; use a token',
+      );
     const { ttlMs = TASK_TOKEN_MS, ...asked } = shapes.taskToken.inward(body) as TaskTokenRequest;
     const grants = checked(asked);
     const minter = identity ?? localCaller;

@@ -151,13 +151,16 @@ export function writing(
   {
     echoes,
     grant,
+    isForVoters,
     taskToken,
     response,
     ...schema
   }: FastifySchema &
-    Pick<FastifyContextConfig, 'echoes' | 'grant' | 'taskToken'> & { readonly response: Responses },
+    Pick<FastifyContextConfig, 'echoes' | 'grant' | 'isForVoters' | 'taskToken'> & {
+      readonly response: Responses;
+    },
 ) {
-  const config = { scope, ...given({ echoes, grant, taskToken }) };
+  const config = { scope, ...given({ echoes, grant, isForVoters, taskToken }) };
   const preHandler = schema.body === undefined ? refusingDryRun() : refusingDryRun([]);
   return { config, preHandler, schema: { ...schema, response: { ...response, ...problems(413, 415) } } };
 }
@@ -261,7 +264,7 @@ export async function describeApi(
             type: 'http',
             scheme: 'bearer',
             description:
-              'A token from `conclave token`, with the scope read, operate or admin. Not needed on a server without tokens.',
+              'A token from `conclave token`, with the scope read, operate, admin or vote. Not needed on a server without tokens.',
           },
           taskToken: {
             type: 'http',

@@ -48,6 +48,8 @@ const taskFilters = {
 export const queries = {
   /** The query of a request for a single item. */
   one: queryOf(someOf({}), {}),
+  /** The same for an item that has no past. */
+  now: someOf({ consistent }),
   task: queryOf(Closed({ exact: Type.Optional(Type.Boolean()), previews: Type.Optional(Type.Boolean()) }), {
     previews: says('do not fetch a large payload or result, which is then null beside its preview'),
     exact: says('the task with this id, even if it was continued; default: its latest successor'),

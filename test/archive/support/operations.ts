@@ -292,7 +292,7 @@ const http = {
     followEvents followRecent followOverview listStatecharts getStatechart listLimits setLimit removeLimit getElection triggerElection
     getHistory listEntries searchHistory whoAmI logIn logOut listProposals getProposal castBallot listSchedules getSchedule
     setSchedule removeSchedule runSchedule getType getStorage isAlive isReady getMetrics getStatus getOverview listFailures listTypes
-    listAgents getAgent pauseWork resumeWork drainAgent retireAgent resumeAgent removeAgent`),
+    getProposalPayload listAgents getAgent pauseWork resumeWork drainAgent retireAgent resumeAgent removeAgent`),
 };
 
 const mcp = {

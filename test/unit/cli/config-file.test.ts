@@ -33,6 +33,7 @@ describe('an invalid file', () => {
     ['servers: [http://a]', 'servers must be like nats://127.0.0.1:4222'],
     ['settings: { quorum: 2 }', 'for a percentage, write 2% (FILE:1)'],
     ['settings: { quorum: -1 }', 'settings.quorum must be a fraction above 0 and at most 1'],
+    ['http: { proxy: { groups: { staff: [write] } } }', 'http.proxy.groups must be one of read, operate'],
     ['fleet:', 'fleet has no value; it must be 1–63'],
     ['a: 1\nb: 2', 'a is unknown; the keys are fleet, servers, context'],
     ['fleet: a\nfleet: b', 'which is not valid YAML: line 2:'],
@@ -64,6 +65,13 @@ test('supports YAML anchors and aliases', async () => {
   );
   expect(configuration.value('agent.capabilities')).toEqual(['a', 'b']);
   expect(configuration.value('up.dir')).toBe(join(folder, 'data'));
+});
+
+test("a proxy's groups are the same in a file and in a variable", async () => {
+  const configuration = await read('http: { proxy: { groups: { a.b: vote, On Call: [read, operate] } } }');
+  const groups = { 'a.b': 'vote', 'On Call': 'read,operate' };
+  expect(configuration.value('http.proxy.groups')).toEqual(groups);
+  expect(keyAt('http.proxy.groups').shape.parse('groups')('a.b=vote, On Call=read,operate')).toEqual(groups);
 });
 
 test('every default is valid in a file', async () => {

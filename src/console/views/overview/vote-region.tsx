@@ -8,7 +8,7 @@ import { Icon } from '../../parts/icon.tsx';
 import { capitalised, clock, count, duration } from '../../parts/wording.ts';
 import { ledgerNow } from '../../state/live.ts';
 import { hrefOf } from '../../state/route.ts';
-import { session, whyNot } from '../../state/session.ts';
+import { session, whyNoBallot } from '../../state/session.ts';
 import { time } from '../../state/shown.ts';
 
 import { AwaitingTask, confirmBallot } from '../votes/approval.tsx';
@@ -102,7 +102,7 @@ function Ballots({ id }: { readonly id: string }) {
           <ActButton
             key={decision}
             tone={decision === 'approve' ? 'main' : ''}
-            why={whyNot.value}
+            why={whyNoBallot.value}
             isBusy={isBusy}
             onPress={() => act(() => confirmBallot(id, decision, () => change('POST', path, { decision })))}
           >

@@ -1,5 +1,5 @@
 /** Shows what a vote would approve, and asks for confirmation before a ballot is sent. */
-import { read } from '../../api/request.ts';
+import { isVoterOnly, read } from '../../api/request.ts';
 import type { Proposal, Task } from '../../api/shapes.ts';
 import { ask } from '../../parts/question.tsx';
 import { useFetched } from '../../state/fetched.ts';
@@ -27,12 +27,53 @@ export function AwaitingTask({ task: id, proposer }: Pick<Proposal, 'task' | 'pr
   return task === null ? null : <TaskFacts task={task} submitter={proposer} />;
 }
 
+/** What is shown of a task that waits for a vote. `from` is the API path of its whole payload, if that is not the task's. */
+type TaskSummary = Pick<Task, 'task_id' | 'task_type' | 'target' | 'payload' | 'payload_preview'> & {
+  readonly from?: string;
+};
+
+/** The data of a task's approval, as the leader writes it. */
+interface ApprovalData extends Pick<Task, 'target' | 'payload'> {
+  readonly type: string;
+  readonly payloadPreview?: NonNullable<Task['payload_preview']>;
+}
+
+const pathOf = (id: string): string => `consensus/proposals/${encodeURIComponent(id)}`;
+
+/** The task as its proposal describes it, for a user who may not read tasks. */
+function taskIn({ proposal_id: id, task, data }: Proposal): TaskSummary | null {
+  if (task === null || data === null) return null;
+  const { type, target, payload, payloadPreview: preview } = data as ApprovalData;
+  return {
+    task_id: task,
+    task_type: type,
+    target,
+    payload,
+    ...(preview && { payload_preview: preview }),
+    from: `${pathOf(id)}/payload`,
+  };
+}
+
+/** What a vote is about, from its proposal alone. It reads the proposal again, since lists cut long data. */
+export function VotersSubject({ id }: { readonly id: string }) {
+  const { data: proposal } = useFetched<Proposal>(pathOf(id), {}, { isConstant: true });
+  if (proposal === null || proposal.data === null) return null;
+  const task = taskIn(proposal);
+  if (task !== null) return <TaskFacts task={task} submitter={proposal.proposer} />;
+  return (
+    <div class="approval">
+      <Json value={proposal.data} from={pathOf(id)} width={36} />
+    </div>
+  );
+}
+
 /** Who proposed a vote. A task is named and linked. */
 export function Proposer({ name }: { readonly name: string }) {
   const id = proposingTask(name);
-  const path = id === null || isMoving.value ? null : `tasks/${id}`;
+  const path = id === null || isVoterOnly.value || isMoving.value ? null : `tasks/${id}`;
   const { data: task } = useFetched<Task>(path, { previews: true, exact: true }, { isConstant: true });
   if (id === null) return <>{name}</>;
+  if (isVoterOnly.value) return <>a task</>;
   return (
     <a class="accent" href={hrefOf({ view: 'tasks', id })}>
       {task === null ? 'a task' : titleOf(task)}
@@ -40,7 +81,8 @@ export function Proposer({ name }: { readonly name: string }) {
   );
 }
 
-function TaskFacts({ task, submitter }: { readonly task: Task; readonly submitter: string }) {
+function TaskFacts({ task, submitter }: { readonly task: TaskSummary; readonly submitter: string }) {
+  const { payload, payload_preview: preview, from = `tasks/${task.task_id}` } = task;
   const isOfType = proposingTask(submitter) === task.task_id;
   return (
     <div class="approval">
@@ -52,7 +94,9 @@ function TaskFacts({ task, submitter }: { readonly task: Task; readonly submitte
         <dt>{isOfType ? 'Required by' : 'Submitter'}</dt>
         <dd>{isOfType ? 'the definition of its type' : <Proposer name={submitter} />}</dd>
       </dl>
-      {task.payload !== null && <Json value={task.payload} from={`tasks/${task.task_id}`} width={36} />}
+      {(payload !== null || preview !== undefined) && (
+        <Json value={payload} preview={preview} from={from} width={36} />
+      )}
     </div>
   );
 }
@@ -63,9 +107,10 @@ export async function confirmBallot(
   decision: Decision,
   send: () => Promise<unknown>,
 ): Promise<void> {
-  const path = `consensus/proposals/${encodeURIComponent(id)}`;
-  const { task: taskId, proposer, proposal_type: type, description, data } = await read<Proposal>(path);
-  const task = taskId === null ? null : await read<Task>(`tasks/${taskId}`);
+  const path = pathOf(id);
+  const proposal = await read<Proposal>(path);
+  const { task: taskId, proposer, proposal_type: type, description, data } = proposal;
+  const task = taskId === null || isVoterOnly.value ? taskIn(proposal) : await read<Task>(`tasks/${taskId}`);
   const name = task === null ? `${type} ${description}` : `${task.task_type} ${task.target ?? ''}`;
   const { verb, yes } = wording[decision];
   ask({

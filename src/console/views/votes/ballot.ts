@@ -12,7 +12,12 @@ export interface Voter {
 
 type Members = Overview['members'];
 
-export function votersOf(proposal: Proposal, overview: Overview | null): readonly Voter[] {
+/** `named`: a name that the proposal is known to have among its people or outside voters. */
+export function votersOf(
+  proposal: Proposal,
+  overview: Overview | null,
+  named: string | null = null,
+): readonly Voter[] {
   const { people, electorate, ballots } = proposal;
   const asked = people?.awaited ?? [];
   const listed = overview?.votes.find(({ id }) => id === proposal.proposal_id)?.outsiders;
@@ -21,7 +26,8 @@ export function votersOf(proposal: Proposal, overview: Overview | null): readonl
   // The overview lists external voters only for the newest votes. Otherwise, if all members are known, take the non-members.
   const outsiders =
     listed ?? (members.size === 0 ? [] : electorate.map(({ id }) => id).filter((id) => !members.has(id)));
-  const names = new Set([...asked, ...outsiders.filter((id) => !voted.has(id))]);
+  const own = named === null || people?.names.includes(named) === true ? [] : [named];
+  const names = new Set([...asked, ...[...outsiders, ...own].filter((id) => !voted.has(id))]);
   return [...names].map((name) => ({ name, isAsked: people?.names.includes(name) === true }));
 }
 

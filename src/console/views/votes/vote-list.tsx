@@ -1,5 +1,6 @@
 /** The list of votes: open ones first, then decided ones. */
 import { proposalOutcomes } from '../../../domain/base/statuses.ts';
+import { isVoterOnly } from '../../api/request.ts';
 import type { Proposal } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
 import { Nothing } from '../../parts/nothing.tsx';
@@ -29,7 +30,9 @@ export function VoteList({ open, isLoaded, decided, shown, byStatus, onOlder }: 
     <nav class="pick" aria-label="Votes">
       <header>
         <h2>Open</h2>
-        {time.value !== 'past' && <a href={hrefOf({ view: 'votes', id: 'new' })}>New proposal</a>}
+        {time.value !== 'past' && !isVoterOnly.value && (
+          <a href={hrefOf({ view: 'votes', id: 'new' })}>New proposal</a>
+        )}
       </header>
       {open.length === 0 && <Nothing isKnown={isLoaded}>No open votes</Nothing>}
       {open.map((proposal) => (

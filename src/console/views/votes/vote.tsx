@@ -1,10 +1,11 @@
 /** One vote: its subject, its tally, the user's ballot, and all ballots cast. */
+import { isVoterOnly } from '../../api/request.ts';
 import type { Proposal } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { clock, countdown } from '../../parts/wording.ts';
 import { shownAt, time } from '../../state/shown.ts';
 import { forecastOf } from './ballot.ts';
-import { AwaitingTask, Proposer } from './approval.tsx';
+import { AwaitingTask, Proposer, VotersSubject } from './approval.tsx';
 import { Ballots } from './ballots.tsx';
 import { markOf, outcomeText } from './vote-list.tsx';
 import { barsOf } from './shares.ts';
@@ -21,7 +22,7 @@ export function Vote({ proposal }: { readonly proposal: Proposal }) {
         <div class="title">
           <div>
             <h1>{titleOf(proposal)}</h1>
-            {proposal.task === null && <p class="subject">{subjectOf(proposal)}</p>}
+            {proposal.task === null && !isVoterOnly.value && <p class="subject">{subjectOf(proposal)}</p>}
             <p class="dim">
               {proposal.description === '' ? 'Proposed' : `${type}, proposed`} by <Proposer name={proposer} />{' '}
               at {clock(openedAt, shownAt.value)}
@@ -29,7 +30,11 @@ export function Vote({ proposal }: { readonly proposal: Proposal }) {
           </div>
           {status === 'open' ? <Left proposal={proposal} /> : <Outcome proposal={proposal} />}
         </div>
-        <AwaitingTask task={proposal.task} proposer={proposer} />
+        {isVoterOnly.value ? (
+          <VotersSubject id={proposal.proposal_id} />
+        ) : (
+          <AwaitingTask task={proposal.task} proposer={proposer} />
+        )}
         {barsOf(proposal).map((bar) => (
           <BigTally key={bar.needs} bar={bar} />
         ))}

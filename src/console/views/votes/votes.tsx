@@ -1,5 +1,6 @@
 /** The votes view: the list of votes, the selected vote, and its sidebar. */
 import { useRef } from 'preact/hooks';
+import { isVoterOnly } from '../../api/request.ts';
 import type { Page, Proposal } from '../../api/shapes.ts';
 import { useFetched } from '../../state/fetched.ts';
 import { useKeys } from '../../state/keys.ts';
@@ -10,6 +11,7 @@ import { votersOf } from './ballot.ts';
 import { Context } from './context.tsx';
 import { NewProposal } from './new-proposal.tsx';
 import { Vote } from './vote.tsx';
+import { ownVotersOf } from './your-ballot.tsx';
 import { VoteList } from './vote-list.tsx';
 import { SUBJECT_LENGTH } from './subject.ts';
 
@@ -42,7 +44,7 @@ export function Votes() {
   });
   const older = past.rows.length < (past.total ?? 0) ? () => past.see(0, past.rows.length) : null;
   return (
-    <div class="sheet votes">
+    <div class={isVoterOnly.value ? 'sheet votes own' : 'sheet votes'}>
       <VoteList
         open={open}
         isLoaded={data !== null}
@@ -58,7 +60,9 @@ export function Votes() {
       ) : (
         <Vote key={idOf(shown)} proposal={shown} />
       )}
-      <aside>{shown !== null && <Context key={idOf(shown)} proposal={shown} decided={decided} />}</aside>
+      {!isVoterOnly.value && (
+        <aside>{shown !== null && <Context key={idOf(shown)} proposal={shown} decided={decided} />}</aside>
+      )}
     </div>
   );
 }
@@ -69,7 +73,7 @@ interface Listed {
   readonly isLoaded: boolean;
 }
 
-/** The vote in the route, or else one that awaits a non-agent, or else the newest. The default stays when others open. */
+/** The vote in the route, or else one that awaits the user, or another non-agent, or else the newest. The default stays when others open. */
 function useShown({ open, listed, isLoaded }: Listed): {
   readonly shown: Proposal | null;
   readonly problem: string | null;
@@ -77,7 +81,9 @@ function useShown({ open, listed, isLoaded }: Listed): {
   const { id } = route.value;
   const first = useRef<string | null>(null);
   if (id === null && first.current === null && isLoaded) {
-    const asks = open.find((each) => votersOf(each, overview.value).length > 0);
+    const asks =
+      open.find((each) => ownVotersOf(each).length > 0) ??
+      open.find((each) => votersOf(each, overview.value).length > 0);
     const [newest] = listed;
     first.current = asks?.proposal_id ?? newest?.proposal_id ?? null;
   }
@@ -96,7 +102,8 @@ function Nothing({ problem }: { readonly problem: string | null }) {
   return (
     <article class="region">
       <h1>{problem ?? (isPast ? 'No votes had been held yet' : 'No votes yet')}</h1>
-      {!isPast && (
+      {isVoterOnly.value && <p class="dim">A vote appears here when it asks you by name.</p>}
+      {!isPast && !isVoterOnly.value && (
         <p class="dim">
           Agents, programs and people can start a vote.{' '}
           <a class="accent" href={hrefOf({ view: 'votes', id: 'new' })}>

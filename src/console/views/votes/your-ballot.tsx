@@ -1,12 +1,12 @@
 /** The user's ballot. Each button shows what its decision would do. */
 import { decisions } from '../../../domain/base/statuses.ts';
 import { useState } from 'preact/hooks';
-import { change } from '../../api/request.ts';
+import { change, isVoterOnly } from '../../api/request.ts';
 import type { Proposal, Session } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';
 import { ActButton } from '../../parts/act-button.tsx';
 import { Icon } from '../../parts/icon.tsx';
-import { session, whyNot } from '../../state/session.ts';
+import { session, whyNoBallot } from '../../state/session.ts';
 import { overview } from '../../state/shown.ts';
 import { confirmBallot } from './approval.tsx';
 import { consequenceOf, votersOf, type Decision, type Voter } from './ballot.ts';
@@ -17,11 +17,18 @@ const labels: Readonly<Record<Decision, string>> = {
   abstain: 'Abstain',
 };
 
+/** The names under which the user can still vote. */
+export function ownVotersOf(proposal: Proposal): readonly Voter[] {
+  const who = session.value;
+  const named = isVoterOnly.value ? who?.name : null;
+  return votersOf(proposal, overview.value, named).filter((voter) => maySpeakFor(voter, who));
+}
+
 export function YourBallot({ proposal }: { readonly proposal: Proposal }) {
   const [chosen, choose] = useState<string | null>(null);
   const [reason, setReason] = useState('');
   const { isBusy, problem, act } = useActing();
-  const voters = votersOf(proposal, overview.value).filter((voter) => maySpeakFor(voter, session.value));
+  const voters = ownVotersOf(proposal);
   const voter =
     voters.find(({ name }) => name === chosen) ??
     voters.find(({ name }) => name === session.value?.name) ??
@@ -56,7 +63,7 @@ export function YourBallot({ proposal }: { readonly proposal: Proposal }) {
               <ActButton
                 key={decision}
                 tone={decision === 'approve' ? 'main' : ''}
-                why={whyNot.value}
+                why={whyNoBallot.value}
                 isBusy={isBusy}
                 onPress={() => cast(voter, decision)}
               >
@@ -107,13 +114,16 @@ function As({
   );
 }
 
-/** Mirrors the server's rule: a token votes under its own name, and an admin token also for voters other than named people. */
+/** Mirrors the server's rule: a caller votes as itself, and a token with admin and operate also for voters other than named people. */
 function maySpeakFor({ name, isAsked }: Voter, who: Session | null): boolean {
   if (who === null) return false;
-  return !who.has_tokens || name === who.name || (!isAsked && who.scopes.includes('admin'));
+  const mayActForOthers =
+    who.is_proxy_user !== true && who.scopes.includes('admin') && who.scopes.includes('operate');
+  return !who.has_tokens || name === who.name || (!isAsked && mayActForOthers);
 }
 
 function whyNoVote(who: Session | null): string {
   const name = who?.name ?? null;
+  if (isVoterOnly.value) return 'no further ballot is needed from you';
   return name === null ? 'only agents have yet to vote' : `${name} has already voted or is not a voter`;
 }

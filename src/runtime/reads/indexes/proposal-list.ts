@@ -1,10 +1,16 @@
 /** The catalog's index of proposals. A proposal's position is its index in the order of opening. */
 import type { ProposalId } from '../../../domain/base/ids.ts';
 import type { Proposal, ProposalStatus } from '../../../domain/base/state.ts';
+import { namesVoter } from '../../../domain/votes/people.ts';
 import { Bitmap } from '../../../lib/bitmap.ts';
 import { partitionPoint } from '../../../lib/partition-point.ts';
 import { Facet } from './facet.ts';
 import { pageOf, type Found, type Slice } from '../paging/page.ts';
+
+export interface OfVoter {
+  /** Only the proposals that name this person or outside voter. */
+  readonly voter?: string | undefined;
+}
 
 /** A proposal's key in a cursor. `Catalog.placeOf` resolves it. */
 export function keyOfProposal({ spec }: Pick<Proposal, 'spec'>): string {
@@ -46,11 +52,18 @@ export class ProposalList {
     this.#all.clear(row.place);
   }
 
-  page({ status }: { readonly status?: ProposalStatus }, slice: Slice): Found<Proposal> {
+  page({ status, voter }: { readonly status?: ProposalStatus } & OfVoter, slice: Slice): Found<Proposal> {
     const set = status === undefined ? this.#all : this.#byStatus.get(status);
-    return set === undefined
-      ? { items: [], total: 0, next: null }
-      : pageOf({ sets: [set], items: this.#byPlace, keyOf: keyOfProposal }, slice);
+    if (set === undefined) return { items: [], total: 0, next: null };
+    const sets = voter === undefined ? [set] : [set, this.#placesOf(voter)];
+    return pageOf({ sets, items: this.#byPlace, keyOf: keyOfProposal }, slice);
+  }
+
+  /** A scan, since the settings bound the number of proposals, and every fleet would pay for an index. */
+  #placesOf(voter: string): Bitmap {
+    const places = new Bitmap();
+    for (const [place, { spec }] of this.#byPlace) if (namesVoter(spec, voter)) places.set(place);
+    return places;
   }
 
   /** An id's position. An unknown id gets a fractional position between its neighbours. */

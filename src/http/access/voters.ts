@@ -1,0 +1,52 @@
+/** What a caller with the scope `vote`, and without `read`, sees: the proposals that name it, as they are now. */
+import type { FastifyRequest } from 'fastify';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import type { ProposalId } from '../../domain/base/ids.ts';
+import type { FleetState } from '../../domain/base/state.ts';
+import { proposalStatuses } from '../../domain/base/statuses.ts';
+import { namesVoter } from '../../domain/votes/people.ts';
+import type { ProposalView } from '../../wire/views/views.ts';
+import { whenOf } from '../schemas/moment-query.ts';
+import { mayRead } from './write-only.ts';
+
+/** The name to whose proposals a read is limited, or undefined if the caller may read all. Throws `FORBIDDEN` for a voter's read of the past. */
+export function voterOf(request: FastifyRequest): string | undefined {
+  if (mayRead(request)) return undefined;
+  if (whenOf(request.query) !== null) throw new ConclaveError('FORBIDDEN', 'at and time need the scope read');
+  return request.identity?.name;
+}
+
+/** Whether the route has already limited its response to what this voter may see. */
+export function isVotersRequest({ routeOptions, identity }: FastifyRequest): boolean {
+  return routeOptions.config.isForVoters === true && identity?.scopes.includes('vote') === true;
+}
+
+export function isProposalOf({ proposals }: FleetState, id: string, voter: string): boolean {
+  const proposal = proposals.get(id as ProposalId);
+  return proposal !== undefined && namesVoter(proposal.spec, voter);
+}
+
+/** The number of the voter's proposals with each status. */
+export function countsOf({ proposals }: FleetState, voter: string): object {
+  const own = [...proposals.values()].filter(({ spec }) => namesVoter(spec, voter));
+  return Object.fromEntries(
+    proposalStatuses.map((status) => [status, own.filter((each) => each.status === status).length]),
+  );
+}
+
+const HIDDEN_ERROR = 'the voter has failed';
+
+/** What an agent throws may be about anything, so its text needs `read`, like the error of a task. */
+export function proposalFor(request: FastifyRequest, view: ProposalView): ProposalView {
+  if (mayRead(request)) return view;
+  const { panel } = view;
+  const ballots = view.ballots.map((each) =>
+    each.isError === true ? { ...each, reason: `error: ${HIDDEN_ERROR}` } : each,
+  );
+  if (panel === undefined) return { ...view, ballots };
+  const seats = panel.seats.map((seat) => ({
+    ...seat,
+    error: seat.error && { ...seat.error, message: HIDDEN_ERROR },
+  }));
+  return { ...view, ballots, panel: { ...panel, seats } };
+}

@@ -1,0 +1,208 @@
+/** The console behind a real oauth2-proxy, with the files that the guide prints. */
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { get } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { makeToken } from '../../src/http/access/tokens.ts';
+import { joinFleet } from '../../src/index.ts';
+import { agentOptions } from '../http/site.ts';
+import { startConclave } from '../support/command.ts';
+import { textOf } from '../support/docs.ts';
+import { freePort } from '../support/free-port.ts';
+import { isMissing, pathOf, startNginx } from '../support/http-tools.ts';
+import { withServer } from '../support/nats-server.ts';
+import { PATIENCE_MS } from '../support/until.ts';
+import { faultsOn } from './accessibility.ts';
+import { hasNoBrowser, launchBrowser, patientWords, saysThat } from './console-session.ts';
+import { startProvider } from './identity-provider.ts';
+
+const [alice, zoe, intern, guest] = ['alice', 'zoë', 'intern', 'guest'].map((name) => `${name}@example.com`);
+const groups = { [alice]: ['all', 'staff'], [zoe]: ['on-call'], [intern]: ['staff'], [guest]: [] };
+const SECRET = 'shared-by-the-proxy-and-the-server';
+const ci = makeToken('ci', ['read']);
+
+/** Starts a fleet, `serve`, the provider and the proxy. Every address of the guide is replaced by one on loopback. */
+async function deploy(servers) {
+  const folder = mkdtempSync(join(tmpdir(), 'sign-in-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const saved = (name, text) => {
+    writeFileSync(join(folder, name), text);
+    return join(folder, name);
+  };
+  const [issuer, port, proxyPort] = [await startProvider(groups), await freePort(), await freePort()];
+  const url = `http://127.0.0.1:${proxyPort}`;
+  const printed = (language) =>
+    textOf('docs/guides/sign-in.md')
+      .split(`\`\`\`${language}\n`)[1]
+      .split('```')[0]
+      .replaceAll(':8200', `:${port}`)
+      .replaceAll(':4180', `:${proxyPort}`)
+      .replaceAll('https://ops.example.org', url)
+      .replaceAll('https://login.example.org', issuer);
+  const agent = await joinFleet(agentOptions({ servers, id: 'ada', tasks: { payout: () => 'paid' } }));
+  onTestFinished(() => agent.leave());
+  const files = [
+    '--config',
+    saved('conclave.yaml', printed('yaml')),
+    '--tokens',
+    saved('tokens.json', JSON.stringify({ tokens: [ci.entry] })),
+  ];
+  const server = startConclave(
+    ['serve', '--json', '--audit', '--servers', servers, '--port', String(port), ...files, ...patientWords()],
+    { env: { CONCLAVE_HTTP_PROXY_SECRET: SECRET } },
+  );
+  await server.line(/"kind":"serving"/);
+  const proxy = execa(
+    pathOf('oauth2-proxy'),
+    ['--config', saved('proxy.cfg', printed('toml')), '--cookie-secure=false'],
+    {
+      reject: false,
+      env: {
+        OAUTH2_PROXY_BASIC_AUTH_PASSWORD: SECRET,
+        OAUTH2_PROXY_CLIENT_SECRET: 'unused',
+        OAUTH2_PROXY_COOKIE_SECRET: 'c'.repeat(32),
+      },
+    },
+  );
+  onTestFinished(async () => {
+    proxy.kill();
+    await proxy;
+  });
+  await expect.poll(async () => (await fetch(`${url}/ping`)).status).toBe(200);
+  return { url, fleet: agent.fleet, server, printed };
+}
+
+async function signIn(browser, address, name) {
+  const page = await browser.newPage();
+  page.setDefaultTimeout(PATIENCE_MS);
+  page.on('pageerror', (error) => expect.soft(error).toBeUndefined());
+  await page.goto(address);
+  await page.getByRole('button', { name: 'Sign in' }).click();
+  await page.getByRole('link', { name }).click();
+  return page;
+}
+
+async function approve(page, shown) {
+  await page.getByRole('button', { name: /^Approve/ }).click();
+  await page.locator('dialog').getByText(shown).waitFor();
+  await page.getByRole('button', { name: 'Confirm approval' }).click();
+  await page.locator('dialog[open]').waitFor({ state: 'detached' });
+}
+
+/** Sends a ballot from the page, with headers that claim Alice's name and the widest group. Returns the error's code. */
+function forgeBallot(page, proposal, voter) {
+  const headers = {
+    'Content-Type': 'application/json',
+    'X-Forwarded-Email': alice,
+    'X-Forwarded-Groups': 'on-call',
+  };
+  return page.evaluate(
+    async ([path, init]) => (await (await fetch(path, init)).json()).code,
+    [
+      `/coordination/consensus/proposals/${proposal}/ballots`,
+      { method: 'POST', headers, body: JSON.stringify({ voter, decision: 'approve' }) },
+    ],
+  );
+}
+
+describe.skipIf(isMissing('oauth2-proxy'))('behind oauth2-proxy', { timeout: 4 * PATIENCE_MS }, () => {
+  const nats = withServer();
+
+  test.skipIf(hasNoBrowser)('two people approve a task, and a third cannot', async () => {
+    const { url, fleet, server } = await deploy(nats().url);
+    const browser = await launchBrowser();
+    onTestFinished(() => browser.close());
+    const task = await fleet.submit({
+      type: 'payout',
+      payload: { to: 'Acme Ltd', amount: 48_000 },
+      approval: { people: [alice, zoe] },
+    });
+    const { proposal } = await fleet.task(task.id);
+
+    const ofIntern = await signIn(browser, `${url}/?at=2#/tasks/${task.id}`, intern);
+    await ofIntern.getByRole('heading', { name: 'No votes yet' }).waitFor();
+    expect(await forgeBallot(ofIntern, proposal, alice)).toBe('FORBIDDEN');
+    expect(await forgeBallot(ofIntern, proposal)).toBe('NOT_A_VOTER');
+    // A new vote appears without a reload, also for an outside voter.
+    await fleet.openProposal({
+      type: 'lunch',
+      data: { dish: 'soup' },
+      voters: [intern],
+      quorum: 1,
+      timeoutMs: 600_000,
+    });
+    await approve(ofIntern, 'soup');
+    expect(await ofIntern.content()).not.toContain('Acme');
+    await ofIntern.close();
+
+    const ofGuest = await signIn(browser, url, guest);
+    await ofGuest.getByRole('heading', { name: 'No access' }).waitFor();
+    expect(await forgeBallot(ofGuest, proposal)).toBe('FORBIDDEN');
+    await ofGuest.close();
+
+    const ofAlice = await signIn(browser, url, alice);
+    await ofAlice.locator('article').getByText('Acme Ltd').waitFor();
+    expect(await ofAlice.getByRole('link').allTextContents()).toEqual([
+      'Your votes',
+      expect.stringContaining('payout'),
+    ]);
+    expect(await faultsOn(ofAlice)).toEqual([]);
+    await approve(ofAlice, 'Acme Ltd');
+    expect(await fleet.task(task.id)).toMatchObject({ status: 'awaiting_approval' });
+
+    const ofZoe = await signIn(browser, `${url}/#/votes/${proposal}`, zoe);
+    await saysThat(ofZoe, /ada leads/);
+    expect(ofZoe.url()).toContain(proposal);
+    await approve(ofZoe, 'Acme Ltd');
+    expect(await task.result()).toBe('paid');
+    await ofZoe.close();
+
+    await fleet.submit({
+      type: 'payout',
+      payload: `${'row '.repeat(100_000)}last`,
+      approval: { people: [alice], description: 'Payroll' },
+    });
+    await ofAlice.getByRole('link', { name: 'Payroll' }).click();
+    const whole = await ofAlice.getByRole('link', { name: 'show the full value' }).getAttribute('href');
+    expect((await (await ofAlice.request.get(whole)).json()).payload).toMatch(/row last$/);
+
+    await ofAlice.context().clearCookies();
+    await ofAlice.getByRole('heading', { name: 'Your sign-in has ended' }).waitFor();
+    // So the console itself has asked for nothing that its user may not see.
+    const lines = server
+      .said()
+      .split('\n')
+      .filter((line) => line.includes('"msg":"audit"'))
+      .map((line) => JSON.parse(line));
+    expect(lines.map(({ who, action, outcome }) => `${who} ${action} ${outcome}`)).toEqual([
+      `${intern} castBallot FORBIDDEN`,
+      `${intern} castBallot NOT_A_VOTER`,
+      `${intern} castBallot ok`,
+      `${guest} castBallot FORBIDDEN`,
+      `${alice} castBallot ok`,
+      `${zoe} castBallot ok`,
+    ]);
+  });
+
+  test.skipIf(isMissing('nginx'))('nginx routes tokens past the proxy', async () => {
+    const { printed } = await deploy(nats().url);
+    const example = textOf('infra/nginx/conclave.conf').replace(
+      /proxy_pass .*;/,
+      'proxy_pass http://$conclave_upstream;',
+    );
+    const socketPath = startNginx(printed('nginx') + example);
+    const answerTo = async (headers) => {
+      const [response] = await once(get({ socketPath, path: '/coordination/status', headers }), 'response');
+      return [response.resume().statusCode, 'conclave-sequence' in response.headers ? 'server' : 'proxy'];
+    };
+    await expect.poll(() => answerTo({ Authorization: `Bearer ${ci.token}` })).toEqual([200, 'server']);
+    expect(await answerTo({ Authorization: 'Bearer unknown', 'X-Forwarded-Email': alice })).toEqual([
+      401,
+      'server',
+    ]);
+    expect(await answerTo({})).toEqual([401, 'proxy']);
+  });
+});
