@@ -209,7 +209,7 @@ describe('room', () => {
     expect([state.archivedKeys, (await keyed()).id, await reasons()]).toEqual([1, id, '']);
   });
 
-  test('archived runs go before a value is refused or an ended task is dropped', async () => {
+  test('archived runs beyond a tenth go before a value is refused or an ended task is dropped', async () => {
     const { fleet, state, events, fill, reasons, pass } = await stored(0);
     await fill(0, 90);
     await fleet.submit({ type: 'echo' });
@@ -220,7 +220,7 @@ describe('room', () => {
       expect(await reasons()).toBe('');
       await pass(5 * SECOND);
     }
-    expect(state.liveValueBytes).toBeLessThanOrEqual(STREAM_BYTES / 2);
+    expect(state.archivedRunBytes).toBeLessThanOrEqual(STREAM_BYTES / 10);
     expect([state.archivedRuns > 0, state.archivedRuns < archivedRuns, events('tasks.dropped')]).toEqual([
       true,
       true,

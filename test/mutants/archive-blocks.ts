@@ -108,7 +108,21 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     file: 'src/domain/values/stream-room.ts',
     find: 'return liveValueBytes - archivedRunBytes;',
     replace: 'return liveValueBytes;',
-    tests: storage('archived runs go before a value is refused or an ended task is dropped'),
+    tests: storage('archived runs beyond a tenth go before a value is refused or an ended task is dropped'),
+  },
+  {
+    breaks: 'an import evicts the whole archive',
+    file: room,
+    find: 'otherBytes, kept)',
+    replace: 'otherBytes, 0)',
+    tests: of('archive/kept-names', 'an import evicts no archived run, and those runs make no task go early'),
+  },
+  {
+    breaks: 'a large run is dropped before those that have continued',
+    file: 'src/runtime/leader/archive/run-source.ts',
+    find: 'this.#continued.add(task.spec.id)',
+    replace: 'this.#continued.delete(task.spec.id)',
+    tests: of('archive/kept-names', 'in %s, runs that have continued go before large ones, and are no loss'),
   },
   {
     breaks: 'a standby without the directory is elected before one that has it',

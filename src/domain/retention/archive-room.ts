@@ -2,29 +2,39 @@
 import type { Block } from '../archive/archive-model.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { FleetState } from '../base/state.ts';
-import { streamShares } from '../values/stream-room.ts';
+import { neededBytesOf, streamShares } from '../values/stream-room.ts';
 import { noteEviction } from './reach.ts';
 
 /** Blocks that one event evicts, and the size of each in an entry. */
 const BATCH_BLOCKS_MAX = 128;
 const EVICTED_BYTES = 16;
 
-/** What the archive may hold now. It has only space that nothing else needs, so it never makes the stream count as too small. */
-export function archiveBytesMax({ liveValueBytes, archiveBytes }: FleetState, streamBytes: number): number {
-  const others = liveValueBytes - archiveBytes;
-  return Math.min(streamShares.archive * streamBytes, streamShares.notice * streamBytes - others);
+/** What the archive may take beside this much other data: the spare space below the notice, or else the part that it keeps. */
+function spaceBeside(otherBytes: number, streamBytes: number): number {
+  const { notice, archiveKept, withArchive } = streamShares;
+  const kept = Math.min(archiveKept * streamBytes, withArchive * streamBytes - otherBytes);
+  return Math.max(notice * streamBytes - otherBytes, kept);
 }
 
-/** The bytes that can be added to the archive if older runs are evicted for them. */
-export function archiveRoom(state: FleetState, streamBytes: number): number {
-  return archiveBytesMax(state, streamBytes) - (state.archiveBytes - state.archivedRunBytes);
+/**
+ * The bytes of this kind that can be added to the archive if older runs are evicted for them. For runs, keys count as other data, or the
+ * keys of long-lived actors could take the whole part that the archive keeps.
+ */
+export function archiveRoom(state: FleetState, streamBytes: number, kind: Block['kind']): number {
+  const [needed, keysAndIndex] = [neededBytesOf(state), state.archiveBytes - state.archivedRunBytes];
+  const space =
+    kind === 'run'
+      ? spaceBeside(needed, streamBytes)
+      : spaceBeside(needed - keysAndIndex, streamBytes) - keysAndIndex;
+  return Math.min(streamShares.archive * streamBytes - keysAndIndex, space);
 }
 
-/** Evicts the oldest blocks of runs, until the archive has at most this many bytes or no runs. */
-export function decideEvictions(context: DecisionContext, bytesMax: number): void {
+/** Evicts the oldest blocks of runs, until the others fit into their share. */
+export function decideEvictions(context: DecisionContext, streamBytes: number): void {
   const { state } = context;
-  while (state.archiveBytes > bytesMax && state.archivedRunBytes > 0) {
-    const evicted = oldestRuns(state, state.archiveBytes - bytesMax);
+  const excess = (): number => state.archivedRunBytes - Math.max(0, archiveRoom(state, streamBytes, 'run'));
+  while (excess() > 0) {
+    const evicted = oldestRuns(state, excess());
     noteEviction(context, evicted, 'valueStreamBytesMax');
     context.mayBreak?.(evicted.length * EVICTED_BYTES);
     context.emit({ type: 'archive.dropped', blocks: evicted.map(({ id }) => ({ id })) });

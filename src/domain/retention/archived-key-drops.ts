@@ -38,10 +38,10 @@ export function keyBlockDueAt(block: Block, reviewedAt: number): number {
   return unitMs * Math.ceil((reviewedAt - (sinceMs % intervalMs) + intervalMs) / unitMs);
 }
 
-/** The bytes that the archive lacks although it has evicted all runs. Not positive if it has space. */
+/** The bytes that keys lack in the archive, however many runs it evicts. Not positive if it has space. */
 export function lackedArchiveBytes(state: FleetState, settings: Settings, streamBytes: number): number {
   const free = areKeysUrgent(state, settings) ? FREE_SHARE * streamShares.archive * streamBytes : 0;
-  return free - archiveRoom(state, streamBytes);
+  return free - archiveRoom(state, streamBytes, 'key');
 }
 
 /** The bytes that lasting keys must leave to runs. However small the stream is, they keep as many as memory could hold. */

@@ -17,7 +17,9 @@ export function noteLimitDrops(
   let latest = -Infinity;
   for (const id of ids) {
     if (!runs.has(id) && !failedRuns.has(id)) continue;
-    const { spec, endedAt } = present(tasks.get(id), 'task ', id);
+    const { spec, endedAt, durable } = present(tasks.get(id), 'task ', id);
+    // Its name and its id lead to its successor, so neither is lost.
+    if (durable?.successor !== undefined) continue;
     const end = present(endedAt, 'end of task ', id);
     if (runs.has(id)) latest = Math.max(latest, end);
     if (spec.options?.name === undefined) continue;

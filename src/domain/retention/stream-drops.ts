@@ -1,7 +1,7 @@
 /**
- * Drops ended tasks before their time when the value stream is too small for what the fleet retains. They go whole, the largest first
- * and failed ones last. Small ones cost little and are missed most, since their names and keys keep work from being done twice. So
- * they go only as far as they hold more than a tenth of the stream together.
+ * Drops ended tasks before their time when the value stream is too small for what the fleet retains. They go whole: first those
+ * that have continued, failed ones last, and otherwise the largest first. Small ones cost little and are missed most, since their names
+ * and keys keep work from being done twice. So they go only as far as they hold more than a tenth of the stream together.
  *
  * This is the leader's index of what ended tasks hold. It exists only while the stream is nearly at its share of ended tasks. A
  * compressed task must be decompressed to be measured, so that is done once for each, and a few at a time.
@@ -19,20 +19,24 @@ import type { FleetState } from '../base/state.ts';
 import { CompressedTask } from '../base/task-store.ts';
 import { DROP_BATCH_MAX } from '../settings/retention.ts';
 import { streamBytesOf } from '../values/segments.ts';
-import { streamShares } from '../values/stream-room.ts';
+import { neededBytesOf, streamShares } from '../values/stream-room.ts';
 import { dropTasks, JUST_ENDED_MS } from './decide-drops.ts';
 import { removesTasks } from '../archive/moved-tasks.ts';
+import { keptSuccessorOf } from '../workflows/chains.ts';
 
 /** Tasks that one call of `measure` looks at. */
 const MEASURED_MAX = 1_000;
 /** The sizes of one class differ by less than this factor. */
 const SIZE_CLASS_RATIO = 1.1;
 
+/** The order in which ended tasks go. */
+const turns = { continued: 0, others: 1, failed: 2 } as const;
+
 /** What dropping an ended task frees in the stream. */
 interface Holder {
   readonly key: TaskId;
   readonly bytes: number;
-  readonly isFailed: boolean;
+  readonly turn: keyof typeof turns;
 }
 
 export interface StreamPressure {
@@ -47,7 +51,11 @@ export class StreamDrops {
   /** A task is small if it holds no more than this. */
   readonly #smallBytes: number;
   /** The ended tasks that have segments, by the bytes of those. Their shares of large values change too often to be indexed. */
-  readonly #heaps = { others: new KeyedHeap<Holder>(isLarger), failed: new KeyedHeap<Holder>(isLarger) };
+  readonly #heaps = {
+    continued: new KeyedHeap<Holder>(isLarger),
+    others: new KeyedHeap<Holder>(isLarger),
+    failed: new KeyedHeap<Holder>(isLarger),
+  };
   /** The bytes of the small and the large tasks in the heaps. */
   readonly #bytes = { small: 0, large: 0 };
   /** Tasks that may have changed since they were measured. */
@@ -76,8 +84,8 @@ export class StreamDrops {
       const task = this.#state.tasks.peek(id);
       const bytes = task === undefined || !this.#mayDrop(id) ? 0 : streamBytesOf(task);
       if (bytes === 0) continue;
-      const isFailed = task?.status === 'failed';
-      this.#heaps[isFailed ? 'failed' : 'others'].set({ key: id, bytes, isFailed });
+      const turn = this.#turnOf(id);
+      this.#heaps[turn].set({ key: id, bytes, turn });
       this.#bytes[this.#sizeOf(bytes)] += bytes;
     }
     return this.#unmeasured.length === 0;
@@ -93,13 +101,13 @@ export class StreamDrops {
   decide(context: DecisionContext, { bytesMax, wanted }: StreamPressure): number {
     const { state, at } = context;
     const liveBytesMax = streamShares.ended * bytesMax;
-    if (state.liveValueBytes <= Math.min(liveBytesMax, ...wanted)) return 0;
+    if (neededBytesOf(state) <= Math.min(liveBytesMax, ...wanted)) return 0;
     // Nothing is dropped for a value that would be refused anyway.
-    const lowest = state.liveValueBytes - this.droppableBytes(bytesMax);
+    const lowest = neededBytesOf(state) - this.droppableBytes(bytesMax);
     const goal = Math.min(liveBytesMax, ...wanted.filter((bytes) => bytes >= lowest));
     const holders = this.#withLargeValues();
     let smallExcess = this.#totals(holders).small - streamShares.smallEnded * bytesMax;
-    let excess = state.liveValueBytes - goal;
+    let excess = neededBytesOf(state) - goal;
     for (const each of this.#largestInHeaps()) if (!holders.has(each.key)) holders.set(each.key, each);
     const ids: TaskId[] = [];
     for (const { key: id, bytes } of [...holders.values()].sort(byTurn)) {
@@ -122,12 +130,17 @@ export class StreamDrops {
     return (tasks.head(id)?.endedAt ?? null) !== null && !failedActors.has(id);
   }
 
+  #turnOf(id: TaskId): Holder['turn'] {
+    if (this.#state.tasks.head(id)?.status === 'failed') return 'failed';
+    return keptSuccessorOf(this.#state, id) === undefined ? 'others' : 'continued';
+  }
+
   #sizeOf(bytes: number): 'small' | 'large' {
     return bytes <= this.#smallBytes ? 'small' : 'large';
   }
 
   #indexed(id: TaskId): Holder | undefined {
-    return this.#heaps.others.get(id) ?? this.#heaps.failed.get(id);
+    return this.#heaps.continued.get(id) ?? this.#heaps.others.get(id) ?? this.#heaps.failed.get(id);
   }
 
   #changed(id: TaskId | null): void {
@@ -139,13 +152,13 @@ export class StreamDrops {
   #forget(id: TaskId): void {
     const known = this.#indexed(id);
     if (known === undefined) return;
-    this.#heaps[known.isFailed ? 'failed' : 'others'].remove(id);
+    this.#heaps[known.turn].remove(id);
     this.#bytes[this.#sizeOf(known.bytes)] -= known.bytes;
   }
 
   /** The ended tasks that hold large values, with their segments. A value is shared among its holders, and frees nothing while one is open. */
   #withLargeValues(): Map<TaskId, Holder> {
-    const { values, tasks } = this.#state;
+    const { values } = this.#state;
     const found = new Map<TaskId, Holder>();
     for (const { holders, records } of values.values()) {
       const ids = [...holders] as TaskId[];
@@ -153,7 +166,7 @@ export class StreamDrops {
       const share = sumOf(records, ({ length }) => length) / ids.length;
       for (const id of ids) {
         const { bytes = 0 } = found.get(id) ?? this.#indexed(id) ?? {};
-        found.set(id, { key: id, bytes: bytes + share, isFailed: tasks.head(id)?.status === 'failed' });
+        found.set(id, { key: id, bytes: bytes + share, turn: this.#turnOf(id) });
       }
     }
     return found;
@@ -199,5 +212,5 @@ function isLarger(a: Holder, b: Holder): boolean {
  */
 function byTurn(a: Holder, b: Holder): number {
   const classOf = ({ bytes }: Holder): number => Math.floor(Math.log(bytes) / Math.log(SIZE_CLASS_RATIO));
-  return Number(a.isFailed) - Number(b.isFailed) || classOf(b) - classOf(a) || (a.key < b.key ? -1 : 1);
+  return turns[a.turn] - turns[b.turn] || classOf(b) - classOf(a) || (a.key < b.key ? -1 : 1);
 }

@@ -13,6 +13,9 @@ export const streamShares = {
   value: 0.2,
   /** The blocks and index records of the archive. */
   archive: 0.25,
+  /** What the archive keeps beside other data, as long as both together stay within `withArchive`. */
+  archiveKept: 0.1,
+  withArchive: 0.75,
   /** Above this many live bytes, the fleet is degraded. */
   notice: 0.5,
   /** Above this many, ended tasks are dropped. */
@@ -49,7 +52,7 @@ export interface StreamLoad extends Pick<StreamFacts, 'bytes' | 'bytesMax'> {
   readonly recordBytes: number;
 }
 
-/** The live bytes that count against the shares. Archived runs do not, because they are evicted for whatever needs their space. */
+/** The live bytes that count against the shares. Archived runs do not, because they are evicted before any writer needs their space. */
 export function neededBytesOf({ liveValueBytes, archivedRunBytes }: FleetState): number {
   return liveValueBytes - archivedRunBytes;
 }

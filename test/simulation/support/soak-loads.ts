@@ -1,10 +1,17 @@
 /**
  * Steady loads for the soak test. Each is given at full size, and runs with its counts and rates divided like the fleet's limits. The
- * sizes of single values stay, apart from those of uploads. What each load keeps in a week stays below the share at which anything is dropped.
+ * sizes of single values stay, apart from those of uploads. Except in `shop`, what a load keeps in a week stays below the share at which
+ * anything is dropped.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { assign, createMachine } from 'xstate';
-import { defineActor, defineTask, type Fleet, type defaultSettings } from '../../../src/index.ts';
+import {
+  ConclaveError,
+  defineActor,
+  defineTask,
+  type Fleet,
+  type defaultSettings,
+} from '../../../src/index.ts';
 import { sumOf } from '../../../src/lib/sum.ts';
 import { defineMachine } from '../../../src/machines/index.ts';
 import type { Outbound } from '../../../src/sdk/requests/sends.ts';
@@ -17,6 +24,7 @@ export interface Stage {
   readonly divisor: number;
   /** The size of the value stream. */
   readonly streamBytes: number;
+  readonly sleep: (ms: number) => Promise<void>;
   /** Sends a request as an HTTP server sends that of a page, and resolves with the answer. */
   readonly fromPage: (request: Outbound) => Promise<unknown>;
 }
@@ -26,6 +34,8 @@ export interface Traffic {
   /** Creates what lives for the whole run. */
   prepare(): Promise<void>;
   readonly callsPerSecond: number;
+  /** Asked before each call, which is left out unless it is due. Default: each is. */
+  isDue?(): boolean;
   /** Makes one call, and returns the bytes of data that it changes or adds. */
   call(): Promise<number>;
   /** Throws if the run has left something wrong. */
@@ -33,6 +43,9 @@ export interface Traffic {
 }
 
 const ORDER_BYTES = 110;
+const DOCUMENT_BYTES = 60_000;
+const NOTE_BYTES = 500;
+const PERIOD_MS = 6 * 3_600_000;
 const STATE_BYTES = 10_000;
 const [PROFILE_BYTES, CALL_BYTES] = [1_000, 15];
 const [QUESTION_BYTES, ANSWER_BYTES, TURNS] = [200, 1_000, 20];
@@ -74,10 +87,20 @@ const account = defineActor('account', {
 });
 
 const order = defineTask('order');
+const customer = defineActor('customer', {
+  state: () => ({ notes: 0 }),
+  methods: { note: ({ state }, _text: string) => (state.notes += 1) },
+});
+const subscription = defineTask('subscription');
 
 export const soakHandlers = [
   order.handle(({ payload }, { step }) => step('charge', () => String(payload).length)),
   account.handle(),
+  customer.handle(),
+  subscription.handle(async ({ payload }, { sleep, continueAsNew }) => {
+    await sleep('period', PERIOD_MS);
+    return continueAsNew(Number(payload) + 1);
+  }),
   cart.handle(),
   recordedCart.handle(),
   conversation.handle(async (_, { receive, step }) => {
@@ -201,12 +224,12 @@ function accounts(
 }
 
 /**
- * Orders with `once` and a key, more than the archive holds for 30 days. Every tenth repeats the name of one that was placed five days
- * before, and every thousandth then deletes that one.
+ * Orders with `once` and a key, more than the archive holds for 30 days. Every tenth repeats the name of one that was placed
+ * `repeatDays` before, and every thousandth then deletes that one.
  */
-function orders({ fleet, random, divisor }: Stage, perSecond: number): Traffic {
+function orders({ fleet, random, divisor }: Stage, perSecond: number, repeatDays = 5): Traffic {
   const ids: string[] = [];
-  const inFiveDays = Math.floor((5 * 86_400 * perSecond) / divisor);
+  const distance = Math.floor((repeatDays * 86_400 * perSecond) / divisor);
   const place = (number: number, options = {}) =>
     fleet.submit(order, textOf(ORDER_BYTES, random), { name: `order-${number}`, once: true, ...options });
   let placed = 0;
@@ -216,12 +239,78 @@ function orders({ fleet, random, divisor }: Stage, perSecond: number): Traffic {
     call: async () => {
       const number = (placed += 1);
       ids[number] = (await place(number, { idempotencyKey: `webhook-${number}` })).id;
-      const earlier = number - inFiveDays;
+      const earlier = number - distance;
       if (number % 10 !== 0 || earlier < 1) return ORDER_BYTES;
       const { id } = await place(earlier);
       if (id !== ids[earlier]) throw new TypeError(`order-${earlier} has run twice`);
       if (number % 1_000 === 0) await fleet.delete(id);
       return ORDER_BYTES;
+    },
+  };
+}
+
+/** Actors with their default history, which grows until the stream trims it. */
+function customers({ fleet, random, divisor }: Stage, all: number, perSecond: number): Traffic {
+  return {
+    prepare: () => Promise.resolve(),
+    callsPerSecond: perSecond / divisor,
+    call: async () => {
+      const name = `customer-${random.below(Math.ceil(all / divisor))}`;
+      await fleet.actor(customer, name).call('note', textOf(NOTE_BYTES, random));
+      return NOTE_BYTES;
+    },
+  };
+}
+
+/** Chains with `once` that continue four times a day. Each is submitted again about once a day, which must not begin it anew. */
+function subscriptions({ fleet, random, divisor }: Stage, all: number): Traffic {
+  const count = Math.ceil(all / divisor);
+  const subscribe = (number: number) =>
+    fleet.submit(subscription, 0, { name: `subscription-${number}`, once: true });
+  return {
+    prepare: async () => {
+      for (let number = 0; number < count; number += 1) await subscribe(number);
+    },
+    callsPerSecond: count / 86_400,
+    call: () => subscribe(random.below(count)).then(() => 0),
+    check: async (hours) => {
+      const { tasks } = await fleet.tasks({ type: 'subscription', status: 'open' });
+      const periods = Math.floor((hours * 3_600_000) / PERIOD_MS) - 1;
+      const current = tasks.filter(({ payload }) => Number(payload) >= periods).length;
+      if (current !== count)
+        throw new TypeError(`${current} of ${count} subscriptions have had every period`);
+    },
+  };
+}
+
+/**
+ * On the fifth day of every 30, documents of this share of the stream are imported, and kept until the stream drops them. The import
+ * overfills the stream on purpose, so a document counts as refused only after a day of hourly tries.
+ */
+function imports({ fleet, random, streamBytes, sleep }: Stage, share: number): Traffic {
+  const perDay = Math.ceil((share * streamBytes) / DOCUMENT_BYTES);
+  let turns = 0;
+  return {
+    prepare: () => Promise.resolve(),
+    callsPerSecond: perDay / 86_400,
+    isDue: () => Math.floor((turns += 1) / perDay) % 30 === 4,
+    call: async () => {
+      const task = {
+        type: 'scan',
+        name: `document-${turns}`,
+        once: true,
+        payload: textOf(DOCUMENT_BYTES, random),
+      };
+      for (let hours = 0; ; hours += 1) {
+        try {
+          await fleet.submit(task);
+          return DOCUMENT_BYTES;
+        } catch (error) {
+          if (!(error instanceof ConclaveError) || error.code !== 'LIMIT_REACHED' || hours === 24)
+            throw error;
+          await sleep(3_600_000);
+        }
+      }
     },
   };
 }
@@ -240,10 +329,16 @@ export const soakLoads = {
   ],
   accounts: (stage) => accounts(stage, 8_000, 0.25, 0.5),
   archive: (stage) => [orders(stage, 2), ...accounts(stage, 8_000, 1, 0.1)],
+  shop: (stage) => [
+    orders(stage, 2, 3),
+    customers(stage, 64_000, 2),
+    subscriptions(stage, 16_000),
+    imports(stage, 0.7),
+  ],
 } satisfies Record<string, (stage: Stage) => Traffic[]>;
 
 /** The loads that run for a year by default, and must level off. The others run for a week. */
-export const lastingLoads: ReadonlySet<string> = new Set(['accounts', 'archive']);
+export const lastingLoads: ReadonlySet<string> = new Set(['accounts', 'archive', 'shop']);
 
 /** What a load changes in the scaled settings. */
 export const soakSettings: { readonly [Name in keyof typeof soakLoads]?: Partial<typeof defaultSettings> } = {
@@ -251,6 +346,8 @@ export const soakSettings: { readonly [Name in keyof typeof soakLoads]?: Partial
   accounts: { valueStreamBytesMax: 1_048_576 },
   // The scaled limit would also bound the archive.
   archive: { endedRunsMax: 1_000_000 },
+  // Memory holds less than a day of runs, so every repeat depends on the archive.
+  shop: { endedRunsMax: 1_000_000, tasksMax: 400 },
 };
 
 export type SoakLoad = (stage: Stage) => Traffic[];

@@ -107,6 +107,7 @@ export async function soak(
     random,
     divisor: DIVISOR,
     streamBytes: settings.valueStreamBytesMax,
+    sleep: (ms) => simulation.sleep(ms),
     fromPage,
   });
   for (const each of traffic) await simulation.settled(each.prepare());
@@ -132,7 +133,7 @@ export async function soak(
   const keepCalling = async (each: Traffic): Promise<void> => {
     const pauseMs = (1_000 * CALLS_AT_ONCE) / each.callsPerSecond;
     for (let ms = pauseMs; ms <= hours * HOUR_MS; ms += pauseMs) {
-      for (let i = 0; i < CALLS_AT_ONCE; i += 1) void call(each);
+      for (let i = 0; i < CALLS_AT_ONCE; i += 1) if (each.isDue?.() !== false) void call(each);
       await simulation.sleep(pauseMs);
     }
   };

@@ -51,7 +51,8 @@ export class KeySource implements RowSource {
   }
 
   isDue(): boolean {
-    return this.#dueScan() !== null;
+    // A failed write pauses the archiver, and so would hold up the runs that still have space.
+    return this.#dueScan() !== null && !this.#leader.values.archive.takesOnlyRuns;
   }
 
   *take(): Coroutine<Leaving[]> {

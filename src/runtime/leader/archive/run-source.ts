@@ -61,6 +61,8 @@ export class RunSource implements RowSource {
   /** Those that no row can stand for, and those that could not go when they were last examined. Both have the bytes of each. */
   readonly #unfit = new IdMap<TaskId, number>();
   readonly #deferred = new IdMap<TaskId, number>();
+  /** The unfit runs that have continued as new ones. */
+  readonly #continued = new IdSet<TaskId>();
   #asideBytes = 0;
   /** The most tasks for which a request has lacked space since the last batch. */
   #wanted = 0;
@@ -84,7 +86,7 @@ export class RunSource implements RowSource {
   droppable(counted: Excess): Iterable<TaskId> | null {
     const queuedBytes = this.#leader.state.bytes.runs - this.#asideBytes;
     const hasMore = this.#queued > counted.tasks || (this.#queued > 0 && queuedBytes > counted.bytes);
-    return hasMore ? null : this.#unfit.keys();
+    return hasMore ? null : this.#unfitInTurn();
   }
 
   wantRoom(tasks: number): void {
@@ -134,7 +136,7 @@ export class RunSource implements RowSource {
   }
 
   /**
-   * Drops the oldest of the runs that cannot be archived, as far as those that are set aside exceed the limits of ended runs. Returns whether it has
+   * Drops runs that cannot be archived, as far as those that are set aside exceed the limits of ended runs. Returns whether it has
    * dropped any.
    */
   *dropUnfit(): Coroutine<boolean> {
@@ -145,7 +147,7 @@ export class RunSource implements RowSource {
     const ids = {
       size: unfit.size + this.#deferred.size,
       has: (id: TaskId): boolean => unfit.has(id),
-      [Symbol.iterator]: (): Iterator<TaskId> => unfit.keys(),
+      [Symbol.iterator]: (): Iterator<TaskId> => this.#unfitInTurn(),
     };
     const kept = {
       ...keptIn(state, settings, 'runs', isAwaited),
@@ -160,6 +162,12 @@ export class RunSource implements RowSource {
       dropTasks(context, dropped);
     });
     return true;
+  }
+
+  /** In the order in which they are dropped. A run that has continued goes first, because its successor keeps its name. */
+  *#unfitInTurn(): Generator<TaskId> {
+    yield* this.#continued;
+    for (const id of this.#unfit.keys()) if (!this.#continued.has(id)) yield id;
   }
 
   get #queued(): number {
@@ -246,6 +254,7 @@ export class RunSource implements RowSource {
     const bytes = bytesWithGate(this.#leader.state, task);
     this.#forget(task.spec.id);
     list.set(task.spec.id, bytes);
+    if (task.durable?.successor !== undefined) this.#continued.add(task.spec.id);
     this.#asideBytes += bytes;
   }
 
@@ -261,7 +270,7 @@ export class RunSource implements RowSource {
 
   #forget(id: TaskId): void {
     this.#asideBytes -= this.#unfit.get(id) ?? this.#deferred.get(id) ?? 0;
-    for (const list of [this.#queue, this.#unfit, this.#deferred]) list?.delete(id);
+    for (const list of [this.#queue, this.#unfit, this.#continued, this.#deferred]) list?.delete(id);
   }
 }
 

@@ -2,7 +2,7 @@
 import type { Block } from '../../../domain/archive/archive-model.ts';
 import { indexRecordOf } from '../../../domain/archive/index-records.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
-import { archiveBytesMax, archiveRoom, decideEvictions } from '../../../domain/retention/archive-room.ts';
+import { archiveRoom, decideEvictions } from '../../../domain/retention/archive-room.ts';
 import { roomOf } from '../../../domain/values/stream-room.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { Abandoned, type Coroutine } from '../../../coroutine.ts';
@@ -94,7 +94,7 @@ export class ArchiveIndexer {
     const [{ load }, data] = [keeper, encodeMsgpack(items)];
     if (
       load === null ||
-      data.length > Math.min(archiveRoom(state, load.bytesMax), roomOf('segments', load).fill)
+      data.length > Math.min(archiveRoom(state, load.bytesMax, 'run'), roomOf('segments', load).fill)
     )
       throw new Abandoned('the value stream has no space for an index record');
     yield* keeper.writes.store({
@@ -104,7 +104,7 @@ export class ArchiveIndexer {
         if (blocks.length === 0) return;
         context.mayBreak?.(blocks.length * ID_BYTES);
         context.emit({ type: 'archive.indexed', record, summaries: items.length, blocks });
-        decideEvictions(context, archiveBytesMax(state, load.bytesMax));
+        decideEvictions(context, load.bytesMax);
       },
     });
   }

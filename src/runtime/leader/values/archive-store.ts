@@ -3,7 +3,7 @@ import type { ArchiveRow } from '../../../domain/archive/rows.ts';
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { Reference } from '../../../domain/base/stored-value.ts';
-import { archiveBytesMax, archiveRoom, decideEvictions } from '../../../domain/retention/archive-room.ts';
+import { archiveRoom, decideEvictions } from '../../../domain/retention/archive-room.ts';
 import { roundBytesOf } from '../../../domain/values/compaction.ts';
 import { roomOf } from '../../../domain/values/stream-room.ts';
 import { sumOf } from '../../../lib/sum.ts';
@@ -46,6 +46,8 @@ export class ArchiveStore {
   readonly #keeper: StreamKeeper;
   /** The size of the block for which the archive's share last had no space, or 0. */
   #refusedBytes = 0;
+  /** The same among the blocks of keys. */
+  #refusedKeyBytes = 0;
 
   constructor(leader: ValuesLeader, keeper: StreamKeeper) {
     this.#leader = leader;
@@ -60,8 +62,12 @@ export class ArchiveStore {
 
   /** Whether a new block has no space, even if all archived runs were evicted. Garbage does not count, since compaction removes it in time. */
   get isFull(): boolean {
-    const { facts } = this.#keeper;
-    return facts !== null && archiveRoom(this.#leader.state, facts.bytesMax) < this.#refusedBytes;
+    return this.#roomFor('run') < this.#refusedBytes;
+  }
+
+  /** Whether the only space left is the part that runs keep. */
+  get takesOnlyRuns(): boolean {
+    return this.#roomFor('key') < this.#refusedKeyBytes && this.#refusedKeyBytes <= this.#roomFor('run');
   }
 
   /** Whether the row is small enough for a block. */
@@ -76,10 +82,10 @@ export class ArchiveStore {
   }
 
   /**
-   * Cuts each group, whose rows have one type and kind, into blocks, and writes them for as long as there is space. `decide` then refers to
+   * Cuts each group, whose rows have one type, into blocks, and writes them for as long as there is space. `decide` then refers to
    * those that it still wants. Returns after that commit. Throws `Abandoned` if the stream cannot be used, or has space for none.
    *
-   * With `isRewrite`, each group is what remains of one block, and becomes one block.
+   * All rows have one kind. With `isRewrite`, each group is what remains of one block, and becomes one block.
    */
   *write<T extends Item>(
     groups: readonly (readonly T[])[],
@@ -87,20 +93,26 @@ export class ArchiveStore {
     { isRewrite = false } = {},
   ): Coroutine<void> {
     const [keeper, { state }] = [this.#keeper, this.#leader];
+    const kind = groups[0]?.[0]?.row.kind ?? 'run';
     const isStored = yield* keeper.writes.store({
       write: (writer, stream) => {
         // Submits wait for blocks, so the garbage of payloads and segments must leave space for them.
         const room = isRewrite
           ? { share: Infinity, fill: roundBytesOf(stream, keeper.recordBytes) }
-          : { share: archiveRoom(state, stream.bytesMax), fill: roomOf('result', stream).fill };
-        return this.#writeBlocks(writer, this.#within(room, this.#encode(groups, isRewrite)));
+          : { share: archiveRoom(state, stream.bytesMax, kind), fill: roomOf('result', stream).fill };
+        return this.#writeBlocks(writer, this.#within(kind, room, this.#encode(groups, isRewrite)));
       },
       refer: (context, blocks, { bytesMax }) => {
         decide(context, blocks);
-        decideEvictions(context, archiveBytesMax(state, bytesMax));
+        decideEvictions(context, bytesMax);
       },
     });
     if (!isStored) throw new Abandoned('the value stream has lost messages');
+  }
+
+  #roomFor(kind: ArchiveRow['kind']): number {
+    const { facts } = this.#keeper;
+    return facts === null ? Infinity : archiveRoom(this.#leader.state, facts.bytesMax, kind);
   }
 
   get #blockBytesMax(): number {
@@ -124,6 +136,7 @@ export class ArchiveStore {
   }
 
   *#within<T>(
+    kind: ArchiveRow['kind'],
     { share, fill }: { readonly share: number; readonly fill: number },
     blocks: Iterable<EncodedBlock<T>>,
   ): Generator<EncodedBlock<T>> {
@@ -131,7 +144,10 @@ export class ArchiveStore {
     for (const block of blocks) {
       const isFirst = bytes === 0;
       bytes += block.data.length;
-      if (isFirst && share < Infinity) this.#refusedBytes = bytes > share ? bytes : 0;
+      if (isFirst && share < Infinity) {
+        this.#refusedBytes = bytes > share ? bytes : 0;
+        if (kind === 'key') this.#refusedKeyBytes = this.#refusedBytes;
+      }
       if (bytes <= Math.min(share, fill)) yield block;
       else if (isFirst) throw new Abandoned('the value stream has no space for the archive');
       else return;

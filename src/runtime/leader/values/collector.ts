@@ -1,7 +1,7 @@
 /** Keeps the value stream small: drops kept data under pressure, indexes the archive, compacts, and purges what was released before the grace. */
 import type { ArchiveMove } from '../../../domain/archive/archive-model.ts';
 import { decideArchiveMoves } from '../../../domain/archive/moves.ts';
-import { archiveBytesMax, decideEvictions } from '../../../domain/retention/archive-room.ts';
+import { decideEvictions } from '../../../domain/retention/archive-room.ts';
 import { valuesToErase } from '../../../domain/retention/erasure-feature.ts';
 import {
   decideMoves,
@@ -16,7 +16,7 @@ import {
   type ArchiveRecord,
   type Compaction,
 } from '../../../domain/values/compaction.ts';
-import { neededBytesOf, streamShares } from '../../../domain/values/stream-room.ts';
+import { streamShares } from '../../../domain/values/stream-room.ts';
 import type { Move } from '../../../domain/values/values-model.ts';
 import { Abandoned, attempt, type Coroutine } from '../../../coroutine.ts';
 import type { BackgroundLoop } from './background-loop.ts';
@@ -100,31 +100,19 @@ export class Collector {
     for (let round = 0; round < ROUNDS_MAX; round += 1) if (!(yield* this.#compact())) return;
   }
 
-  /** Archived runs are dropped first, then ended tasks, and then the logs of open ones. */
+  /** Archived runs beyond their share are dropped first, then ended tasks, and then the logs of open ones. */
   *#dropKeptData(bytesMax: number): Coroutine<void> {
     const { uploads, notice, drops, trimmer } = this.#parts;
     // The notice must see the refusals before they are taken.
     notice.update();
     const wanted = uploads.takeWanted();
-    yield* this.#evict(bytesMax, wanted);
+    if (this.#leader.state.archivedRunBytes > 0)
+      yield* this.#keeper.commit((context) => decideEvictions(context, bytesMax));
     const hasDroppedAll = yield* drops.pass({ bytesMax, wanted });
     yield* this.#keeper.commit((context) => {
       if (hasDroppedAll && notice.allowsDrops(wanted.length > 0))
         trimmer.trimSegments(context, streamShares.logs * bytesMax);
     });
-  }
-
-  *#evict(bytesMax: number, wanted: readonly number[]): Coroutine<void> {
-    const { state } = this.#leader;
-    if (state.archivedRunBytes === 0) return;
-    // Archived runs never cause a refusal. They go for a refused value only if ended tasks are to be dropped for it.
-    const needed = neededBytesOf(state);
-    const willDrop = wanted.some(
-      (bytes) => bytes < needed && bytes >= needed - this.#parts.drops.droppableBytes(bytesMax),
-    );
-    yield* this.#keeper.commit((context) =>
-      decideEvictions(context, willDrop ? 0 : archiveBytesMax(state, bytesMax)),
-    );
   }
 
   /** A deposed leader has applied releases that were never stored, but it never gets past the `commit` of such a release. */

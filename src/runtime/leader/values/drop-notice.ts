@@ -53,8 +53,6 @@ export class DropNotice {
     this.update();
     const { load } = this.#keeper;
     if (this.#notice === null || load === null) return false;
-    // The collector evicts every archived run first.
-    if (this.#leader.state.archivedRunBytes > 0) return false;
     const isRefusing = hasRefused || roomOf('payload', load).live <= 0;
     const { since } = this.#notice;
     const { clock, roster, author } = this.#leader.options;

@@ -3,7 +3,7 @@ import type { Coroutine } from '../../../coroutine.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { StreamDrops, type StreamPressure } from '../../../domain/retention/stream-drops.ts';
 import { DROP_BATCH_MAX } from '../../../domain/settings/retention.ts';
-import { streamShares } from '../../../domain/values/stream-room.ts';
+import { neededBytesOf, streamShares } from '../../../domain/values/stream-room.ts';
 import type { DropNotice } from './drop-notice.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
 
@@ -42,8 +42,8 @@ export class EarlyDrops {
   *pass(pressure: StreamPressure): Coroutine<boolean> {
     const { state, options } = this.#leader;
     const { bytesMax, wanted } = pressure;
-    if (state.liveValueBytes <= Math.min(streamShares.notice * bytesMax, ...wanted)) {
-      if (state.liveValueBytes <= INDEX_SHARE * bytesMax) this.#index = null;
+    if (neededBytesOf(state) <= Math.min(streamShares.notice * bytesMax, ...wanted)) {
+      if (neededBytesOf(state) <= INDEX_SHARE * bytesMax) this.#index = null;
       // Keeps the list of changed tasks short.
       if (this.#index !== null) yield* this.#measure(this.#index);
       return true;

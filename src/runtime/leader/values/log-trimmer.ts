@@ -13,6 +13,7 @@ import { idOf } from '../../../domain/fleet/task-table.ts';
 import { logKinds } from '../../../domain/values/logs.ts';
 import { segmentBytes, segmentsOf } from '../../../domain/values/segments.ts';
 import { removesTasks } from '../../../domain/archive/moved-tasks.ts';
+import { neededBytesOf } from '../../../domain/values/stream-room.ts';
 
 /** The share of `keptBytesMax` up to which tails may fill the fleet while they cannot move. It is below that of a degraded fleet. */
 const STUCK_SHARE = 0.85;
@@ -55,10 +56,10 @@ export class LogTrimmer {
     }
   }
 
-  /** Shortens the largest logs among the next tasks, until at most `bytesMax` of the stream are live. */
+  /** Shortens the largest logs among the next tasks, until tasks need at most `bytesMax` of the stream. */
   trimSegments(context: DecisionContext, bytesMax: number): void {
     const { state } = context;
-    if (state.liveValueBytes <= bytesMax || state.packs.size === 0) return;
+    if (neededBytesOf(state) <= bytesMax || state.packs.size === 0) return;
     const all = state.tasks.heads();
     const from = this.#searched < all.length ? this.#searched : 0;
     this.#searched = from + SEARCHED_MAX;
@@ -68,8 +69,8 @@ export class LogTrimmer {
       .map((id) => ({ id, bytes: logSegmentBytes(state.tasks.get(id)) }))
       .filter(({ bytes }) => bytes > 0)
       .sort((a, b) => b.bytes - a.bytes);
-    while (state.liveValueBytes > bytesMax && sized.length > 0) {
-      let excess = state.liveValueBytes - bytesMax;
+    while (neededBytesOf(state) > bytesMax && sized.length > 0) {
+      let excess = neededBytesOf(state) - bytesMax;
       const enough = sized.findIndex(({ bytes }, i) => (excess -= bytes / 2) <= 0 || i + 1 === IDS_MAX);
       const taken = sized.splice(0, enough === -1 ? sized.length : enough + 1);
       shorten(context, { ids: taken.map(({ id }) => id), part: 'segments' });

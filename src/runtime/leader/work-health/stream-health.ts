@@ -18,7 +18,7 @@ export interface StreamLeader {
   readonly values: {
     readonly keeper: StreamKeeper;
     readonly notice: DropNotice;
-    readonly archive: { readonly isFull: boolean };
+    readonly archive: { readonly isFull: boolean; readonly takesOnlyRuns: boolean };
   };
 }
 
@@ -56,7 +56,8 @@ export class StreamHealth {
     });
     if (values.notice.update() && load !== null) {
       const keepLess = 'keep less in it: delete tasks, or set `keepMs`, `keepHistory` or `keepOutput`';
-      return { blocked, tooSmall: this.#withUsers(this.#finding(shortageText(load), keepLess)) };
+      const text = shortageText(load) + (state.archivedRuns > 0 ? archiveText() : '');
+      return { blocked, tooSmall: this.#withUsers(this.#finding(text, keepLess)) };
     }
     if (full !== null && blocked !== null) return { blocked: this.#withUsers(blocked), tooSmall: null };
     this.#holders = null;
@@ -82,11 +83,19 @@ export class StreamHealth {
   }
 }
 
+function percent(share: number): string {
+  return `${Math.round(100 * share)} %`;
+}
+
+function archiveText(): string {
+  const { archiveKept, withArchive } = streamShares;
+  return `. Archived runs keep up to ${percent(archiveKept)} of it, and lose that as the need grows from ${percent(withArchive - archiveKept)} to ${percent(withArchive)}`;
+}
+
 /** The notice outlasts its cause for a moment, and a refused value can raise it below its share. */
 function shortageText({ liveBytes, bytesMax }: StreamLoad): string {
-  const percent = (share: number): string => `${Math.round(100 * share)} %`;
   const need = `tasks need ${percent(liveBytes / bytesMax)} of its ${byteSize(bytesMax)}`;
   return liveBytes > streamShares.notice * bytesMax
-    ? `is too small: ${need}. Ended tasks are dropped early above ${percent(streamShares.ended)}, and the oldest history and output above ${percent(streamShares.logs)}`
+    ? `is too small: ${need}. Ended tasks are dropped early above ${percent(streamShares.ended)} or for a refused value, and the oldest history and output above ${percent(streamShares.logs)}`
     : `was too small a moment ago, and ${need} now. Ended tasks are dropped early when it lacks space`;
 }
