@@ -65,7 +65,7 @@ groups:
           summary: One append in a hundred takes longer than half a second.
           description: Every answer waits for one. Look at the broker's disk, and at the network between its replicas.
       - alert: ConclaveWorkNotDone
-        expr: max by (job, cause) (conclave_work_problems{cause!~"excluded_agents|failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks|short_lived_keys|short_lived_names|unfinished_cleanups|unfinished_calls"}) > 0
+        expr: max by (job, cause) (conclave_work_problems{cause!~"excluded_agents|failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks|short_lived_keys|short_lived_names|unfinished_cleanups|unfinished_hooks|unfinished_calls"}) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -79,10 +79,10 @@ groups:
           summary: An agent keeps failing the tasks of a type, and is excluded from it.
           description: Repair or restart the agent that the label names. `conclave status` and the leader's log have the type and the error.
       - alert: ConclaveWorkUnfinished
-        expr: max by (job, cause) (conclave_work_problems{cause=~"unfinished_cleanups|unfinished_calls"}) > 0
+        expr: max by (job, cause) (conclave_work_problems{cause=~"unfinished_cleanups|unfinished_hooks|unfinished_calls"}) > 0
         labels: { severity: warning }
         annotations:
-          summary: A cleanup or an actor's call was given up half-way, and nothing will try it again.
+          summary: A cleanup, a failure hook or an actor's call was given up half-way, and nothing will try it again.
           description: Finish or undo its work by hand, even after this alert has ended. The leader's log names each task.
       - alert: ConclaveTasksDiverged
         expr: max by (job, type) (conclave_tasks_diverged) > 0

@@ -26,9 +26,10 @@ export async function outlineOf(ask: Ask, task: TaskView): Promise<object> {
   for (let cursor = pages[0]?.next; typeof cursor === 'string'; cursor = pages.at(-1)?.next)
     pages.push(await ask('workflow', { ...query, cursor }));
   const saved = pages.flatMap((page) => page.saved);
-  const steps = stepsOf(saved, task, Date.now());
-  const sent = pages.flatMap((page) => page.messages).filter(({ kind }) => kind === 'sent');
+  const messages = pages.flatMap((page) => page.messages);
   const children = pages.flatMap((page) => page.children);
+  const steps = stepsOf(saved, task, Date.now(), { children, messages });
+  const sent = messages.filter(({ kind }) => kind === 'sent');
   return {
     states: task.waiting?.states ?? [],
     steps: steps.slice(-STEPS_SHOWN),

@@ -158,6 +158,12 @@ const BulkAnswerSchema = Type.Object({
   skipped: Type.Optional(Count),
   /** The part of `skipped` that is actors with a state or calls. */
   skippedActors: Type.Optional(Count),
+  /** The part of `skipped` that is failure hooks, or their descendants. */
+  skippedHooks: Type.Optional(Count),
+  /** Of the tasks in `count`, if a retry involves failure hooks. */
+  hookRisks: Type.Optional(
+    Type.Object({ hooked: Count, keptSteps: Type.Array(Type.String()), outdated: Count }),
+  ),
   /** Only after a dry run, like `types`: the part of `count` that is actors which would lose their state. */
   actors: Type.Optional(Count),
   /** The part of `count` that would lose unread calls or messages. */

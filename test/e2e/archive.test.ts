@@ -5,7 +5,7 @@ import { eager } from '../archive/support/fleet.ts';
 import { handlers, purchased } from '../archive/support/records.ts';
 import { agentOptions } from '../http/site.ts';
 import { cleanUp } from '../support/clean-up.ts';
-import { startConclave } from '../support/command.ts';
+import { conclave, startConclave } from '../support/command.ts';
 import { freePort } from '../support/free-port.ts';
 import { withServer } from '../support/nats-server.ts';
 import { until } from '../support/until.ts';
@@ -25,6 +25,10 @@ describe.skipIf(hasNoBrowser)('the archive in the console', () => {
     for (let number = 1041; number < 1045; number += 1)
       runs.push(await purchased(agent.fleet, `order-${number}`));
     await until(async () => (await agent.fleet.tasks()).archivedRuns === 8);
+    const search = async (...words) =>
+      (await conclave(['tasks', '--search', '1043', ...words, '--servers', nats().url])).stdout;
+    expect(await search()).toContain('the archive may have it: conclave tasks --archived --search 1043');
+    expect(await search('--status', 'failed')).not.toContain('may have it');
     const port = await freePort();
     await startConclave([
       'serve',
@@ -52,6 +56,11 @@ describe.skipIf(hasNoBrowser)('the archive in the console', () => {
       await page.getByText('charge', { exact: true }).first().waitFor();
       await page.getByText('ship', { exact: true }).first().waitFor();
     }
+
+    await page.keyboard.press('/');
+    await page.getByRole('dialog').getByRole('combobox').fill('1043');
+    await page.getByRole('option', { name: 'Search the archive' }).click();
+    await page.getByText('order-1043').waitFor();
 
     await page.goto(
       `http://127.0.0.1:${port}/?at=${(await agent.fleet.status()).sequence}#/tasks?status=archived`,

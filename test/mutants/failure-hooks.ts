@@ -95,6 +95,30 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     replace: '? profile : profile',
     tests: named('in format 6 the agent warns once, and its hook runs after the upgrade'),
   },
+  {
+    breaks: 'one bulk retry takes a task and its hook',
+    file: 'src/domain/tasks/hook-retries.ts',
+    find: ' || this.#retried.has(hook.owner)',
+    replace: '',
+    tests: of('hooks/retries', 'a bulk retry of a task leaves out its hook that %s, then and later'),
+  },
+  {
+    breaks: 'a bulk retry takes the hook of an earlier failure',
+    file: 'src/domain/tasks/hook-retries.ts',
+    find: ' || (owner.endedAt ?? Infinity) > submittedAt',
+    replace: '',
+    tests: of(
+      'hooks/retries',
+      'a bulk retry takes only the hook of the latest failure, unless it names another',
+    ),
+  },
+  {
+    breaks: "a hook goes to a lower version than its payload's",
+    file: 'src/domain/placement/pending-task.ts',
+    find: '...(preferredVersion > version && { preferredVersion }),',
+    replace: '',
+    tests: of('hooks/versions', "if the agent with the payload's version %s, version %i gets the hook"),
+  },
 ];
 
 export const failureHooks: readonly Mutant[] = mutants.map((each) => ({ rule: 'failure hooks', ...each }));

@@ -149,6 +149,22 @@ def test_on_failure_follows_each_final_failure_once(app, serve, fleet, type):
     fleet.submit(type, "refused")
     until(lambda: len(failures) > 1)
     assert [each.payload for each in failures] == [3, "refused"]
+    assert [each.payload_version for each in failures] == [2, None]
+
+
+def test_a_schedule_warns_once_that_it_drops_the_clients_entries(cluster, caplog):
+    local = threading.local()
+
+    def warnings_after_schedule(**options):
+        fleet.schedule("report", "report", every=3600, **options)
+        fleet.unschedule("report")
+        return caplog.text.count("option carried")
+
+    with conclave.blocking.connect(cluster.url, carried=lambda: {"tenant": local.tenant, "baggage": "a=b"}) as fleet:
+        assert warnings_after_schedule() == 0
+        local.tenant = "acme"
+        assert warnings_after_schedule(carried={"tenant": "acme"}) == 0
+        assert [warnings_after_schedule(), warnings_after_schedule()] == [1, 1]
 
 
 def test_on_failure_must_be_a_workflow_with_a_type_of_its_own(app):

@@ -181,7 +181,7 @@ function checkChoice(id: string | undefined, options: object): void {
 }
 
 async function changeMany(
-  { fleet, print, warnOfUnknown }: Connected,
+  { fleet, print, shared, warnOfUnknown }: Connected,
   change: BulkChange,
   options: Options,
   ids?: readonly [string],
@@ -200,6 +200,7 @@ async function changeMany(
     return;
   }
   if (found.count === 0 && found.skipped === undefined) await warnOfUnknown(selection);
+  printWarnings(shared.isJson, found.warnings ?? []);
   const types = selection.type === undefined ? typesText(found) : '';
   if (dryRun === true) {
     const text = `${tasksOf(found.count)}, as of entry ${found.before}${types}`;
@@ -250,9 +251,14 @@ function lossText(
   return `${states}; ${bound}${tasksOf(withUnread)} ${lose} unread calls or messages (${countsByType(byType, withUnread)})`;
 }
 
-function skippedText(change: BulkChange, { skipped = 0, skippedActors = 0 }: BulkResult): string {
+function skippedText(
+  change: BulkChange,
+  { skipped = 0, skippedActors = 0, skippedHooks = 0 }: BulkResult,
+): string {
   const why = change === 'delete' ? 'whose successor is still open' : 'and `conclave task` tells why';
-  const others = skipped === skippedActors ? '' : `; ${tasksOf(skipped - skippedActors)} skipped, ${why}`;
+  const rest = skipped - skippedActors - skippedHooks;
+  const others = rest === 0 ? '' : `; ${tasksOf(rest)} skipped, ${why}`;
+  if (skippedHooks > 0) return `${others}; ${tasksOf(skippedHooks)} of failure hooks left out`;
   if (skippedActors === 0) return others;
   return `${others}; ${counted(skippedActors, 'actor')} left out, because that would discard state or calls: to include actors, add --type, --tag or --group`;
 }

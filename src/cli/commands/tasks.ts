@@ -1,6 +1,6 @@
 /** `conclave tasks` lists tasks, and `conclave task` shows one with its attempts and its workflow. */
 import { isUnreached, operationText } from '../../domain/divergence/divergence-text.ts';
-import { withFleetOption } from '../../lib/suggestions.ts';
+import { shellQuoted, withFleetOption } from '../../lib/suggestions.ts';
 import { taskVersionText, versionCell } from '../../domain/versions/version-text.ts';
 import { runningStepsText } from '../../domain/workflows/running-steps-text.ts';
 import {
@@ -8,6 +8,7 @@ import {
   mapTaskFilters,
   SORT_HELP,
   TASK_CURSOR_MAX,
+  taskFilterNames,
   taskSorts,
 } from '../../domain/tasks/filters.ts';
 import { given } from '../../domain/base/fields.ts';
@@ -38,6 +39,9 @@ import { ConclaveError } from '../../domain/base/errors.ts';
 import { onTask, taskArgument } from '../input/task-argument.ts';
 import { recordKinds } from '../../domain/workflows/step-kinds.ts';
 import type { PreviewView } from '../../wire/views/views.ts';
+import { mayMatchArchived } from '../../domain/archive/searches.ts';
+import { carriedText } from '../../domain/base/carried.ts';
+import { kebabCase } from '../../lib/snake-case.ts';
 
 interface Options extends TaskFilter {
   readonly newest?: true;
@@ -168,8 +172,24 @@ async function list({ fleet, shared, print, warnOfUnknown }: Connected, options:
       { summary, next: page.next },
     );
     const first = page.tasks.find(({ diverged }) => diverged !== undefined);
-    return paragraphs([table, ...(first === undefined ? [] : remediesOf(first, shared.fleet))]);
+    return paragraphs([
+      table,
+      ...(first === undefined ? [] : remediesOf(first, shared.fleet)),
+      ...archiveOffer(page, filter, shared.fleet),
+    ]);
   });
+}
+
+/** The same search in the archive, if memory has no match and the archive may have one. */
+function archiveOffer({ total, archivedRuns }: TaskPage, filter: TaskFilter, fleet: string): Printable[] {
+  if (total !== 0 || archivedRuns === undefined || filter.archived === true || !mayMatchArchived(filter))
+    return [];
+  const flags = (['status', ...taskFilterNames] as const).flatMap((name) => {
+    const value = filter[name];
+    return value === undefined ? [] : `--${kebabCase(name)} ${shellQuoted(String(value))}`;
+  });
+  const command = [withFleetOption('conclave tasks --archived', fleet), ...flags].join(' ');
+  return [`nothing in memory matches, but the archive may have it: ${command}`];
 }
 
 /** One request searches a limited number of tasks, so this continues until the page is full or all have been searched. */
@@ -367,6 +387,7 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
     ['max retries', task.maxRetries],
     ...optionFacts(task, 'command').map(([label, value]) => [label.toLowerCase(), value] as const),
     ...(task.inheritedTags === undefined ? [] : [['inherited tags', task.inheritedTags.join(', ')] as const]),
+    ...(task.carried === undefined ? [] : [['carried', carriedText(task.carried)] as const]),
     ['progress', progressText(task.progress)],
     ['proposal', task.proposal],
     [
@@ -382,11 +403,12 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
   ];
 }
 
-function repairFacts({ status, attempts, retryAdvice, incomplete }: TaskView): Fact[] {
+function repairFacts({ status, attempts, retryAdvice, failureHook: hook, incomplete }: TaskView): Fact[] {
   const { step, message } = (status === 'failed' ? attempts.at(-1)?.blame : undefined) ?? {};
   const facts = [
     ['failed step', step],
     ['failed message', message],
+    ['failure hook', hook && (hook.id === null ? 'due' : `${hook.status} (task ${hook.id})`)],
     ['retry', retryAdvice?.text],
     ['incomplete', incomplete],
   ] as const;

@@ -80,8 +80,8 @@ export function shownChildren({ children, saved }: Workflow): Child[] {
     .filter(({ kind }) => kind === 'child');
 }
 
-function stepsText(task: TaskView, { saved }: Workflow, now: number): Printable[] {
-  const steps = stepsOf(saved, task, now);
+function stepsText(task: TaskView, workflow: Workflow, now: number): Printable[] {
+  const steps = stepsOf(workflow.saved, task, now, workflow);
   if (steps.length === 0) return [];
   const rows = steps
     .slice(-STEPS_SHOWN)

@@ -39,7 +39,9 @@ export async function search(text: string, show: (findings: readonly Finding[]) 
   const ofVotes = settled([votes(text)]);
   const quick = await settled(kinds.map((kind) => kind(text)));
   if (quick.length > 0) show(quick);
-  show([...quick, ...(await slow), ...(await ofVotes)]);
+  // Enter opens the first finding, so the offer to search the archive follows every real match.
+  const rankOf = ({ to }: Finding): number => Number(to.filter?.['status'] === 'archived');
+  show([...quick, ...(await slow), ...(await ofVotes)].sort((a, b) => rankOf(a) - rankOf(b)));
 }
 
 async function settled(searches: readonly Promise<readonly Finding[]>[]): Promise<readonly Finding[]> {
@@ -180,20 +182,27 @@ async function addressed(text: string): Promise<readonly Finding[]> {
 }
 
 async function tasks(text: string): Promise<readonly Finding[]> {
-  const matches = isRecordId(text) ? [] : await containing(text);
+  if (isRecordId(text)) return [];
+  const { items: matches, statistics } = await containing(text);
+  if (matches.length === 0 && statistics?.archived_runs !== undefined) return [archiveSearch(text)];
   const found = matches.filter(({ name }) => name !== text).map(findingOf);
   if (matches.length < EACH) return found;
   const to = { view: 'tasks', filter: { status: 'all', search: text } } as const;
   return [...found, { glyph: 'find', text: `All tasks that contain ${text}`, kind: 'list', to }];
 }
 
+function archiveSearch(text: string): Finding {
+  const to = { view: 'tasks', filter: { status: 'archived', search: text }, at: null } as const;
+  return { glyph: 'find', text: 'Search the archive', kind: 'no task in memory matches', to };
+}
+
 /** The newest tasks with this text. One request searches only a part of a large fleet's tasks. */
-async function containing(text: string): Promise<readonly Task[]> {
+async function containing(text: string): Promise<Page<Task>> {
   let cursor: string | null = null;
   for (;;) {
     const query = { search: text, limit: EACH, order: 'newest', preview: 0, cursor };
     const page: Page<Task> = await read<Page<Task>>('tasks', query);
-    if (page.items.length > 0 || page.next_cursor === null || text !== latest) return page.items;
+    if (page.items.length > 0 || page.next_cursor === null || text !== latest) return page;
     cursor = page.next_cursor;
   }
 }

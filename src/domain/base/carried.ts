@@ -56,6 +56,13 @@ export function carriedIn(parts: CarriedParts): Carried {
     : (Object.freeze({ ...fields.carried, ...fields.propagated }) as Carried);
 }
 
+/** `tenant=acme, region=eu` */
+export function carriedText(carried: CarriedInput): string {
+  return Object.entries(carried)
+    .map(([key, value = '']) => `${key}=${value}`)
+    .join(', ');
+}
+
 function unlessEmpty(map: CarriedInput | undefined): CarriedInput | undefined {
   return map === undefined || Object.keys(map).length === 0 ? undefined : map;
 }

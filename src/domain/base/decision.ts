@@ -16,7 +16,7 @@ import type { Calendar, ClockReading } from '../schedules/calendar.ts';
 import type { Lookup } from '../archive/addresses.ts';
 
 /** A cleanup that has thrown or was cut off, or an actor's call that has ended without reaching its recorded effects. */
-export type UnfinishedKind = 'cleanup' | 'call';
+export type UnfinishedKind = 'cleanup' | 'call' | 'hook';
 
 export interface DecisionContext {
   readonly state: FleetState;

@@ -19,6 +19,8 @@ export interface HookedFailure {
   readonly error: TaskError;
   readonly name?: string;
   readonly parent?: TaskId;
+  /** The version that the task was submitted for, if it named one. Format 8. */
+  readonly payloadVersion?: number;
   /** The marks of a machine's input. */
   readonly inputMarks?: string;
   /** The value stream has lost the payload, and the hook has null instead. */

@@ -145,6 +145,7 @@ export const reasonTable = {
   },
   unfinished_cleanups: { ...byLeader, page: 'tasks', link: ({ subject }) => ({ id: subject }) },
   unfinished_calls: { ...byLeader, page: 'tasks', link: ({ subject }) => ({ id: subject }) },
+  unfinished_hooks: { ...byLeader, page: 'tasks', link: ({ subject }) => ({ id: subject }) },
   failed_actors: {
     ...byLeader,
     page: 'tasks',

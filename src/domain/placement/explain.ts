@@ -29,6 +29,7 @@ import {
   sizeText,
   featureText,
   fullRoleText,
+  olderHookText,
   otherCodeText,
   versionText,
   retiredText,
@@ -69,6 +70,7 @@ import type { FailingAgent } from './failing/failing-agent.ts';
 import { failingObstacles } from './failing/obstacles.ts';
 import { isForRetired } from './retirement.ts';
 import { votersOf } from '../votes/panel.ts';
+import { withPreferredVersion } from './hook-versions.ts';
 
 /** Facts that are not in the replicated state. */
 export interface LiveFacts extends Announcements {
@@ -164,7 +166,8 @@ function chancesOf(fleet: FleetState, task: Task, sight: LiveFacts): Chance[] {
   const { members } = fleet;
   const abilities = presentAbilities(fleet, sight);
   const avoided = codesToAvoid(requirementOf(task), abilities);
-  const avoidsRetired = !isForRetired(fleet, requirementOf(task), abilities);
+  const preferred = withPreferredVersion(fleet, requirementOf(task), abilities);
+  const avoidsRetired = !isForRetired(fleet, preferred ?? requirementOf(task), abilities);
   const only = task.spec.options?.agent;
   const candidates = [...members.values()].filter((member) =>
     only === undefined
@@ -176,6 +179,12 @@ function chancesOf(fleet: FleetState, task: Task, sight: LiveFacts): Chance[] {
     const announced = announcedBy(member, sight);
     const obstacles = obstaclesOf(member, state, task, announced);
     if (avoided.has(codeIn(announced.versions, task.spec.type))) obstacles.unshift(otherCodeText);
+    if (
+      preferred !== null &&
+      canHandle(abilityOf(member.profile), preferred) &&
+      !hasVersion(announced, preferred)
+    )
+      obstacles.unshift(olderHookText);
     if (avoidsRetired && member.profile.retired === true) obstacles.unshift(retiredText(member));
     // A handler with other code is closer than none.
     const base = canHandle(abilityOf(member.profile), requirementOf(task)) ? 0 : 0.5;

@@ -82,6 +82,12 @@ export function retiredText({ id }: Member): Obstacle {
   return { kind: 'handler', text: 'is retired', remedy: `conclave resume ${id}` };
 }
 
+export const olderHookText: Obstacle = {
+  kind: 'handler',
+  text: "has a lower version than the hook's payload",
+  remedy: 'wait for an agent with that version; this one gets the hook once there is none',
+};
+
 export const otherCodeText: Obstacle = {
   kind: 'handler',
   text: 'runs code that does not know the stored state',

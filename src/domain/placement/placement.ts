@@ -56,6 +56,7 @@ import { Avoidance } from './failing/avoidance.ts';
 import { SeedSupport } from './seed-support.ts';
 import { isForRetired } from './retirement.ts';
 import { ReplayShares } from './replay-shares.ts';
+import { withPreferredVersion } from './hook-versions.ts';
 
 export interface Placed {
   readonly id: TaskId;
@@ -92,7 +93,7 @@ export class Placement {
   readonly #classes = new Map<string, AgentClass>();
   readonly #classOf = new Map<AgentId, AgentClass>();
   readonly #matching = new Map<string, readonly AgentClass[]>();
-  /** Computed only for tasks that an agent has declined or that a retired one could take, and again after any agent has changed. */
+  /** Computed only for tasks whose agent depends on which others are present, and again after any agent has changed. */
   #present: readonly PresentAbility[] | null = null;
   readonly #turns = new Map<AgentId, number>();
   readonly #touched = new Set<AgentId>();
@@ -406,7 +407,8 @@ export class Placement {
   }
 
   /** Whether the agent could take such tasks if it had a free slot. */
-  #isAble(id: AgentId, { requirement }: QueueNeeds): boolean {
+  #isAble(id: AgentId, wanted: QueueNeeds): boolean {
+    const { requirement } = this.#currentNeeds(wanted);
     const ability = this.#classOf.get(id)?.ability;
     if (ability === undefined || !canTake(ability, requirement)) return false;
     if (ability.isRetired !== true && requirement.decliners === undefined) return true;
@@ -518,7 +520,18 @@ export class Placement {
     unsorted.clear();
   }
 
-  #matchingClasses(queue: QueueNeeds): readonly AgentClass[] {
+  /** The version that a failure hook needs depends on the agents that are present. */
+  #currentNeeds(wanted: QueueNeeds): QueueNeeds {
+    if (wanted.requirement.preferredVersion === undefined) return wanted;
+    this.#present ??= presentAbilities(this.#state, this.#options);
+    const requirement = withPreferredVersion(this.#state, wanted.requirement, this.#present);
+    return requirement === null
+      ? wanted
+      : { ...wanted, requirement, signature: `${wanted.signature}>preferred` };
+  }
+
+  #matchingClasses(wanted: QueueNeeds): readonly AgentClass[] {
+    const queue = this.#currentNeeds(wanted);
     const able = this.#ableClasses(queue);
     if (queue.requirement.continuesVersion !== true || !able.some(hasRetiredRoom)) return able;
     this.#present ??= presentAbilities(this.#state, this.#options);

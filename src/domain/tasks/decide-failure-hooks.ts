@@ -15,6 +15,8 @@ import { lacksRoomFor } from '../retention/decide-drops.ts';
 import { canSeed, seedOf } from '../step-keys/seeds.ts';
 import { createTask } from './create-task.ts';
 import { internalTaskDefaults, type TaskRequest } from './task-spec.ts';
+import { formatFor } from '../base/format-table.ts';
+import { requireFormat } from '../formats/format.ts';
 
 /** The open hooks that a full fleet admits. */
 const OPEN_HOOKS_MAX = 100;
@@ -83,8 +85,15 @@ function hookOf(
   };
 }
 
+/** Raises the format if it can. If it cannot, the hook goes to any version. */
+function payloadVersionOf(context: DecisionContext, { spec: { options } }: Task): number | undefined {
+  const version = options?.minVersion ?? options?.machineVersion;
+  if (version === undefined) return undefined;
+  return requireFormat(context, formatFor.hookVersions, "a hook's version") === null ? version : undefined;
+}
+
 function failureOf(
-  { settings }: DecisionContext,
+  context: DecisionContext,
   task: Task,
   due: DueHooks,
   payload: LedgerValue | null,
@@ -95,11 +104,11 @@ function failureOf(
     id,
     type,
     error,
-    ...given({ name: options?.name, parent: parent?.id }),
+    ...given({ name: options?.name, parent: parent?.id, payloadVersion: payloadVersionOf(context, task) }),
     ...(payload === null ? { isPayloadLost: true } : given({ inputMarks: options?.inputMarks })),
   };
   // The payload and the error have each fitted into an entry, and a message holds two entries. This leaves capacity for the rest.
-  if (valueBytes(payload) + valueBytes(failure) <= 1.5 * settings.entryBytesMax) return failure;
+  if (valueBytes(payload) + valueBytes(failure) <= 1.5 * context.settings.entryBytesMax) return failure;
   const { message, name, code } = error;
   return {
     ...failure,

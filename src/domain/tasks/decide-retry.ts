@@ -27,6 +27,7 @@ import { repairWarningsOf } from './repair-warnings.ts';
 import { refusalOfRetry, type RetryRequest } from './retry-refusals.ts';
 import { kindOf } from '../base/task-kind.ts';
 import { callToDrop, decideDrop, warningsOfDrop } from './drop-call.ts';
+import { hookWarningsOf } from './hook-retries.ts';
 
 /** The task gets a fresh retry budget. Returns warnings. */
 export function decideRetry(
@@ -82,7 +83,7 @@ function effectsOf(
   const warnings = [...warningsOf(state, task, stuck), ...overlapWarningsOf(state, task, discards)];
   if (discards.dropped?.length === 0 && retried.length === 0)
     warnings.push(`no message made task ${task.spec.id} fail, so none was dropped`);
-  warnings.push(...repairWarningsOf(task, discards));
+  warnings.push(...repairWarningsOf(task, discards), ...hookWarningsOf(state, task, discards, retried));
   return { discards, retried, warnings };
 }
 

@@ -70,9 +70,35 @@ const markTexts: Readonly<Record<JournalMark, string>> = {
   dormant: 'no longer asked for',
 };
 
+interface Family {
+  readonly children: readonly Child[];
+  /** Unread, so they include the ends of children whose wait has no saved outcome. */
+  readonly messages: readonly { readonly key: string | null; readonly at: number }[];
+}
+
+/** The statuses of a child or vote with which its wait returns. */
+const settledStatuses: ReadonlySet<string> = new Set(['completed', 'approved', 'rejected', 'expired']);
+
+/** The outcome of a wait is saved only with the next step. If the task has ended before that, its children tell how the wait went. */
+function settleByChildren(steps: Map<string, WorkflowStep>, saved: readonly Saved[], family: Family): void {
+  const records = new Map(saved.map((each) => [each.name, each]));
+  const ends = new Map(family.messages.map(({ key, at }) => [key, at]));
+  for (const { name, members, unlisted } of childGroupsOf(family.children, saved)) {
+    const [step, record] = [steps.get(name), records.get(name)];
+    if (step?.state !== 'unfinished' || record === undefined || record.mark !== undefined) continue;
+    const areAllSubmitted = members.length + unlisted >= (numberIn(record, 'count') ?? 0);
+    const unsettled = members.filter(({ status }) => !settledStatuses.has(status));
+    if (!areAllSubmitted || unsettled.some(({ status }) => status !== 'failed')) continue;
+    const endedAt = members.reduce((latest, { key }) => Math.max(latest, ends.get(key) ?? 0), 0);
+    const tookMs = endedAt === 0 ? step.tookMs : Math.max(0, endedAt - step.startedAt);
+    steps.set(name, { ...step, state: unsettled.length === 0 ? 'done' : 'failed', tookMs });
+  }
+}
+
 /** In the order of their first save, followed by those that run or have failed without a record. */
-export function stepsOf(saved: readonly Saved[], owner: Owner, now: number): WorkflowStep[] {
+export function stepsOf(saved: readonly Saved[], owner: Owner, now: number, family?: Family): WorkflowStep[] {
   const steps = new Map(savedStepsOf(saved, owner, now).map((step) => [step.name, step]));
+  if (family !== undefined && owner.endedAt !== null) settleByChildren(steps, saved, family);
   const { names = [], since = [] } = owner.runningSteps ?? {};
   const last = owner.attempts?.at(-1);
   for (const [index, name] of names.entries()) {

@@ -32,6 +32,12 @@ const changed = {
       description:
         'those of them that are actors, which keep their state and calls because the selection has a status and no task_type, tag or group',
     },
+    skipped_hooks: {
+      type: 'integer',
+      minimum: 1,
+      description:
+        'those of them that are failure hooks whose task is retried too, was retried since or is no longer kept',
+    },
     actors: {
       type: 'integer',
       minimum: 1,
@@ -56,7 +62,10 @@ const changed = {
         },
       },
     },
-    warnings: warningsJsonSchema,
+    warnings: {
+      ...warningsJsonSchema,
+      description: 'present if a retry involves failure hooks, or if the selection has an unknown name',
+    },
     as_of: asOf,
   },
 };
@@ -82,7 +91,7 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
           TaskSelection;
         checkMaySearch(request, selection);
         const fieldOf = (field: string): string => fieldPath(shapes.bulkInput, field);
-        const { skippedActors, withUnread, types, ...result } = await inSteps(
+        const { skippedActors, skippedHooks, withUnread, types, ...result } = await inSteps(
           ({ operation, body }) =>
             writes.write({ request, reply }, operation, { ...body, key: freshKey() }, fieldOf),
           change,
@@ -93,6 +102,7 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
           ...result,
           ...given({
             skipped_actors: skippedActors,
+            skipped_hooks: skippedHooks,
             with_unread: withUnread,
             types: types?.map(({ type, count, actors, withUnread: unread }) => ({
               task_type: type,

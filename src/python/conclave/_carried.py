@@ -13,6 +13,7 @@ Carried = Mapping[str, str | None]
 CarriedSource = Callable[[], Carried | None]
 
 _BYTES_MAX = 2048
+_TRACE_HEADERS = {"traceparent", "tracestate", "baggage", "sentry-trace"}
 
 
 def carried_in(assignment: Assignment) -> Mapping[str, str]:
@@ -39,6 +40,16 @@ def carried_field(*maps: object) -> Json:
     if (size := len(encode(entries))) > _BYTES_MAX:
         raise invalid("carried", f"has {size} bytes as JSON, and may have {_BYTES_MAX}")
     return {"carried": entries} if entries else {}
+
+
+def dropped_by_schedule(source: CarriedSource, own: Carried | None) -> list[str]:
+    """The keys that the client would add to a task now, and that a schedule's task with these entries lacks."""
+    try:
+        entries = carried_field(source()).get("carried", {})
+    except Exception:
+        # Schedules are often set at startup, where a function that expects a request may raise.
+        return []
+    return [key for key in entries if key not in _TRACE_HEADERS and key not in (own or {})]
 
 
 def checked_source(source: CarriedSource | None) -> CarriedSource:

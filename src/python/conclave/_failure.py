@@ -3,7 +3,7 @@
 import hashlib
 import inspect
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from ._stored_errors import ErrorClasses, restored_error
@@ -26,6 +26,8 @@ class FailedTask:
     #: The id of its parent.
     parent: str | None
     carried: Mapping[str, str]
+    #: The version of the type that submitted the payload. None if the task named none, as with version 1.
+    payload_version: int | None = field(default=None, compare=False)
 
 
 OnFailure = Callable[[Context, FailedTask], Awaitable[object]]
@@ -46,8 +48,8 @@ def as_workflow(hook: OnFailure, errors: ErrorClasses) -> Callable[[Context, Any
         if (failure := context._failure) is None:
             raise DoNotRetry("only the leader submits the task of on_failure, when another task has failed")
         id, type, error = failure["id"], failure["type"], restored_error(failure["error"], errors)
-        failed = FailedTask(id, type, failure.get("name"), payload, error, failure.get("parent"), context.carried)
-        await hook(context, failed)
+        name, parent, version = failure.get("name"), failure.get("parent"), failure.get("payloadVersion")
+        await hook(context, FailedTask(id, type, name, payload, error, parent, context.carried, version))
         if context._successor is not None:
             raise DoNotRetry("on_failure cannot use continue_as_new")
 

@@ -120,6 +120,7 @@ class Failure(TypedDict):
     error: Json
     name: NotRequired[str]
     parent: NotRequired[str]
+    payloadVersion: NotRequired[int]
 
 
 class Assignment(TypedDict, total=False):

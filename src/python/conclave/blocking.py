@@ -75,10 +75,14 @@ class _LoopThread:
         finally:
             future.cancel()
 
-    def carrying(self) -> contextvars.Context:
-        """The context in which to wait for a call that sends a task or a message."""
+    def carrying(self, *, is_needed: bool = True) -> contextvars.Context:
+        """The context in which to wait for a call that sends a task or a message, or that only warns of `carried`."""
         context = contextvars.copy_context()
-        context.run(_carried.set, self._carried())
+        try:
+            context.run(_carried.set, self._carried())
+        except Exception:
+            if is_needed:
+                raise
         return context
 
     def stop(self) -> None:
@@ -96,11 +100,12 @@ class _Twin:
 
 
 def _blocking(
-    method: Callable[Concatenate[Any, Arguments], Coroutine[Any, Any, R]], *, carries: bool = False
+    method: Callable[Concatenate[Any, Arguments], Coroutine[Any, Any, R]], *, carries: bool = False, warns: bool = False
 ) -> Callable[Concatenate[_Twin, Arguments], R]:
     def call(self: _Twin, /, *arguments: Arguments.args, **options: Arguments.kwargs) -> R:
-        if carries:
-            return self._thread.carrying().run(self._thread.wait, method(self._twin, *arguments, **options))
+        if carries or warns:
+            context = self._thread.carrying(is_needed=carries)
+            return context.run(self._thread.wait, method(self._twin, *arguments, **options))
         return self._thread.wait(method(self._twin, *arguments, **options))
 
     call.__doc__ = method.__doc__
@@ -144,7 +149,7 @@ class Run(Recipient, Generic[R]):
 
 class Fleet(_Twin):
     _twin: client.Fleet
-    schedule = _blocking(client.Fleet.schedule)
+    schedule = _blocking(client.Fleet.schedule, warns=True)
     unschedule = _blocking(client.Fleet.unschedule)
     schedules = _blocking(client.Fleet.schedules)
     propose = _blocking(client.Fleet.propose)

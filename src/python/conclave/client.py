@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
 from typing import Any, Generic, Self, TypeVar, Unpack, cast, overload
 
-from ._carried import CarriedSource, carried_field, checked_source, explain_old_leader
+from ._carried import Carried, CarriedSource, carried_field, checked_source, dropped_by_schedule, explain_old_leader
 from ._connection import (
     Connection,
     ConnectOptions,
@@ -12,6 +12,7 @@ from ._connection import (
     checked_id,
     download,
     is_upload_gone,
+    log,
     random_id,
     retried,
     settings_of,
@@ -78,6 +79,7 @@ class _Api:
 
     def __init__(self, connection: Connection, timeout: float, carried: CarriedSource) -> None:
         self._carried = carried
+        self._has_warned_of_schedule = False
         self.connection = connection
         self._timeout = timeout
         self.outcomes = self._session("outcomes")
@@ -92,6 +94,13 @@ class _Api:
 
     def _subject(self, operation: str) -> str:
         return f"conclave.{self.connection.fleet}.api.{operation}"
+
+    def warn_of_schedule(self, name: str, own: Carried | None) -> None:
+        if self._has_warned_of_schedule or not (dropped := dropped_by_schedule(self._carried, own)):
+            return
+        self._has_warned_of_schedule = True
+        advice = "pass them to schedule() in the option carried; this is logged once"
+        log.warning("the tasks of schedule %s lack the client's entries %s: %s", name, ", ".join(dropped), advice)
 
     def _session(self, operation: str) -> Session:
         async def ask(request: Json) -> Json:
@@ -340,6 +349,7 @@ class Fleet:
     ) -> dict[str, Any]:
         """Creates or replaces the schedule, and returns its view. Setting the same again changes nothing."""
         request = {"name": name, "key": random_id()} | schedule_fields(type_of(type), payload, options)
+        self._api.warn_of_schedule(name, options.get("carried"))
         view: Json | None = (await self._api.store("schedule", request, _with_payload_upload))["schedule"]
         # A repeat of the request can arrive after another client has removed the schedule.
         if view is None:

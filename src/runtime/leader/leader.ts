@@ -48,6 +48,7 @@ import { LeaderRoom } from './watches/room.ts';
 import { LeaderValues } from './values/leader-values.ts';
 import { seedingOf } from './seeding.ts';
 import { Gate } from './gate/gate.ts';
+import { errorText } from '../../domain/base/error-text.ts';
 
 export class Leader {
   readonly options: LeaderOptions;
@@ -340,6 +341,8 @@ export class Leader {
     if (event.type === 'task.failed') {
       this.#failureLog ??= new FailureLog(this.state, this.options);
       this.committer.afterCommit(this.#failureLog.prepare(event));
+      const task = this.state.tasks.get(event.id);
+      if (task?.spec.failure !== undefined) this.#reportUnfinished('hook', task, errorText(event.error));
     }
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
     if (eventTable[event.type].about === 'member') this.liveness.observe(event as MemberEvent);

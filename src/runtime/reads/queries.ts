@@ -225,7 +225,12 @@ export class Queries {
   }
 
   selected(selection: Selection, change: BulkChange): SelectedTasks {
-    return selectedTasks(() => this.#catalogNow(), selection, change);
+    return selectedTasks(
+      () => this.#catalogNow(),
+      selection,
+      change,
+      (task) => this.cold.shown(task).task,
+    );
   }
 
   /** Throws like `tasks`. */

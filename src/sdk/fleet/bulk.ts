@@ -7,6 +7,7 @@ import type { BulkMessage } from '../../wire/messages/tasks.ts';
 import { plain } from '../../wire/encoding/plain.ts';
 import type { BulkAnswer, RequestBody, Sendable } from '../../wire/operations.ts';
 import type { TaskView } from '../../wire/views/views.ts';
+import { addHookRisks, bulkHookWarnings, noHookRisks } from '../../domain/failure-hooks/hook-risks.ts';
 
 /** Selects tasks in one of three ways: by `ids`, by a filter, or with `all`. */
 export interface TaskSelection extends TaskChoice {
@@ -30,10 +31,14 @@ export interface BulkResult {
   readonly count: number;
   /** The ledger sequence at which the tasks were selected. Pass a dry run's value as `before` to the real call. */
   readonly before: number;
-  /** Number of matching tasks that were left out: by a retry, such as children whose parent has gone on; by a deletion, since an open task continues them; and `skippedActors`. Absent if there are none. */
+  /** Number of matching tasks that were left out: by a retry, such as children whose parent has gone on; by a deletion, since an open task continues them; `skippedActors` and `skippedHooks`. Absent if there are none. */
   readonly skipped?: number;
   /** Number of actors that keep their state and calls, because the selection has a `status` and no `type`, `tag` or `group`. Absent if there are none. */
   readonly skippedActors?: number;
+  /** Number of failure hooks, with their descendants, that a retry leaves out because their task is retried too, was retried since or is no longer kept. Absent if there are none. */
+  readonly skippedHooks?: number;
+  /** Only from a retry: what failure hooks may have undone, and which were left out. Absent if there are none. */
+  readonly warnings?: readonly string[];
   /** Only from a dry run: how many of the tasks are actors whose state would be discarded. Absent if there are none. */
   readonly actors?: number;
   /** Only from a dry run: how many of the tasks would lose calls or messages that they have not read. Absent if there are none. */
@@ -69,6 +74,7 @@ export async function inSteps(
   if ('delete' in body && body.delete !== undefined) throw invalidField('delete', 'is unknown');
   let { before } = options;
   let count = 0;
+  let risks = noHookRisks;
   for (;;) {
     const batch = before === undefined ? body : { ...body, before };
     const step: BulkStep =
@@ -85,7 +91,15 @@ export async function inSteps(
     });
     count += answer.count;
     before = answer.before;
-    const { isDone, skipped, skippedActors, actors, withUnread, types } = answer;
-    if (isDone) return { count, before, ...given({ skipped, skippedActors, actors, withUnread, types }) };
+    risks = addHookRisks(risks, answer.hookRisks);
+    if (!answer.isDone) continue;
+    const { skipped, skippedActors, skippedHooks, actors, withUnread, types } = answer;
+    const warnings = bulkHookWarnings(risks, skippedHooks);
+    return {
+      count,
+      before,
+      ...given({ skipped, skippedActors, skippedHooks, actors, withUnread, types }),
+      ...(warnings.length > 0 && { warnings }),
+    };
   }
 }

@@ -51,6 +51,7 @@ export async function setSchedule(
   checkSpec(spec);
   // The active trace is not added: it would become the parent of every tick.
   let task = taskWith(session.defaults, untyped(spec.task));
+  session.carrier.warnOfSchedule(name, task);
   if (hasSchema(spec.task)) {
     const copies = checkedCopies([task], [typeOf(spec.task)]).catch((error: unknown) => {
       throw renamed(error, (field) => field.replace(/^tasks\.0/, 'task'));

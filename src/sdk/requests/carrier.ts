@@ -3,6 +3,7 @@ import {
   CARRIED_BYTES_MAX,
   carriedFieldsOf,
   carriedProblem,
+  withoutTrace,
   type Carried,
   type CarriedFields,
   type CarriedInput,
@@ -25,6 +26,7 @@ export class Carrier {
   readonly #log: Log;
   readonly #addsNothing: boolean;
   #hasWarned = false;
+  #hasWarnedOfSchedule = false;
 
   constructor(options: CarrierOptions, log: Log) {
     this.#options = options;
@@ -56,6 +58,27 @@ export class Carrier {
       ...message,
       ...carriedFieldsOf({ carried, propagated: this.#fitting(carried, this.#headers()) }),
     };
+  }
+
+  /** A schedule outlasts the request that sets it, so its task gets none of the client's entries. This says so once. */
+  warnOfSchedule(schedule: string, task: TaskInput): void {
+    if (this.#hasWarnedOfSchedule) return;
+    const dropped = this.#keysWithoutTrace().filter((key) => !Object.hasOwn(task.carried ?? {}, key));
+    if (dropped.length === 0) return;
+    this.#hasWarnedOfSchedule = true;
+    this.#log.warn(
+      { schedule, dropped },
+      `the tasks of schedule ${schedule} do not get what the client carries (${dropped.join(', ')}): give its task the option carried, as in type.task(payload, { carried }); this is logged once`,
+    );
+  }
+
+  #keysWithoutTrace(): string[] {
+    try {
+      return Object.keys(withoutTrace({ carried: this.#entries() })?.carried ?? {});
+    } catch {
+      // Schedules are often set at startup, where a function that expects a request may throw.
+      return [];
+    }
   }
 
   #entries(): CarriedInput {

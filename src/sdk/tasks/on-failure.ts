@@ -22,6 +22,8 @@ export interface FailedTask {
   readonly name?: string;
   /** The payload as it was submitted. Neither the schema nor `migrate` has seen it, since either may be what refused it. */
   readonly payload: unknown;
+  /** The version of the type that submitted the payload. Absent if the task named none, as with version 1, and below ledger format 8. */
+  readonly payloadVersion?: number;
   /** Set if the value stream has lost the payload, which is then null. */
   readonly isPayloadLost?: true;
   /** The error as the ledger stores it, which is not an `Error`. */

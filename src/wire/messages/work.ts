@@ -154,6 +154,7 @@ const FailureSchema = Type.Object({
   name: Type.Optional(Type.String()),
   parent: Type.Optional(Id),
   inputMarks: Type.Optional(Type.String()),
+  payloadVersion: Type.Optional(Count),
   isPayloadLost: Type.Optional(Type.Boolean()),
 });
 

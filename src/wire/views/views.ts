@@ -260,6 +260,12 @@ const taskFields = {
       discarded: Count('a fresh retry has withdrawn the output up to this attempt; otherwise 0'),
     }),
   ),
+  failureHook: Type.Optional(
+    Described('only of a task that is read by its id: the hook of its latest failure, while that is kept', {
+      id: Nullable(Type.String(), "the hook's task; null until it has been submitted"),
+      status: words(taskStatuses, 'its status; pending until it has been submitted'),
+    }),
+  ),
   retryAdvice: Type.Optional(
     Described('only of a failed task that is read by its id, if a plain retry is refused or may not help', {
       allows: words(

@@ -16,7 +16,7 @@ export function shop(look) {
     log('placed', { items: 2 });
     const charged = await step('charge', look);
     await sleep('cool', 1_100);
-    if (payload === 'bad') throw new RangeError('out of tea');
+    if (payload === 'bad') throw new RangeError('out of tea', { cause: new Error('no harvest') });
     return [
       charged,
       await call('pack', { type: 'pack' }),

@@ -6,7 +6,7 @@ import { useActing } from '../../parts/acting.ts';
 import { ask } from '../../parts/question.tsx';
 import { whyNot } from '../../state/session.ts';
 import { time } from '../../state/shown.ts';
-import { commandOf, questionOf, skippedText, type Found } from '../tasks/bulk.ts';
+import { commandOf, questionOf, skippedText, warningsIn, type Found } from '../tasks/bulk.ts';
 import { selectionOf, type Filter } from '../tasks/filter.ts';
 
 interface Props {
@@ -21,16 +21,20 @@ export function RetryButton({ filter, detail, children }: Props) {
   if (time.value === 'past') return null;
   const selection = selectionOf(filter);
   const prepare = async (): Promise<void> => {
-    const {
-      count,
-      before,
-      skipped = 0,
-    } = await change<Found>('POST', 'tasks/retry', { ...selection, dry_run: true });
+    const found = await change<Found>('POST', 'tasks/retry', { ...selection, dry_run: true });
+    const { count, before } = found;
+    const skipped = (found.skipped ?? 0) - (found.skipped_hooks ?? 0);
+    if (count === 0 && found.skipped_hooks !== undefined) throw new Error(warningsIn(found).join(' '));
     if (count === 0)
       throw new Error(skipped === 0 ? 'These tasks were retried already.' : skippedText(skipped));
     const impact = { total: count, running: 0, lostMs: null };
     ask({
-      ...questionOf('retry', { impact, selected: null, command: commandOf('retry', selection, before) }),
+      ...questionOf('retry', {
+        impact,
+        found,
+        selected: null,
+        command: commandOf('retry', selection, before),
+      }),
       detail: skipped === 0 ? detail : `${detail} ${skippedText(skipped)}`,
       act: () => change('POST', 'tasks/retry', { ...selection, before }),
     });

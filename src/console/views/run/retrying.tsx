@@ -1,4 +1,4 @@
-/** Retries one task. It asks first if that repeats completed work, or if the task or an ancestor has gone on since the failure. */
+/** Retries one task. It asks first if that repeats completed work, if the leader warns, or if the task or an ancestor has gone on since. */
 import type { RetryPlan } from '../../../domain/tasks/decide-retry.ts';
 import {
   ranSinceFailure,
@@ -83,7 +83,7 @@ async function consequencesOf(task: Task, request: Retry['request']): Promise<Po
       more: 'A retry does not undo that.',
     });
   const { repeats = '', warnings = [], drops } = plan ?? {};
-  for (const text of warnings)
+  for (const text of warnings.filter((each) => advice?.includes(each) !== true))
     points.push({ glyph: 'attention', tone: 'warn', text: `${capitalised(text)}.` });
   if (drops !== undefined && drops.total > 0)
     points.push({
@@ -107,7 +107,6 @@ async function planOf(
   task: Task,
   request: Retry['request'],
 ): Promise<{ repeats: string } & Pick<RetryPlan, 'warnings' | 'drops'>> {
-  if (Object.keys(request).length === 0) return { repeats: '', warnings: [] };
   const dryRun = { ...request, dry_run: true };
   const { plan } = await change<{ readonly plan: RetryPlan }>('POST', `tasks/${task.task_id}/retry`, dryRun);
   return { ...plan, repeats: repeatedSteps(task, plan) };

@@ -41,7 +41,7 @@ export function sourcesOf(task: Task, records: Workflow['saved']) {
 
 export function stepsIn({ task, workflow }: Pick<RunTree, 'task' | 'workflow'>, now: number): WorkflowStep[] {
   const sources = sourcesOf(task, workflow.saved);
-  return stepsOf(sources.saved, sources, now);
+  return stepsOf(sources.saved, sources, now, workflow);
 }
 
 /** The descendant in which a failure began, as far as the run is loaded. */

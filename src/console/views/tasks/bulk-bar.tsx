@@ -17,6 +17,7 @@ import {
   past,
   questionOf,
   sparedText,
+  warningsIn,
   type Impact,
   type Selection,
   type Found,
@@ -54,6 +55,7 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
     const found = await change<Found>('POST', `tasks/${how}`, { ...selection, dry_run: true });
     if (found.count === 0 && found.skipped_actors !== undefined)
       throw new Error(sparedText(found.skipped_actors));
+    if (found.count === 0 && found.skipped_hooks !== undefined) throw new Error(warningsIn(found).join(' '));
     if (found.count === 0) throw new Error(`None of the selected tasks can be ${past[how]}.`);
     const impact = ticks.isAll
       ? await impactOfAll(how, { selection, found })

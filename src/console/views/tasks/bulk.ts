@@ -2,7 +2,7 @@
 import { shellQuoted } from '../../../lib/suggestions.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Task } from '../../api/shapes.ts';
-import { count, duration, plural } from '../../parts/wording.ts';
+import { capitalised, count, duration, plural } from '../../parts/wording.ts';
 import type { Change } from './filter.ts';
 import { countsByType } from '../../../lib/name-list.ts';
 
@@ -20,9 +20,9 @@ interface Question {
 
 interface Point {
   readonly glyph: 'pending' | 'running' | 'attention';
-  readonly tone?: 'bad';
+  readonly tone?: 'bad' | 'warn';
   readonly text: string;
-  readonly more: string;
+  readonly more?: string;
 }
 
 /** Either task ids or a filter. */
@@ -34,6 +34,8 @@ export interface Found {
   readonly before: number;
   readonly skipped?: number;
   readonly skipped_actors?: number;
+  readonly skipped_hooks?: number;
+  readonly warnings?: readonly string[];
   readonly actors?: number;
   readonly with_unread?: number;
   readonly types?: readonly {
@@ -45,6 +47,11 @@ export interface Found {
 
 export function skippedText(skipped: number): string {
   return `${plural(skipped, 'task')} cannot be retried in bulk; open ${skipped === 1 ? 'it' : 'one'} to see why.`;
+}
+
+/** As sentences. */
+export function warningsIn({ warnings = [] }: Pick<Found, 'warnings'>): string[] {
+  return warnings.map((each) => `${capitalised(each)}.`);
 }
 
 export interface Impact {
@@ -68,10 +75,10 @@ interface Asked {
 }
 
 export function questionOf(change: Change, { impact, selected, command, found = {} }: Asked): Question {
-  const { types = [], actors = 0, skipped_actors: spared = 0 } = found;
+  const { types = [], actors = 0, skipped_actors: spared = 0, skipped_hooks: hooks = 0 } = found;
   const { total, running } = impact;
   const tasks = plural(total, 'task');
-  const rest = selected === null ? 0 : selected - total - spared;
+  const rest = selected === null ? 0 : selected - total - spared - hooks;
   const isOne = total === 1;
   const byType = types.map((each) => ({ type: each.task_type, count: each.count }));
   const detail = [
@@ -117,7 +124,10 @@ export function questionOf(change: Change, { impact, selected, command, found = 
   return {
     ...shared,
     title: `Retry ${tasks}?`,
-    points: [{ glyph: 'pending', text, more: 'with the retry count reset' }],
+    points: [
+      { glyph: 'pending', text, more: 'with the retry count reset' },
+      ...warningsIn(found).map((each): Point => ({ glyph: 'attention', tone: 'warn', text: each })),
+    ],
     yes: `Retry ${tasks}`,
     no: 'Go back',
     isGrave: false,

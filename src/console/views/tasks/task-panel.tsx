@@ -33,6 +33,7 @@ import { instanceHref } from '../machines/route-id.ts';
 import { scopeText } from '../../parts/pausing.tsx';
 import { Tags, tagsIn } from './tags.tsx';
 import { isPlainRetryLeading, retryTask } from '../run/retrying.tsx';
+import { carriedText } from '../../../domain/base/carried.ts';
 
 /** `onRun` is called if the task turns out to need a page. */
 export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: () => void }) {
@@ -165,6 +166,19 @@ export function factsOf(task: Task): readonly Fact[] {
         View the predecessor
       </a>,
     ]);
+  if (task.failure_hook !== undefined) {
+    const { id, status } = task.failure_hook;
+    facts.push([
+      'Failure hook',
+      id === null ? (
+        'due'
+      ) : (
+        <a class={status === 'failed' ? 'bad' : 'accent'} href={taskHref(id)}>
+          {status}
+        </a>
+      ),
+    ]);
+  }
   if (task.tick !== undefined) {
     const { schedule } = task.tick;
     facts.push([
@@ -179,6 +193,7 @@ export function factsOf(task: Task): readonly Fact[] {
   facts.push(['Statechart', <ChartLink task={task} />]);
   if (timeout !== null) facts.push(['Timeout', duration(timeout)]);
   facts.push(...optionFacts({ ...task, tags: undefined }, 'console', snakeCase));
+  if (task.carried !== undefined) facts.push(['Carried', carriedText(task.carried)]);
   if (tagsIn(task).length > 0) facts.push(['Tags', <Tags task={task} />]);
   return facts;
 }

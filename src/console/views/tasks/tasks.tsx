@@ -20,6 +20,7 @@ import { isRun } from './task-link.ts';
 import { TaskPanel } from './task-panel.tsx';
 import { tagsIn } from './tags.tsx';
 import { ArchiveNote } from './archive-note.tsx';
+import { mayMatchArchived } from '../../../domain/archive/searches.ts';
 
 const idOf = ({ task_id: id }: Task): string => id;
 const nothing = {};
@@ -113,14 +114,17 @@ function useTicks(key: string): readonly [Ticks, (ticks: Ticks) => void] {
 function NoTasks({ hasArchive }: { readonly hasArchive: boolean }) {
   const { filter } = route.value;
   const isAll = statusOf(filter) === 'all';
-  const mayBeArchived = hasArchive && ['all', 'completed', 'cancelled'].includes(statusOf(filter));
+  const mayBeArchived =
+    hasArchive && mayMatchArchived({ ...filter, status: isAll ? undefined : statusOf(filter) });
   const hasEnded = overview.value?.status.tasks.total !== 0 || hasArchive;
   return (
     <div class="remark">
       <p>
-        {isNarrow(filter) || filter['sort'] !== undefined || statusOf(filter) !== 'open'
-          ? 'No matching tasks.'
-          : 'No tasks are waiting or running.'}
+        {mayBeArchived
+          ? 'No matching tasks in memory. The archive may have some.'
+          : isNarrow(filter) || filter['sort'] !== undefined || statusOf(filter) !== 'open'
+            ? 'No matching tasks.'
+            : 'No tasks are waiting or running.'}
       </p>
       <p class="dim">
         {mayBeArchived ? (

@@ -19,6 +19,8 @@ import { DeletionScan } from '../archive/deletion-scan.ts';
 import type { Leader } from '../leader.ts';
 import { wrongSelection, type SelectedTasks, type Selection } from '../../reads/indexes/selection.ts';
 import { nameOf } from '../requests/submission.ts';
+import { given } from '../../../domain/base/fields.ts';
+import { hookRisksOf } from '../../../domain/tasks/hook-retries.ts';
 
 interface Step {
   /** As the later steps of the same call will have it. */
@@ -29,10 +31,7 @@ interface Step {
   readonly scan?: DeletionScan;
 }
 
-interface Progress {
-  readonly count: number;
-  readonly isDone: boolean;
-}
+type Progress = Pick<BulkAnswer, 'count' | 'isDone' | 'hookRisks'>;
 
 const tooManyScans = problem('LIMIT_REACHED', 'too many deletions are searching the archive; retry later');
 
@@ -81,7 +80,10 @@ function takeStep(leader: Leader, message: Incoming, step: Step): void {
     return { ...counts, before: request.before, isDone, ...(isDone && selected.leftOut()) };
   };
   if (request.dryRun === true) {
-    requestQueue.read(message, () => answer(countedBy(step)), false);
+    const counted = (): BulkAnswer => answer(countedBy(step));
+    // A retry names the steps that it keeps, which a cold task has in the value stream.
+    if (step.change === 'retry') requestQueue.readCold(message, counted);
+    else requestQueue.read(message, counted, false);
     return;
   }
   const name = nameOf(request, message.data, () => options.random.id());
@@ -110,14 +112,28 @@ function decideStep(
   // A repeat changes nothing, and its count does not say whether the original had reached the end of the archive.
   const isInDoubt =
     scan !== undefined && context.state.blocksCreated > 0 && repeatOf(context, name) !== undefined;
+  const { state } = context;
+  let hookRisks: Progress['hookRisks'];
   const verdict = decideBulk(context, name, {
     change,
-    find: () => (isAtEnd ? selected.next().slice(0, BULK_STEP_MAX - archived.length) : []),
+    find: () => {
+      const ids = isAtEnd ? selected.next().slice(0, BULK_STEP_MAX - archived.length) : [];
+      if (change === 'retry')
+        hookRisks = hookRisksOf(
+          state,
+          ids.flatMap((id) => state.tasks.peek(id) ?? []),
+        );
+      return ids;
+    },
     deleteArchived: () => {
       decideArchivedDeletions(context, archived, taskOfRow);
       return archived.map(({ row }) => row.id);
     },
   });
   if (verdict.kind === 'refused') return verdict;
-  return accepted({ count: verdict.value, isDone: isAtEnd && !isInDoubt && verdict.value < BULK_STEP_MAX });
+  return accepted({
+    count: verdict.value,
+    isDone: isAtEnd && !isInDoubt && verdict.value < BULK_STEP_MAX,
+    ...given({ hookRisks }),
+  });
 }

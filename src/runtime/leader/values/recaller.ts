@@ -62,10 +62,17 @@ export class Recaller {
 
   /** Calls `done` once the state has what this retry needs. It need not be committed, since the retry follows it. */
   forRetry(id: () => TaskId, request: RetryRequest, done: (refusal: Problem | null) => void): void {
+    let isNeeded = true;
     const lacking = (): { task: Task; pieces: readonly Piece[] } | null => {
       const task = this.#leader.state.tasks.get(id());
-      const lacked = task === undefined ? null : lackedByRetry(task, request);
-      if (task === undefined || lacked === null) return null;
+      if (task === undefined) return null;
+      const needed = lackedByRetry(task, request);
+      isNeeded = needed !== null;
+      // The warning about a failure hook names the task's steps. If they cannot be read, the retry goes on without their names.
+      const lacksNames =
+        task.status === 'failed' && task.cold !== undefined && task.hookedFailures !== undefined;
+      const lacked = needed ?? (lacksNames ? 'core' : null);
+      if (lacked === null) return null;
       if (lacked === 'core') return { task, pieces: this.#cold.pieces(task) ?? [] };
       return {
         task,
@@ -73,7 +80,7 @@ export class Recaller {
       };
     };
     this.#cold.complete(lacking, (outcome) => {
-      if ('problem' in outcome) done(outcome.problem);
+      if ('problem' in outcome) done(isNeeded ? outcome.problem : null);
       else if (outcome.value === null) done(null);
       else {
         const { task, pieces } = outcome.value;

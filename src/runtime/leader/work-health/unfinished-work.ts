@@ -1,6 +1,6 @@
 /**
- * Counts the work that was given up half-way lately: a cleanup that did not finish, and an actor's call that ended without reaching
- * its recorded effects. Neither is among the failures, and nothing will try it again. The texts name no error, which may hold users' data.
+ * Counts the work that was given up half-way lately: a cleanup that did not finish, a failure hook that failed, and an actor's call that
+ * ended without reaching its recorded effects. Nothing will try it again. The texts name no error, which may hold users' data.
  */
 import type { UnfinishedKind } from '../../../domain/base/decision.ts';
 import { currentAttempt, type FleetState, type Task } from '../../../domain/base/state.ts';
@@ -28,6 +28,11 @@ export const unfinishedKinds = {
     remedy:
       'undo or finish those effects by hand. In methods, read the time with `now()`, and guard changed code with `startVersion`',
   },
+  hook: {
+    outcome: 'failed',
+    warning: 'a failure hook did not finish',
+    remedy: 'retry either the hook or its task, or finish the work by hand',
+  },
 } as const satisfies Record<UnfinishedKind, object>;
 
 export class UnfinishedWork {
@@ -39,7 +44,7 @@ export class UnfinishedWork {
   });
   readonly #latest = new Map<UnfinishedKind, Subject & { readonly at: number }>();
 
-  /** Starts from the ended tasks, so that a fail-over hides no cleanup. The state has no trace of an unfinished call. */
+  /** Starts from the ended tasks, so that a fail-over hides no cleanup or hook. The state has no trace of an unfinished call. */
   constructor(fleet: string, state: FleetState) {
     this.#fleet = fleet;
     if (state.counts.tasks.cancelled + state.counts.tasks.failed === 0) return;
@@ -49,6 +54,8 @@ export class UnfinishedWork {
     for (const stored of recent.slice(-EXAMINED_MAX)) {
       const task = readable(stored);
       if (hasUnfinishedCleanup(task)) this.add('cleanup', task.spec, task.endedAt ?? state.at);
+      if (task.status === 'failed' && task.spec.failure !== undefined)
+        this.add('hook', task.spec, task.endedAt ?? state.at);
     }
   }
 

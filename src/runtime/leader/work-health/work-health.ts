@@ -128,6 +128,7 @@ export class WorkHealth {
       failing_tasks: this.#failing.check(at),
       unfinished_cleanups: this.#unfinished.check('cleanup', at),
       unfinished_calls: this.#unfinished.check('call', at),
+      unfinished_hooks: this.#unfinished.check('hook', at),
       failed_actors: failedActorsProblem(fleet, state),
       diverged_tasks: divergedProblem(fleet, state, at),
       stalled_sources: stalledSources(sourceViews(state, { fleet, roster })),
@@ -167,8 +168,7 @@ export class WorkHealth {
     for (const problem of problems) {
       const { cause, subject, count } = problem;
       // Each of these has had a warning of its own.
-      if (cause === 'unfinished_cleanups' || cause === 'unfinished_calls' || cause === 'excluded_agents')
-        continue;
+      if (cause.startsWith('unfinished_') || cause === 'excluded_agents') continue;
       const key = `${subject} ${count}`;
       const last = this.#warnings.get(cause);
       if (last !== undefined && (last.key === key || now - last.at < WARNING_PAUSE_MS)) continue;
@@ -200,7 +200,9 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
     inspected: () => leader.inspectedStreams,
     archive: () => ({
       streamBytes: leader.values.keeper.facts?.bytesMax,
-      isFullOfKeys: leader.state.archivedKeys > 0 && leader.values.archive.isFull,
+      isFullOfKeys:
+        leader.state.archivedKeys > 0 &&
+        (leader.values.archive.isFull || leader.values.archive.takesOnlyRuns),
     }),
     stream: new StreamHealth(leader),
     failingAgents: () => leader.placement.avoidance.failingAgents(),

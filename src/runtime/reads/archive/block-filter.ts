@@ -3,11 +3,7 @@ import type { Block } from '../../../domain/archive/archive-model.ts';
 import { normalTag } from '../../../domain/tags/tags.ts';
 import type { ArchiveReader } from '../../archive/reader.ts';
 import type { CatalogFilter } from '../indexes/catalog.ts';
-
-/** Whether a filter with this status, or with none, can match an archived run. */
-export function isArchivedStatus(status: CatalogFilter['status']): boolean {
-  return status === undefined || status === 'completed' || status === 'cancelled';
-}
+import { mayMatchArchived } from '../../../domain/archive/searches.ts';
 
 /** False only if no row of the block matches. */
 export function mayHoldMatch(
@@ -16,9 +12,7 @@ export function mayHoldMatch(
   reader: Pick<ArchiveReader, 'mayHave'>,
 ): boolean {
   const { type = block.type, since = -Infinity, until = Infinity, tag, group, parent } = filter;
-  if (block.kind !== 'run' || type !== block.type || !isArchivedStatus(filter.status)) return false;
-  // Only open tasks match these two.
-  if (filter.diverged === true || filter.unread === true) return false;
+  if (block.kind !== 'run' || type !== block.type || !mayMatchArchived(filter)) return false;
   if (block.endedTo < since || block.endedFrom > until) return false;
   return (
     (tag === undefined || reader.mayHave(block.id, `tag:${normalTag(tag)}`)) &&

@@ -4,12 +4,12 @@ import { listMatcherOf, taskFilterNames } from '../../../domain/tasks/filters.ts
 import type { KeptTasks } from '../../values/kept-tasks.ts';
 import { keyOfTask, type CatalogFilter } from '../indexes/catalog.ts';
 import { follows, type Found, type Slice } from '../paging/page.ts';
-import { isArchivedStatus } from './block-filter.ts';
+import { mayMatchArchived } from '../../../domain/archive/searches.ts';
 
 /** Empty for a filter without a name. Run it through `cold.complete`. */
 export function archivedByName(kept: KeptTasks, filter: CatalogFilter): Task[] {
   const { name, status } = filter;
-  if (name === undefined || !isArchivedStatus(status)) return [];
+  if (name === undefined || !mayMatchArchived(filter)) return [];
   const types = filter.type === undefined ? [...kept.archivedTypes] : [filter.type];
   const matches = listMatcherOf(filter, taskFilterNames);
   return kept

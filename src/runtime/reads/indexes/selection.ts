@@ -27,6 +27,8 @@ import { factsOfCompressed } from '../../../domain/fleet/compressed-tasks.ts';
 import { typeOf, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { sumOf } from '../../../lib/sum.ts';
+import { given } from '../../../domain/base/fields.ts';
+import { BulkHooks, hookRisksOf } from '../../../domain/tasks/hook-retries.ts';
 
 export type Selection = Resolved<Omit<BulkMessage, 'all' | 'dryRun' | 'key'>>;
 
@@ -49,8 +51,8 @@ export function wrongSelection(message: BulkMessage, change: BulkChange): Proble
   return invalid([{ field: 'status', message: `must be one of ${words}, to ${change} what stands there` }]);
 }
 
-type SelectedCounts = Pick<BulkAnswer, 'count' | 'types' | 'actors' | 'withUnread'>;
-type LeftOutCounts = Pick<BulkAnswer, 'skipped' | 'skippedActors'>;
+type SelectedCounts = Pick<BulkAnswer, 'count' | 'types' | 'actors' | 'withUnread' | 'hookRisks'>;
+type LeftOutCounts = Pick<BulkAnswer, 'skipped' | 'skippedActors' | 'skippedHooks'>;
 
 interface TypeCounts {
   readonly type: string;
@@ -71,14 +73,16 @@ export interface SelectedTasks {
   readonly next: () => readonly TaskId[];
 }
 
+/** `read` returns a cold task with its steps, if it can. */
 export function selectedTasks(
   catalog: () => Catalog,
   selection: Selection,
   change: BulkChange,
+  read: (task: Task) => Task,
 ): SelectedTasks {
   return {
     oversizedSearch: () => oversizedSearch(catalog(), selection, change),
-    counts: (archived = new Map()) => countSelected(catalog(), selection, change, archived),
+    counts: (archived = new Map()) => countSelected(catalog(), selection, change, { archived, read }),
     leftOut: () => countLeftOut(catalog(), selection, change),
     next: () => nextSelected(catalog(), selection, change),
   };
@@ -107,7 +111,7 @@ function countSelected(
   catalog: Catalog,
   selection: Selection,
   change: BulkChange,
-  archived: ReadonlyMap<string, number>,
+  { archived, read }: { readonly archived: ReadonlyMap<string, number>; readonly read: (task: Task) => Task },
 ): SelectedCounts {
   const byType = new Map<string, TypeCounts>();
   for (const [type, count] of archived) byType.set(type, { type, count, actors: 0 });
@@ -129,7 +133,11 @@ function countSelected(
     add(stored);
     return true;
   };
-  for (const task of selected(catalog, selection, change, takesCompressed)) add(task);
+  const retried: Task[] = [];
+  for (const task of selected(catalog, selection, change, takesCompressed)) {
+    add(task);
+    if (change === 'retry') retried.push(task);
+  }
   const types = [...byType.values()].sort(
     (a, b) => b.actors - a.actors || (b.withUnread ?? 0) - (a.withUnread ?? 0) || b.count - a.count,
   );
@@ -140,6 +148,7 @@ function countSelected(
     ...(types.length > 0 && { types: types.slice(0, BULK_TYPES_LISTED) }),
     ...(actors > 0 && { actors }),
     ...(withUnread > 0 && { withUnread }),
+    ...given({ hookRisks: hookRisksOf(catalog.state, retried, read) }),
   };
 }
 
@@ -160,8 +169,9 @@ function sparedActorTest(catalog: Catalog): (stored: StoredTask) => boolean {
 }
 
 function countLeftOut(catalog: Catalog, selection: Selection, change: BulkChange): LeftOutCounts {
+  if (change === 'retry') return countUnretried(catalog, selection);
   const skippedActors = sparesActors(selection, change) ? countActors(catalog, selection, change) : 0;
-  const skipped = skippedActors + countSkipped(catalog, selection, change);
+  const skipped = skippedActors + (change === 'delete' ? countUndeleted(catalog, selection) : 0);
   return { ...(skipped > 0 && { skipped }), ...(skippedActors > 0 && { skippedActors }) };
 }
 
@@ -176,24 +186,42 @@ function countActors(catalog: Catalog, selection: Selection, change: BulkChange)
   return count;
 }
 
-/** Of a deletion, only the earlier tasks of open chains count, since those of ended chains depend on the latest task. */
-function countSkipped(catalog: Catalog, selection: Selection, change: BulkChange): number {
+/** Only the earlier tasks of open chains count, since those of ended chains depend on the latest task. */
+function countUndeleted(catalog: Catalog, selection: Selection): number {
   const { state } = catalog;
-  if (change === 'cancel' || (change === 'delete' && state.chains.size === 0)) return 0;
-  const { before = Infinity } = selection;
+  if (state.chains.size === 0) return 0;
   let count = 0;
-  if (change === 'delete') {
-    const take = (id: TaskId): true => {
-      const latest = keptSuccessorOf(state, id);
-      if (latest !== undefined && state.tasks.head(latest)?.endedAt === null) count += 1;
-      return true;
-    };
-    for (const { spec } of candidates(catalog, selection, change, take)) take(spec.id);
-    return count;
-  }
-  for (const task of candidates(catalog, selection, change))
-    if (changedAt(task) <= before && !canBeChanged(state, task, change)) count += 1;
+  const take = (id: TaskId): true => {
+    const latest = keptSuccessorOf(state, id);
+    if (latest !== undefined && state.tasks.head(latest)?.endedAt === null) count += 1;
+    return true;
+  };
+  for (const { spec } of candidates(catalog, selection, 'delete', take)) take(spec.id);
   return count;
+}
+
+function countUnretried(catalog: Catalog, selection: Selection): LeftOutCounts {
+  const { before = Infinity } = selection;
+  const isSparedHook = sparedHookTest(catalog, selection);
+  let [skipped, skippedHooks] = [0, 0];
+  for (const task of candidates(catalog, selection, 'retry')) {
+    if (changedAt(task) > before) continue;
+    if (!canBeChanged(catalog.state, task, 'retry')) skipped += 1;
+    else if (isSparedHook(task)) skippedHooks += 1;
+  }
+  skipped += skippedHooks;
+  return { ...(skipped > 0 && { skipped }), ...(skippedHooks > 0 && { skippedHooks }) };
+}
+
+/** Returns a test for the hooks that a retry leaves out. It must see every task that could be retried, in the catalog's order. */
+function sparedHookTest({ state }: Catalog, { ids, type }: Selection): (task: Task) => boolean {
+  const hooks = new BulkHooks(state);
+  return (task) => {
+    const hookType = hooks.outdatedHookTypeOf(task);
+    if (hookType !== null && hookType !== type && ids === undefined) return true;
+    hooks.add(task);
+    return false;
+  };
 }
 
 /** No change applies to such a task on its own. */
@@ -218,13 +246,15 @@ function* selected(
 ): Iterable<Task> {
   const { before = Infinity } = selection;
   const isSpared = sparesActors(selection, change) ? sparedActorTest(catalog) : () => false;
+  const isSparedHook = change === 'retry' ? sparedHookTest(catalog, selection) : () => false;
   const passesCompressed = (id: TaskId): boolean =>
     isContinued(catalog, id) ||
     isSpared(catalog.state.tasks.head(id) as StoredTask) ||
     takesCompressed?.(id) === true;
   for (const task of candidates(catalog, selection, change, passesCompressed)) {
     if (isSpared(task)) continue;
-    if (changedAt(task) <= before && canBeChanged(catalog.state, task, change)) yield task;
+    if (changedAt(task) <= before && canBeChanged(catalog.state, task, change) && !isSparedHook(task))
+      yield task;
   }
 }
 

@@ -71,10 +71,18 @@ export function waitingView(task: Task): NonNullable<TaskView['waiting']> {
   };
 }
 
-/** Adds the advice on a retry. Lists omit it, since it visits the task's failed descendants. */
+/** Adds the advice on a retry, and the failure hook. Lists omit both, since they visit other tasks. */
 export function withAdvice(view: TaskView, task: Task, state: FleetState): TaskView {
   const retryAdvice = task.status === 'failed' ? retryAdviceOf(state, task) : null;
-  return retryAdvice === null ? view : { ...view, retryAdvice };
+  return { ...view, ...given({ failureHook: hookView(state, task), retryAdvice: retryAdvice ?? undefined }) };
+}
+
+function hookView({ tasks, dueHooks }: FleetState, { spec, hookedFailures }: Task): TaskView['failureHook'] {
+  if (hookedFailures === undefined) return undefined;
+  if (dueHooks.has(spec.id)) return { id: null, status: 'pending' };
+  const hooks = tasks.companionsOf(spec.id).filter((each) => each.spec.failure !== undefined);
+  const [latest] = hooks.sort((a, b) => b.ordinal - a.ordinal);
+  return latest && { id: latest.spec.id, status: latest.status };
 }
 
 /** A name finds its holder or, if it is free, the last task that had it. Throws `INVALID` or `NOT_FOUND`. */

@@ -1,0 +1,141 @@
+/**
+ * How retries meet failure hooks. A hook may have undone the steps that a retry of its task keeps, and the retry of a hook may undo what
+ * its task has achieved since.
+ */
+import { namesAndRest } from '../../lib/name-list.ts';
+import type { Discards } from '../base/events.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { keptStepsText, type HookRisks } from '../failure-hooks/hook-risks.ts';
+import { forgottenBy } from '../workflows/forgetting.ts';
+import { hasEffect } from '../workflows/step-kinds.ts';
+import { blameOf, descendantsOf, STEPS_LISTED } from './retry-advice.ts';
+
+/** How many cold tasks of each type a bulk retry reads for the names of their steps. */
+const COLD_SAMPLES = 3;
+
+function hasHadHook({ hookedFailures }: Task): boolean {
+  return hookedFailures !== undefined;
+}
+
+/** The steps with an effect that this retry does not run again. A cold task has none in memory. */
+function keptStepsOf(task: Task, discards: Discards = {}): string[] {
+  const saved = task.durable?.saved;
+  if (saved === undefined || discards.fresh === true) return [];
+  const [forgotten, failed] = [forgottenBy(saved, discards), blameOf(task)?.step];
+  return [...saved.values()].flatMap(({ name, kind }) =>
+    hasEffect(kind) && name !== failed && !forgotten.has(name) ? name : [],
+  );
+}
+
+/** Nearest first. */
+function ancestorsOf({ tasks }: FleetState, task: Task): Task[] {
+  const ancestors: Task[] = [];
+  const parentOf = ({ spec }: Task): Task | undefined => spec.parent && tasks.peek(spec.parent.id);
+  for (let next = parentOf(task); next !== undefined; next = parentOf(next)) ancestors.push(next);
+  return ancestors;
+}
+
+/** Those that have had a hook, among the descendants that are retried with the task and the failed ancestors whose work it does. */
+function hookedRelativesOf(state: FleetState, task: Task, retried: readonly Task[]): Task[] {
+  const failed = ancestorsOf(state, task).filter(({ status }) => status === 'failed');
+  return [...retried, ...failed].filter(hasHadHook);
+}
+
+interface FailedHook {
+  readonly type: string;
+  /** The task whose failure it follows. */
+  readonly owner: TaskId;
+  /** The owner has been retried since that failure. One that has left memory may have been, so it counts too. */
+  readonly isOutdated: boolean;
+}
+
+/** The failed hook that the task is, or is a descendant of. */
+function failedHookOf(state: FleetState, task: Task): FailedHook | null {
+  const { spec, status, submittedAt } = ancestorsOf(state, task).at(-1) ?? task;
+  if (spec.failure === undefined || status !== 'failed') return null;
+  const owner = state.tasks.head(spec.failure.id);
+  const isOutdated = owner?.status !== 'failed' || (owner.endedAt ?? Infinity) > submittedAt;
+  return { type: spec.type, owner: spec.failure.id, isOutdated };
+}
+
+/** For the retry of one task, with the descendants that are `retried` in place. */
+export function hookWarningsOf(
+  state: FleetState,
+  task: Task,
+  discards: Discards,
+  retried: readonly Task[],
+): string[] {
+  const warnings: string[] = [];
+  if (hasHadHook(task))
+    warnings.push(
+      `task ${task.spec.id} has had a failure hook, which may have undone its work${keptStepsText(keptStepsOf(task, discards))}`,
+    );
+  const relatives = hookedRelativesOf(state, task, retried);
+  if (relatives.length > 0) {
+    const names = namesAndRest(relatives.map(({ spec }) => `${spec.type} ${spec.id}`));
+    const steps = [...new Set(relatives.flatMap((each) => keptStepsOf(each)))];
+    warnings.push(
+      `this retry continues the work of ${names}, which a failure hook may have undone${keptStepsText(steps)}`,
+    );
+  }
+  const hook = failedHookOf(state, task);
+  if (hook?.isOutdated === true)
+    warnings.push(
+      `this retry continues the failure hook of task ${hook.owner}, which has been retried since or is no longer kept; the hook may undo work that has succeeded`,
+    );
+  return warnings;
+}
+
+/** Follows the tasks of one bulk retry in the order of their submission, in which a task and its ancestors precede its hooks. */
+export class BulkHooks {
+  readonly #state: FleetState;
+  /** The tasks with a hook that are retried so far. */
+  readonly #retried = new Set<TaskId>();
+
+  constructor(state: FleetState) {
+    this.#state = state;
+  }
+
+  /** Call for each task that is retried. */
+  add(task: Task): void {
+    for (const each of [task, ...descendantsOf(this.#state, task, {}).retried])
+      if (hasHadHook(each)) this.#retried.add(each.spec.id);
+  }
+
+  /** If the task does the work of a hook whose own task is retried too, or was retried since, returns the type of that hook. */
+  outdatedHookTypeOf(task: Task): string | null {
+    const hook = failedHookOf(this.#state, task);
+    return hook !== null && (hook.isOutdated || this.#retried.has(hook.owner)) ? hook.type : null;
+  }
+}
+
+/** Call before the tasks are retried. `read` returns a cold task with its steps, if it can. Undefined if no hook is involved. */
+export function hookRisksOf(
+  state: FleetState,
+  tasks: readonly Task[],
+  read: (task: Task) => Task = (task) => task,
+): HookRisks | undefined {
+  const hooks = new BulkHooks(state);
+  const steps = new Set<string>();
+  const samples = new Map<string, number>();
+  const withSteps = (task: Task): Task => {
+    const taken = samples.get(task.spec.type) ?? 0;
+    if (task.cold === undefined || taken === COLD_SAMPLES) return task;
+    samples.set(task.spec.type, taken + 1);
+    return read(task);
+  };
+  let hooked = 0;
+  for (const task of tasks) {
+    const relatives = hookedRelativesOf(state, task, descendantsOf(state, task, {}).retried);
+    const found = hasHadHook(task) ? [task, ...relatives] : relatives;
+    if (found.length === 0) continue;
+    hooked += 1;
+    hooks.add(task);
+    for (const each of steps.size < STEPS_LISTED ? found : [])
+      for (const name of keptStepsOf(withSteps(each))) steps.add(name);
+  }
+  const outdated = tasks.filter((task) => hooks.outdatedHookTypeOf(task) !== null).length;
+  if (hooked + outdated === 0) return undefined;
+  return { hooked, keptSteps: [...steps].slice(0, STEPS_LISTED), outdated };
+}
