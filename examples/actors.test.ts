@@ -19,9 +19,9 @@ const account = defineActor('account', {
   state: () => ({ balance: 0 }),
   methods: {
     deposit: ({ state }, amount: number) => (state.balance += amount),
-    async withdraw({ state, step }, amount: number) {
+    async withdraw({ state, step }, { id, amount }: { id: string; amount: number }) {
       if (amount > state.balance) throw new InsufficientFunds();
-      await step('pay out', ({ key }) => bank.pay(amount, key), { retries: 5 });
+      await step('pay out', () => bank.pay(amount, `withdrawal-${id}`), { retries: 5 });
       return (state.balance -= amount);
     },
   },
@@ -46,8 +46,8 @@ const subscription = defineActor('subscription', {
   state: () => ({ months: 0 }),
   methods: {
     start: ({ reminders }) => reminders.set('bill', { everyMs: 30 * DAY }),
-    async bill({ state, step }) {
-      await step('charge', ({ key }) => bank.pay(9, key), { retries: 5 });
+    async bill({ name, state, step }) {
+      await step('charge', () => bank.pay(9, `${name}-month-${state.months}`), { retries: 5 });
       state.months += 1;
     },
     stop: ({ reminders }) => reminders.cancel('bill'),
@@ -78,7 +78,7 @@ test('a cart expires a day after its last change, and a cancelled reminder never
   const { fleet } = await joinFleet({ id: 'shop', tasks: [cart.handle(), account.handle()] });
   const [basket, alice] = [fleet.actor(cart, 'alice'), fleet.actor(account, 'alice')];
   await alice.call('deposit', 50);
-  await alice.send('withdraw', 20, { delayMs: DAY, reminder: 'rent' });
+  await alice.send('withdraw', { id: 'rent-may', amount: 20 }, { delayMs: DAY, reminder: 'rent' });
   await alice.cancelReminder('rent'); // true
   for (const item of ['tea', 'milk']) {
     await basket.call('add', item);
@@ -123,8 +123,8 @@ test('a client and a workflow call an actor', async () => {
   await alice.call('deposit', 50);
   const { balance } = await alice.state();
   expect(balance).toBe(50);
-  await expect(alice.call('withdraw', 80)).rejects.toBeInstanceOf(InsufficientFunds);
-  expect(await alice.call('withdraw', 20)).toBe(30);
+  await expect(alice.call('withdraw', { id: 'w3', amount: 80 })).rejects.toBeInstanceOf(InsufficientFunds);
+  expect(await alice.call('withdraw', { id: 'w4', amount: 20 })).toBe(30);
 
   await joinFleet({ id: 'payroll', tasks: [salary] });
   expect(await (await fleet.submit({ type: 'salary' })).result()).toBe(930);
@@ -132,8 +132,8 @@ test('a client and a workflow call an actor', async () => {
 
 test('methods run without a fleet', async () => {
   const alice = fakeActor(account, { state: { balance: 10 } });
-  await expect(alice.call('withdraw', 20)).rejects.toBeInstanceOf(InsufficientFunds);
-  expect(await alice.call('withdraw', 4)).toBe(6);
+  await expect(alice.call('withdraw', { id: 'w1', amount: 20 })).rejects.toBeInstanceOf(InsufficientFunds);
+  expect(await alice.call('withdraw', { id: 'w2', amount: 4 })).toBe(6);
 });
 
 interface Stock {

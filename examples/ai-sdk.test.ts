@@ -2,7 +2,7 @@
 import { generateText, stepCountIs, tool, type ModelMessage } from 'ai';
 import { MockLanguageModelV3 } from 'ai/test';
 import { defineWorkflow } from 'conclave';
-import { durable, messagesOf, stepOf } from 'conclave/ai';
+import { durable, messagesOf } from 'conclave/ai';
 import { simulateFleet } from 'conclave/testing';
 import { expect, expectTypeOf, test } from 'vitest';
 import { z } from 'zod';
@@ -35,7 +35,7 @@ const tools = {
     description: 'Refunds an order',
     inputSchema: z.object({ order: z.string() }),
     needsApproval: true,
-    execute: ({ order }, options) => shop.refund(order, stepOf(options).key),
+    execute: ({ order }) => shop.refund(order, `refund-${order}`),
   }),
 };
 const chat = defineWorkflow('chat', { messages: z.object({ type: z.literal('say'), text: z.string() }) });

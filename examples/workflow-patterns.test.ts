@@ -18,12 +18,13 @@ test('a saga that cannot ship refunds once, and fails', async () => {
   const charge = (_order: unknown, _key: string) => effects.push('charge');
   const refund = (_order: unknown, _key: string) => effects.push('refund');
   const ship = (_order: unknown) => Promise.reject(new Error('503 from the carrier'));
-  const saga = defineWorkflow('order').handle(async ({ payload: order }, { step }) => {
-    await step('charge', ({ key }) => charge(order, key), { timeoutMs: 30_000 });
+  const order = { id: 17 };
+  const saga = defineWorkflow('order').handle(async (_, { step }) => {
+    await step('charge', () => charge(order, `charge-${order.id}`), { timeoutMs: 30_000 });
     try {
       await step('ship', () => ship(order));
     } catch (error) {
-      await step('refund', ({ key }) => refund(order, key));
+      await step('refund', () => refund(order, `refund-${order.id}`));
       throw error;
     }
   });

@@ -2,7 +2,7 @@
 import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
 import { stepCountIs, streamText, tool, type ModelMessage } from 'ai';
 import { defineTask, joinFleet } from 'conclave';
-import { chatSession, durable, recentTurns, stepOf } from 'conclave/ai';
+import { chatSession, durable, recentTurns } from 'conclave/ai';
 import { z } from 'zod';
 
 const {
@@ -27,9 +27,9 @@ const tools = {
     description: 'Refunds an order',
     inputSchema: z.object({ order: z.number() }),
     needsApproval: true,
-    execute: ({ order }, options) => {
-      // The key covers a crash. A regenerated answer has a new one, so the shop must also refuse a second refund.
-      console.log(`refunding order ${order} with the idempotency key ${stepOf(options).key}`);
+    execute: ({ order }) => {
+      // A regenerated answer calls the tool again, so the key comes from the order.
+      console.log(`refunding order ${order} with the idempotency key refund-${order}`);
       return { refunded: order };
     },
   }),

@@ -27,33 +27,35 @@ export const loungeHandler = lounge.handle({
 });
 
 export function checkoutHandler(services: Services): TaskHandler {
-  return checkout.handle(async ({ payload }, { request, send, receive, step, sleep, write }) => {
-    const show = (stage: Progress['stage'], text: string): void => write({ stage, text });
-    const itsCart = { type: cart, name: payload.cart };
+  return checkout.handle(
+    async ({ id, name = id, payload }, { request, send, receive, step, sleep, write }) => {
+      const show = (stage: Progress['stage'], text: string): void => write({ stage, text });
+      const itsCart = { type: cart, name: payload.cart };
 
-    const items = await request('take the cart', itsCart, { type: 'take' });
-    if (items.length === 0) return show('done', 'Your cart was empty.');
-    const cents = totalOf(items);
-    show('unpaid', `Ordered ${items.map((item) => catalog[item].title).join(', ')} for ${price(cents)}.`);
+      const items = await request('take the cart', itsCart, { type: 'take' });
+      if (items.length === 0) return show('done', 'Your cart was empty.');
+      const cents = totalOf(items);
+      show('unpaid', `Ordered ${items.map((item) => catalog[item].title).join(', ')} for ${price(cents)}.`);
 
-    for (let round = 1; ; round += 1) {
-      const payment = round > 5 ? null : await receive(`payment ${round}`, { timeoutMs: 15 * 60_000 });
-      if (payment === null) {
-        await send('put back', itsCart, { type: 'putBack', argument: items });
-        return show('done', 'The order was not paid. Its items are back in your cart.');
+      for (let round = 1; ; round += 1) {
+        const payment = round > 5 ? null : await receive(`payment ${round}`, { timeoutMs: 15 * 60_000 });
+        if (payment === null) {
+          await send('put back', itsCart, { type: 'putBack', argument: items });
+          return show('done', 'The order was not paid. Its items are back in your cart.');
+        }
+        try {
+          await step(`charge ${round}`, () => services.charge(payment.card, cents, `${name}.${round}`));
+          break;
+        } catch (error) {
+          if (!(error instanceof CardDeclined)) throw error;
+          show('declined', error.message);
+        }
       }
-      try {
-        await step(`charge ${round}`, ({ key }) => services.charge(payment.card, cents, key));
-        break;
-      } catch (error) {
-        if (!(error instanceof CardDeclined)) throw error;
-        show('declined', error.message);
-      }
-    }
 
-    show('working', 'Paid. We are packing your parcel.');
-    await sleep('packing', 2_000);
-    await step('ship', ({ key }) => services.ship(key));
-    return show('done', 'Shipped.');
-  });
+      show('working', 'Paid. We are packing your parcel.');
+      await sleep('packing', 2_000);
+      await step('ship', ({ key }) => services.ship(key));
+      return show('done', 'Shipped.');
+    },
+  );
 }
