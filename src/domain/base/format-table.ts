@@ -177,6 +177,7 @@ export const formatTable = [
       panels: 'votes with fixed seats, their choices and their errors',
       resumedVotes: 'when the hold of an open vote ended',
       hookVersions: "the version of a failure hook's payload",
+      temporalValues: "the marks that keep Temporal's classes",
       typeApprovals: "the approval that a task's type requires",
       instancePlacement: 'a leader that tells an instance where it may run',
     },
