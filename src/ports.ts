@@ -430,6 +430,8 @@ export interface StreamMessage {
   readonly sequence: number;
   /** When the stream stored it, in Unix milliseconds. */
   readonly time: number;
+  /** The nanoseconds after `time`. Default 0. */
+  readonly nanos?: number;
   /** The first value of each header. */
   readonly headers: Headers;
   readonly data: Uint8Array;
@@ -438,13 +440,23 @@ export interface StreamMessage {
 /** It says nothing about the stream's messages. Even `missing` may come from a server that has just started. */
 export interface StreamTrouble {
   readonly kind: 'trouble';
-  readonly cause: 'missing' | 'forbidden' | 'unavailable';
+  /** `closed` is final: the user's own connection has ended. */
+  readonly cause: 'missing' | 'forbidden' | 'unavailable' | 'closed';
   readonly text: string;
 }
 
-export interface UserStreamFacts {
+export interface StreamTraits {
+  /** For a mirror: the stream that it copies, and whether it may still lack some of that stream's messages. */
+  readonly mirror?: { readonly of: string; readonly isBehind: boolean };
+  /** What removes its messages apart from its age and size, in words. */
+  readonly removesBy?: string;
+  /** The subjects that it takes. Absent if its messages can have others. */
+  readonly subjects?: readonly string[];
+}
+
+export interface UserStreamFacts extends StreamTraits {
   readonly kind: 'stream';
-  /** Differs between two streams of one name. */
+  /** Differs between two streams of one name. A restore, or the restart of an older server, may change it too. */
   readonly created: string;
   /** `last + 1` if the stream is empty. */
   readonly first: number;

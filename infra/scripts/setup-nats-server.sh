@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Finds a nats-server, or installs one without touching the system. Does nothing when there is one.
 #
-#   setup-nats-server.sh [folder]
+#   setup-nats-server.sh [folder] [suite]
+#
+# With a suite of Debian, it installs that suite's server whatever else there is. Tests get an older release this way.
 #
 # `make setup` installs into .local/bin of the repository, the default; `conclave up` passes ~/.local/bin.
 #
@@ -14,7 +16,7 @@ set -euo pipefail
 
 readonly oldest=2.10.0 wanted='2.15.1 or newer (in 2.14: 2.14.8 or newer)'
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-readonly root folder=${1:-$root/.local/bin}
+readonly root folder=${1:-$root/.local/bin} given_suite=${2:-}
 readonly local_bin="$folder/nats-server"
 
 say() { printf 'nats-server: %s\n' "$*" >&2; }
@@ -121,7 +123,7 @@ get_with_apt() {
   # Beside the target, so that the binary can run there and is moved in one step.
   mkdir -p "$folder" && work=$(mktemp -d "$folder/.nats-server-setup.XXXXXX") || return 1
   trap 'rm -rf "$work"' EXIT
-  for suite in $suites; do
+  for suite in ${given_suite:-$suites}; do
     while IFS= read -r -d '' stanza; do
       say "trying the package of suite $suite from this machine's mirror"
       if download_with_apt "$stanza" "$work" && install_binary "$work/unpacked/usr/sbin/nats-server"; then return 0; fi
@@ -132,7 +134,9 @@ get_with_apt() {
 
 # Moves a binary that runs here and is new enough into the folder. A file that is already there is kept as a backup.
 install_binary() {
-  is_durable "$(version_of "$1")" || return 1
+  local is_enough=is_durable
+  [ -z "$given_suite" ] || is_enough=is_usable
+  "$is_enough" "$(version_of "$1")" || return 1
   mv -f --backup=numbered "$1" "$local_bin"
 }
 
@@ -147,7 +151,9 @@ get_server() {
   fi
 }
 
-if find_server is_durable || { get_server && find_server is_durable; }; then
+if [ -n "$given_suite" ]; then
+  get_with_apt
+elif find_server is_durable || { get_server && find_server is_durable; }; then
   say "$found, version $version"
 elif find_server is_usable; then
   say "WARNING: $found is version $version. Durability is promised on $wanted only:"

@@ -13,3 +13,23 @@ export function coversSubject(filter: string, subject: string): boolean {
     wanted.every((each, i) => each === '>' || each === tokens[i] || (each === '*' && tokens[i] !== '>'))
   );
 }
+
+/** Whether some subject matches both filters. */
+export function filtersOverlap(a: string, b: string): boolean {
+  const [left, right] = [a.split('.'), b.split('.')];
+  for (const [i, token] of left.entries()) {
+    const other = right[i];
+    if (other === undefined) return false;
+    if (token === '>' || other === '>') return true;
+    if (token !== other && token !== '*' && other !== '*') return false;
+  }
+  return left.length === right.length;
+}
+
+/** The narrowest filter that covers both. */
+export function commonFilter(a: string, b: string): string {
+  const [left, right] = [a.split('.'), b.split('.')];
+  const tokens = left.slice(0, right.length).map((token, i) => (token === right[i] ? token : '*'));
+  const isOpen = left.length !== right.length || left.at(-1) === '>' || right.at(-1) === '>';
+  return (isOpen ? tokens.with(-1, '>') : tokens).join('.');
+}

@@ -275,8 +275,14 @@ class ActorAttempt {
       renewal?.delayMs !== undefined && renewal.everyMs === undefined
         ? `; reminder ${call.reminder} is not renewed, so set it with everyMs`
         : '';
+    const origin =
+      call.routed === undefined
+        ? ''
+        : `; it came from sequence ${call.routed.sequence} of source ${call.routed.source}`;
     if (call.isRequest !== true)
-      attempt.warn(`call ${call.number} of ${call.type} was rejected: ${errorMessage(error)}${advice}`);
+      attempt.warn(
+        `call ${call.number} of ${call.type} was rejected: ${errorMessage(error)}${advice}${origin}`,
+      );
     batch.add({
       ended: {
         error: rejectionErrorOf(error),

@@ -38,4 +38,36 @@ describe.skipIf(hasNoBrowser)('sources in the console', () => {
     await row.getByRole('link', { name: '1 refused messages of readings' }).click();
     await page.getByRole('main').getByText(/JSON/).first().waitFor();
   });
+
+  test("a source's page has its position, since when it is behind, and what holds it up", async () => {
+    const connection = await connect({ servers: fleet().servers });
+    cleanUp(() => connection.close());
+    const { streams } = await connection.jetstreamManager({ timeout: PATIENCE_MS });
+    await streams.add({ name: 'SCANS', subjects: ['scans'], first_seq: 1_200_001, allow_rollup_hdrs: true });
+    for (let i = 0; i < 1_500; i += 1) connection.publish('scans');
+    const route = () => ({
+      to: { type: 'scanner', name: 'gate-7', orStart: null },
+      message: 'x'.repeat(30_000),
+    });
+    await join({
+      id: 'scans',
+      log: silentLog,
+      tasks: [defineSource('scans', { stream: 'SCANS', route }).handle()],
+    });
+
+    const page = await open('#/');
+    await page.getByRole('region', { name: 'Sources' }).getByRole('link', { name: 'scans' }).click();
+    const panel = page.getByRole('complementary', { name: 'scans' });
+    for (const text of [
+      /^1,200,\d{3}$/,
+      /^1,\d{3} messages$/,
+      'Behind since',
+      'by rollups',
+      'messages or 4 MiB',
+    ])
+      await panel.getByText(text).waitFor();
+    expect(await faultsOn(page)).toEqual([]);
+    await panel.getByRole('link', { name: 'scanner gate-7' }).click();
+    await page.getByRole('heading', { name: /gate-7/ }).waitFor();
+  });
 });

@@ -4,7 +4,7 @@ import { of, type Mutant } from './mutant.ts';
 const mutants: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'a commit is stored twice',
-    file: 'src/domain/sources/commits.ts',
+    file: 'src/domain/sources/sources-model.ts',
     find: 'advance.after === committedPosition(source) &&',
     replace: '',
     tests: of('sources/commits', 'a commit must continue the position'),
@@ -109,6 +109,37 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     find: "Number(headers['Nats-Last-Consumer']) !== this.#deliveries",
     replace: 'false',
     tests: of('sources/readers', 'a delivery that is lost on its way is read again'),
+  },
+  {
+    breaks: 'another message passes for the last one that was read',
+    file: 'src/sdk/sources/cursor.ts',
+    find: 'time !== mark.time',
+    replace: 'false',
+    tests: of('sources/stops', 'a replaced stream stops it, however long the new one is'),
+  },
+  {
+    breaks: 'the messages of another stream get old keys',
+    file: 'src/sdk/sources/cursor.ts',
+    find: '[own, stream].includes(this.origin.stream)',
+    replace: 'true',
+    tests: of(
+      'sources/copies',
+      'a message of another stream gets another key, even with the same sequence and time',
+    ),
+  },
+  {
+    breaks: 'a version that removes a subject takes over',
+    file: 'src/domain/sources/takeovers.ts',
+    find: 'covers(next, former) &&',
+    replace: '',
+    tests: of('sources/deployments', 'no other change takes over'),
+  },
+  {
+    breaks: 'a source waits for work that needs its later messages',
+    file: 'src/domain/sources/own-backlog.ts',
+    find: 'at - shrunkAt >= SHRUNK_WITHIN_MS',
+    replace: 'false',
+    tests: of('sources/backlog', 'a backlog that does not shrink lets the source go on'),
   },
 ];
 

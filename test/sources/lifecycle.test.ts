@@ -132,6 +132,7 @@ test.each([
   ['subjects', () => readings({ subjects: [] })],
   ['subjects', () => readings({ subjects: ['dev.>.a'] })],
   ['subject', () => readings({ subject: 'dev.*' })],
+  ['gaps', () => readings({ gaps: true })],
   ['from', () => readings({ from: 'last' })],
   ['connection', () => readings().handle({ connection: Promise.resolve() })],
 ])('a wrong %s is named (%#)', (field, define) => {

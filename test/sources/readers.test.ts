@@ -12,6 +12,7 @@ import { UserStreams } from '../../src/simulation/user-streams.ts';
 import { withServer } from '../support/nats-server.ts';
 import { until } from '../support/until.ts';
 import { device, range, readings } from './support/source-site.ts';
+import { checkSources } from '../../src/cli/doctor/check-fleet.ts';
 
 const server = withServer();
 let ports, client2, client3, manager;
@@ -98,7 +99,8 @@ describe.concurrent.each([
     for (const method of ['describe', 'read', 'count', 'lastBefore'])
       expect(await ask(site, method, 0)).toMatchObject({ cause: 'missing' });
     await site.create();
-    const { created, ...empty } = await ask(site, 'describe');
+    const { created, subjects = [`${site.name}.>`], ...empty } = await ask(site, 'describe');
+    expect(subjects).toEqual([`${site.name}.>`]);
     expect(empty).toEqual({ kind: 'stream', first: 1, last: 0, retention: 'limits' });
     for (const subject of ['a', 'b', 'c']) await site.publish(subject);
     await site.trim(2);
@@ -167,6 +169,36 @@ describe.concurrent('on a real server', () => {
     expect(await sequencesOf(site, 0, 6)).toEqual(range(1, 6));
     site.reader.close();
     await until(async () => (await manager.streams.info(site.name)).state.consumer_count === 0);
+  });
+
+  test('a source warns of a filter that cannot match, and leaves an agent whose connection has closed', async (context) => {
+    const site = await onNats(context);
+    await site.create();
+    const connection = await connect({ servers: server().url });
+    const source = readings({ stream: site.name, subjects: [`${site.name}.a`, 'typo.*'], route: () => [] });
+    const join = async (id, way) => {
+      const agent = await joinFleet({
+        servers: server().url,
+        fleet: 'closed',
+        id,
+        tasks: [source.handle(way)],
+        log: silentLog,
+        handleSignals: false,
+      });
+      context.onTestFinished(() => agent.leave());
+      return agent.fleet;
+    };
+    const fleet = await join('ada', { connection });
+    const view = async () => (await fleet.status()).sources[0];
+    await until(async () => (await view()).warnings !== undefined);
+    expect(checkSources({ status: { value: await fleet.status() } })).toMatchObject([
+      { verdict: 'warning', found: expect.stringMatching(/can match \W?typo\.\*\W?:/) },
+    ]);
+    await join('bob');
+    await connection.close();
+    await site.publish('a');
+    await until(async () => (await view()).position === 1);
+    expect(await view()).toMatchObject({ agent: 'bob', state: 'reading' });
   });
 
   test('a source leaves a work queue alone, and reads the stream that replaces it', async (context) => {

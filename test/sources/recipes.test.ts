@@ -87,7 +87,11 @@ test('the source feeds its actor, and its test passes in the simulation', async 
   await js.publish('meters.kitchen', '5');
   let fleet;
   const joinFleet = async ({ tasks }) => ({ fleet } = await join(tasks));
-  const types = await runRecipe('A source', { defineActor, defineSource, joinFleet }, '{ meter, readings }');
+  const types = await runRecipe(
+    'A source',
+    { defineActor, defineSource, joinFleet, console: { log: () => undefined } },
+    '{ meter, readings }',
+  );
   await expect.poll(() => fleet.actor(types.meter, 'meters.kitchen').state()).toEqual({ total: 5 });
   await runRecipe('Test a source', { ...types, simulateFleet, expect });
 });

@@ -31,6 +31,8 @@ test('a full backlog makes the source wait, and names the recipient', async () =
   expect(sources[0].position).toBeLessThan(200);
   expect(sources[0].lag).toBe(200 - sources[0].position);
   expect(reasons).toContainEqual(expect.stringMatching(/readings.*slow/));
+  expect(sources[0].reason).toMatch(/of [\d.]+ MiB .* 10,000 messages or 4 MiB/);
+  expect(await fleet.task(sources[0].heldBy)).toMatchObject({ name: 'slow' });
   await fleet.resume('type:counter');
   await sim.pass(10_000);
   expect(await fleet.actor(counter, 'slow').state()).toEqual({ inOrder: 200, all: 200 });

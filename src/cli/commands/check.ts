@@ -77,7 +77,7 @@ const remedies: Readonly<Record<ReplayVerdict, readonly string[]>> = {
 };
 
 function textOf(report: HandlerCheckReport): Printable {
-  const { groups, instances, unhandled = [] } = report;
+  const { groups, instances, unhandled = [], warnings = [] } = report;
   const advice = new Set(groups.flatMap(({ verdict }) => remedies[verdict]));
   if (groups.some(({ verdict, isStrict }) => verdict === 'diverges' && !isStrict))
     advice.add("a type without replay: 'strict' may not stop where it diverges, and may run the new steps");
@@ -86,6 +86,7 @@ function textOf(report: HandlerCheckReport): Printable {
     ...groups.map(groupText),
     ...instances.states.map(instancesText),
     ...(unhandled.length === 0 ? [] : [...unhandled.map(unhandledText), '']),
+    ...warnings.flatMap((text) => [colors.yellow(text), '']),
     ...(advice.size === 0 ? [] : [...advice, '']),
     ...summaryOf(report),
   ];

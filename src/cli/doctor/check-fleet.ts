@@ -59,6 +59,14 @@ export function checkCapacity({ status, subjects, streams: { ledger } }: Diagnos
   ];
 }
 
+/** Only a source's agent may read its stream, so these are that agent's findings. */
+export function checkSources({ status }: Diagnostics): Finding[] {
+  const { sources = [] } = 'failure' in status ? {} : status.value;
+  return sources.flatMap(({ name, warnings = [] }) =>
+    warnings.map(({ text, remedy }) => warning('sources', `${name}: ${text}`, remedy)),
+  );
+}
+
 function adviceFor(status: StatusReply): string {
   // The other reasons may be consequences of this one, and restarting agents would not help.
   if (hasCause(status, 'ledger_unusable')) return reasonTable.ledger_unusable.advice;

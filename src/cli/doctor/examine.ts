@@ -29,7 +29,7 @@ import {
   checkServer,
   checkSync,
 } from './check-broker.ts';
-import { checkAgents, checkCapacity, checkHealth, checkLeader } from './check-fleet.ts';
+import { checkAgents, checkCapacity, checkHealth, checkLeader, checkSources } from './check-fleet.ts';
 import { checkJetStream, checkReplicas, checkSpace, checkStreams } from './check-jetstream.ts';
 import { checkLedger } from './check-ledger.ts';
 import { checkOneLedger, surveyLedgers } from './check-one-ledger.ts';
@@ -108,6 +108,7 @@ async function checksOf(diagnostics: Diagnostics, options: ConnectOptions): Prom
     checkLeader(diagnostics),
     ...checkHealth(diagnostics),
     ...checkCapacity(diagnostics),
+    ...checkSources(diagnostics),
     ...checkAgents(diagnostics),
     checkLedgerTime(diagnostics),
   ];

@@ -33,6 +33,7 @@ export function taskBytes(task: Task): number {
   if (task.versions !== undefined) bytes += bytesInSnapshot.versions;
   if (task.typeApproval !== undefined) bytes += valueBytes({ typeApproval: task.typeApproval });
   if (task.keySeed !== undefined) bytes += bytesInSnapshot.keySeed;
+  if (task.routedBy !== undefined) bytes += valueBytes({ routedBy: task.routedBy });
   if ((task.addedTags ?? task.inheritedTags) !== undefined)
     bytes += valueBytes(task.addedTags) + valueBytes(task.inheritedTags);
   if (task.logs !== undefined) bytes += logBytes(task);

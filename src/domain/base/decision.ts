@@ -52,6 +52,8 @@ export interface DecisionContext {
   readonly refusalOfArchived?: (lookups: () => readonly Lookup[]) => Refusal | null;
   /** Gives tasks turns at the reserve of a full fleet. Default: no task gets one. */
   readonly roomQueue?: RoomKeeper;
+  /** Default: no source waits for its own backlog, and no drop of refused messages is logged. */
+  readonly sources?: SourceKeeper;
   /** Default: no cycle of waits for capacity in mailboxes is seen. */
   readonly mailboxWaits?: MailboxWaitKeeper;
   /** Default: nobody is warned when a limit drops a run with `once`. */
@@ -72,6 +74,14 @@ export interface DecisionContext {
   readonly countFailure?: (task: Task, error: TaskError, at: number) => void;
   /** Marks the start of a separate decision, which may go into another entry. `bytes` adds to its estimated size. */
   mayBreak?(bytes?: number): void;
+}
+
+/** The leader's soft state of sources. */
+export interface SourceKeeper {
+  /** Why the source must wait for the work that it has caused, or null. */
+  refusalOfBacklog(context: DecisionContext, source: string): Refusal | null;
+  /** Call before `limit` drops these tasks. */
+  noteDrops(ids: readonly TaskId[], limit: string): void;
 }
 
 /** What the leader knows of the capacity that archiving makes in memory. */

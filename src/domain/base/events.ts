@@ -170,6 +170,8 @@ interface EventFields extends FeatureEventFields {
     readonly isFromTask?: true;
     /** See `Task`. Format 7. */
     readonly keySeed?: string;
+    /** The source whose route has submitted it. Format 8. */
+    readonly routedBy?: string;
   };
   'task.approved': OfTask & { readonly notBefore: number | null };
   'task.due': OfTask;

@@ -175,6 +175,8 @@ export const formatTable = [
     release: '0.8.0',
     adds: {
       panels: 'votes with fixed seats, their choices and their errors',
+      sourceOrigins:
+        "a source's origin, last message, skipped sequences and takeovers, and the source of a task or message",
       resumedVotes: 'when the hold of an open vote ended',
       hookVersions: "the version of a failure hook's payload",
       temporalValues: "the marks that keep Temporal's classes",

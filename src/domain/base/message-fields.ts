@@ -21,6 +21,8 @@ export interface Attachments extends CarriedFields {
   readonly as?: string;
   /** The name of the reminder that the message is, or was until it became due. */
   readonly reminder?: string;
+  /** The message of a stream that has caused it. The leader reads this from the `cause` that a source gives. */
+  readonly routed?: { readonly source: string; readonly sequence: number };
 }
 
 /** What the step keys of an actor's call derive from: see `step-keys/seeds.ts`. A call has at most one of the two. */
@@ -106,6 +108,7 @@ const uncounted = recordOf(budgets, () => null);
 const lengthOf = (text: string): number => text.length;
 const textBytes = (text: string): number => utf8Length(text);
 const textInEntry = (text: string): number => bytesInEntry.field + utf8Length(text);
+const routedBytes = (routed: object): number => valueBytes({ routed });
 
 /** Both maps are measured together, by the row of the first one that the message has. */
 const bothMaps = (_: unknown, message: OptionalMessageFields): number => carriedBytes(message);
@@ -190,6 +193,14 @@ const table = {
     copy: { ...derived, agent: 'drop' },
     bytes: { ...uncounted, memory: (from: string) => valueBytes({ from }) },
     isPublic: true,
+    digest: null,
+  },
+  routed: {
+    format: formatFor.sourceOrigins,
+    requires: null,
+    copy: attached,
+    bytes: { ...uncounted, memory: routedBytes, entry: routedBytes, page: routedBytes },
+    isPublic: false,
     digest: null,
   },
 } satisfies { readonly [Name in FieldName]: Row<NonNullable<OptionalMessageFields[Name]>> };

@@ -9,6 +9,32 @@ export interface AnnouncedSource {
   readonly name: string;
   readonly stream: string;
   readonly refusedType: string;
+  /** Format 8. */
+  readonly code?: SourceCode;
+}
+
+export interface SourceCode {
+  readonly version: number;
+  /** Never empty: `>` stands for all. */
+  readonly subjects: readonly string[];
+}
+
+/**
+ * Names one item of a message's route. Step keys derive from this text, so it must never change. The time tells apart two messages that
+ * get the same sequence, because their stream was replaced or restored in between.
+ */
+export function routeCause(
+  created: string,
+  { sequence, time }: { readonly sequence: number; readonly time: number },
+  index: number,
+): string {
+  return `${created} ${sequence} ${time} ${index}`;
+}
+
+/** The sequence in a `routeCause`. */
+export function sequenceInCause(cause: string): number | undefined {
+  const sequence = Number(cause.split(' ')[1]);
+  return Number.isSafeInteger(sequence) ? sequence : undefined;
 }
 
 /** The name becomes one token of a subject. */

@@ -54,6 +54,7 @@ const taskLayout: Layout<Task> = {
   freshGeneration: 'added',
   startAt: 'added',
   keySeed: 'added',
+  routedBy: 'added',
   hookedFailures: 'added',
   isDeletedAtEnd: 'added',
   typeApproval: 'added',

@@ -85,8 +85,10 @@ export function requireFormatOfProfile(
 
 /** The profile as a ledger in this format can store it. */
 export function storableProfile(profile: Profile, format: number): Profile {
-  const { failureHooks: _, sources: __, ...withoutHooks } = profile;
-  return format >= formatFor.failureHooks ? profile : withoutHooks;
+  const { failureHooks: _, sources, ...withoutHooks } = profile;
+  if (format < formatFor.failureHooks) return withoutHooks;
+  if (sources === undefined || format >= formatFor.sourceOrigins) return profile;
+  return { ...profile, sources: sources.map(({ code: _code, ...source }) => source) };
 }
 
 /**

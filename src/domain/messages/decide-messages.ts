@@ -38,6 +38,8 @@ import { seedOfReminder } from '../step-keys/seeds.ts';
 import { inheriting } from '../tasks/inherit-carried.ts';
 import { copiedFields } from '../base/message-fields.ts';
 import { storableIn } from '../formats/message-formats.ts';
+import { byteSize } from '../../lib/byte-size.ts';
+import { grouped } from '../../lib/grouped.ts';
 
 /** The messages of one report. */
 export interface Sending {
@@ -66,7 +68,7 @@ export function fullBacklogOf(state: FleetState, sends: readonly AddressedMessag
   for (const { to } of sends) {
     const { messages = [], bytes = 0 } = backlogAt(state, to) ?? {};
     if (messages.length >= BACKLOG_MAX || bytes >= BACKLOG_BYTES_MAX)
-      return `${messages.length} messages of ${bytes} bytes are delayed for ${addressText(to)}, and the limit is ${BACKLOG_MAX} messages or ${BACKLOG_BYTES_MAX} bytes`;
+      return `${grouped(messages.length)} messages of ${byteSize(bytes)} are delayed for ${addressText(to)}, and the limit is ${grouped(BACKLOG_MAX)} messages or ${byteSize(BACKLOG_BYTES_MAX)}`;
   }
   return null;
 }

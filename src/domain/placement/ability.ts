@@ -13,6 +13,7 @@ import type { MaxPayloadOf } from './message-size.ts';
 import { isPresent, type FleetState, type Member } from '../base/state.ts';
 import type { Requirement } from './pending-task.ts';
 import type { AgentFeature, FeaturesOf } from '../formats/agent-features.ts';
+import { preferredVersion } from '../base/source-readers.ts';
 
 /** The properties of an agent that determine which tasks it can take. */
 export interface Ability {
@@ -178,6 +179,15 @@ export function hasVersion({ versions }: Pick<Ability, 'versions'>, requirement:
   const { type, version, needsAnnounced } = requirement;
   if (version === undefined || versions === undefined) return true;
   return versions === 'none' ? needsAnnounced !== true : versionIn(versions, type) >= version;
+}
+
+/** False if the task is a source's, and is kept for the agents with a higher version of that source. */
+export function hasPreferredVersion(
+  state: FleetState,
+  { versions }: Ability,
+  { source, type }: Requirement,
+): boolean {
+  return source === undefined || versionIn(versions, source) >= preferredVersion(state, source, type);
 }
 
 export type Lack =

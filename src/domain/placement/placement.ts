@@ -16,7 +16,14 @@
  * This is the leader's index over the state, rebuilt when a term starts. `placement-reference.ts` in the tests is the slow reference
  * implementation.
  */
-import { abilityOf, canTake, classKeyOf, presentAbilities, type PresentAbility } from './ability.ts';
+import {
+  abilityOf,
+  canTake,
+  classKeyOf,
+  hasPreferredVersion,
+  presentAbilities,
+  type PresentAbility,
+} from './ability.ts';
 import { HookWaits } from './hook-waits.ts';
 import { codesToAvoid } from './other-code.ts';
 import { codeIn, versionIn } from '../versions/versions.ts';
@@ -411,6 +418,7 @@ export class Placement {
     const { requirement } = this.#currentNeeds(wanted);
     const ability = this.#classOf.get(id)?.ability;
     if (ability === undefined || !canTake(ability, requirement)) return false;
+    if (!hasPreferredVersion(this.#state, ability, requirement)) return false;
     if (ability.isRetired !== true && requirement.decliners === undefined) return true;
     this.#present ??= presentAbilities(this.#state, this.#options);
     if (ability.isRetired === true && !isForRetired(this.#state, requirement, this.#present)) return false;
@@ -532,7 +540,9 @@ export class Placement {
 
   #matchingClasses(wanted: QueueNeeds): readonly AgentClass[] {
     const queue = this.#currentNeeds(wanted);
-    const able = this.#ableClasses(queue);
+    let able = this.#ableClasses(queue);
+    if (queue.requirement.source !== undefined)
+      able = able.filter(({ ability }) => hasPreferredVersion(this.#state, ability, queue.requirement));
     if (queue.requirement.continuesVersion !== true || !able.some(hasRetiredRoom)) return able;
     this.#present ??= presentAbilities(this.#state, this.#options);
     if (isForRetired(this.#state, queue.requirement, this.#present)) return able;

@@ -182,7 +182,7 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
     refusalOfSends(context, task, changes, true) ??
     (changes.awaits && refusalOfAwait(context.state, task, changes.awaits)) ??
     (changes.cancelTask && refusalOfCancel(context.state, task, changes.cancelTask)) ??
-    (changes.source && refusalOfIntake(context, changes.starts, messagesOf(task, changes))) ??
+    (changes.source && refusalOfIntake(context, task.spec.type, changes.starts, messagesOf(task, changes))) ??
     refusalOfGrowth(context, task, changes, removals) ??
     requireFormatOf(context, changes) ??
     requireFormatOfFields(context, changes.sends)

@@ -8,6 +8,8 @@ import { taskAt } from '../tasks/recipients.ts';
 import { FINGERPRINT_LENGTH, noEffects, positionOf, withEffects } from '../workflows/effect-counts.ts';
 import { hasSeed } from '../workflows/workflow-state.ts';
 import type { ChildRequest, ReportedMessage, TaskChanges } from './changes.ts';
+import { formatFor } from '../base/format-table.ts';
+import { sequenceInCause } from '../base/source.ts';
 
 interface SeededChanges extends TaskChanges {
   /** See `task.saved`. */
@@ -20,7 +22,8 @@ type SeedFor = (cause: string | undefined, input: readonly unknown[]) => string;
 export function withSeeds(context: DecisionContext, task: Task, changes: TaskChanges): SeededChanges {
   const { children, starts, sends } = changes;
   if (children.length + sends.length + (starts?.length ?? 0) === 0 || !canSeed(context)) return changes;
-  if (task.spec.source !== undefined) return withSourceSeeds(context, task.spec.source, changes);
+  if (task.spec.source !== undefined)
+    return withSourceSeeds(context, task.spec.source, withOrigins(context, task.spec.source, changes));
   const run = runOf(task, changes);
   if (run === null) return changes;
   let counts = task.durable?.effectCounts ?? noEffects;
@@ -40,6 +43,16 @@ export function withSeeds(context: DecisionContext, task: Task, changes: TaskCha
     sends: sends.map((each) => seededMessage(context, each, seedFor)),
   };
   return counted === '' ? seeded : { ...seeded, counted };
+}
+
+/** Like seeds, these never raise the format. */
+function withOrigins({ state }: DecisionContext, source: string, changes: TaskChanges): TaskChanges {
+  if (state.format < formatFor.sourceOrigins) return changes;
+  const sends = changes.sends.map((each) => {
+    const sequence = sequenceInCause(each.cause ?? '');
+    return sequence === undefined ? each : { routed: { source, sequence }, ...each };
+  });
+  return { ...changes, sends };
 }
 
 /** The cause names a message of the stream and an item of its route. Neither the source's task nor its batches have a part in the seed. */

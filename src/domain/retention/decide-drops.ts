@@ -28,6 +28,8 @@ export function decideTasksDrop(context: DecisionContext, queue: EndedQueue = 'e
     const young = ids.filter((id) => kept.endedAt(id) + kept.ms > at);
     noteLimitDrops(context, young, exceededLimitOf(state, settings, queue));
   }
+  if (queue === 'failed' || queue === 'failedRuns')
+    context.sources?.noteDrops(ids, 'the limit on the count, size or age of failed tasks');
   dropTasks(context, ids);
 }
 
@@ -101,6 +103,7 @@ export function decideDropForRoom(context: DecisionContext, tasks: number): void
     }
   }
   noteLimitDrops(context, ids, limit);
+  context.sources?.noteDrops(ids, limit);
   dropTasks(context, ids);
 }
 

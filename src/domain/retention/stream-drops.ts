@@ -121,6 +121,7 @@ export class StreamDrops {
       if (!isYoung && !mustStay(context, id)) ids.push(id);
     }
     noteLimitDrops(context, ids, 'valueStreamBytesMax');
+    context.sources?.noteDrops(ids, 'valueStreamBytesMax');
     dropTasks(context, ids, state.format >= formatFor.earlyDrops);
     return ids.length;
   }

@@ -6,7 +6,7 @@ import { refused, type DecisionContext, type Refusal } from '../base/decision.ts
 import { isSourceTask } from '../base/source.ts';
 import type { Task } from '../base/state.ts';
 import type { TaskError } from '../base/task-error.ts';
-import { freeBytesOf, shortfallText, usedTasksOf } from '../capacity/capacity.ts';
+import { freeBytesOf, usedTasksOf } from '../capacity/capacity.ts';
 import { fullBacklogOf } from '../messages/decide-messages.ts';
 import { takesMessages } from '../messages/routes.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
@@ -17,7 +17,10 @@ import { planOf, submitOne } from '../tasks/submit-task.ts';
 import type { TaskRequest } from '../tasks/task-spec.ts';
 import { nameKeyOf } from '../workflows/names.ts';
 import { refusalFields } from './source-problems.ts';
-import { committedPosition, type SourceAdvance } from './sources-model.ts';
+import { continuesPosition, type SourceAdvance } from './sources-model.ts';
+import { formatFor } from '../base/format-table.ts';
+import { byteSize } from '../../lib/byte-size.ts';
+import { grouped } from '../../lib/grouped.ts';
 
 type Starts = readonly { readonly task: TaskRequest; readonly refusal?: TaskError }[] | undefined;
 
@@ -35,12 +38,11 @@ export function refusalOfAdvance({ state }: DecisionContext, { spec }: Task, int
     return lacksPosition ? refused('INVALID', 'a source starts and sends only with changes.source') : null;
   }
   const source = state.sources.get(spec.type);
-  const continues =
-    source?.task === spec.id &&
-    advance.after === committedPosition(source) &&
-    advance.position > (advance.after ?? -1) &&
-    advance.stream === (source.stream ?? advance.stream) &&
-    advance.created === (source.created ?? advance.created);
+  // After a restore, an agent may have been assigned its attempt in a higher format than the fleet has now.
+  const isStorable =
+    state.format >= formatFor.sourceOrigins ||
+    (advance.origin ?? advance.lastRead ?? advance.skipped) === undefined;
+  const continues = source?.task === spec.id && isStorable && continuesPosition(source, advance);
   if (!continues)
     return refused('CONFLICT', `the commit does not continue the position of source ${spec.type}`, [
       { field: refusalFields.moved, message: 'is not the stored position' },
@@ -73,25 +75,45 @@ export function refusalOfRouted(
     if (found.value === null) started.add(name);
   }
   const full = hasLimits ? fullBacklogOf(state, sends) : null;
-  return full === null ? null : refused('LIMIT_REACHED', full);
+  if (full === null) return null;
+  const blocked = sends.find((each) => fullBacklogOf(state, [each]) !== null);
+  return waitRefusal(full, blocked && taskAt(state, blocked)?.spec.id);
+}
+
+/** Makes a source wait. `holder` is the task that holds it up. */
+export function waitRefusal(text: string, holder: string | undefined): Refusal {
+  return refused(
+    'LIMIT_REACHED',
+    text,
+    holder === undefined ? [] : [{ field: refusalFields.holder, message: holder }],
+  );
 }
 
 /** What a source brings is new work, which is safe in its stream. So it gets no part of the reserve with which open tasks finish. */
 export function refusalOfIntake(
   context: DecisionContext,
+  source: string,
   starts: Starts,
   sends: readonly AddressedMessage[],
 ): Refusal | null {
   if (sends.length + (starts?.length ?? 0) === 0) return null;
   const { state, settings, roomQueue } = context;
+  const own = context.sources?.refusalOfBacklog(context, source) ?? null;
+  if (own !== null) return own;
   if (freeBytesOf(context) <= 0 || roomQueue?.hasQueueForBytes === true)
-    return refused('LIMIT_REACHED', shortfallText(context, 'bytes'));
+    return refused(
+      'LIMIT_REACHED',
+      `open tasks fill the fleet's ${byteSize(settings.keptBytesMax)} (keptBytesMax), and some must end first`,
+    );
   const unheld = new Set(
     sends.filter((each) => each.start !== null && taskAt(state, each) === undefined).map(nameIn),
   );
   const added = createdBy(context, starts).length + unheld.size;
   if (added > 0 && usedTasksOf(state) + added > settings.tasksMax)
-    return refused('LIMIT_REACHED', shortfallText(context, 'tasks'));
+    return refused(
+      'LIMIT_REACHED',
+      `the fleet has reached its limit of ${grouped(settings.tasksMax)} tasks (tasksMax), and some must end first`,
+    );
   const reason = context.refusalOfNew?.() ?? null;
   return reason === null ? null : refused('LIMIT_REACHED', reason);
 }
@@ -101,7 +123,7 @@ export function emitIntake(context: DecisionContext, name: string, { source, sta
   const count = starts.filter(({ refusal }) => refusal !== undefined).length;
   if (source !== undefined) context.emit({ type: 'source.advanced', id: name, ...source, refused: count });
   for (const { task, refusal } of starts) {
-    if (refusal === undefined) submitOne(context, task);
+    if (refusal === undefined) submitOne(context, { routedBy: name, ...task });
     else keepRefused(context, { ...task, source: name }, refusal);
   }
 }

@@ -3,7 +3,7 @@ import type { TaskError } from '../base/task-error.ts';
 import { commandText } from '../base/work-problems.ts';
 
 /** The source continues by itself once such a cause is gone. */
-export type WaitCause = 'missing' | 'forbidden' | 'retention' | 'unavailable' | 'full' | 'paused';
+export type WaitCause = 'missing' | 'forbidden' | 'retention' | 'unavailable' | 'full' | 'format' | 'paused';
 
 /** The causes for which a source's task fails, with the codes of its error. */
 export const stopCodes = {
@@ -16,8 +16,12 @@ export const stopCodes = {
 } as const;
 export type StopCause = keyof typeof stopCodes;
 
-/** The field that the refusal of a commit names if the cause is a pause, or a position that is not the stored one. */
-export const refusalFields = { paused: 'source.pause', moved: 'source.after' } as const;
+/** The field that the refusal of a commit names if the cause is a pause, or a position that is not the stored one. The message of `holder` is a task's id. */
+export const refusalFields = {
+  paused: 'source.pause',
+  moved: 'source.after',
+  holder: 'source.holder',
+} as const;
 
 export interface SourceProblem<Cause> {
   readonly cause: Cause;
@@ -32,10 +36,16 @@ export function stopOf({ code, message }: TaskError): SourceProblem<StopCause> {
 /** `cause` may come from the heartbeat of a later release. */
 export function sourceRemedy(
   fleet: string,
-  { name, task }: { readonly name: string; readonly task: string },
+  {
+    name,
+    task,
+    position,
+  }: { readonly name: string; readonly task: string; readonly position: number | string | null },
   cause: string,
 ): string {
   const seek = (to: string): string => commandText(fleet, `source seek ${name} ${to}`);
+  const next = typeof position === 'number' ? String(position + 1) : 'SEQUENCE';
+  const repeats = 'repeats the effects of any message that was read before';
   const retry = commandText(fleet, `retry ${task}`);
   const remedies: Readonly<Record<WaitCause | StopCause, string>> = {
     missing: 'create the stream, or correct `stream` in defineSource',
@@ -45,11 +55,12 @@ export function sourceRemedy(
       'use a stream with `limits` retention, or the recipe for work queues in the guide "With your NATS streams"',
     unavailable: 'check the stream with `nats stream info`, and the connection to its servers',
     full: 'let the recipient or the open tasks catch up, and retry a recipient that has failed; the messages stay in the stream',
+    format: 'upgrade every electable agent, and raise any formatMax',
     paused: `end the pause with ${commandText(fleet, 'resume NAME')}`,
-    replaced: `run ${seek('first')} to read the new stream from its start, or seek to a sequence`,
-    trimmed: `run ${seek('first')} to accept the loss, and let the stream keep its messages longer`,
-    rewound: `run ${seek('SEQUENCE')} with the next sequence to read`,
-    otherStream: `once every agent names the new stream, run ${seek('first')}; or deploy the former stream again and run ${retry}`,
+    replaced: `if it is a complete copy of the former stream, run ${seek(next)}; if it is a new stream, run ${seek('first')}, which ${repeats}`,
+    trimmed: `run ${seek('first')} to accept the loss, and let the stream keep its messages longer; if it removes messages by design, set \`gaps: 'skip'\` and run ${retry}`,
+    rewound: `run ${seek('SEQUENCE')} with the next sequence to read; seeking back ${repeats}`,
+    otherStream: `once every agent names the new stream, run ${seek('first')}, which ${repeats}; or deploy the former stream again and run ${retry}`,
     refusals: `correct \`route\` or the recipients, run ${retry}, and retry the refused messages`,
     failed: `remove the cause and run ${retry}, or skip messages with ${seek('SEQUENCE')}`,
   };

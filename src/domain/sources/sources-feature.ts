@@ -5,16 +5,41 @@ import { isSourceTask } from '../base/source.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
 import { stopOf } from './source-problems.ts';
-import { committedPosition, type StoredSource } from './sources-model.ts';
+import { continuesPosition, type StoredSource } from './sources-model.ts';
+import { given } from '../base/fields.ts';
+import { formatFor } from '../base/format-table.ts';
 
 export const sourcesFeature: Feature<'sources'> = {
   apply: {
-    'source.advanced': (state, { id, stream, created, position, refusedInRow, refused }) => {
-      const total = present(state.sources.get(id), 'source ', id).refused + refused;
-      update(state, id, { stream, created, position, refusedInRow, refused: total });
+    'source.advanced': (state, event) => {
+      const { id, after, stream, created, position, refusedInRow, lastRead } = event;
+      const { lastRead: _, origin: earlier, ...source } = present(state.sources.get(id), 'source ', id);
+      // An agent of release 0.7.0 names no origin. After a seek, its keys derive from the stream that it has found.
+      const origin = event.origin ?? (after === null ? undefined : earlier);
+      const skipped = event.skipped === undefined ? undefined : (source.skipped ?? 0) + event.skipped;
+      const refused = source.refused + event.refused;
+      state.sources.set(id, {
+        ...source,
+        stream,
+        created,
+        position,
+        refusedInRow,
+        refused,
+        ...given({ origin, lastRead, skipped }),
+      });
     },
-    'source.moved': (state, { id, stream, position }) =>
-      update(state, id, { stream, position, created: null, since: state.at }),
+    'source.moved': (state, { id, stream, position }) => {
+      const { lastRead: _, ...source } = present(state.sources.get(id), 'source ', id);
+      const hasOrigin = state.format >= formatFor.sourceOrigins;
+      const first = hasOrigin &&
+        source.stream !== null &&
+        source.created !== null && { origin: { stream: source.stream, created: source.created } };
+      state.sources.set(id, { ...first, ...source, stream, position, created: null, since: state.at });
+    },
+    'source.versioned': ({ sources }, { id, takeover, fallback }) => {
+      const { takeover: _, fallback: __, ...source } = present(sources.get(id), 'source ', id);
+      sources.set(id, { ...source, ...given({ takeover, fallback }) });
+    },
     'source.removed': (state, { id }) => void state.sources.delete(id),
   },
   checkState: ({ sources, tasks }, check) => {
@@ -28,16 +53,13 @@ export const sourcesFeature: Feature<'sources'> = {
     }
   },
   checkHistory: {
-    'source.advanced': (state, { id, after, position, created }) => {
+    'source.advanced': (state, event) => {
+      const { id } = event;
       const source = state.sources.get(id);
       const task = source && state.tasks.peek(source.task);
       if (source === undefined || task?.endedAt !== null) return `source ${id} advances without an open task`;
       if (pauseOfTask(state, task.spec) !== undefined) return `source ${id} advances while it is paused`;
-      const continues =
-        after === committedPosition(source) &&
-        position > (after ?? -1) &&
-        created === (source.created ?? created);
-      return continues ? null : `source ${id} does not continue from its position`;
+      return continuesPosition(source, event) ? null : `source ${id} does not continue from its position`;
     },
   },
 };
@@ -46,6 +68,7 @@ export const sourcesFeature: Feature<'sources'> = {
 export function noteSourceStarted({ sources, at }: FleetState, { spec }: Task): void {
   const name = spec.type;
   const { stream = null, created = null, position = null, since = at, refused = 0 } = sources.get(name) ?? {};
+  const { origin, lastRead, skipped } = sources.get(name) ?? {};
   sources.set(name, {
     name,
     task: spec.id,
@@ -56,6 +79,7 @@ export function noteSourceStarted({ sources, at }: FleetState, { spec }: Task): 
     refusedInRow: 0,
     refused,
     stop: null,
+    ...given({ origin, lastRead, skipped }),
   });
 }
 

@@ -10,7 +10,35 @@ import type { SourceProblem, StopCause } from './source-problems.ts';
 /** The last sequence that is done. Only agents may read the stream, so the next attempt turns `first` and `new` into a sequence. */
 export type SourcePosition = number | 'first' | 'new';
 
-export interface StoredSource {
+/** What step keys derive from. It outlasts seeks and copies of the stream. */
+export interface StreamOrigin {
+  /** The stream that first stored the messages: for a mirror, the one that it copies. */
+  readonly stream: string;
+  /** The first `created` that the source has seen. */
+  readonly created: string;
+}
+
+/** Identifies a message in any copy of its stream. */
+export interface MessageMark {
+  readonly sequence: number;
+  readonly time: number;
+  readonly nanos: number;
+}
+
+/** Version `to` reads in place of `from`: see `takeovers.ts`. */
+export interface SourceTakeover {
+  readonly from: number;
+  readonly to: number;
+}
+
+interface SourceVersions {
+  readonly takeover?: SourceTakeover;
+  /** This attempt of its task runs a lower version again, because the agents of `version` have left. */
+  readonly fallback?: { readonly version: number; readonly attempt: number };
+}
+
+/** The optional fields are of format 8. */
+export interface StoredSource extends SourceVersions {
   readonly name: string;
   /** The only task that may advance it. It may have ended, or have been dropped. */
   readonly task: TaskId;
@@ -28,6 +56,11 @@ export interface StoredSource {
   readonly refused: number;
   /** Why its task has failed, or null. */
   readonly stop: SourceProblem<StopCause> | null;
+  readonly origin?: StreamOrigin;
+  /** The last message that it has routed since its latest seek. */
+  readonly lastRead?: MessageMark;
+  /** How many removed sequences it has passed at the stream's start. */
+  readonly skipped?: number;
 }
 
 /** What one commit does to the position. */
@@ -38,6 +71,11 @@ export interface SourceAdvance {
   readonly stream: string;
   readonly created: string;
   readonly refusedInRow: number;
+  /** In an attempt's first commit, and in one that continues in a copy of the stream. Only with it may `created` change. */
+  readonly origin?: StreamOrigin;
+  readonly lastRead?: MessageMark;
+  /** Since the previous commit. */
+  readonly skipped?: number;
 }
 
 /** `id` is the source's name. The submission of its first task creates a source. */
@@ -49,6 +87,8 @@ export interface SourceEvents {
     readonly stream: string | null;
     readonly position: SourcePosition;
   } & Asked;
+  /** Replaces both fields. */
+  'source.versioned': { readonly id: string } & SourceVersions;
   'source.removed': { readonly id: string } & Asked;
 }
 
@@ -69,6 +109,19 @@ export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
         detail: null,
       }),
     },
+    'source.versioned': {
+      about: 'source',
+      kind: null,
+      format: formatFor.sourceOrigins,
+      describe: ({ id, takeover }) => ({
+        tone: 'plain',
+        text:
+          takeover === undefined
+            ? `the takeover of source ${id} has ended`
+            : `version ${takeover.to} takes over source ${id}`,
+        detail: null,
+      }),
+    },
     'source.moved': { about: 'source', kind: 'source.moved', says: 'was moved to another position' },
     'source.removed': { about: 'source', kind: 'source.removed', says: 'was removed' },
   },
@@ -85,11 +138,27 @@ export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
         refusedInRow: column.count,
         refused: column.count,
         stop: column.opaque(),
+        origin: column.added(),
+        lastRead: column.added(),
+        skipped: column.added(),
+        takeover: column.added(),
+        fallback: column.added(),
       }),
       copy: 'shared',
     }),
   },
 });
+
+/** A commit that only moves the source to a copy of its stream leaves the position as it is. */
+export function continuesPosition(source: StoredSource, advance: SourceAdvance): boolean {
+  const isCopy = advance.created !== (source.created ?? advance.created);
+  const step = advance.position - (advance.after ?? -1);
+  return (
+    advance.after === committedPosition(source) &&
+    advance.stream === (source.stream ?? advance.stream) &&
+    (isCopy ? advance.origin !== undefined && step >= 0 : step > 0)
+  );
+}
 
 /** The `after` that the source's next commit must have. */
 export function committedPosition({

@@ -87,6 +87,8 @@ export function createTask(
   if (request.isFromTask === true && state.format >= formatFor.retiredAgents)
     Object.assign(event, { isFromTask: true });
   if (request.keySeed !== undefined) Object.assign(event, { keySeed: request.keySeed });
+  if (request.routedBy !== undefined && state.format >= formatFor.sourceOrigins)
+    Object.assign(event, { routedBy: request.routedBy });
   context.emit(
     key === null ? event : { ...event, key: rememberedKey(context, { key, digest, isIdempotency: true }) },
   );

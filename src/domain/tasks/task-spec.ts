@@ -67,6 +67,8 @@ export interface TaskRequest<Payload = RequestValue> extends Omit<
   readonly isFromTask?: true;
   /** See `Task`. */
   readonly keySeed?: string;
+  /** The source whose route has submitted it. Format 8. */
+  readonly routedBy?: string;
 }
 
 /** For a task that the leader submits by itself. */

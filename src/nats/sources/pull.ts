@@ -23,6 +23,8 @@ interface ConsumerFacts {
   readonly after: number;
   /** The server's limit on the messages of one pull, if it has one. */
   readonly batchMax: number | null;
+  /** Its filter also matches subjects that are not wanted. */
+  readonly isWider: boolean;
 }
 
 export class PullConsumer {
@@ -102,14 +104,15 @@ export class PullConsumer {
     if (position === null) this.#heardStatus(message, pull.messages.length);
     else if (position.delivery !== this.#deliveries + 1) this.close('a delivery was lost');
     else {
-      const { sequence, time, backlog } = position;
+      const { sequence, time, nanos, backlog } = position;
       this.#deliveries += 1;
       // Older servers move a start that is beyond the end of their replica back to that end.
       if (sequence <= this.scanned) return this.close('its consumer is on a replica that is behind');
       this.scanned = sequence;
       this.pending = backlog;
       const { subject, headers, data } = message;
-      if (pull.messages.push({ subject, sequence, time, headers, data }) === this.#batchMax) this.#endPull();
+      if (pull.messages.push({ subject, sequence, time, nanos, headers, data }) === this.#batchMax)
+        this.#endPull();
     }
   }
 

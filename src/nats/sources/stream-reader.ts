@@ -2,6 +2,7 @@
 import { given } from '../../domain/base/fields.ts';
 import type {
   StreamBatch,
+  StreamMessage,
   UserStreamFacts,
   StreamReader,
   StreamTrouble,
@@ -23,8 +24,12 @@ import {
   type Json,
 } from '../streams/jetstream-api.ts';
 import { NANOSECONDS, PullConsumer } from './pull.ts';
+import { coversSubject } from '../../lib/subject-filter.ts';
+import { safeFilters, traitsOf } from './stream-traits.ts';
 
 const REQUEST_MS = 3_000;
+/** A read goes on for this long while it gets only unwanted messages. */
+const UNWANTED_MS = 1_000;
 /** The server removes a consumer that has not been pulled from for this long. */
 const INACTIVE_MS = 30_000;
 
@@ -92,7 +97,7 @@ class NatsStreamReader implements StreamReader {
     if ((numberAt(config, 'num_replicas') ?? 1) > 1 && objectAt(body, 'cluster')['leader'] === undefined)
       return this.#trouble('it has no leader');
     this.#info = body;
-    return { kind: 'stream', created, first: Math.max(1, first), last, retention };
+    return { kind: 'stream', created, first: Math.max(1, first), last, retention, ...traitsOf(body) };
   }
 
   async lastBefore(ageMs: number): Promise<number | StreamTrouble> {
@@ -121,7 +126,7 @@ class NatsStreamReader implements StreamReader {
     const consumer = await this.#consumerAt(after);
     if ('kind' in consumer) return consumer;
     const isContinued = consumer.hasAnswered;
-    const messages = await consumer.pull();
+    const messages = await this.#pullMatching(consumer);
     const { scanned, pending, fault } = consumer;
     if (messages.length === 0 && fault !== null) {
       // The bus can attribute a missing permission only to a request of its own.
@@ -155,6 +160,17 @@ class NatsStreamReader implements StreamReader {
     return Math.min(INACTIVE_MS, Math.floor((limit ?? Infinity) / NANOSECONDS));
   }
 
+  async #pullMatching(consumer: PullConsumer): Promise<StreamMessage[]> {
+    if (!consumer.facts.isWider) return consumer.pull();
+    const { subjects } = this.#wanted;
+    const until = performance.now() + UNWANTED_MS;
+    for (;;) {
+      const all = await consumer.pull();
+      const matching = all.filter(({ subject }) => subjects.some((each) => coversSubject(each, subject)));
+      if (matching.length > 0 || all.length === 0 || performance.now() >= until) return matching;
+    }
+  }
+
   async #consumerAt(after: number): Promise<PullConsumer | StreamTrouble> {
     const known = this.#consumer;
     if (
@@ -164,7 +180,10 @@ class NatsStreamReader implements StreamReader {
     )
       return known;
     this.#drop();
-    const { stream, subjects } = this.#wanted;
+    const described = 'config' in this.#info ? null : await this.describe();
+    if (described?.kind === 'trouble') return described;
+    const { stream } = this.#wanted;
+    const subjects = safeFilters(this.#info, this.#wanted.subjects);
     const { bus, inboxPrefix = '_INBOX', jetstreamDomain } = this.#link;
     const name = newName();
     const filter = subjects.length > 1 ? { filter_subjects: subjects } : { filter_subject: subjects[0] };
@@ -180,6 +199,7 @@ class NatsStreamReader implements StreamReader {
       inbox: `${inboxPrefix}.${name}`,
       pullSubject: subjectInDomain(pullSubject(stream, name), jetstreamDomain),
       batchMax: numberAt(objectAt(answer.body, 'config'), 'max_batch'),
+      isWider: subjects !== this.#wanted.subjects,
     });
     this.#consumer = consumer;
     if (this.#isClosed) this.#drop();
@@ -221,6 +241,8 @@ class NatsStreamReader implements StreamReader {
 
   async #call(verb: string, body?: Json): Promise<Answer> {
     if (this.#isClosed) return this.#trouble('the reader is closed');
+    if ((this.#wanted.connection as NatsConnection | undefined)?.isClosed() === true)
+      return { ...this.#trouble('the connection that was given to handle() has closed'), cause: 'closed' };
     const reply = await new Promise<RequestOutcome>((resolve) => this.#request(verb, body, resolve));
     if (reply.kind === 'timeout' && reply.why !== undefined)
       return { ...this.#trouble(reply.why.replace(/\.conclave-\w+;/, '.*;')), cause: 'forbidden' };

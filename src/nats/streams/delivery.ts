@@ -7,6 +7,8 @@ export interface DeliveryPosition {
   readonly backlog: number;
   /** When the stream stored it, in Unix milliseconds. */
   readonly time: number;
+  /** The nanoseconds after `time`. */
+  readonly nanos: number;
 }
 
 /**
@@ -22,5 +24,6 @@ export function positionOf(reply: string | null): DeliveryPosition | null {
   const delivery = Number(tokens[at + 1]);
   const isValid = Number.isSafeInteger(sequence) && Number.isSafeInteger(delivery);
   const time = Number(tokens[at + 2]?.slice(0, -6));
-  return isValid ? { sequence, delivery, backlog: Number(tokens[at + 3]), time } : null;
+  const nanos = Number(tokens[at + 2]?.slice(-6));
+  return isValid ? { sequence, delivery, backlog: Number(tokens[at + 3]), time, nanos } : null;
 }

@@ -49,6 +49,7 @@ import { LeaderValues } from './values/leader-values.ts';
 import { seedingOf } from './seeding.ts';
 import { Gate } from './gate/gate.ts';
 import { errorText } from '../../domain/base/error-text.ts';
+import { LeaderSources } from './watches/sources.ts';
 
 export class Leader {
   readonly options: LeaderOptions;
@@ -78,6 +79,7 @@ export class Leader {
   readonly #feed: Feed;
   #failureLog: FailureLog | undefined;
   readonly #ownStarts = new OwnStarts(this);
+  readonly #sources: LeaderSources = new LeaderSources(this);
   readonly #formatWatch: FormatWatch;
   /** Who requested an election. */
   #electionAsked: Pick<Asked, 'by'> = {};
@@ -207,6 +209,7 @@ export class Leader {
       coldPayloadOf: this.values.payloads.take,
       archive: this.archiver,
       roomQueue: this.room.queue,
+      sources: this.#sources,
       mailboxWaits: this.#mailboxWaits,
       onceNames: this.workHealth.onceNames,
       ledgerBytesMax: this.options.ledger.broker?.bytesMax,
@@ -338,6 +341,7 @@ export class Leader {
     this.values.observe(event);
     this.archiver.observe(event);
     this.#ownStarts.observe(event);
+    this.#sources.observe(event);
     if (event.type === 'task.failed') {
       this.#failureLog ??= new FailureLog(this.state, this.options);
       this.committer.afterCommit(this.#failureLog.prepare(event));
@@ -390,6 +394,7 @@ export class Leader {
       this.retention.trimKeys();
       if (hasFollowUps(this.state))
         this.gate.check.ofOwn(() => decideFollowUps(context, () => this.committer.room));
+      this.#sources.review(context);
       if (this.retention.isFull) return;
       if (this.state.hold !== null) {
         placePending(this.context(), this.placement, () => this.committer.room);

@@ -69,6 +69,8 @@ export async function startAgent(options: PanelJoinOptions, parts: AgentParts): 
     openStream: parts.openStream,
     fleet: subjects.fleet,
     hasBaggage: options.baggage === true,
+    withdraw: (name: string): void =>
+      node.update({ sources: node.profile.sources?.filter((each) => each.name !== name) ?? [] }),
     log,
   };
   const handlers = withSteps(withSources(handlerTableOf(plainHandlers), sourceHost));

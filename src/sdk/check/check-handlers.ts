@@ -27,6 +27,7 @@ import { isRecordedWork } from '../../domain/workflows/step-kinds.ts';
 import { refusingRulesOf, WaitingInput } from './waiting-input.ts';
 import { listSchedules } from '../fleet/schedules.ts';
 import { SCHEDULE_PREFIX } from '../../domain/schedules/schedule.ts';
+import { renameWarnings } from './renamed-sources.ts';
 
 /** Tasks that are read at once. */
 const READS_MAX = 8;
@@ -124,6 +125,7 @@ class Check {
     const instances = await this.#checkInstances();
     await this.#checkSchedules();
     await this.#noteUnhandledTypes();
+    const warnings = await renameWarnings(this.#session, this.#handlers);
     const { counts, skipped, groups, unhandled } = this.#findings;
     return {
       ok: counts.diverges + counts.refused + instances.stuck === 0,
@@ -132,6 +134,7 @@ class Check {
       groups,
       instances,
       ...(unhandled.length > 0 && { unhandled }),
+      ...(warnings.length > 0 && { warnings }),
     };
   }
 

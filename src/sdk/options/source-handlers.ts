@@ -1,7 +1,7 @@
 /** Finds the sources among an agent's handlers. */
 import type { FieldProblem } from '../../domain/base/errors.ts';
 import type { AnnouncedSource } from '../../domain/base/source.ts';
-import { codeOf } from '../tasks/handler-version.ts';
+import { codeOf, versionOf } from '../tasks/handler-version.ts';
 import type { AnyHandler } from '../tasks/handler.ts';
 
 export function announcedSourcesOf(
@@ -12,7 +12,7 @@ export function announcedSourcesOf(
     const handler = handlers[type];
     return typeof handler === 'function' ? codeOf(handler)?.source : undefined;
   };
-  return Object.keys(handlers).flatMap((type) => {
+  return Object.entries(handlers).flatMap(([type, handler]) => {
     const source = sourceOf(type);
     if (source === undefined || source.refusedType === type) return [];
     const { name, refusedType } = source;
@@ -23,6 +23,7 @@ export function announcedSourcesOf(
         field: `tasks.${refusedType}`,
         message: `is the type of the messages that source ${name} refuses: rename it`,
       });
-    return source;
+    // An item of `tasks` may override the version of its definition.
+    return { ...source, ...(source.code && { code: { ...source.code, version: versionOf(handler) } }) };
   });
 }

@@ -11,8 +11,10 @@ import { backoffMs } from '../../lib/backoff.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import type { WorkflowAttempt } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import { DoNotRetry } from '../../values/errors/do-not-retry.ts';
-import type { AssignedSource, SourceReading } from '../../wire/messages/source-work.ts';
+import type { AssignedSource, SourceReading, SourceWarning } from '../../wire/messages/source-work.ts';
 import type { SourceDefinition, SourceHost } from './types.ts';
+import { given } from '../../domain/base/fields.ts';
+import { committedPosition } from '../../domain/sources/sources-model.ts';
 
 export interface SourceRun {
   readonly definition: SourceDefinition;
@@ -25,12 +27,20 @@ export interface SourceRun {
   readonly stored: NonNullable<AssignedSource['stored']>;
 }
 
+interface Wait extends SourceProblem<WaitCause> {
+  /** The id of the task that holds the source up. */
+  readonly heldBy?: string | undefined;
+}
+
+/** Lets the agent's changed profile reach the leader, which would otherwise assign the source to it again. */
+const WITHDRAWAL_MS = 1_000;
 const pace = { baseMs: 10, maxMs: 2_000 };
 /** How long a wait lasts before it is logged. Elections and bursts cause short ones. */
 const quietMs: Readonly<Record<WaitCause, number>> = {
   missing: 0,
   forbidden: 0,
   retention: 0,
+  format: 0,
   unavailable: 10_000,
   full: 10_000,
   paused: Infinity,
@@ -39,33 +49,70 @@ const quietMs: Readonly<Record<WaitCause, number>> = {
 export class SourceCondition {
   lag: number | null = null;
   isOver = false;
+  /** The committed position, or null before the first commit in this stream. */
+  position: number | null;
+  /** The time of the oldest message that is known not to be done. */
+  behindSince: number | undefined;
+  readonly #warnings: SourceWarning[] = [];
   readonly #run: SourceRun;
-  #wait: (SourceProblem<WaitCause> & { readonly since: number; readonly tries: number }) | null = null;
+  #wait: (Wait & { readonly since: number; readonly tries: number }) | null = null;
   #logged: WaitCause | null = null;
   #wake: (() => void) | null = null;
 
   constructor(run: SourceRun) {
     this.#run = run;
+    this.position = committedPosition(run.stored);
   }
 
   get reading(): SourceReading {
-    if (this.#wait === null) return { lag: this.lag };
-    const { cause, text, since } = this.#wait;
+    const reading = {
+      lag: this.lag,
+      ...((this.lag ?? 0) > 0 && given({ behindSince: this.behindSince })),
+      ...(this.#warnings.length > 0 && { warnings: this.#warnings }),
+    };
+    if (this.#wait === null) return reading;
+    const { cause, text, since, heldBy } = this.#wait;
     const forMs = Math.max(0, this.#run.attempt.now() - since);
-    return { lag: this.lag, wait: { cause, text: firstCharacters(text, PROBLEM_TEXT_MAX), forMs } };
+    return {
+      ...reading,
+      wait: { cause, text: firstCharacters(text, PROBLEM_TEXT_MAX), forMs, ...given({ heldBy }) },
+    };
   }
 
   /** Resolves when it is time to try again. */
-  async wait({ cause, text }: SourceProblem<WaitCause>): Promise<void> {
+  async wait({ cause, text, heldBy }: Wait): Promise<void> {
     this.throwIfOver();
     const { attempt } = this.#run;
     const { since = attempt.now(), tries = 0 } = (this.#wait?.cause === cause ? this.#wait : null) ?? {};
-    this.#wait = { cause, text, since, tries: tries + 1 };
+    this.#wait = { cause, text, heldBy, since, tries: tries + 1 };
     if (this.#logged !== cause && attempt.now() - since >= quietMs[cause]) {
       this.#logged = cause;
       this.#warn('waits', cause, text);
     }
     await this.sleep(backoffMs({ ...pace, failures: tries + 1, randomness: attempt.randomness() }));
+  }
+
+  /** Logs the warning, and keeps it in the status for the rest of the attempt. */
+  caution({ text, remedy }: SourceWarning): void {
+    const { host, definition, id: task } = this.#run;
+    this.#warnings.push({ text: firstCharacters(text, PROBLEM_TEXT_MAX), remedy });
+    host.log.warn(
+      { source: definition.name, task },
+      `source ${definition.name}: ${problemReason({ text, remedy })}`,
+    );
+  }
+
+  /** Leaves the source to other agents for good, and rejects. */
+  async withdraw(text: string): Promise<void> {
+    const { host, definition } = this.#run;
+    this.caution({
+      text: `${text}, so it moves to another agent`,
+      remedy: 'restart this agent, and connect with `maxReconnectAttempts: -1`',
+    });
+    host.withdraw(definition.name);
+    await this.sleep(WITHDRAWAL_MS);
+    this.handBack();
+    this.throwIfOver();
   }
 
   progressed(): void {
@@ -104,7 +151,7 @@ export class SourceCondition {
   #warn(what: string, cause: string, text: string): void {
     const { host, definition, id: task } = this.#run;
     const { name } = definition;
-    const remedy = sourceRemedy(host.fleet, { name, task }, cause);
+    const remedy = sourceRemedy(host.fleet, { name, task, position: this.position }, cause);
     host.log.warn(
       { source: name, task, cause },
       `source ${name} ${what}: ${problemReason({ text, remedy })}`,

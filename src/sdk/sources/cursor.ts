@@ -4,6 +4,8 @@
  * A consumer silently passes over removed messages, just as over those that do not match. So after a batch with a gap, the cursor asks
  * for the stream's first sequence. If that is not beyond the gap's start even now, nothing had been trimmed from the gap. The same answer
  * shows whether a new consumer has read the same stream. Until it comes, the batch waits.
+ *
+ * A stream with another `created` counts as a copy if it has the last message that was read, with the same time.
  */
 import type {
   StreamBatch,
@@ -13,9 +15,14 @@ import type {
   StreamTrouble,
 } from '../../ports.ts';
 import type { SourceCondition, SourceRun } from './condition.ts';
+import { formatFor } from '../../domain/base/format-table.ts';
+import type { MessageMark, StreamOrigin } from '../../domain/sources/sources-model.ts';
+import { streamWarnings } from './stream-warnings.ts';
 
 /** Lets a server that has just lost the lead of the stream find that out. */
 const SECOND_LOOK_MS = 2_000;
+/** A copy that has not grown for this long is taken to be complete. */
+const STALLED_COPY_MS = 10_000;
 const RECOUNT_MS = 2_000;
 
 export class StreamCursor {
@@ -25,6 +32,11 @@ export class StreamCursor {
   pending = 0;
   /** Of the stream. Empty until that has been found. */
   created: string;
+  /** Its `created` is empty until the stream has been found. */
+  origin: StreamOrigin;
+  /** How many removed sequences this cursor has passed at the stream's start. */
+  skipped = 0;
+  #lastRead: MessageMark | undefined;
   readonly #run: SourceRun;
   readonly #reader: StreamReader;
   readonly #condition: SourceCondition;
@@ -39,6 +51,8 @@ export class StreamCursor {
     this.#reader = reader;
     this.#condition = condition;
     this.created = run.stored.created ?? '';
+    this.origin = run.stored.origin ?? { stream: run.definition.stream, created: this.created };
+    this.#lastRead = run.stored.lastRead;
   }
 
   /** Finds the stream, and sets `scanned` to the position from which to read. */
@@ -47,6 +61,7 @@ export class StreamCursor {
     const position = stored.position ?? definition.from;
     if (typeof position === 'number') this.scanned = position;
     const stream = await this.#describe();
+    for (const warning of streamWarnings(definition, stream)) this.#condition.caution(warning);
     if (position === 'first') this.scanned = await this.#start(stream);
     else if (position === 'new')
       this.scanned = await this.#ask(() => this.#reader.lastBefore(attempt.now() - stored.since));
@@ -68,7 +83,10 @@ export class StreamCursor {
     const hasGap = adjacent.length === 0 || gapStart <= batch.scanned;
     if (this.#isVerified && batch.isContinued && !hasGap) return this.#pass(batch);
     this.#isVerified = false;
+    const { created } = this;
     const stream = await this.#describe();
+    // The batch may be from either stream.
+    if (stream.created !== created) return [];
     if (stream.last < batch.scanned) {
       await this.#condition.wait({
         cause: 'unavailable',
@@ -78,7 +96,11 @@ export class StreamCursor {
     }
     this.#isVerified = true;
     if (stream.first <= gapStart) return this.#pass(batch);
-    if (adjacent.length === 0) this.#checkKept(stream);
+    if (adjacent.length === 0) {
+      // The stream may have removed even these messages since they were read.
+      this.#checkKept({ first: Math.min(stream.first, batch.messages[0]?.sequence ?? Infinity) });
+      return this.#pass({ ...batch, scanned: Math.max(batch.scanned, this.scanned) });
+    }
     // The next call meets the gap.
     return this.#pass({ ...batch, messages: adjacent, scanned: gapStart - 1 });
   }
@@ -99,6 +121,8 @@ export class StreamCursor {
   #pass({ messages, scanned, pending }: StreamBatch): readonly StreamMessage[] {
     this.scanned = scanned;
     this.pending = pending;
+    const last = messages.at(-1);
+    if (last !== undefined) this.#lastRead = markOf(last);
     this.#condition.lag = messages.length + pending;
     this.#condition.progressed();
     return messages;
@@ -119,20 +143,81 @@ export class StreamCursor {
     for (;;) {
       const stream = await this.#ask(() => this.#reader.describe());
       const { created, retention, last } = stream;
-      if (this.created !== '' && created !== this.created)
-        throw this.#condition.stop(
-          'replaced',
-          `${this.#name} was replaced: the position belongs to the one created at ${this.created}, and this one was created at ${created}`,
-        );
+      const isOther = this.created !== '' && created !== this.created;
+      if (isOther && !(await this.#confirmCopy(stream))) continue;
       if (retention !== 'limits') {
         const text = `${this.#name} has ${retention} retention, which removes messages as consumers acknowledge them`;
         await this.#condition.wait({ cause: 'retention', text });
         continue;
       }
+      this.#noteOrigin(stream);
       this.created = created;
       if (last >= this.scanned) return stream;
       await this.#checkEnd(last);
     }
+  }
+
+  /**
+   * Keys have a message's sequence and millisecond. Successive streams of one name never share both, but two streams that exist side by
+   * side can. So a seek keeps the origin only if the messages come from a stream of the same name.
+   */
+  #noteOrigin({ created, mirror }: UserStreamFacts): void {
+    const own = this.#run.definition.stream;
+    const stream = mirror?.of ?? own;
+    const isKept =
+      this.created !== '' || (this.origin.created !== '' && [own, stream].includes(this.origin.stream));
+    this.origin = { stream, created: isKept ? this.origin.created : created };
+  }
+
+  /** Stops the source unless the stream is a copy. False if it is too early to tell. */
+  async #confirmCopy(stream: UserStreamFacts): Promise<boolean> {
+    const { created, last, retention } = stream;
+    const mark = this.#lastRead;
+    // A consumer would remove messages from a stream with another retention.
+    if (mark !== undefined && retention === 'limits' && this.#run.attempt.format >= formatFor.sourceOrigins) {
+      if (last < this.scanned && (await this.#isFilling(stream, mark))) return false;
+      if (last >= this.scanned && (await this.#endsWith(mark))) {
+        const { name: source } = this.#run.definition;
+        this.#run.host.log.info({ source, created }, `source ${source} continues in a copy of ${this.#name}`);
+        return true;
+      }
+    }
+    throw this.#condition.stop(
+      'replaced',
+      `${this.#name} was replaced: the position belongs to the one created at ${this.created}, and this one was created at ${created}`,
+    );
+  }
+
+  /** A server shows a stream while it is still restoring or mirroring it. Such a stream grows, by messages that are older than the mark. */
+  async #isFilling({ last, mirror }: UserStreamFacts, mark: MessageMark): Promise<boolean> {
+    const { attempt } = this.#run;
+    const { messages } = await this.#ask(() => this.#reader.read(Math.max(0, last - 1)));
+    if (messages.some(({ sequence, time }) => sequence <= mark.sequence && time > mark.time)) return false;
+    for (const until = attempt.now() + STALLED_COPY_MS; attempt.now() < until;) {
+      await this.#waitFor({
+        cause: 'unavailable',
+        text: `${this.#name} was replaced, and has not reached the position yet`,
+      });
+      if (mirror?.isBehind === true || (await this.#ask(() => this.#reader.describe())).last !== last)
+        return true;
+    }
+    return false;
+  }
+
+  /** Whether this is the last matching message up to `scanned`. An older copy may have new messages where the source has passed unmatched ones. */
+  async #endsWith(mark: MessageMark): Promise<boolean> {
+    let isFound = false;
+    for (let after = mark.sequence - 1; after < this.scanned;) {
+      const { messages, scanned } = await this.#ask(() => this.#reader.read(after));
+      for (const message of messages.filter(({ sequence }) => sequence <= this.scanned)) {
+        const { sequence, time, nanos } = markOf(message);
+        if (sequence !== mark.sequence || time !== mark.time || nanos !== mark.nanos) return false;
+        isFound = true;
+      }
+      if (scanned === after) return false;
+      after = scanned;
+    }
+    return isFound;
   }
 
   /** The answer may be from a stale server. The second look ignores what was stored since, which could hide a lost end. */
@@ -148,12 +233,16 @@ export class StreamCursor {
       );
   }
 
-  #checkKept({ first }: UserStreamFacts): void {
-    if (first > this.scanned + 1)
+  /** Stops at removed sequences after `scanned`, or passes them. */
+  #checkKept({ first }: Pick<UserStreamFacts, 'first'>): void {
+    if (first <= this.scanned + 1) return;
+    if (this.#run.definition.gaps !== 'skip')
       throw this.#condition.stop(
         'trimmed',
         `${this.#name} has lost the sequences ${this.scanned + 1} to ${first - 1} before they were read`,
       );
+    this.skipped += first - 1 - this.scanned;
+    this.scanned = first - 1;
   }
 
   async #ask<Answer extends number | StreamBatch | UserStreamFacts>(
@@ -167,10 +256,14 @@ export class StreamCursor {
     }
   }
 
-  #waitFor(trouble: StreamTrouble): Promise<void> {
+  #waitFor({ cause, text }: Omit<StreamTrouble, 'kind'>): Promise<void> {
     this.#condition.lag = null;
-    return this.#condition.wait(trouble);
+    return cause === 'closed' ? this.#condition.withdraw(text) : this.#condition.wait({ cause, text });
   }
+}
+
+export function markOf({ sequence, time, nanos = 0 }: StreamMessage): MessageMark {
+  return { sequence, time, nanos };
 }
 
 function isTrouble(answer: number | { readonly kind: string }): answer is StreamTrouble {

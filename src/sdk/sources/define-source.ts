@@ -33,14 +33,17 @@ export interface RunsSource {
  */
 export function defineSource(name: string, options: SourceOptions): SourceType {
   checkDefinition(name, options);
-  const { stream, from = 'first', version = FIRST_VERSION, route } = options;
-  const source = announcedSourceOf(name, stream);
+  const { stream, from = 'first', version = FIRST_VERSION, gaps, route } = options;
   const subjects = withoutCovered(options.subjects);
+  const source = {
+    ...announcedSourceOf(name, stream),
+    code: { version, subjects: subjects.length === 0 ? ['>'] : subjects },
+  };
   return {
     name,
     handle: (way = {}) => {
       checkNames<SourceHandleOptions>(way, { connection: openConnection, jetstreamDomain: token });
-      const handler = handlerOf({ ...source, ...way, subjects, from, route });
+      const handler = handlerOf({ ...source, ...way, subjects, from, gaps, route });
       const companions = { [source.refusedType]: withCode(handler, { version: FIRST_VERSION, source }) };
       return listItem(name, withCode(handler, { version, source, companions }), version);
     },
@@ -67,6 +70,7 @@ function checkDefinition(name: unknown, options: Partial<SourceOptions>): void {
         ? null
         : "must be a list of one or more subjects, such as ['orders.*']",
     from: (from: unknown) => (from === 'first' || from === 'new' ? null : "must be 'first' or 'new'"),
+    gaps: (gaps: unknown) => (gaps === 'stop' || gaps === 'skip' ? null : "must be 'stop' or 'skip'"),
     version: positiveNumber,
     route: callback,
   });

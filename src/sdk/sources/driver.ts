@@ -7,14 +7,16 @@
 import { ConclaveError, errorKinds, type ErrorCode } from '../../domain/base/errors.ts';
 import { REFUSED_IN_ROW_MAX } from '../../domain/base/source.ts';
 import { refusalFields } from '../../domain/sources/source-problems.ts';
-import { committedPosition } from '../../domain/sources/sources-model.ts';
+import type { MessageMark, SourceAdvance } from '../../domain/sources/sources-model.ts';
 import { present } from '../../lib/assert.ts';
 import type { StreamMessage } from '../../ports.ts';
 import { BATCH_MESSAGES_MAX, batchOf, type RoutedBatch, type Routed } from './batches.ts';
 import { SourceCondition, type SourceRun } from './condition.ts';
-import { StreamCursor } from './cursor.ts';
+import { markOf, StreamCursor } from './cursor.ts';
 import { refusalOf } from './refused.ts';
 import { effectsOf } from './route.ts';
+import { given } from '../../domain/base/fields.ts';
+import { formatFor } from '../../domain/base/format-table.ts';
 
 /** Messages that do not match advance the stored position at most this often. */
 const UNMATCHED_MS = 60_000;
@@ -36,6 +38,11 @@ export async function runSource(run: SourceRun): Promise<void> {
       'otherStream',
       `the position belongs to stream ${stored.stream}, but the code names ${definition.stream}`,
     );
+  if (stored.departedVersion !== undefined)
+    condition.caution({
+      text: `the agents of version ${stored.departedVersion} have left, so a lower version reads again after sequence ${stored.position ?? 0}, and skips the subjects that version ${stored.departedVersion} has added`,
+      remedy: `start an agent with version ${stored.departedVersion}, and publish the skipped messages again`,
+    });
   const reader = await host.openStream(definition);
   const leave = (): void => {
     condition.handBack();
@@ -59,7 +66,9 @@ class SourceDriver {
   readonly #condition: SourceCondition;
   /** Read and not yet committed, oldest first. */
   readonly #routed: Routed[] = [];
-  #position: number | null;
+  /** As of this attempt's latest commit. */
+  #committed: { readonly created: string; readonly skipped: number } | null = null;
+  #lastRead: MessageMark | undefined;
   #committedAt: number;
   #refusedInRow: number;
   #batchSize = BATCH_MESSAGES_MAX;
@@ -68,7 +77,7 @@ class SourceDriver {
     this.#run = run;
     this.#cursor = cursor;
     this.#condition = condition;
-    this.#position = committedPosition(run.stored);
+    this.#lastRead = run.stored.lastRead;
     this.#committedAt = run.attempt.now();
     this.#refusedInRow = run.stored.refusedInRow;
   }
@@ -83,14 +92,12 @@ class SourceDriver {
           'refusals',
           `${this.#refusedInRow} messages in a row were refused, and are kept as failed tasks of type ${definition.refusedType}`,
         );
-      const isPositionDue =
-        this.#position === null ||
-        (this.#cursor.scanned > this.#position && attempt.now() - this.#committedAt >= UNMATCHED_MS);
+      this.#condition.behindSince = this.#routed[0]?.message.time ?? this.#condition.behindSince;
       if (this.#routed.length > 0)
         await this.#commit(
           batchOf(this.#routed.slice(0, this.#batchSize), this.#refusedInRow, attempt.changesBytesMax),
         );
-      else if (isPositionDue)
+      else if (this.#isPositionDue)
         await this.#commit({
           starts: [],
           sends: [],
@@ -102,12 +109,39 @@ class SourceDriver {
     }
   }
 
+  get #isPositionDue(): boolean {
+    const { attempt, stored } = this.#run;
+    const { position } = this.#condition;
+    const { created, scanned } = this.#cursor;
+    // A copy of the stream is recorded at once, while it still has the message that proves it.
+    if (position === null || created !== (this.#committed ?? stored).created) return true;
+    return (
+      scanned > position && (this.#newlySkipped > 0 || attempt.now() - this.#committedAt >= UNMATCHED_MS)
+    );
+  }
+
+  /** The cursor skips only before the messages that it passes on, so the next commit covers all of these. */
+  get #newlySkipped(): number {
+    return this.#cursor.skipped - (this.#committed?.skipped ?? 0);
+  }
+
+  /** The fields of format 8, for a commit of the next `count` messages. */
+  #identityAfter(count: number): Pick<SourceAdvance, 'origin' | 'lastRead' | 'skipped'> {
+    if (this.#run.attempt.format < formatFor.sourceOrigins) return {};
+    const last = this.#routed[count - 1];
+    return given({
+      origin: this.#cursor.created === this.#committed?.created ? undefined : this.#cursor.origin,
+      lastRead: last === undefined ? this.#lastRead : markOf(last.message),
+      skipped: this.#newlySkipped > 0 ? this.#newlySkipped : undefined,
+    });
+  }
+
   async #route(message: StreamMessage): Promise<Routed> {
     const { definition, host } = this.#run;
     try {
       return {
         message,
-        effects: await effectsOf(definition, host, this.#cursor.created, message),
+        effects: await effectsOf(definition, host, this.#cursor.origin.created, message),
         isRefused: false,
       };
     } catch (thrown) {
@@ -118,19 +152,29 @@ class SourceDriver {
   #refuse(message: StreamMessage, thrown: unknown): Routed {
     return {
       message,
-      effects: refusalOf(this.#run.definition, this.#cursor.created, message, thrown),
+      effects: refusalOf(this.#run.definition, this.#cursor.origin.created, message, thrown),
       isRefused: true,
     };
   }
 
   async #commit({ starts, sends, count, position, refusedInRow }: RoutedBatch): Promise<void> {
     const { attempt, definition } = this.#run;
+    // An older leader would refuse the message for good. The source gets a new attempt when the format is raised.
+    if (
+      attempt.reachableFormat < formatFor.sourceOrigins &&
+      sends.some(({ carried }) => carried !== undefined)
+    )
+      return this.#condition.wait({
+        cause: 'format',
+        text: `\`carried\` beside a message needs ledger format ${formatFor.sourceOrigins}`,
+      });
     const source = {
-      after: this.#position,
+      after: this.#condition.position,
       position,
       stream: definition.stream,
       created: this.#cursor.created,
       refusedInRow,
+      ...this.#identityAfter(count),
     };
     try {
       await attempt.commit({ source, starts, sends });
@@ -141,7 +185,9 @@ class SourceDriver {
       return;
     }
     this.#routed.splice(0, count);
-    this.#position = position;
+    this.#condition.position = position;
+    this.#committed = { created: source.created, skipped: this.#cursor.skipped };
+    this.#lastRead = source.lastRead;
     this.#committedAt = attempt.now();
     this.#refusedInRow = refusedInRow;
     this.#batchSize = Math.min(2 * this.#batchSize, BATCH_MESSAGES_MAX);
@@ -158,6 +204,7 @@ class SourceDriver {
       await this.#condition.wait({
         cause: field === refusalFields.paused ? 'paused' : 'full',
         text: error.message,
+        heldBy: field === refusalFields.holder ? error.fields[0]?.message : undefined,
       });
       await this.#cursor.recount();
       this.#noteLag();

@@ -50,7 +50,9 @@ export function refusalOf(
       stack: cut(error.stack, rejectionBounds.stack),
     }),
   };
-  return { starts: [{ key: String(sequence), task: { type: refusedType, payload }, refusal }], sends: [] };
+  // The leader logs the target if it drops the task, whose payload may have left memory by then.
+  const target = String(sequence);
+  return { starts: [{ key: target, task: { type: refusedType, target, payload }, refusal }], sends: [] };
 }
 
 /** The effects are stored with the task's result, and so once. */

@@ -1,5 +1,10 @@
 /** Calls the user's `route` for one message, and turns its items into the starts and sends of a report. */
-import { carriedProblem, type Carried } from '../../domain/base/carried.ts';
+import {
+  carriedFieldsOf,
+  carriedProblem,
+  type Carried,
+  type CarriedFields,
+} from '../../domain/base/carried.ts';
 import { invalidField } from '../../domain/base/errors.ts';
 import { given, isRecord } from '../../domain/base/fields.ts';
 import type { Headers, StreamMessage } from '../../ports.ts';
@@ -12,6 +17,7 @@ import type { RouteItem, SourceDefinition, SourceHost, SourceMessage } from './t
 import { callCheckKey, type CallCheck } from '../tasks/named.ts';
 import type { Recipient } from '../steps/steps.ts';
 import { isTaskType } from '../tasks/task-type.ts';
+import { routeCause } from '../../domain/base/source.ts';
 
 export interface Effects {
   readonly starts: NonNullable<Changes['starts']>[number][];
@@ -22,7 +28,7 @@ const decoder = new TextDecoder();
 /** The headers of the common propagators, apart from those of W3C Trace Context. */
 const otherTraceHeader = /^(sentry-trace|b3|x-b3-[a-z]+|uber-trace-id|x-amzn-trace-id)$/;
 
-/** `created` is that of the stream. Rejects with what `route` throws, or with `INVALID` or `TOO_LARGE` for one of its items. */
+/** `created` is that of the source's origin. Rejects with what `route` throws, or with `INVALID` or `TOO_LARGE` for one of its items. */
 export async function effectsOf(
   { route }: SourceDefinition,
   { hasBaggage }: SourceHost,
@@ -33,9 +39,7 @@ export async function effectsOf(
   const trace = traceIn(message.headers, hasBaggage);
   const effects: Effects = { starts: [], sends: [] };
   for (const [index, item] of items.entries()) {
-    // Step keys derive from this text, so it must never change. The time tells apart two messages that get the same sequence, because
-    // their stream was restored from a backup in between.
-    const cause = `${created} ${message.sequence} ${message.time} ${index}`;
+    const cause = routeCause(created, message, index);
     if ('task' in item) {
       const task = messageOf(item.task, 'task');
       await checkPayload(item.task, task, 'task');
@@ -43,10 +47,22 @@ export async function effectsOf(
     } else {
       const outgoing = await outgoingOf(item.to, item.message);
       await callCheckOf(item.to)?.(item.message);
-      effects.sends.push({ cause, ...outgoing, ...(trace && { propagated: trace }) });
+      effects.sends.push({ cause, ...outgoing, ...carriedWith(item.carried, trace, index) });
     }
   }
   return effects;
+}
+
+/** The item's own entries win over the headers of the stream's message. */
+function carriedWith(own: unknown, trace: Carried | null, index: number): CarriedFields | null {
+  if (own === undefined) return trace && { propagated: trace };
+  const problem = carriedProblem(own);
+  if (problem !== null) throw invalidField(`route.${index}.carried`, problem);
+  const carried = given(own as Carried) as Carried;
+  const propagated = Object.fromEntries(
+    Object.entries(trace ?? {}).filter(([name]) => !Object.hasOwn(carried, name)),
+  );
+  return carriedFieldsOf({ carried, propagated });
 }
 
 /** A call that its actor rejects is gone, whereas a refused message is kept for a retry. So a call is checked before it is sent. */
@@ -69,8 +85,11 @@ function itemsIn(result: unknown): readonly RouteItem[] {
   const items: unknown[] = [result ?? []].flat();
   for (const [index, item] of items.entries()) {
     const fields = isRecord(item) ? Object.keys(item).sort().join(', ') : '';
-    if (fields !== 'task' && fields !== 'message, to')
-      throw invalidField(`route.${index}`, 'must be { task } or { to, message }; orStart goes into `to`');
+    if (fields !== 'task' && fields !== 'message, to' && fields !== 'carried, message, to')
+      throw invalidField(
+        `route.${index}`,
+        'must be { task } or { to, message }; orStart goes into `to`, and carried beside `message` or into the task',
+      );
   }
   return items as RouteItem[];
 }

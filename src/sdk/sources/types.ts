@@ -27,7 +27,14 @@ export interface SourceMessage {
 }
 
 /** A task to submit, or a message to send. `to` is as in the step `send`, and so may have `orStart`. */
-export type RouteItem = { readonly task: TaskInput } | { readonly to: Recipient; readonly message: unknown };
+export type RouteItem =
+  | { readonly task: TaskInput }
+  | {
+      readonly to: Recipient;
+      readonly message: unknown;
+      /** Strings that travel with the message, such as a tenant. Needs ledger format 8. */
+      readonly carried?: Readonly<Record<string, string | undefined>> | undefined;
+    };
 
 /** The options of `defineSource`. */
 export interface SourceOptions {
@@ -37,7 +44,9 @@ export interface SourceOptions {
   readonly subjects?: readonly string[] | undefined;
   /** Where to begin while the fleet has no position for this name. Default `first`. */
   readonly from?: 'first' | 'new' | undefined;
-  /** Once a version has run the source, no agent with a lower one gets it. Default 1. */
+  /** What to do if the stream has removed sequences before they were read, as a KV bucket does. Default `stop`. */
+  readonly gaps?: 'stop' | 'skip' | undefined;
+  /** A higher version that only adds `subjects` takes over at once. Otherwise, once a version has run the source, no lower one gets it. Default 1. */
   readonly version?: number | undefined;
   /** Says what a message causes. It must be pure and synchronous, since it may run more than once. If it throws, the message is refused. */
   readonly route: (message: SourceMessage) => readonly RouteItem[] | RouteItem | null | undefined;
@@ -59,7 +68,8 @@ export interface SourceType {
   readonly handle: (options?: SourceHandleOptions) => TaskHandler;
 }
 
-export interface SourceDefinition extends AnnouncedSource, WantedStream, Pick<SourceOptions, 'route'> {
+export interface SourceDefinition
+  extends AnnouncedSource, WantedStream, Pick<SourceOptions, 'route' | 'gaps'> {
   readonly from: 'first' | 'new';
 }
 
@@ -69,4 +79,6 @@ export interface SourceHost {
   readonly fleet: string;
   readonly hasBaggage: boolean;
   readonly log: Log;
+  /** Tells the fleet that this agent no longer has the source. */
+  readonly withdraw: (name: string) => void;
 }

@@ -27,6 +27,8 @@ export const JoinReplySchema = Type.Object({
   hasFailureHooks: Type.Optional(Type.Boolean()),
   /** Likewise, its sources. */
   hasSources: Type.Optional(Type.Boolean()),
+  /** Likewise, their versions and subjects. */
+  hasSourceCode: Type.Optional(Type.Boolean()),
 });
 export type JoinReply = Shown<typeof JoinReplySchema>;
 

@@ -14,5 +14,7 @@ export const CLIENT_FORMAT_HEADER = 'Conclave-Client-Format';
 export const FAILURE_HOOKS_HEADER = 'Conclave-Failure-Hooks';
 /** Likewise, its sources and their streams, in the form of a URL's query: `readings=DEVICES&orders=SHOP`. */
 export const SOURCES_HEADER = 'Conclave-Sources';
+/** In the same form, the version and the subjects of each source, separated by spaces. */
+export const SOURCE_CODE_HEADER = 'Conclave-Source-Code';
 /** On a join: the `maxSilenceMs` of the agent's heartbeats. It is a header because earlier leaders refuse an unknown field of a profile. */
 export const MAX_SILENCE_HEADER = 'Conclave-Max-Silence';

@@ -68,7 +68,7 @@ const attachmentFields = {
   /** The JSON text of an object, which the method of an actor gets as `caller`. Format 6. */
   as: Type.Optional(Type.String()),
 } satisfies Record<
-  Exclude<keyof Attachments, 'marks' | keyof typeof messageFields | keyof typeof reminderFields>,
+  Exclude<keyof Attachments, 'marks' | 'routed' | keyof typeof messageFields | keyof typeof reminderFields>,
   unknown
 >;
 

@@ -7,6 +7,12 @@ import { Count, Elapsed, ofAttempt, Text } from './fields.ts';
 const CountOrNull = Type.Union([Count, Type.Null()]);
 const TextOrNull = Type.Union([Type.String(), Type.Null()]);
 
+/** Format 8. */
+const identityFields = {
+  origin: Type.Optional(Closed({ stream: Text(255), created: Text(64) })),
+  lastRead: Type.Optional(Closed({ sequence: Count, time: Type.Number(), nanos: Count })),
+};
+
 export const AssignedSourceSchema = Type.Object({
   name: Type.String(),
   /** Only for the source's current task: see `StoredSource`. */
@@ -17,6 +23,9 @@ export const AssignedSourceSchema = Type.Object({
       position: Type.Union([Count, Type.Enum(['first', 'new']), Type.Null()]),
       since: Type.Number(),
       refusedInRow: Count,
+      ...identityFields,
+      /** The version that had taken over, and whose agents have left. */
+      departedVersion: Type.Optional(Count),
     }),
   ),
 });
@@ -29,13 +38,28 @@ export const SourceAdvanceSchema = Closed({
   stream: Text(255),
   created: Text(64),
   refusedInRow: Count,
+  ...identityFields,
+  skipped: Type.Optional(Count),
 });
+
+const SourceWarningSchema = Type.Object({ text: Text(PROBLEM_TEXT_MAX), remedy: Text(PROBLEM_TEXT_MAX) });
+export type SourceWarning = Static<typeof SourceWarningSchema>;
 
 export const SourceReadingSchema = Type.Object({
   ...ofAttempt,
   /** How many matching messages follow the position, or null if the stream does not say. */
   lag: CountOrNull,
   /** `cause` is a `WaitCause`, or one of a later release. */
-  wait: Type.Optional(Type.Object({ cause: Text(32), text: Text(PROBLEM_TEXT_MAX), forMs: Elapsed })),
+  wait: Type.Optional(
+    Type.Object({
+      cause: Text(32),
+      text: Text(PROBLEM_TEXT_MAX),
+      forMs: Elapsed,
+      heldBy: Type.Optional(Text(255)),
+    }),
+  ),
+  /** When the stream stored the oldest message that is not done, in Unix milliseconds. */
+  behindSince: Type.Optional(Type.Number()),
+  warnings: Type.Optional(Type.Array(SourceWarningSchema, { maxItems: 16 })),
 });
-export type SourceReading = Pick<Static<typeof SourceReadingSchema>, 'lag' | 'wait'>;
+export type SourceReading = Omit<Static<typeof SourceReadingSchema>, keyof typeof ofAttempt>;

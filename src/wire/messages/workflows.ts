@@ -255,8 +255,8 @@ export const ChangesSchema = Closed({
         ...reminderFields,
         cause,
         carriedOf,
-        /** From a source: the trace of the stream's message. */
-        propagated: carriedFields.propagated,
+        /** From a source: what its route gives, and the trace of the stream's message. A leader before 0.8.0 rejects `carried`. */
+        ...carriedFields,
         /** With `orStart`: a name whose task has ended and is still kept gives `ALREADY_ENDED`. */
         once: Type.Optional(Type.Literal(true)),
         /** It is between a statechart and an actor, and so may have the reserved type `xstate.actor`. */
@@ -386,6 +386,7 @@ const deliveredFields = {
   isRequest: Type.Optional(Type.Boolean()),
   keySeed: Type.Optional(Type.String()),
   keySalt: Type.Optional(Type.String()),
+  routed: Type.Optional(Type.Object({ source: Type.String(), sequence: Type.Integer() })),
 } satisfies Record<CopiedOn<'agent'>, unknown>;
 
 export const MessageSchema = Type.Union([

@@ -496,6 +496,17 @@ const SourceViewSchema = Closed({
   agent: Nullable(Type.String(), 'the agent that runs it'),
   reason: Type.Optional(Text('why it is waiting or has stopped')),
   remedy: Type.Optional(Text('how to let it continue')),
+  heldBy: Type.Optional(Text('id of the task that it waits for')),
+  behindSince: Type.Optional(
+    Time('when the stream stored the oldest message that is not done; absent if there is no known lag'),
+  ),
+  skipped: Type.Optional(Count("removed sequences that it has passed at the stream's start; absent if none")),
+  warnings: Type.Optional(
+    Type.Array(
+      Closed({ text: Text('what is wrong'), remedy: Text('how to fix it') }),
+      described('why it may miss messages, as its agent has found; absent if there are none'),
+    ),
+  ),
 });
 export type SourceView = Shown<typeof SourceViewSchema>;
 

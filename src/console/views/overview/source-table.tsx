@@ -4,9 +4,9 @@ import { ReportTable, type ReportColumn } from '../../parts/report-table.tsx';
 import { count } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
 
-type SourceRow = NonNullable<Status['sources']>[number];
+export type SourceRow = NonNullable<Status['sources']>[number];
 
-const tones: Readonly<Record<SourceRow['state'], string | undefined>> = {
+export const sourceTones: Readonly<Record<SourceRow['state'], string | undefined>> = {
   reading: undefined,
   paused: 'warn',
   unassigned: 'warn',
@@ -33,7 +33,7 @@ export function SourceTable({ status: { sources } }: { readonly status: Status }
       head: 'State',
       isText: true,
       cell: ({ state, reason }) => (
-        <span class={tones[state]} title={reason}>
+        <span class={sourceTones[state]} title={reason}>
           {state}
         </span>
       ),

@@ -34,6 +34,7 @@ import { scopeText } from '../../parts/pausing.tsx';
 import { Tags, tagsIn } from './tags.tsx';
 import { isPlainRetryLeading, retryTask } from '../run/retrying.tsx';
 import { carriedText } from '../../../domain/base/carried.ts';
+import { sourceFacts, SourceProblems, SourceStanding } from './source-panel.tsx';
 
 /** `onRun` is called if the task turns out to need a page. */
 export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: () => void }) {
@@ -45,13 +46,15 @@ export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: 
     if (needsPage) onRun();
   }, [needsPage]);
   if (task === null || needsPage) return <Panel title="Task" state={problem ?? '…'} />;
+  const source = overview.value?.status.sources?.find((each) => each.task === task.task_id);
   return (
     <Panel
       title={titleOf(task)}
-      state={<Standing task={task} why={why} />}
+      state={source === undefined ? <Standing task={task} why={why} /> : <SourceStanding source={source} />}
       actions={<Actions task={task} />}
-      facts={factsOf(task)}
+      facts={[...(source === undefined ? [] : sourceFacts(source)), ...factsOf(task)]}
     >
+      {source !== undefined && <SourceProblems source={source} />}
       <Holds limits={why?.limits} />
       <Attempts task={task} />
       <Failure error={task.error} task={task} />
@@ -59,7 +62,7 @@ export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: 
       {why !== null && (
         <Chances task={task} why={why} isPending={task.status === 'pending' && why.limits === undefined} />
       )}
-      <Values task={task} />
+      {source === undefined && <Values task={task} />}
     </Panel>
   );
 }

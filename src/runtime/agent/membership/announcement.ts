@@ -4,7 +4,7 @@ import { formatFor } from '../../../domain/base/format-table.ts';
 import { supportedFormat } from '../../../domain/formats/format.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import type { JoinReply } from '../../../wire/messages/answers.ts';
-import { FAILURE_HOOKS_HEADER, SOURCES_HEADER } from '../../../wire/messages/headers.ts';
+import { FAILURE_HOOKS_HEADER, SOURCE_CODE_HEADER, SOURCES_HEADER } from '../../../wire/messages/headers.ts';
 import type { AgentDependencies } from '../../messaging/dependencies.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 
@@ -33,11 +33,13 @@ export class Announcement {
     return {
       ...(this.#types.length > 0 && { [FAILURE_HOOKS_HEADER]: this.#types.join() }),
       ...(streams && { [SOURCES_HEADER]: new URLSearchParams(streams).toString() }),
+      ...(this.#codes.length > 0 && { [SOURCE_CODE_HEADER]: new URLSearchParams(this.#codes).toString() }),
     };
   }
 
   /** Call when a join has been accepted. */
-  answered({ hasFailureHooks, hasSources }: JoinReply, joinAgain: () => void): void {
+  answered({ hasFailureHooks, hasSources, hasSourceCode }: JoinReply, joinAgain: () => void): void {
+    if (hasSourceCode !== true && this.#codes.length > 0) this.#repeat.set(REPEAT_MS, joinAgain);
     const types = hasFailureHooks === true ? [] : this.#types;
     const { sources = [] } = hasSources === true ? {} : this.#options.profile();
     if (types.length + sources.length === 0) return;
@@ -58,6 +60,14 @@ export class Announcement {
 
   close(): void {
     this.#repeat.clear();
+  }
+
+  get #codes(): [string, string][] {
+    const { settings, profile } = this.#options;
+    const { sources = [] } = supportedFormat(settings) >= formatFor.sourceOrigins ? profile() : {};
+    return sources.flatMap(({ name, code }): [string, string][] =>
+      code === undefined ? [] : [[name, [code.version, ...code.subjects].join(' ')]],
+    );
   }
 
   get #types(): string[] {

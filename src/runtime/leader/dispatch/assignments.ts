@@ -97,7 +97,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (task.freshGeneration !== undefined) assignment.freshGeneration = task.freshGeneration;
   if (task.keySeed !== undefined) assignment.keySeed = task.keySeed;
   if (spec.failure !== undefined) Object.assign(assignment, { failure: spec.failure });
-  if (spec.source !== undefined) assignment.source = assignedSourceOf(draft.state, id, spec.source);
+  if (spec.source !== undefined) assignment.source = assignedSourceOf(draft.state, task, spec.source);
   const charts = knownDigests(draft.state, type, now);
   if (charts !== undefined) assignment.charts = charts;
   const instance = instanceInputOf(task, draft);
@@ -137,11 +137,22 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   return Object.assign(assignment, { durable: late === undefined ? input : { ...input, late: late.name } });
 }
 
-function assignedSourceOf({ sources }: FleetState, id: string, name: string): AssignedSource {
+function assignedSourceOf({ sources }: FleetState, { spec, attempt }: Task, name: string): AssignedSource {
   const source = sources.get(name);
-  if (source?.task !== id) return { name };
-  const { stream, created, position, since, refusedInRow } = source;
-  return { name, stored: { stream, created, position, since, refusedInRow } };
+  if (source?.task !== spec.id) return { name };
+  const { stream, created, position, since, refusedInRow, origin, lastRead, fallback } = source;
+  const departedVersion = fallback?.attempt === attempt ? fallback.version : undefined;
+  return {
+    name,
+    stored: {
+      stream,
+      created,
+      position,
+      since,
+      refusedInRow,
+      ...given({ origin, lastRead, departedVersion }),
+    },
+  };
 }
 
 function failedAt({ failures, attempts }: Task): { step?: string } | undefined {

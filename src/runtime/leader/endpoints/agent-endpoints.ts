@@ -4,7 +4,12 @@
  */
 import { accepted, refused } from '../../../domain/base/decision.ts';
 import type { FailureHook } from '../../../domain/base/failure-hook.ts';
-import { FAILURE_HOOKS_HEADER, MAX_SILENCE_HEADER, SOURCES_HEADER } from '../../../wire/messages/headers.ts';
+import {
+  FAILURE_HOOKS_HEADER,
+  MAX_SILENCE_HEADER,
+  SOURCE_CODE_HEADER,
+  SOURCES_HEADER,
+} from '../../../wire/messages/headers.ts';
 import { announcedSourceOf, failureHookOf } from '../../../wire/companion-types.ts';
 import { decideBallot } from '../../../domain/votes/decide-proposals.ts';
 import {
@@ -178,9 +183,14 @@ function handlesHooks({ handles }: Profile, hooks: readonly FailureHook[] = []):
 
 function sourcesIn({ headers }: Incoming): AnnouncedSource[] | undefined {
   const streams = new Map(new URLSearchParams(headers[SOURCES_HEADER]));
-  return streams.size === 0
-    ? undefined
-    : [...streams].map(([name, stream]) => announcedSourceOf(name, stream));
+  if (streams.size === 0) return undefined;
+  const codes = new URLSearchParams(headers[SOURCE_CODE_HEADER]);
+  return [...streams].map(([name, stream]) => {
+    const [first, ...subjects] = codes.get(name)?.split(' ') ?? [];
+    const version = Number(first);
+    const hasCode = Number.isSafeInteger(version) && subjects.length > 0;
+    return { ...announcedSourceOf(name, stream), ...(hasCode && { code: { version, subjects } }) };
+  });
 }
 
 function handlesSources({ handles }: Profile, sources: readonly AnnouncedSource[] = []): boolean {
@@ -204,6 +214,7 @@ function joined(leader: Leader, id: AgentId): JoinReply {
     ledgerAt: ledgerNow(),
     ...(leader.state.members.get(id)?.profile.failureHooks !== undefined && { hasFailureHooks: true }),
     ...(leader.state.members.get(id)?.profile.sources !== undefined && { hasSources: true }),
+    ...(leader.state.members.get(id)?.profile.sources?.[0]?.code !== undefined && { hasSourceCode: true }),
   };
 }
 

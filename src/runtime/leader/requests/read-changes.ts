@@ -76,7 +76,7 @@ type Addressed = Pick<
   | 'delayMs'
   | 'everyMs'
 > &
-  Omit<Attachments, 'marks'> & {
+  Omit<Attachments, 'marks' | 'routed'> & {
     readonly to: object;
     readonly once?: boolean;
     readonly request?: object;
@@ -240,7 +240,8 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
     everyMs: everyMs && Math.ceil(everyMs),
     carried: carried?.carried,
     propagated: carried?.propagated,
-  } satisfies Record<keyof Attachments, unknown> & Partial<Record<keyof OutgoingMessage, unknown>>);
+  } satisfies Record<Exclude<keyof Attachments, 'routed'>, unknown> &
+    Partial<Record<keyof OutgoingMessage, unknown>>);
   const data = readValue(
     { value: message, upload: sent.messageUpload, typeMarks: sent.typeMarks },
     'the message',
@@ -277,6 +278,9 @@ function readCarried(sent: Addressed, at: string): CarriedFields | null {
   return carriedFieldsOf(sent);
 }
 
+/** What the leader adds to a source's task or message: the source's name, and a sequence. */
+const ROUTED_BYTES = 120;
+
 /** Upper bound of the size that the changes take in an entry. */
 export function bytesOfChanges(changes: TaskChanges, state: FleetState): number {
   const { values, read, cancel, votes, sends, note, states, starts = [], successor } = changes;
@@ -310,7 +314,8 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   for (const { key } of [...children, ...votes])
     bytes += bytesInEntry.event + bytesInEntry.item + valueBytes(key);
   for (const { settled } of changes.children) if (settled === true) bytes += bytesInEntry.refusedChild;
-  if (changes.source !== undefined) bytes += bytesInEntry.event + valueBytes(changes.source);
+  if (changes.source !== undefined)
+    bytes += bytesInEntry.event + valueBytes(changes.source) + (starts.length + sends.length) * ROUTED_BYTES;
   for (const { refusal } of starts)
     if (refusal !== undefined) bytes += bytesInEntry.event + Buffer.byteLength(JSON.stringify(refusal));
   // The event of a delayed message has its address.

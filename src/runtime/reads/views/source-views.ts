@@ -11,6 +11,7 @@ import type { SourceView } from '../../../wire/views/views.ts';
 import { readingOf } from '../../heartbeats/progress.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
 import { refusedTypeOf } from '../../../wire/companion-types.ts';
+import { given } from '../../../domain/base/fields.ts';
 
 /** A burst or an election in JetStream causes such a wait. Until it has lasted this long, the source counts as reading. */
 const BRIEF_WAIT_MS = 15_000;
@@ -28,19 +29,22 @@ export function sourceViews(state: FleetState, viewer: Viewer): SourceView[] {
 }
 
 export function sourceView(state: FleetState, source: StoredSource, viewer: Viewer): SourceView {
-  const { name, stream, position, refused } = source;
+  const { name, stream, position, refused, skipped } = source;
   const task = state.tasks.peek(source.task);
   const attempt = task && currentAttempt(task);
+  const reading = task && readingOf(task, viewer.roster);
+  const warnings = reading?.warnings?.map(({ text, remedy }) => ({ text, remedy }));
   return {
     name,
     stream: stream ?? announcedStreamsOf(state, name)[0] ?? null,
     position: typeof position === 'number' ? position : null,
-    lag: (task && readingOf(task, viewer.roster)?.lag) ?? null,
+    lag: reading?.lag ?? null,
     refused,
     refusedType: refusedTypeOf(name),
     task: source.task,
     agent: attempt?.end === null ? attempt.agent : null,
     ...conditionOf(state, source, viewer),
+    ...given({ heldBy: reading?.wait?.heldBy, behindSince: reading?.behindSince, skipped, warnings }),
   };
 }
 

@@ -1,0 +1,84 @@
+/** The parts of a task's panel that show the source which the task runs. */
+import type { ComponentChildren } from 'preact';
+import type { Task } from '../../api/shapes.ts';
+import { Icon } from '../../parts/icon.tsx';
+import { Sentence } from '../../parts/sentence.tsx';
+import { capitalised, clock, count, duration, plural } from '../../parts/wording.ts';
+import { useFetched } from '../../state/fetched.ts';
+import { hrefOf } from '../../state/route.ts';
+import { shownAt } from '../../state/shown.ts';
+import { sourceTones, type SourceRow } from '../overview/source-table.tsx';
+import { taskHref, titleOf } from './task-link.ts';
+
+export function SourceStanding({ source: { state, agent } }: { readonly source: SourceRow }) {
+  return (
+    <span>
+      Source, <span class={sourceTones[state]}>{state}</span>
+      {agent !== null && ` on ${agent}`}
+    </span>
+  );
+}
+
+export function sourceFacts(source: SourceRow): (readonly [string, ComponentChildren])[] {
+  const { stream, position, lag, behind_since: since, skipped, refused, held_by: holder } = source;
+  const now = shownAt.value;
+  const facts: (readonly [string, ComponentChildren])[] = [
+    ['Stream', stream ?? 'unknown'],
+    ['Position', position === null ? 'none yet' : count(position)],
+    ['Lag', lag === null ? 'unknown' : plural(lag, 'message')],
+  ];
+  if (since !== undefined)
+    facts.push(['Behind since', `${clock(since, now)} (${duration(now - since, true)})`]);
+  if (holder !== undefined) facts.push(['Held up by', <TaskLink id={holder} />]);
+  if (source.state === 'paused')
+    facts.push([
+      'Held up by',
+      <a class="accent" href={hrefOf({ view: 'limits' })}>
+        a pause
+      </a>,
+    ]);
+  if (skipped !== undefined) facts.push(['Skipped', plural(skipped, 'sequence')]);
+  if (refused > 0)
+    facts.push([
+      'Refused',
+      <a class="accent" href={hrefOf({ view: 'failures', filter: { type: source.refused_type } })}>
+        {plural(refused, 'message')}
+      </a>,
+    ]);
+  return facts;
+}
+
+export function SourceProblems({ source }: { readonly source: SourceRow }) {
+  const { state, reason = `the source is ${state}`, remedy, warnings = [] } = source;
+  const problems = remedy === undefined ? warnings : [{ text: reason, remedy }, ...warnings];
+  if (problems.length === 0) return null;
+  return (
+    <section class="region">
+      <header>
+        <h2>Needs attention</h2>
+      </header>
+      <ol class="list">
+        {problems.map((each) => (
+          <li key={each.text}>
+            <Icon of="suspect" tone="warn" />
+            <p>
+              <Sentence text={capitalised(each.text)} />
+              <small>
+                To fix: <Sentence text={each.remedy} />
+              </small>
+            </p>
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
+
+function TaskLink({ id }: { readonly id: string }) {
+  const { data: task } = useFetched<Task>(`tasks/${encodeURIComponent(id)}`, { previews: true });
+  return (
+    <a class="accent" href={taskHref(id)}>
+      {task === null ? id : titleOf(task)}
+    </a>
+  );
+}

@@ -1,0 +1,28 @@
+/** The agents that can run a source, and the version of it that placement prefers. */
+import type { AgentId } from './ids.ts';
+import { isSourceTask, type SourceCode } from './source.ts';
+import type { FleetState } from './state.ts';
+
+export interface SourceReader extends SourceCode {
+  readonly agent: AgentId;
+  readonly stream: string;
+}
+
+/** In ascending order of versions. An agent whose profile lacks the source's code is left out. */
+export function readersOf({ members }: FleetState, name: string): SourceReader[] {
+  const readers: SourceReader[] = [];
+  for (const { id: agent, status, profile } of members.values()) {
+    const source = profile.sources?.find((each) => each.name === name);
+    if (source?.code !== undefined && status === 'alive' && profile.retired !== true && profile.slots > 0)
+      readers.push({ agent, stream: source.stream, ...source.code });
+  }
+  return readers.sort((a, b) => a.version - b.version);
+}
+
+/** The lowest version of `source` that gets its tasks of this type now. The retry of a refused message needs the newest `route`. */
+export function preferredVersion(state: FleetState, source: string, type: string): number {
+  const version = isSourceTask({ type, source })
+    ? state.sources.get(source)?.takeover?.to
+    : readersOf(state, source).at(-1)?.version;
+  return version ?? 0;
+}

@@ -1,0 +1,47 @@
+/** What the description of a user's stream means for a source. */
+import { given, isRecord } from '../../domain/base/fields.ts';
+import { commonFilter } from '../../lib/subject-filter.ts';
+import type { StreamTraits } from '../../ports.ts';
+import { isDurableVersion } from '../server/server-version.ts';
+import { numberAt, objectAt, type Json } from '../streams/jetstream-api.ts';
+
+export function traitsOf(info: Json): StreamTraits {
+  const [config, copying] = [objectAt(info, 'config'), objectAt(info, 'mirror')];
+  const { name: mirrored } = objectAt(config, 'mirror');
+  const { subjects } = config;
+  const isPlain = (config['mirror'] ?? config['sources'] ?? config['subject_transform']) === undefined;
+  // `active` is negative until the mirror has heard from its origin.
+  const isBehind = (numberAt(copying, 'lag') ?? 0) > 0 || (numberAt(copying, 'active') ?? -1) < 0;
+  return given({
+    mirror: typeof mirrored === 'string' ? { of: mirrored, isBehind } : undefined,
+    removesBy: removalOf(config),
+    subjects: isPlain && Array.isArray(subjects) ? subjects.map(String) : undefined,
+  });
+}
+
+/**
+ * The filters to give a consumer. Where they are wider than `wanted`, the reader drops the other messages itself.
+ *
+ * - The releases that lack the fix for durability also move a consumer with several filters past unread messages, when one of its subjects
+ *   is rolled up or purged. Up to 2.12.4 they refuse filters that overlap.
+ * - Some releases of 2.10 let even one filter skip a message after others of its subject were removed.
+ *
+ * The connection may be to another server than the stream's, so the version is taken from the stream. Servers give it from 2.11 on.
+ */
+export function safeFilters(info: Json, wanted: readonly string[]): readonly string[] {
+  const config = objectAt(info, 'config');
+  const version = objectAt(config, 'metadata')['_nats.ver'];
+  if (wanted.length === 0 || (typeof version === 'string' && isDurableVersion(version))) return wanted;
+  if (version === undefined && removalOf(config) !== undefined) return [];
+  return wanted.length === 1 ? wanted : [wanted.reduce(commonFilter)];
+}
+
+function removalOf(config: Json): string | undefined {
+  if ((numberAt(config, 'max_msgs_per_subject') ?? 0) > 0 && config['discard_new_per_subject'] !== true)
+    return 'a limit for each subject';
+  if (config['allow_rollup_hdrs'] === true) return 'rollups';
+  if (config['allow_msg_ttl'] === true) return 'TTLs of messages';
+  const { filter_subject: filter, subject_transforms: transforms } = objectAt(config, 'mirror');
+  const filters = Array.isArray(transforms) ? transforms.filter(isRecord).map(({ src }) => src) : [filter];
+  return filters.some((each = '') => each !== '' && each !== '>') ? "a mirror's filter" : undefined;
+}
