@@ -116,7 +116,7 @@ release-tests: build dist/lib/index.d.cts
 test-python: build $(venv)/.conclave-stamp ## check the Python package with ruff and mypy, and test it on real fleets (needs Python 3.11; PYTEST_FLAGS)
 	$(venv)/bin/ruff format --check
 	$(venv)/bin/ruff check
-	$(venv)/bin/mypy --strict --cache-dir .cache/mypy src/python/conclave
+	$(venv)/bin/mypy --strict --cache-dir .cache/mypy src/python/conclave test/python/typed_program.py
 	$(pytest) -m 'not release' $(PYTEST_FLAGS)
 
 python-release: build $(venv)/.conclave-stamp

@@ -4,13 +4,17 @@ import asyncio
 import contextvars
 import threading
 from collections.abc import Callable, Coroutine, Iterator, Sequence
-from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, Unpack, overload
+from typing import Any, Concatenate, Generic, ParamSpec, Self, TypedDict, TypeVar, Unpack, overload
+
+from typing_extensions import TypeForm
 
 from . import client
+from ._annotations import PLAIN_JSON, Returned
 from ._carried import Carried, CarriedSource, checked_source
 from ._connection import ConnectOptions
 from ._forks import renew_after_fork
 from ._reader import Piece
+from ._stored_errors import ErrorClasses
 from .errors import ConclaveError
 from .tasks import _NO_START, Duration, TaskOptions, TaskType
 
@@ -112,21 +116,50 @@ def _blocking(
     return call
 
 
+class _RequestOptions(TypedDict, total=False):
+    errors: ErrorClasses
+    timeout: Duration | None
+    idempotency_key: str | None
+
+
+# The methods with `returns` are written out, since mypy loses the default of their type in `_blocking`.
 class Recipient(_Twin):
+    _twin: client.Recipient
     send = _blocking(client.Recipient.send, carries=True)
-    request = _blocking(client.Recipient.request, carries=True)
-    saved = _blocking(client.Recipient.saved)
+
+    def request(
+        self, message: object, *, returns: TypeForm[Returned] = PLAIN_JSON, **options: Unpack[_RequestOptions]
+    ) -> Returned:
+        return self._thread.carrying().run(self._thread.wait, self._twin.request(message, returns=returns, **options))
+
+    def saved(self, name: str, *, returns: TypeForm[Returned] = PLAIN_JSON) -> Returned | Any:
+        return self._thread.wait(self._twin.saved(name, returns=returns))
 
 
 class Actor(_Twin):
-    call = _blocking(client.Actor.call, carries=True)
+    _twin: client.Actor
     send = _blocking(client.Actor.send, carries=True)
-    state = _blocking(client.Actor.state)
+
+    def call(
+        self,
+        method: str,
+        argument: object = None,
+        *,
+        returns: TypeForm[Returned] = PLAIN_JSON,
+        **options: Unpack[_RequestOptions],
+    ) -> Returned:
+        return self._thread.carrying().run(
+            self._thread.wait, self._twin.call(method, argument, returns=returns, **options)
+        )
+
+    def state(self, *, returns: TypeForm[Returned] = PLAIN_JSON) -> Returned | Any:
+        return self._thread.wait(self._twin.state(returns=returns))
 
 
 class Run(Recipient, Generic[R]):
     _twin: client.Run[R]
     cancel = _blocking(client.Run.cancel)
+    retry = _blocking(client.Run.retry)
     info = _blocking(client.Run.info)
 
     @property
@@ -149,6 +182,7 @@ class Run(Recipient, Generic[R]):
 
 class Fleet(_Twin):
     _twin: client.Fleet
+    tasks = _blocking(client.Fleet.tasks)
     schedule = _blocking(client.Fleet.schedule, warns=True)
     unschedule = _blocking(client.Fleet.unschedule)
     schedules = _blocking(client.Fleet.schedules)

@@ -4,6 +4,9 @@ import asyncio
 from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
 from typing import Any, Generic, Self, TypeVar, Unpack, cast, overload
 
+from typing_extensions import TypeForm
+
+from ._annotations import PLAIN_JSON, Returned
 from ._carried import Carried, CarriedSource, carried_field, checked_source, dropped_by_schedule, explain_old_leader
 from ._connection import (
     Connection,
@@ -26,8 +29,9 @@ from ._reader import OutputReader, Piece
 from ._sessions import Session
 from ._special_values import BINARY_KEY
 from ._stored_errors import ErrorClasses, failure_of, reply_in
+from ._task_filter import TaskFilter, filter_fields
 from ._values import Codec, Json, codec_for, encode, plain
-from .errors import ConclaveError, TaskFailed, milliseconds
+from .errors import ConclaveError, TaskFailed, invalid, milliseconds
 from .proposals import ProposalOptions, ProposalResult, proposal_fields, result_in
 from .schedules import ScheduleOptions, schedule_fields
 from .tasks import (
@@ -50,6 +54,7 @@ _ACCEPT = {"Conclave-Value": "accept"}
 #: The leader holds a request of a wait session for 1.5 s.
 _HELD_TIMEOUT = 3.5
 _CONFIRMED_MAX = 250
+_PAGE_ITEMS_MAX = 500
 #: In seconds: the first and the longest pause between two reads of an open proposal.
 _POLL_FIRST, _POLL_MAX = 0.01, 1.0
 
@@ -208,18 +213,18 @@ class Recipient:
         self,
         message: object,
         *,
-        returns: Any = Any,
+        returns: TypeForm[Returned] = PLAIN_JSON,
         errors: ErrorClasses = (),
         timeout: Duration | None = None,
         idempotency_key: str | None = None,
-    ) -> Any:
+    ) -> Returned:
         """Returns the reply. Raises the rejection, `Unanswered`, or `TimeoutError`, which withdraws nothing."""
         codec = codec_for(returns, "returns")
         async with _limit(timeout):
             answer = await self._api.request(self._address, message, idempotency_key)
-        return codec.load(reply_in(answer, errors), "answer")
+        return cast(Returned, codec.load(reply_in(answer, errors), "answer"))
 
-    async def saved(self, name: str, *, returns: Any = Any) -> Any:
+    async def saved(self, name: str, *, returns: TypeForm[Returned] = PLAIN_JSON) -> Returned | Any:
         """What the handler has last given to `save` under this name, or None. It does not wake the task."""
         codec = codec_for(returns, "returns")
         _, value = await self._api.saved(self._address, name)
@@ -249,6 +254,20 @@ class Run(Recipient, Generic[R]):
         """Returns the task's status: `cancelled`, or `cancelling` while its handler still runs."""
         return str((await self._api.call("cancel", {"id": self.id, "force": force, "key": random_id()}))["status"])
 
+    async def retry(
+        self,
+        *,
+        only: str | None = None,
+        from_step: str | None = None,
+        fresh: bool = False,
+        skip: bool = False,
+        dry_run: bool = False,
+    ) -> dict[str, Any]:
+        """Queues a failed or diverged task again. The reply may have `warnings`, and has the `plan` of a dry run."""
+        options = {"only": only, "from": from_step, "fresh": fresh, "skip": skip, "dryRun": dry_run}
+        given = {name: value for name, value in options.items() if value is not None and value is not False}
+        return await self._api.call("retry", {"id": self.id, "key": random_id()} | given)
+
     async def info(self) -> dict[str, Any]:
         """The task as the wire protocol describes it, with `status`, `attempts` and `progress`."""
         return await self._api.call("task", {"id": self.id})
@@ -275,11 +294,11 @@ class Actor:
         method: str,
         argument: object = None,
         *,
-        returns: Any = Any,
+        returns: TypeForm[Returned] = PLAIN_JSON,
         errors: ErrorClasses = (),
         timeout: Duration | None = None,
         idempotency_key: str | None = None,
-    ) -> Any:
+    ) -> Returned:
         """Returns what the method returns, and raises what it throws."""
         return await self._recipient.request(
             call_message(method, argument),
@@ -293,7 +312,7 @@ class Actor:
         """Stores the call, and does not wait for its end."""
         await self._recipient.send(call_message(method, argument), idempotency_key=idempotency_key)
 
-    async def state(self, *, returns: Any = Any) -> Any:
+    async def state(self, *, returns: TypeForm[Returned] = PLAIN_JSON) -> Returned | Any:
         """The stored state, or None if nobody has called the actor, or it has ended."""
         codec = codec_for(returns, "returns")
         try:
@@ -336,6 +355,22 @@ class Fleet:
         type = type_of(type)
         view = await self._api.call("workflow", named(type, name).to | {"saved": False, "limit": 1, "preview": 0})
         return self.run(view["id"], type)
+
+    async def tasks(
+        self, type: TaskType[Any, Any] | str | None = None, *, limit: int | None = None, **filter: Unpack[TaskFilter]
+    ) -> list[dict[str, Any]]:
+        """The views of all matching tasks, or of the first `limit`, as the wire protocol describes them."""
+        if limit is not None and (not isinstance(limit, int) or isinstance(limit, bool) or limit < 1):
+            raise invalid("limit", "must be a whole number from 1")
+        request = filter_fields(filter) | ({} if type is None else {"type": type_of(type).name})
+        views: list[Json] = []
+        while True:
+            request["limit"] = _PAGE_ITEMS_MAX if limit is None else min(limit - len(views), _PAGE_ITEMS_MAX)
+            page = await self._api.call("tasks", request)
+            views += page["tasks"]
+            if page["next"] is None or len(views) == limit:
+                return views
+            request["cursor"] = page["next"]
 
     def named(self, type: TaskType[Any, Any] | str, name: str, *, or_start: object = _NO_START) -> Recipient:
         """Whichever task has this name. If there is none, a message starts one with the payload `or_start`."""
