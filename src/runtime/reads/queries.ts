@@ -55,7 +55,7 @@ import { historyPage } from './instances/instance-history.ts';
 import { storedOutputPage } from './views/stored-output.ts';
 import { ColdReader } from '../values/cold-reader.ts';
 import { withMoved, type StoredInstanceRecord } from './instances/instance-records.ts';
-import { keyOfProposal } from './indexes/proposal-list.ts';
+import { keyOfProposal, type OfVoter } from './indexes/proposal-list.ts';
 import { archivePage, shownTask, tasksPage, type ArchivePageOptions } from './views/task-pages.ts';
 import type { TypeSummary, TypeSummaryQuery } from '../../wire/views/type-summary.ts';
 import { tasksInSteps } from '../heartbeats/progress.ts';
@@ -233,8 +233,8 @@ export class Queries {
     );
   }
 
-  /** Throws like `tasks`. */
-  proposals(query: ProposalsQuery = {}, cut: Cut = itself): ProposalsPage {
+  /** Throws like `tasks`. `byStatus` counts all proposals, whatever the filter. */
+  proposals(query: ProposalsQuery & OfVoter = {}, cut: Cut = itself): ProposalsPage {
     const catalog = this.#catalogNow();
     const slice = sliceOf(query, (after) => catalog.placeOf(after));
     const found = catalog.proposals(query, slice);
