@@ -205,6 +205,9 @@ bench-backup: build ## compare the time and memory of a backup and a restore of 
 	infra/scripts/setup-nats-command.sh
 	ROUNDS='$(ROUNDS)' node dist/bench/backup.js $(subst $(comma), ,$(ROWS))
 
+bench-daemons: build ## measure an idle leader and the recovery from a crash, with 10,000 daemons on 100 agents (minutes)
+	node dist/bench/daemons.js
+
 bench-archive: build ## measure ten million archived runs and keyed submits (long; ROWS, SCALE)
 	SCALE='$(SCALE)' node dist/bench/archive.js $(subst $(comma), ,$(ROWS))
 

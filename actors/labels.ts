@@ -193,7 +193,12 @@ export const taskLabels: ChartLabels = {
     'task.cancelled': 'cancelled',
     'task.retried': 'retried on request',
   },
-  guards: { isGated: 'it needs approval', isQueued: 'its name is in use', isLater: 'it starts later' },
+  guards: {
+    isGated: 'it needs approval',
+    isQueued: 'its name is in use',
+    isLater: 'it starts later',
+    hasBackoff: 'it is a daemon',
+  },
 };
 
 export const proposalLabels: ChartLabels = {

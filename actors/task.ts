@@ -17,6 +17,8 @@ export const taskMachine = setup({
     /** The task has an earliest start time. */
     isLater: ({ event }) =>
       (event.type === 'task.submitted' || event.type === 'task.approved') && taskGuards.isLater(event),
+    /** The task is a daemon, which waits after a loss. */
+    hasBackoff: ({ event }) => event.type === 'task.attemptLost' && taskGuards.hasBackoff(event),
   },
 }).createMachine({
   id: 'task',
@@ -73,7 +75,7 @@ export const taskMachine = setup({
         'task.completed': 'completed',
         'task.suspended': '#suspended',
         'task.attemptFailed': '#scheduled',
-        'task.attemptLost': '#pending',
+        'task.attemptLost': [{ guard: 'hasBackoff', target: '#scheduled' }, { target: '#pending' }],
         'task.attemptReturned': [{ guard: 'isGated', target: '#awaiting_approval' }, { target: '#pending' }],
         'task.failed': 'failed',
         'task.cancelling': 'cancelling',

@@ -65,7 +65,7 @@ groups:
           summary: One append in a hundred takes longer than half a second.
           description: Every answer waits for one. Look at the broker's disk, and at the network between its replicas.
       - alert: ConclaveWorkNotDone
-        expr: max by (job, cause) (conclave_work_problems{cause!~"excluded_agents|failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks|short_lived_keys|short_lived_names|unfinished_cleanups|unfinished_hooks|unfinished_calls"}) > 0
+        expr: max by (job, cause) (conclave_work_problems{cause!~"excluded_agents|stalled_daemons|failing_schedules|skipping_schedules|value_stream_too_small|missing_replicas|diverged_tasks|short_lived_keys|short_lived_names|unfinished_cleanups|unfinished_hooks|unfinished_calls"}) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -78,6 +78,12 @@ groups:
         annotations:
           summary: An agent keeps failing the tasks of a type, and is excluded from it.
           description: Repair or restart the agent that the label names. `conclave status` and the leader's log have the type and the error.
+      - alert: ConclaveDaemonsDown
+        expr: max by (job) (max_over_time(conclave_work_problems{cause="stalled_daemons"}[2m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: A daemon has not run for a minute, or keeps failing.
+          description: The value is the number of such daemons. `conclave status` names the one that has been down longest, and the cause.
       - alert: ConclaveWorkUnfinished
         expr: max by (job, cause) (conclave_work_problems{cause=~"unfinished_cleanups|unfinished_hooks|unfinished_calls"}) > 0
         labels: { severity: warning }

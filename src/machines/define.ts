@@ -43,6 +43,7 @@ import {
 import { instanceOf, type InstanceHandle } from './instance.ts';
 import { checkedSnapshot } from './start.ts';
 import { codecFor, markingKey, type Marking } from '../values/codec.ts';
+import { checkNoDaemon, refusalOfDaemon } from '../sdk/tasks/no-daemon.ts';
 
 export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, Output> {
   /** Schema of the input, checked on submission and when the machine starts. Default: any value, typed from the machine. */
@@ -146,6 +147,7 @@ export function defineMachine<
   });
   const shape = shapeOf(machine, version);
   const handler: Handler = (task, context) => {
+    if (task.isDaemon === true) throw refusalOfDaemon('be a machine');
     const attempt = workflowOf(context);
     const warning = warningOfMinified(errors);
     if (warning !== null) attempt.warn(warning, { isAboutReplay: true });
@@ -162,9 +164,14 @@ export function defineMachine<
   const definition: MachineType<Machine, Input, Event, Output> = {
     ...taskType,
     task: (sent, more) =>
-      Object.assign(inputMarksOf(sent), versionFieldsOf(definition), taskType.task(sent, more), {
-        [taskTypeKey]: definition,
-      }),
+      Object.assign(
+        inputMarksOf(sent),
+        versionFieldsOf(definition),
+        checkNoDaemon(taskType.task(sent, more), 'be a machine'),
+        {
+          [taskTypeKey]: definition,
+        },
+      ),
     machine,
     version,
     events,

@@ -69,6 +69,7 @@ import { plainActors } from './plain-actors.ts';
 import { panels } from './panels.ts';
 import { signIn } from './sign-in.ts';
 import { typeApprovals } from './type-approvals.ts';
+import { daemons } from './daemons.ts';
 
 export const mutants: readonly Mutant[] = [
   ...writing,
@@ -123,6 +124,7 @@ export const mutants: readonly Mutant[] = [
   ...sources,
   ...hold,
   ...typeApprovals,
+  ...daemons,
   ...panels,
   ...signIn,
   ...archivedRuns,

@@ -88,6 +88,7 @@ export const sentences: Readonly<Record<string, string>> = {
   'tasks, overdue keys':
     'One entry visits a bounded number of overdue keys, and the others answer as if it had visited them.',
   'tasks, keys': 'An idempotency key lives while its task is open, and for the window after its end.',
+  daemons: 'A daemon outlives errors, losses and moves, and its next attempt waits for the last.',
   caches: 'An attempt gets exactly the saved values of the ledger, whatever its agent has kept.',
   '6, settings': 'Values are configurable, and their relations checked.',
 };

@@ -58,6 +58,17 @@ async function siteOf(options = {}) {
   return site;
 }
 
+test('a daemon starts again only when the hold ends', async () => {
+  let starts = 0;
+  const site = await siteOf({ tasks: { watch: () => new Promise(() => (starts += 1)) } });
+  await site.fleet.submit({ type: 'watch', daemon: true });
+  await site.restore();
+  expect(starts).toBe(1);
+  await site.resume();
+  await site.pass(5_000);
+  expect(starts).toBe(2);
+});
+
 const workflowOf = (replay, run) => (replay === 'strict' ? defineWorkflow : defineTask)('order').handle(run);
 const withTimeout = async (_, { receive }) =>
   (await receive('payment', { timeoutMs: HOUR })) === null ? 'cancelled' : 'shipped';

@@ -384,7 +384,7 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
     ['submitted', ago(task.submittedAt, now)],
     ['ended', task.endedAt === null ? null : ago(task.endedAt, now)],
     ['run timeout', task.runTimeoutMs === null ? null : fullDuration(task.runTimeoutMs)],
-    ['max retries', task.maxRetries],
+    ['max retries', task.daemon === undefined ? task.maxRetries : 'unlimited'],
     ...optionFacts(task, 'command').map(([label, value]) => [label.toLowerCase(), value] as const),
     ...(task.inheritedTags === undefined ? [] : [['inherited tags', task.inheritedTags.join(', ')] as const]),
     ...(task.carried === undefined ? [] : [['carried', carriedText(task.carried)] as const]),

@@ -26,6 +26,7 @@ export type {
 } from './proposal.ts';
 import type { OutputChunk, OutputRecord } from '../output/records.ts';
 import type { AnnouncedSource } from './source.ts';
+import type { DaemonMove } from './daemon.ts';
 
 /**
  * The encoding that an agent wants for its inbox. `json` suits agents in any language. This SDK uses `columns`: MessagePack with
@@ -210,7 +211,14 @@ interface EventFields extends FeatureEventFields {
     readonly lingers: boolean;
   };
   /** The attempt was lost and the task is requeued. Counts as a failure if it had started and was `alone` or `forgotten`. */
-  'task.attemptLost': OfAttempt & { readonly reason: string; readonly loss: Loss };
+  'task.attemptLost': OfAttempt & {
+    readonly reason: string;
+    readonly loss: Loss;
+    /** Only of a daemon: the end of its backoff. Format 8. */
+    readonly retryAt?: number;
+  };
+  /** A daemon's handler is told to stop. Its attempt is returned when it has, or at `stopBy`. Format 8. */
+  'task.moving': OfAttempt & DaemonMove & { readonly stopBy: number };
   /** The attempt was handed back, before or while running. It does not count against `maxRetries`. */
   'task.attemptReturned': OfAttempt & {
     /** Why it was taken back from an agent that is not leaving, which counts as an interruption. Format 3. */
@@ -219,6 +227,8 @@ interface EventFields extends FeatureEventFields {
     readonly needsVersion?: number;
     /** The agent did not run the task, whose type requires this approval first. Format 8. */
     readonly proposal?: ProposalId;
+    /** A moving daemon's handler has not stopped in time, and keeps its slot. Format 8. */
+    readonly lingers?: true;
   };
   /** The latest attempt had been lost or taken back, but its handler went on: it is the running attempt again. */
   'task.attemptResumed': OfAttempt;
@@ -242,7 +252,8 @@ interface EventFields extends FeatureEventFields {
     /** The whole error as its agent has encoded it. Only the parent's mailbox keeps it. Format 5. */
     readonly thrown?: string;
   };
-  'task.cancelling': OfTask & Asked;
+  /** `stopBy`: when a daemon is cancelled even if its handler has not stopped. Format 8. */
+  'task.cancelling': OfTask & Asked & { readonly stopBy?: number };
   'task.cancelled': OfTask &
     Asked & {
       /** The handler ignored the abort until its time limit, and keeps its slot. Format 3. */
@@ -278,6 +289,7 @@ const besideLifecycle = [
   'task.lowered',
   'task.callDropped',
   'task.tagged',
+  'task.moving',
 ] as const;
 /** An event about a task that leaves its status as it is. */
 export type StatusKeepingEvent = EventOf<(typeof besideLifecycle)[number]>;

@@ -180,6 +180,7 @@ export const formatTable = [
       resumedVotes: 'when the hold of an open vote ended',
       hookVersions: "the version of a failure hook's payload",
       temporalValues: "the marks that keep Temporal's classes",
+      daemons: 'tasks that run until they are stopped, and their moves',
       typeApprovals: "the approval that a task's type requires",
       instancePlacement: 'a leader that tells an instance where it may run',
     },

@@ -7,7 +7,7 @@ import { measured } from '../fleet/snapshot.ts';
 import { valuesIn } from '../base/bytes.ts';
 import { endedQueues, queueOf } from '../base/ended-tasks.ts';
 import { formatFor } from '../base/format-table.ts';
-import { waitingAloneOn } from '../tasks/running-alone.ts';
+import { mustRunAlone, waitingAloneOn } from '../tasks/running-alone.ts';
 import type { LedgerEvent } from '../base/events.ts';
 import type { InvariantCheck, Touched } from '../base/feature.ts';
 import { checkFeatures } from '../fleet/features.ts';
@@ -27,6 +27,8 @@ import {
   type Task,
   type TaskStatus,
 } from '../base/state.ts';
+import { isDaemon } from '../base/daemon.ts';
+import { runningRoleOf } from '../base/actor-tasks.ts';
 
 /**
  * Describes every violated invariant. `since` holds the events applied since the last check, if known; each agent assigned a task
@@ -88,7 +90,10 @@ function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {
   const isActive = activeStatuses.includes(status);
   check(isOneOf(endStatuses, status) === isEnded(task), `${what}: endedAt is ${String(task.endedAt)}`);
   check(status !== 'scheduled' || task.dueAt !== null, `${what}: has no due time`);
-  check(status === 'failed' || task.failures <= spec.maxRetries, `${what}: ${task.failures} failures`);
+  check(
+    status === 'failed' || isDaemon(spec) || task.failures <= spec.maxRetries,
+    `${what}: ${task.failures} failures`,
+  );
   check((status === 'failed') === (task.error !== null), `${what}: error is ${JSON.stringify(task.error)}`);
   check(task.ordinal < state.tasksCreated, `${what}: ordinal ${task.ordinal} of ${state.tasksCreated}`);
 
@@ -105,6 +110,7 @@ function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {
     check((attempt.end === 'lost') === (attempt.loss !== null), `${name}: loss is ${String(attempt.loss)}`);
     checkTimes(state, attempt, name, check);
   });
+  checkDaemon(task, what, check);
   const { agent, expiresMs } = spec.options ?? {};
   if (agent !== undefined)
     check((current?.agent ?? agent) === agent, `${what}: is for ${agent}, but ran elsewhere`);
@@ -130,6 +136,19 @@ function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {
   );
   if (task.attempt > (task.typeApproval?.attempt ?? 0))
     check(approval.status === 'approved', `${what}: ran, its proposal is ${approval.status}`);
+}
+
+function checkDaemon(task: Task, what: string, check: InvariantCheck): void {
+  const { spec, status, daemon } = task;
+  check(
+    isDaemon(spec) === (daemon !== undefined),
+    `${what}: its option and its state disagree on whether it is a daemon`,
+  );
+  if (daemon === undefined) return;
+  check(!mustRunAlone(task), `${what}: is a daemon, and must run alone`);
+  check(daemon.move === undefined || status === 'assigned' || status === 'running', `${what}: is moving`);
+  const isStopping = daemon.move !== undefined || status === 'cancelling';
+  check(isStopping === (daemon.stopBy !== undefined), `${what}: must stop by ${String(daemon.stopBy)}`);
 }
 
 function checkTimes(state: FleetState, attempt: Attempt, name: string, check: InvariantCheck): void {
@@ -164,10 +183,19 @@ function checkMember(state: FleetState, member: Member, check: InvariantCheck): 
       ended === undefined ||
       ended.end === 'timedOut' ||
       ended.loss === 'excused' ||
+      (ended.end === 'returned' && task?.daemon !== undefined) ||
       (state.format >= formatFor.forcedCancellation && (ended.end === 'lost' || ended.end === 'cancelled'));
     check(mayLinger, `${what}: lingers in attempt ${attempt} of ${id}`);
   }
-  const latest = [...member.held].at(-1) ?? null;
+  const others = [...member.held].filter((id) => {
+    const spec = state.tasks.get(id)?.spec;
+    return !isDaemon(spec) || runningRoleOf(spec ?? {}) !== undefined;
+  });
+  check(
+    others.length + (member.daemons ?? 0) === member.held.size,
+    `${what}: counts ${String(member.daemons)} daemons`,
+  );
+  const latest = others.at(-1) ?? null;
   check(
     member.apart === null || member.apart === latest,
     `${what}: was given ${String(latest)} beside a task that must run alone`,

@@ -23,6 +23,7 @@ import { forgetScopes } from '../limits/lingering.ts';
 import { applyOutput } from '../output/record-output.ts';
 import { keepIncident } from '../incidents/keep-incident.ts';
 import { applyCallDropped } from '../tasks/drop-call.ts';
+import { applyMoving } from '../tasks/apply-daemon.ts';
 
 /** A gap between terms this long means that the fleet was stopped: an election takes less. */
 const STOPPED_MS = 10_000;
@@ -112,6 +113,9 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
     case 'task.lowered':
       applyLowered(state, event);
       lowerReminders(state, event.id, event.version);
+      break;
+    case 'task.moving':
+      applyMoving(state, event);
       break;
     case 'task.callDropped':
       applyCallDropped(state, event);

@@ -25,6 +25,8 @@ export function decideTimer(context: DecisionContext, timer: Timer): void {
       const task = state.tasks.get(timer.id);
       if (task?.status === 'cancelling' && state.format >= formatFor.forcedCancellation)
         endCancelled(context, task, { lingers: true });
+      if (task?.daemon?.move !== undefined)
+        context.emit({ type: 'task.attemptReturned', id: timer.id, attempt: task.attempt, lingers: true });
       if (task?.status !== 'running' || task.attempt !== timer.attempt) break;
       const message = `ran longer than ${String(task.spec.runTimeoutMs)} ms`;
       fail(context, task, { end: 'timedOut', error: { message, code: 'TIMED_OUT' }, isFinal: false });

@@ -58,6 +58,7 @@ const taskLayout: Layout<Task> = {
   hookedFailures: 'added',
   isDeletedAtEnd: 'added',
   typeApproval: 'added',
+  daemon: 'added',
 };
 
 /** The added fields of a task and of its spec share one object, so no name may be in both. */

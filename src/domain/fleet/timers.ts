@@ -322,6 +322,8 @@ function timerOf(task: Task, { at: now, format }: FleetState): Timer | null {
   const { id, runTimeoutMs } = task.spec;
   if ((task.status === 'scheduled' || task.status === 'suspended') && task.dueAt !== null)
     return roomWaitOf(task) === null ? { kind: 'task.due', at: task.dueAt, id } : null;
+  if (task.daemon?.stopBy !== undefined)
+    return { kind: 'task.timeout', at: task.daemon.stopBy, id, attempt: task.attempt };
   if (runTimeoutMs === null) return null;
   const attempt = currentAttempt(task);
   if (format >= formatFor.hungRetries && waitsAfterTimeout(task))

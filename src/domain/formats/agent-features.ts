@@ -32,6 +32,7 @@ const descriptions = {
   atMostOnce: 'tasks with a step that must not begin again',
   causalKeys: 'tasks and calls whose step keys derive from a seed',
   panels: 'the seats of panels, and notices of closed votes',
+  daemons: 'daemons',
 } as const;
 
 export type AgentFeature = keyof typeof descriptions;

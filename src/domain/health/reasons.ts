@@ -157,6 +157,7 @@ export const reasonTable = {
     link: ({ subject }) => ({ filter: { status: 'open', type: subject, diverged: 'true' } }),
   },
   stalled_sources: { ...byLeader, page: null },
+  stalled_daemons: { ...byLeader, page: 'tasks', link: ({ subject }) => ({ id: subject }) },
   fleet_full: { ...byLeader, page: null },
   short_lived_keys: { ...byLeader, page: null },
   short_lived_names: { ...byLeader, page: null },

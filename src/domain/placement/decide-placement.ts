@@ -11,10 +11,17 @@ import { exceededLimitOf } from '../limits/limits.ts';
 import { costOf } from '../limits/scopes.ts';
 import { endFailed } from '../tasks/cleanup.ts';
 import { mayHaveNewSeeds } from '../step-keys/choice.ts';
+import { beginMove } from '../tasks/decide-daemons.ts';
 
 /** `room` returns how many more events fit in the open entry. `placement` must observe the events that `context` emits. */
 export function decidePlacement(context: DecisionContext, placement: Placement, room: () => number): void {
   failOverpriced(context, placement, room);
+  if (!placement.daemons.isEmpty)
+    placement.moveDaemons(context.at, {
+      room,
+      move: (task, move) => beginMove(context, task, move),
+      assign: (task, agent) => assign(context, placement, task, agent),
+    });
   takeBackMisplaced(context, placement);
   placePending(context, placement, room);
   // Placement may have left an agent idle, which suits a task that must run alone better than the one it is waiting for.

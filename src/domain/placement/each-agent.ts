@@ -6,6 +6,7 @@ import { abilityOf, hasVersion, isQualified } from './ability.ts';
 import { notBeforeOf } from '../tasks/create-task.ts';
 import type { TaskRequest } from '../tasks/task-spec.ts';
 import { YEAR_MS } from '../../lib/duration.ts';
+import { isDaemon } from '../base/daemon.ts';
 
 /** Default for how long each task waits for its agent once it is due. The agent may never come back. */
 const WAIT_MS = 600_000;
@@ -60,6 +61,7 @@ export function leftOutText(leftOut: readonly LeftOutAgent[]): string {
 
 /** `at` is the ledger time of the submission. */
 export function forEachAgent(task: TaskRequest, agents: readonly string[], at: number): TaskRequest[] {
+  if (isDaemon(task)) return agents.map((agent) => ({ ...task, options: { ...task.options, agent } }));
   const delayMs = Math.ceil((notBeforeOf(task, at) ?? at) - at);
   const expiresMs = task.options?.expiresMs ?? Math.min(YEAR_MS, delayMs + WAIT_MS);
   return agents.map((agent) => ({ ...task, options: { ...task.options, agent, expiresMs } }));

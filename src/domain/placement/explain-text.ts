@@ -12,7 +12,7 @@ import type { AskedPeople, Chance, Explanation, Obstacle, ObstacleKind } from '.
 import { emptiedFor, mustRunAlone, waitingAloneOn } from '../tasks/running-alone.ts';
 import { holdText } from '../pauses/holds.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
-import { currentAttempt, usedSlots, type FleetState, type Task } from '../base/state.ts';
+import { currentAttempt, slotsBesideDaemons, type FleetState, type Task } from '../base/state.ts';
 import { requirementOf } from './pending-task.ts';
 import { featuresRemedy, featuresText } from '../formats/agent-features.ts';
 import { expiryOf } from '../tasks/expiry.ts';
@@ -29,6 +29,7 @@ import { callLabel, currentCallOf } from '../workflows/current-call.ts';
 import { FAILING_REMEDY } from './failing/obstacles.ts';
 import { retiredRemedy } from './retirement.ts';
 import { isSourceTask } from '../base/source.ts';
+import { hasRunStably, moveReasons } from '../base/daemon.ts';
 
 /** Why a pending task waits, or may be waiting, for its data in the value stream. */
 export interface StreamWait {
@@ -130,18 +131,18 @@ function statusText(facts: Facts): string {
       if (isCertain === true)
         return `waits for its data: ${why}; that uses no retry, and conclave doctor has the remedies`;
       const doubt = why === undefined ? '' : `; it may be waiting for its data, since ${why}`;
-      return `${pendingText(facts)}${aloneText(facts)}${aheadText(facts)}${doubt}`;
+      return `${pendingText(facts)}${aloneText(facts)}${aheadText(facts)}${doubt}${daemonHint(task)}`;
     }
     case 'assigned': {
       const emptied = emptiedFor(facts.state, task);
       if (emptied !== null)
-        return `waits to run alone: ${emptied.id} is reserved for it, and still runs ${usedSlots(emptied) - 1} more`;
+        return `waits to run alone: ${emptied.id} is reserved for it, and still runs ${slotsBesideDaemons(emptied) - 1} more${daemonHint(task)}`;
       return `is assigned to ${runText(facts)}; its handler has not reported that it started`;
     }
     case 'suspended':
       return suspensionText(facts);
     case 'running':
-      return `runs on ${runText(facts)}${stepsText(facts)}`;
+      return `runs on ${runText(facts)}${task.daemon === undefined ? stepsText(facts) : moveText(facts)}`;
     case 'cancelling':
       return `is being cancelled: the handler on ${runText(facts)} was told to stop and has not ended yet`;
     case 'completed':
@@ -195,6 +196,8 @@ function scheduledText({ task, until, now }: Facts): string {
   }
   if (error?.code === RETRY_LATER)
     return `runs again ${inTime}, as its handler asked in attempt ${attempt} (${error.message}); that uses no retry`;
+  if (task.daemon !== undefined)
+    return `starts again ${inTime}: attempt ${attempt} ${last.end === 'lost' ? 'was lost' : 'failed'} (${errorText(error)})`;
   return `will be retried ${inTime}: attempt ${attempt} failed (${errorText(error)})`;
 }
 
@@ -271,6 +274,21 @@ function aloneText({ task, state }: Facts): string {
   return '; it must run alone, since its agents died when it ran beside others';
 }
 
+/** The clause for a task that must run alone although it had run long when it was lost, or an empty string. */
+function daemonHint(task: Task): string {
+  const isLong =
+    mustRunAlone(task) && task.attempts.some((each) => each.loss === 'beside' && hasRunStably(each));
+  return isLong
+    ? '; if it is meant to run for ever, submit it with `daemon: true`, which never runs alone'
+    : '';
+}
+
+function moveText({ task, now }: Facts): string {
+  const { move, stopBy = now } = task.daemon ?? {};
+  if (move === undefined) return '';
+  return `; ${moveReasons[move.cause]}, and its handler has ${span(stopBy - now)} left to stop`;
+}
+
 /** For a task that has capable agents, none of which is available now. */
 function busyText(chances: readonly Chance[]): string {
   const capable = chances.filter(({ obstacles }) => obstacles.every(({ kind }) => isPassing(kind)));
@@ -315,7 +333,7 @@ function runText({ run, now, task }: Facts): string {
   const done = progress === null ? '' : `, ${Math.floor(progress.share * 100)} % done`;
   const note = progress?.note ?? null;
   const number = hasWaited(task) ? '' : `, attempt ${attempt}`;
-  return `${agent} for ${span(now - since)}${number}, ${left}${done}${note === null ? '' : ` (${note})`}`;
+  return `${agent} for ${span(now - since)}${number}, ${task.daemon === undefined ? left : 'as a daemon'}${done}${note === null ? '' : ` (${note})`}`;
 }
 
 function stepsText({ runningSteps = null }: Facts): string {
@@ -332,7 +350,7 @@ function hasWaited({ attempts }: Task): boolean {
 
 function triesText(task: Task): string {
   if (task.attempt === 0) return ' before it ran';
-  const tries = triesOf(task.attempts);
+  const tries = task.daemon === undefined ? triesOf(task.attempts) : task.attempt;
   if (tries > 1) return ` after ${tries} attempts`;
   return hasWaited(task) ? '' : ' in its first attempt';
 }

@@ -153,7 +153,8 @@ export function obstaclesOf(
   // Slots do not apply to a member that is dead or has left.
   if (isPresent(member) && usedSlots(member) >= member.profile.slots)
     found.push(obstacleText('slots', member));
-  if (member.apart !== null && member.profile.slots > 1) found.push(obstacleText('apart', member));
+  if (member.apart !== null && member.profile.slots > 1 && task.daemon === undefined)
+    found.push(obstacleText('apart', member));
   for (const each of states) if (each !== 'alive') found.push(obstacleText(each, member));
   return found;
 }

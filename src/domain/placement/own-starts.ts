@@ -27,6 +27,7 @@ export function mayStartWithAssignment(state: FleetState, task: Task): boolean {
 
 /** Whether the state leaves it open that the agent has not received the task's current attempt, and should. */
 export function mayBeUndelivered(state: FleetState, task: Task): boolean {
+  if (task.daemon?.move !== undefined) return false;
   if (task.status !== 'running') return task.status === 'assigned';
   const attempt = currentAttempt(task);
   return attempt?.startedAt === attempt?.assignedAt && mayStartWithAssignment(state, task);

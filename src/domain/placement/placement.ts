@@ -13,6 +13,8 @@
  * other work until it has emptied and run the task. Only one agent is emptied at a time, at most half of the multi-slot agents are
  * reserved, and ordinary tasks go first each time such a task ends.
  *
+ * A daemon goes where its type has the smallest share of the slots, and may move later: see `daemons/daemons.ts`.
+ *
  * This is the leader's index over the state, rebuilt when a term starts. `placement-reference.ts` in the tests is the slow reference
  * implementation.
  */
@@ -37,6 +39,7 @@ import { patienceOf, waitingAloneOn } from '../tasks/running-alone.ts';
 import {
   currentAttempt,
   partsOfKey,
+  slotsBesideDaemons,
   usedSlots,
   type FleetState,
   type Member,
@@ -64,6 +67,8 @@ import { SeedSupport } from './seed-support.ts';
 import { isForRetired } from './retirement.ts';
 import { ReplayShares } from './replay-shares.ts';
 import { withPreferredVersion } from './hook-versions.ts';
+import { Daemons, type DaemonActions } from './daemons/daemons.ts';
+import type { Scoped } from '../limits/scopes.ts';
 
 export interface Placed {
   readonly id: TaskId;
@@ -87,6 +92,7 @@ const RESIDENT_ATTEMPTS = 64;
 export class Placement {
   readonly offers: Offers;
   readonly avoidance: Avoidance;
+  readonly daemons: Daemons;
   /** Up to date while tasks are placed or offered. */
   readonly seedSupport = new SeedSupport();
   readonly #state: FleetState;
@@ -113,6 +119,8 @@ export class Placement {
   readonly #apart = new Set<AgentId>();
   /** Reserved agents that are still running other tasks. */
   readonly #emptied = new Set<AgentId>();
+  /** The free slots of reserved agents, which only daemons may use. */
+  readonly #daemonRooms = new Map<AgentId, Room>();
   /** Set when a task that ran alone has ended, so that ordinary tasks go first. */
   #isOthersTurn = false;
   /** Whether groups take turns in this pass. Without groups, age alone decides between queues. */
@@ -136,19 +144,33 @@ export class Placement {
       },
       requeue: (task) => this.#look(task, true),
     });
+    const admits = (task: Scoped): boolean =>
+      pauseOfTask(state, task) === undefined && this.#limiter.admits(task);
+    const isReadable = (task: Task): boolean =>
+      (requirementOf(task).isCold !== true || options.canRecall?.() !== false) &&
+      options.isUnreadable?.(task) !== true;
     this.offers = new Offers(state, {
       classWithRoom: (id) => {
         this.#refresh();
         const agentClass = this.#classOf.get(id);
         return agentClass?.rooms.get(id) === undefined ? undefined : agentClass;
       },
-      admits: (task) => pauseOfTask(state, task) === undefined && this.#limiter.admits(task),
-      isReadable: (task) =>
-        (requirementOf(task).isCold !== true || options.canRecall?.() !== false) &&
-        options.isUnreadable?.(task) !== true,
+      admits,
+      isReadable,
+    });
+    this.daemons = new Daemons(state, {
+      avoidance: this.avoidance,
+      isOpen: (member) => this.#isOpen(member),
+      isAble: (id, needs) => this.#isAble(id, needs),
+      roomFor: (id, needs) => this.#roomFor(id, needs),
+      couldStart: (task) => admits(task.spec) && isReadable(task),
+      onReserved: (id) => this.touch(id),
     });
     for (const id of state.members.keys()) this.touch(id);
-    for (const task of state.tasks.uncompressed()) if (task.status === 'pending') this.#add(task);
+    for (const task of state.tasks.uncompressed()) {
+      if (task.status === 'pending') this.#add(task);
+      if (task.daemon !== undefined) this.daemons.update(task);
+    }
   }
 
   /** Number of queued tasks including stale ones, at most about twice the number pending. */
@@ -162,6 +184,7 @@ export class Placement {
       this.#limiter.roomAt ?? Infinity,
       this.offers.nextAt ?? Infinity,
       this.avoidance.nextAt,
+      this.daemons.nextAt,
     );
     return at === Infinity ? null : at;
   }
@@ -187,6 +210,7 @@ export class Placement {
     this.offers.observe(event);
     this.#replayShares.observe(event);
     this.#hookWaits.observe(event);
+    this.daemons.observe(event);
     // The next event assigns it, so it enters no queue.
     if (event.type === 'task.woken' && event.cause === 'offer') return;
     if (event.type === 'task.cleanupStarted') this.#noteActor(this.#state.tasks.get(event.id));
@@ -236,6 +260,17 @@ export class Placement {
       if (task?.status === 'pending') this.#add(task);
     }
     return this.#unreadable.size < before;
+  }
+
+  /** Call before `place`. */
+  moveDaemons(now: number, actions: DaemonActions): void {
+    this.#refresh();
+    this.#limiter.begin(now);
+    const assign: DaemonActions['assign'] = (task, agent) => {
+      actions.assign(task, agent);
+      this.#waiting.remove(task);
+    };
+    this.daemons.move(now, { ...actions, assign });
   }
 
   /** Places up to `limit` tasks in order. `assign` must emit the assignment or end the task, at ledger time `now` or later, before it returns. */
@@ -307,7 +342,10 @@ export class Placement {
       const isCurrent = !this.#hasTurns || (nextBucket(queue) === bucket && bucket.turn === head.turn);
       if (isCurrent && !this.#setAsideIfBlocked(bucket) && this.#limiter.admitGroup(bucket)) {
         const task = firstTask(bucket) as Task;
-        const preferred = this.#siblingsAgent(queue, task) ?? this.#cachingAgent(queue, task, room);
+        const preferred =
+          task.daemon !== undefined
+            ? this.daemons.agentFor(queue)
+            : (this.#siblingsAgent(queue, task) ?? this.#cachingAgent(queue, task, room));
         const agent = this.avoidance.choose(queue, task, preferred ?? room.key);
         if (agent === undefined) {
           this.#moveToWait(bucket, task);
@@ -413,6 +451,15 @@ export class Placement {
     );
   }
 
+  /** Only for a daemon. */
+  #roomFor(id: AgentId, needs: QueueNeeds): Room | undefined {
+    this.#refresh();
+    const agentClass = this.#classOf.get(id);
+    return agentClass && this.#matchingClasses(needs).includes(agentClass)
+      ? (agentClass.rooms.get(id) ?? this.#daemonRooms.get(id))
+      : undefined;
+  }
+
   /** Whether the agent could take such tasks if it had a free slot. */
   #isAble(id: AgentId, wanted: QueueNeeds): boolean {
     const { requirement } = this.#currentNeeds(wanted);
@@ -482,6 +529,17 @@ export class Placement {
 
   #best(queue: Queue, penalty = this.avoidance.barsOf(queue)): Room | undefined {
     if (queue.isAlone) return this.#bestAlone(queue, penalty);
+    const best = this.#bestUnreserved(queue, penalty);
+    const { features, agent } = queue.requirement;
+    if (best !== undefined || this.#daemonRooms.size === 0 || features?.includes('daemons') !== true)
+      return best;
+    return [...this.#daemonRooms.values()].find(
+      ({ key }) =>
+        (agent ?? key) === key && penalty?.(key) !== Infinity && this.#roomFor(key, queue) !== undefined,
+    );
+  }
+
+  #bestUnreserved(queue: Queue, penalty: Penalty | undefined): Room | undefined {
     if (penalty !== undefined)
       return leastPenalised(
         this.#matchingClasses(queue).map(({ rooms }) => rooms),
@@ -589,6 +647,7 @@ export class Placement {
     const before = this.#classOf.get(id);
     if (before !== undefined && before !== now) close(before, id);
     this.#refreshIsolation(id, member);
+    this.#daemonRooms.delete(id);
     this.seedSupport.update(id, member, this.#options.featuresOf);
     if (member === undefined || now === undefined) {
       this.#classOf.delete(id);
@@ -600,13 +659,18 @@ export class Placement {
 
   #refreshRoom(member: Member, now: AgentClass): void {
     const { id } = member;
-    const used = usedSlots(member);
-    if (member.apart !== null || used >= member.profile.slots || !this.#isOpen(member)) {
+    const used = usedSlots(member) + Number(this.daemons.reserved === id);
+    if (used >= member.profile.slots || !this.#isOpen(member)) {
       close(now, id);
       return;
     }
     const load = Math.max(this.#options.loadOf(id), used / member.profile.slots);
     const room = { key: id, load, turn: this.#turns.get(id) ?? 0 };
+    if (member.apart !== null) {
+      close(now, id);
+      this.#daemonRooms.set(id, room);
+      return;
+    }
     now.rooms.set(room);
     now.unsorted.set(id, room);
   }
@@ -617,7 +681,8 @@ export class Placement {
     else this.#wide.delete(id);
     if (isWide && member.apart !== null) this.#apart.add(id);
     else if (this.#apart.delete(id)) this.#isOthersTurn = true;
-    if (member !== undefined && member.apart !== null && usedSlots(member) > 1) this.#emptied.add(id);
+    if (member !== undefined && member.apart !== null && slotsBesideDaemons(member) > 1)
+      this.#emptied.add(id);
     else this.#emptied.delete(id);
   }
 

@@ -1,6 +1,6 @@
 /** Orders agents for placement. A `Room` describes an agent that has a free slot. */
 import type { AgentId } from '../base/ids.ts';
-import { currentAttempt, usedSlots, type FleetState, type Member } from '../base/state.ts';
+import { currentAttempt, slotsBesideDaemons, type FleetState, type Member } from '../base/state.ts';
 
 export interface Room {
   readonly key: AgentId;
@@ -32,15 +32,17 @@ export function isQuieter(a: QuietRoom, b: QuietRoom): boolean {
   return a.used === b.used ? isRoomier(a, b) : a.used < b.used;
 }
 
-/** Ledger time of the member's oldest current assignment, or 0 if it has none or a handler has outlived its attempt. */
+/** Ledger time of the member's oldest current assignment other than a daemon, or 0 if it has none or a handler has outlived its attempt. */
 export function busySince({ tasks }: FleetState, member: Member): number {
-  const [oldest] = member.held;
-  const task = oldest === undefined ? undefined : tasks.get(oldest);
-  if (member.lingering.size > 0 || task === undefined) return 0;
-  return currentAttempt(task)?.assignedAt ?? 0;
+  if (member.lingering.size > 0) return 0;
+  for (const id of member.held) {
+    const task = tasks.get(id);
+    if (task !== undefined && task.daemon === undefined) return currentAttempt(task)?.assignedAt ?? 0;
+  }
+  return 0;
 }
 
 export function quietRoomOf(state: FleetState, member: Member, room: Room): QuietRoom {
   const hasOneSlot = member.profile.slots === 1;
-  return { ...room, hasOneSlot, used: usedSlots(member), busySince: busySince(state, member) };
+  return { ...room, hasOneSlot, used: slotsBesideDaemons(member), busySince: busySince(state, member) };
 }

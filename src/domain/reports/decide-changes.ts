@@ -182,6 +182,7 @@ function mayFreeSlot(context: DecisionContext, task: Task): boolean {
   return (
     member !== undefined &&
     member.apart !== task.spec.id &&
+    task.daemon === undefined &&
     task.durable?.hasFreedSlot !== true &&
     runningRoleOf(task.spec) === undefined &&
     requireFormat(context, formatFor.slotlessWaits, 'an attempt without a slot') === null

@@ -9,7 +9,7 @@ import type { Blame, TaskError } from '../base/events.ts';
 import { type AgentId, type TaskId, successorId } from '../base/ids.ts';
 import { requireFormat } from '../formats/format.ts';
 import { attemptKey, currentAttempt, isEnded, type Attempt, type Task } from '../base/state.ts';
-import { fail, interrupt, start, takeBack } from '../tasks/decide-attempts.ts';
+import { fail, interrupt, lose, start, takeBack } from '../tasks/decide-attempts.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { NAME_LENGTH_MAX } from '../base/workflow-bounds.ts';
 import { SUPERSEDED_PREFIX } from '../workflows/step-kinds.ts';
@@ -27,6 +27,7 @@ import { refusalOfUpload, storeValue, uploadWanted } from '../values/decide-valu
 import { INLINE_RESULTS_BYTES_MAX } from '../base/workflow-bounds.ts';
 import { isUploaded, type JsonText, type RequestValue } from '../base/stored-value.ts';
 import { decideApproval, type ReportedApproval } from './decide-approval.ts';
+import { plainTaskText } from '../base/daemon.ts';
 
 export type Report = { readonly id: TaskId; readonly attempt: number } & (
   | { readonly kind: 'started'; /** Time since the start. Default 0. */ readonly agoMs?: number }
@@ -92,6 +93,7 @@ function record(
     if (report.kind !== 'started') endCancelled(context, task);
     return null;
   }
+  if (task.daemon !== undefined && endedAsDaemon(context, task, report)) return null;
   switch (report.kind) {
     case 'started':
       if (task.status === 'assigned') start(context, task, context.at - (report.agoMs ?? 0));
@@ -126,6 +128,16 @@ function record(
     default:
       return assertNever(report);
   }
+}
+
+/** Handles the reports that mean something else for a daemon, and returns whether this was one. */
+function endedAsDaemon(context: DecisionContext, task: Task, { kind }: Report): boolean {
+  if (kind !== 'started' && task.daemon?.move !== undefined) takeBack(context, task);
+  else if (kind === 'suspended') {
+    const error = { message: plainTaskText('suspend'), code: 'INVALID' };
+    fail(context, task, { end: 'failed', error, isFinal: true });
+  } else return false;
+  return true;
 }
 
 /**
@@ -242,8 +254,11 @@ function resumeIfEnded(context: DecisionContext, task: Task): void {
 /** The agent has reported that it did not run the attempt to its end. */
 function handBack(context: DecisionContext, task: Task): void {
   const { agent } = present(currentAttempt(task), 'attempt of task ', task.spec.id);
+  const reason = `agent ${agent} returned the task unfinished`;
   if (context.state.members.get(agent)?.status === 'draining') takeBack(context, task);
-  else interrupt(context, task, `agent ${agent} returned the task unfinished`);
+  // A daemon's interruptions have no bound, so it needs a backoff.
+  else if (task.daemon !== undefined) lose(context, task, { reason, loss: 'forgotten' });
+  else interrupt(context, task, reason);
 }
 
 function afterTheEnd(context: DecisionContext, attempt: Attempt, report: Report): ReportAnswer {

@@ -8,6 +8,7 @@ import { endAtOnce, endCancelled, isActive } from './end-task.ts';
 import { emptiedFor } from './running-alone.ts';
 import { requireFormat } from '../formats/format.ts';
 import { beginCleanup, endsGracefully } from './cleanup.ts';
+import { stopDeadlineOf } from './decide-daemons.ts';
 
 export interface CancelMode {
   /** Ends the task now, without waiting for its cleanup or for its handler to stop. */
@@ -36,7 +37,12 @@ export function cancelOpen(
       return 'cancelling';
     case 'assigned':
     case 'running':
-      context.emit({ type: 'task.cancelling', id: task.spec.id, ...asked });
+      context.emit({
+        type: 'task.cancelling',
+        id: task.spec.id,
+        ...asked,
+        ...(task.daemon && { stopBy: stopDeadlineOf(context, task) }),
+      });
       return 'cancelling';
     default:
       endCancelled(context, task, asked);

@@ -12,6 +12,7 @@ import { endCancelled } from './end-task.ts';
 import { endFailed } from './cleanup.ts';
 import { requireFormat } from '../formats/format.ts';
 import { isSourceTask } from '../base/source.ts';
+import { isStableDaemon, loseDaemon } from './decide-daemons.ts';
 
 /** Records that the latest attempt started at `begunAt` (ledger time), but no earlier than it was sent. */
 export function start(context: DecisionContext, task: Task, begunAt: number): void {
@@ -47,12 +48,13 @@ export function fail(
 ): void {
   const { at } = context;
   const lingers = how.end === 'timedOut';
-  const failures = task.failures + 1;
+  const wasStable = isStableDaemon(task, at);
+  const failures = wasStable ? 1 : task.failures + 1;
   const { id, maxRetries } = task.spec;
   const blamed = how.blame === undefined ? {} : { blame: how.blame };
   // Only a `RetryLater` has its own delay.
-  if (!how.isFinal && how.delayMs === undefined) context.countFailure?.(task, how.error, at);
-  if (how.isFinal || failures > maxRetries) {
+  if (!how.isFinal && how.delayMs === undefined && !wasStable) context.countFailure?.(task, how.error, at);
+  if (how.isFinal || (failures > maxRetries && task.daemon === undefined)) {
     const { thrown } = how;
     const isPassedOn =
       thrown !== undefined &&
@@ -108,6 +110,10 @@ export function lose(
     return;
   }
   startAccepted(context, task);
+  if (task.daemon !== undefined) {
+    loseDaemon(context, task, reason, loss);
+    return;
+  }
   const verdict = (isItsOwn(loss) ? verdictOn(task, loss) : null) ?? interruptionLimitOf(task);
   if (verdict === null) {
     context.emit({ type: 'task.attemptLost', id, attempt: task.attempt, reason, loss });

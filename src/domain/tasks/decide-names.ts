@@ -9,6 +9,7 @@ import type { TaskRequest } from './task-spec.ts';
 import { emitCancelled } from './end-task.ts';
 import { addressedByName, failedHolderText, holderOf, nameRecordOf, nextNamed } from '../workflows/names.ts';
 import { isStopping } from '../workflows/workflow-state.ts';
+import { cancelOpen } from './cancel-task.ts';
 
 /** The reason in the `task.cancelled` of a replaced task. The history finds it in entries of every release, so it must not change. */
 export const REPLACED = 'replaced by a task of the same name';
@@ -53,8 +54,15 @@ export function refusalOfName(state: FleetState, request: TaskRequest<DecidedVal
   return isReplaced ? null : refused('CONFLICT', failedHolderText(holder, holder.spec.options?.name));
 }
 
-/** Creates the task. An open holder of its name is cancelled if it has not begun, and otherwise awaited. */
+/** Creates the task. An open holder of its name is cancelled if it has not begun or is a daemon. One that has begun is awaited. */
 export function createReplacing(context: DecisionContext, request: TaskRequest<DecidedValue>): TaskId {
+  const holder = holderOf(context.state, request);
+  const id = createNamed(context, request);
+  if (holder?.daemon !== undefined && !isEnded(holder)) cancelOpen(context, holder, { reason: REPLACED });
+  return id;
+}
+
+function createNamed(context: DecisionContext, request: TaskRequest<DecidedValue>): TaskId {
   const { state, at } = context;
   const record = nameRecordOf(state, request);
   const holder = holderOf(state, request);

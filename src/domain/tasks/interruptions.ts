@@ -14,9 +14,11 @@ export const INTERRUPTIONS_MAX = 25;
 export const REFUNDS_MAX = 2;
 
 /** The suffix for the final error if one more interruption would exceed the limit, or null. */
-export function interruptionLimitOf({ interruptions, spec }: Task): string | null {
+export function interruptionLimitOf({ interruptions, spec, daemon }: Task): string | null {
   // A source has no outcome, and outlives any number of agents.
   if (isSourceTask(spec)) return null;
+  // So does a daemon, whose backoff grows instead.
+  if (daemon !== undefined) return null;
   const count = interruptions + 1;
   if (count < spec.maxRetries + INTERRUPTIONS_MAX) return null;
   return `; the task was interrupted ${count} times without an outcome`;

@@ -44,8 +44,12 @@ export function optionFieldsFor(surface: OptionSurface): readonly OptionField[] 
   return optionNamesFor(surface).flatMap((option): OptionField[] => {
     const { value, label, help, flag = flagOf(option) } = rows[option];
     if (value.kind === 'strings') return [];
-    if (value.kind !== 'fields') return [{ option, value, label, help, flag }];
-    return Object.entries(value.fields).map(([part, field]) => ({ option, part, ...field }));
+    if (value.kind !== 'fields' && value.kind !== 'flagOrFields')
+      return [{ option, value, label, help, flag }];
+    const parts = Object.entries(value.fields).map(([part, field]) => ({ option, part, ...field }));
+    return value.kind === 'fields'
+      ? parts
+      : [{ option, value: { kind: 'flag' }, label, help, flag }, ...parts];
   });
 }
 
@@ -102,7 +106,7 @@ function textOf({ kind }: SingleKind, value: unknown): string {
     case 'tags':
       return (value as readonly string[]).join(', ');
     case 'flag':
-      return value === true ? 'yes' : 'no';
+      return value === false ? 'no' : 'yes';
     case 'integer':
     case 'name':
     case 'text':

@@ -39,10 +39,15 @@ interface FieldsKind<Name extends PropertyKey> {
   >;
 }
 
+/** A flag, or an object that means true and has details. */
+type FlagOrFieldsKind<Name extends PropertyKey> = Pick<FieldsKind<Name>, 'fields'> & {
+  readonly kind: 'flagOrFields';
+};
+
 /** A map of strings. Only programs set one, so it has no flag or form field. */
 type StringsKind = { readonly kind: 'strings' };
 
-export type ValueKind = SingleKind | StringsKind | FieldsKind<string>;
+export type ValueKind = SingleKind | StringsKind | FieldsKind<string> | FlagOrFieldsKind<string>;
 
 /** The kinds that can describe a value of this type. */
 export type ValueKindOf<Value> = [Value] extends [number]
@@ -57,4 +62,6 @@ export type ValueKindOf<Value> = [Value] extends [number]
           ? TimeKind
           : string extends keyof Value
             ? StringsKind
-            : FieldsKind<keyof Value>;
+            : boolean extends Value
+              ? FlagOrFieldsKind<keyof Exclude<Value, boolean>>
+              : FieldsKind<keyof Value>;

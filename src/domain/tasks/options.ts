@@ -9,6 +9,7 @@ import { NAME_LENGTH_MAX } from '../base/workflow-bounds.ts';
 import { formatFor, type NamedFormat } from '../base/format-table.ts';
 import { MARKS_LENGTH_MAX } from '../base/actor-tasks.ts';
 import type { CarriedInput } from '../base/carried.ts';
+import type { DaemonOption } from '../base/daemon.ts';
 
 export interface TaskOptionValues {
   /** From 1 to 10. Tasks with 10 run first. Default 5. */
@@ -43,6 +44,11 @@ export interface TaskOptionValues {
   /** Id of the only agent that may run the task. The task waits while that agent is away. Default: any agent. */
   readonly agent?: string | undefined;
   /**
+   * The task runs until it returns, is cancelled or replaced, or throws `DoNotRetry`. It starts again after any other error or loss, and
+   * moves between agents. With `rebalance: false`, it does not move for an even spread. Default false.
+   */
+  readonly daemon?: DaemonOption | undefined;
+  /**
    * A deduplication key. Submitting the same task with the same key returns the first task while it is open, and for an hour after
    * it ends (`idempotencyWindowMs`). `delayMs` and `runAt` may differ between the submissions.
    */
@@ -68,8 +74,8 @@ export interface TaskOptionValues {
   /** With `name`: a second submit returns the first task even after that has ended or failed, as long as it is kept. Default false. */
   readonly once?: boolean | undefined;
   /**
-   * Instead of returning the holder of `name`, cancels it if it has not begun, and otherwise waits for its end. With `delayMs` this is
-   * a debounce. Default false.
+   * Instead of returning the holder of `name`, cancels it if it has not begun or is a daemon, and otherwise waits for its end. With
+   * `delayMs` this is a debounce. Default false.
    */
   readonly replaces?: boolean | undefined;
   /** With `replaces`: the task is due at most this long after the first of the tasks that replaced each other. Default: no bound. */
@@ -186,6 +192,23 @@ export const taskOptions = {
     help: 'id of the only agent that may run the task; the task waits while that agent is away',
     format: formatFor.storedOptions,
     viewName: 'forAgent',
+  },
+  daemon: {
+    value: {
+      kind: 'flagOrFields',
+      fields: {
+        rebalance: {
+          value: { kind: 'flag', opposite: 'a daemon that does not move for an even spread' },
+          label: 'Rebalance',
+          help: 'a daemon that also moves for an even spread over the agents (default: yes)',
+          flag: 'rebalance',
+        },
+      },
+    },
+    label: 'Daemon',
+    help: 'the task runs until it returns or is cancelled, and starts again after an error or a loss',
+    hiddenFrom: ['mcp', 'console'],
+    format: formatFor.typeApprovals,
   },
   idempotencyKey: {
     value: { kind: 'text', min: 1, max: 255 },

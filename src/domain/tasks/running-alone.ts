@@ -6,7 +6,8 @@
 import type { Loss } from '../base/events.ts';
 import {
   currentAttempt,
-  usedSlots,
+  partsOfKey,
+  slotsBesideDaemons,
   type Attempt,
   type FleetState,
   type Member,
@@ -60,9 +61,14 @@ export function countsAsFailure({ loss, startedAt }: Lost): boolean {
  * may have caused the death.
  */
 export function lossAtDeathOf({ tasks }: Pick<FleetState, 'tasks'>, member: Member): Loss {
-  // Listeners do not count: they are always there, so no task could ever be found to be the cause.
-  const others = [...member.held].map((id) => tasks.get(id)).filter((each) => !isListening(each?.spec));
-  if (others.length + member.lingering.size + member.lost.size > 1) return 'beside';
+  // Listeners and daemons do not count: they are always there, so no task could ever be found to be the cause.
+  const others = [...member.held]
+    .map((id) => tasks.get(id))
+    .filter((each) => !isListening(each?.spec) && each?.daemon === undefined);
+  const ended = [...member.lingering, ...member.lost].filter(
+    (key) => tasks.peek(partsOfKey(key).id)?.daemon === undefined,
+  );
+  if (others.length + ended.length > 1) return 'beside';
   const [task] = others;
   const startedAt = task === undefined ? null : (currentAttempt(task)?.startedAt ?? null);
   return startedAt !== null && startedAt < member.sharedUntil ? 'beside' : 'alone';
@@ -70,7 +76,7 @@ export function lossAtDeathOf({ tasks }: Pick<FleetState, 'tasks'>, member: Memb
 
 /** The task that reserved this member and is waiting for it to empty, or null. It has not been sent to the member yet. */
 export function waitingAloneOn({ tasks }: Pick<FleetState, 'tasks'>, member: Member): Task | null {
-  if (member.apart === null || usedSlots(member) === 1) return null;
+  if (member.apart === null || slotsBesideDaemons(member) === 1) return null;
   const task = tasks.get(member.apart);
   return task?.status === 'assigned' ? task : null;
 }

@@ -1,4 +1,4 @@
-/** Counts the attempts of each member that may run without a slot: actors, and instances that await an asynchronous action. */
+/** Counts the attempts of each member that may run without a slot: actors, and instances that await an asynchronous action. It also counts daemons. */
 import { present } from '../../lib/assert.ts';
 import { runningRoleOf, type SlotlessCounts } from '../base/actor-tasks.ts';
 import { formatFor } from '../base/format-table.ts';
@@ -10,6 +10,7 @@ export function countSlotless({ format }: FleetState, member: Member, task: Task
   const role = runningRoleOf(task.spec);
   if (isListening(task.spec)) add(member, 'listeners', change);
   else if (role === 'promise') add(member, format >= formatFor.slotlessWaits ? 'waits' : 'promises', change);
+  else if (task.daemon !== undefined) add(member, 'daemons', change);
   else if (task.durable?.hasFreedSlot === true) {
     task.durable.hasFreedSlot = undefined;
     add(member, 'waits', -1);
@@ -32,7 +33,7 @@ export function countPromisesAsWaits({ members }: FleetState): void {
   }
 }
 
-function add(counts: SlotlessCounts, kind: keyof SlotlessCounts, change: number): void {
+function add(counts: Member, kind: keyof SlotlessCounts | 'daemons', change: number): void {
   const count = (counts[kind] ?? 0) + change;
   if (count > 0) counts[kind] = count;
   else Reflect.deleteProperty(counts, kind);

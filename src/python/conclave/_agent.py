@@ -57,6 +57,7 @@ _FEATURES = [
     "typeMarks",
     "extendedMarks",
     "atMostOnce",
+    "daemons",
 ]
 #: In seconds: how long an attempt runs before its start is reported, and how long its output outlasts it.
 _STARTED_AFTER = 0.25

@@ -105,6 +105,8 @@ async def _outcome(attempt: Attempt, versions: dict[int, Handler[Any, Any]]) -> 
         raise refusal_as_failure(error) from None
     if attempt.is_aborted:
         return {"kind": "returned"}
+    if handler.is_workflow and assignment.get("isDaemon"):
+        raise final(ConclaveError("INVALID", "a daemon is a plain task, so it cannot be a workflow"))
     if handler.is_workflow and attempt.format < 6:
         raise attempt.lacking_format("a workflow in Python", 6)
     if len(versions) > 1 and "failure" not in assignment:
@@ -198,6 +200,8 @@ async def _run_plain(attempt: Attempt, call: Callable[[], Awaitable[Completed]])
     # The handler begins before a cancellation can reach it, so that the task always has an outcome.
     attempt.on_abort = lambda: asyncio.get_running_loop().call_soon(task.cancel)
     ended = await task
+    if attempt.is_aborted and attempt.assignment.get("isDaemon"):
+        return {"kind": "returned"}
     if not isinstance(ended, Exception):
         return ended
     if attempt.is_aborted:

@@ -53,11 +53,13 @@ class TaskSaves:
     async def save(self, name: str, value: Any) -> None:
         record: Record = {"name": name, "value": value}
         async with self._lock:
-            while not self._attempt.is_aborted:
+            # A daemon that stops for a move can still save where its next attempt continues.
+            while not self._attempt.is_aborted or self._attempt.assignment.get("isDaemon"):
                 try:
                     return await self._attempt.report({"kind": "saved", "changes": {"values": [record, *FIRST_PARTS]}})
                 except Stale:
                     self._attempt.abort()
+                    break
                 except ConclaveError as error:
                     if not is_passing(error):
                         raise

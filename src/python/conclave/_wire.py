@@ -139,6 +139,7 @@ class Assignment(TypedDict, total=False):
     freshGeneration: int
     keySeed: str
     keepOutput: bool
+    isDaemon: bool
     isTimed: bool
     tick: Json
     carried: dict[str, str]

@@ -35,6 +35,12 @@ class TaskType(Generic[P, R]):
         return f"<task type {self.name}, version {self.version}>"
 
 
+class DaemonOptions(TypedDict, total=False):
+    """With `rebalance` false, a daemon does not move for an even spread."""
+
+    rebalance: bool
+
+
 class TaskOptions(TypedDict, total=False):
     """The options of a task in TypeScript, in Python's spelling. `timeout` is `runTimeoutMs`."""
 
@@ -51,6 +57,7 @@ class TaskOptions(TypedDict, total=False):
     tags: Sequence[str]
     capabilities: Sequence[str]
     agent: str
+    daemon: bool | DaemonOptions
     keep_output: bool
     carried: Carried
 
@@ -81,6 +88,8 @@ def task_fields(type: TaskType[Any, Any], payload: object, options: Mapping[str,
             fields |= carried_field(value)
         elif value is not None:
             fields[name] = milliseconds(value, key) if name.endswith("Ms") else plain.dump(value, key)
+    if fields.get("daemon", False) is not False and getattr(type, "is_workflow", False):
+        raise invalid("daemon", "is only for a plain task, not for a workflow")
     return fields | {"minVersion": type.version} if type.version > 1 else fields
 
 

@@ -32,6 +32,8 @@ import { derivedUuid } from './uuid.ts';
 import { keyIdOf } from './key-scope.ts';
 import { takePayload } from './take-payload.ts';
 import { passPackedPayload } from '../../values/codec.ts';
+import type { RunningTask } from '../../runtime/agent/attempts/running-task.ts';
+import { daemonSteps } from './daemon-steps.ts';
 
 /** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
 type Untyped = {
@@ -48,14 +50,14 @@ export function withSteps(
     (handler: AnyHandler): AttemptHandler =>
     (task, context) => {
       passPackedPayload(task, context);
-      return handler(task, addSteps(task.id, context, handler, modeFor));
+      return handler(task, addSteps(task, context, handler, modeFor));
     };
   return Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, extended(handler)]));
 }
 
 /** Changes the context in place: a copy would read, and so create, its signal. */
 function addSteps(
-  taskId: string,
+  { id: taskId, isDaemon }: RunningTask,
   context: AttemptContext & Tagging,
   handler: AnyHandler,
   modeFor: ModeFor,
@@ -101,7 +103,7 @@ function addSteps(
     [warningsKey]: typeWarnings,
     [payloadKey]: takePayload,
   };
-  return Object.assign(context, steps) as TaskContext;
+  return Object.assign(context, steps, isDaemon && daemonSteps(context, steps)) as TaskContext;
 }
 
 /** Throws `CONFLICT` if the fleet cannot store exact values, since they never fall back to JSON. */

@@ -47,6 +47,7 @@ import {
 import type { InputRules } from './stored-input.ts';
 import { nothingCarried } from '../../domain/base/carried.ts';
 import { approvalCheck, requireApproval, warnOfDefaultApproval, type TypeApproval } from './type-approval.ts';
+import { checkNoDaemon } from './no-daemon.ts';
 
 /** A method, so that a function may declare the type of the payloads that it expects. */
 interface Migration {
@@ -250,6 +251,8 @@ export function defineTask<
     messages: messages ?? null,
     migrate: options.migrate,
   };
+  const checked = <Task extends object>(task: Task): Task =>
+    replay === 'strict' ? checkNoDaemon(task, 'be a workflow') : task;
   const definition: TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> = {
     type,
     payload,
@@ -258,15 +261,16 @@ export function defineTask<
     ...(answers !== undefined && { answers }),
     version,
     ...exactly,
-    task: (sent, more = {}) => ({
-      ...versionFieldsOf(definition),
-      ...(typeof defaults === 'function' ? defaults(sent) : defaults),
-      ...given(more),
-      ...exactly,
-      type,
-      payload: sent,
-      [taskType]: definition,
-    }),
+    task: (sent, more = {}) =>
+      checked({
+        ...versionFieldsOf(definition),
+        ...(typeof defaults === 'function' ? defaults(sent) : defaults),
+        ...given(more),
+        ...exactly,
+        type,
+        payload: sent,
+        [taskType]: definition,
+      }),
     handle: (run, handleOptions) => {
       if (typeof run !== 'function') throw invalidField('handler', 'must be a function');
       // Looking for what a parent does not get costs a copy, so only the first results are examined.
@@ -405,7 +409,7 @@ export function asStart(
     machineVersion: _machineVersion,
     ...start
   } = untyped(task);
-  return start;
+  return checkNoDaemon(start, 'take messages or calls');
 }
 
 export function hasSchema(task: TaskInput): boolean {

@@ -28,6 +28,10 @@ function schemaOf(value: ValueKind, description: string): TSchema {
       );
       return Type.Object(Object.fromEntries(fields), { additionalProperties: false, description });
     }
+    case 'flagOrFields':
+      return Type.Union([Type.Boolean(), schemaOf({ ...value, kind: 'fields' }, description)], {
+        description,
+      });
     case 'text':
       return Type.String({
         ...given({ minLength: value.min, maxLength: value.max, pattern: value.pattern }),

@@ -173,6 +173,8 @@ export const AssignmentSchema = Type.Object({
   priority: Type.Integer(),
   /** The task has a run timeout, which begins when the start is recorded. Report `started` at once. */
   isTimed: Type.Optional(Type.Boolean()),
+  /** Once its handler is aborted, report `returned` when that ends, however it does. Only to an agent with the feature `daemons`. */
+  isDaemon: Type.Optional(Type.Boolean()),
   /** The start is in the ledger already, so it need not be reported. Only electable agents get this. */
   isStarted: Type.Optional(Type.Boolean()),
   traceparent: Type.Optional(Type.String()),

@@ -90,6 +90,15 @@ export const tasks: Behaviours = {
     await stage.becomes(id, 'completed');
   }),
 
+  'a daemon starts again after a loss': play({}, async (stage) => {
+    await fleetOf(stage);
+    const id = await stage.submit({ ms: 60_000 }, { daemon: true, agent: 'c', backoff: { firstMs: 2_000 } });
+    await stage.becomes(id, 'running');
+    await stage.ask(stage.client.remove('c'));
+    await stage.becomes(id, 'scheduled');
+    await stage.becomes(id, 'pending');
+  }),
+
   'an unassigned task is cancelled at once': play({}, async (stage) => {
     await fleetOf(stage);
     await cancels(stage, await stage.submit({}, nobody), 'cancelled');

@@ -21,6 +21,7 @@ import { handlerOn, keepAsking, type Workload } from './workload.ts';
 import { eager, isEagerSeed } from '../../archive/support/eager.ts';
 import { orderHandlers } from '../../archive/support/repeated-orders.ts';
 import { keepOrdering } from './order-workload.ts';
+import { DaemonWorkload } from './daemon-workload.ts';
 
 export interface RunOptions {
   readonly seed: number;
@@ -124,6 +125,7 @@ async function run(options: RunOptions): Promise<Verdict> {
     broken: new Set<string>(),
   };
   const workflows = new Workflows(work);
+  const daemons = new DaemonWorkload(work);
   const hosts = Array.from({ length: profile.agents }, (_, i) => `agent-${i + 1}`);
   for (const [i, id] of hosts.entries()) {
     fleet.join(id, {
@@ -135,6 +137,7 @@ async function run(options: RunOptions): Promise<Verdict> {
         work: handlerOn(id, id, work),
         flow: workflows.handlerOn(id),
         ...instanceHandlers,
+        ...(hasDaemons(seed) && { daemon: daemons.handlerOn(id) }),
         ...(isEager && orderHandlers),
         ...(hasHooks(seed) && hookHandlers(work)),
       },
@@ -147,6 +150,7 @@ async function run(options: RunOptions): Promise<Verdict> {
   if (hasWorkflows(seed)) workloads.push(workflows.keepStarting(fleet.client('workflows', 120_000)));
   if (hasInstances(seed)) workloads.push(keepMessaging(fleet.client('instances', 120_000), work));
   if (hasHooks(seed)) workloads.push(keepFailing(fleet.client('hooks', 120_000), work));
+  if (hasDaemons(seed)) workloads.push(daemons.start(fleet.client('daemons', 120_000), hosts.length));
   if (isEager) workloads.push(keepOrdering(fleet.client('orders', 120_000), work));
   let strikes = 0;
   const onStrike = (kind: StrikeKind, hostId: string): void => {
@@ -219,6 +223,9 @@ const hasInstances = (seed: number): boolean => seed % 3 === 1;
 
 /** A fifth of the fleets have failure hooks. All of these start in the latest format. */
 const hasHooks = (seed: number): boolean => seed % 5 === 3;
+
+/** About a third of the fleets that start in the latest format have daemons. */
+const hasDaemons = (seed: number): boolean => (seed % 17) % 3 === 0 && firstFormatOf(seed) === FORMAT_LATEST;
 
 /** Two thirds of the worlds have three ledger replicas, and therefore longer timeouts. */
 const replicasOf = (seed: number): number => (seed % 3 === 0 ? 1 : 3);

@@ -1,5 +1,5 @@
 /**
- * Checks every task that failed as lost: its last agent must have run nothing else, and must not have been removed by an
+ * Checks every task that failed as lost: its last agent must have run nothing else but daemons, and must not have been removed by an
  * operator. Tracks who runs what from the events alone.
  */
 import type { LedgerEvent } from '../../../src/domain/base/events.ts';
@@ -9,6 +9,7 @@ export class LostAttemptCheck {
   readonly #agents = new Map<string, string>();
   /** Agent → tasks that have started and not ended there. */
   readonly #atWork = new Map<string, Set<string>>();
+  readonly #daemons = new Set<string>();
 
   /** Takes the events of one entry, and returns the violations. */
   hear(events: readonly LedgerEvent[]): string[] {
@@ -18,7 +19,9 @@ export class LostAttemptCheck {
     const problems = events.flatMap((event) => {
       if (event.type !== 'task.failed' || event.end !== 'lost') return [];
       const agent = this.#agents.get(event.id) ?? '';
-      const others = [...(this.#atWork.get(agent) ?? [])].filter((id) => id !== event.id);
+      const others = [...(this.#atWork.get(agent) ?? [])].filter(
+        (id) => id !== event.id && !this.#daemons.has(id),
+      );
       if (removed.has(agent)) return [`task ${event.id} failed because ${agent} was removed`];
       return others.length === 0
         ? []
@@ -30,6 +33,9 @@ export class LostAttemptCheck {
 
   #note(event: LedgerEvent): void {
     switch (event.type) {
+      case 'task.submitted':
+        if (event.task.options?.daemon !== undefined) this.#daemons.add(event.task.id);
+        break;
       case 'task.assigned':
         this.#agents.set(event.id, event.agent);
         break;

@@ -86,6 +86,15 @@ test('an actor that waits for its next call is not stuck, and its type is marked
   expect(queries.overview().runs.map(({ isActor }) => isActor)).toEqual([true, undefined]);
 });
 
+test('a running daemon is not stuck', () => {
+  const { fleet, attention } = stageOf();
+  fleet.emit({ type: 'format.raised', format: 8 });
+  const id = fleet.running('a', { type: 'watch', options: { name: 'gate', daemon: true } });
+  fleet.emit({ type: 'task.saved', id, attempt: 1 });
+  fleet.wait(2 * HOUR_MS);
+  expect(attention()).toEqual([]);
+});
+
 test('a source that keeps reading is not stuck', () => {
   const { fleet, attention } = stageOf();
   fleet.emit({ type: 'format.raised', format: 7 });

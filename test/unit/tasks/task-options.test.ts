@@ -30,6 +30,7 @@ const sampleOf = (value: ValueKind) =>
     flag: () => true,
     strings: () => ({ tenant: 'acme' }),
     fields: () => ({}),
+    flagOrFields: () => true,
   })[value.kind]();
 
 function fleetAt(format: number) {

@@ -36,6 +36,12 @@ export class FailureMemory {
     this.streaks.failed(task, currentAttempt(task) as Attempt, errorText(error), at);
   };
 
+  /** Counts a daemon's running attempt as a success of its agent. */
+  becameStable(task: Task, at: number): void {
+    this.#succeeded(task, this.outcomes.failuresOf(task), at);
+    this.lanes.forget(task.spec.id);
+  }
+
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     const { type } = event;
@@ -83,8 +89,8 @@ export class FailureMemory {
     if (kindOf(task) !== 'workflow') this.lanes.forget(event.id);
   }
 
-  #succeeded(task: Task, failures: readonly Attempt[]): void {
+  #succeeded(task: Task, failures: readonly Attempt[], at = this.#state.at): void {
     const agent = currentAttempt(task)?.agent;
-    if (agent !== undefined) this.streaks.succeeded(task.spec.type, agent, failures, this.#state.at);
+    if (agent !== undefined) this.streaks.succeeded(task.spec.type, agent, failures, at);
   }
 }

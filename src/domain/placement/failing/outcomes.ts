@@ -10,6 +10,7 @@ import type { Attempt, Task } from '../../base/state.ts';
 import { RETRY_LATER } from '../../capacity/room-wait.ts';
 import { isUnknownState } from '../../versions/task-versions.ts';
 import { recordKinds } from '../../workflows/step-kinds.ts';
+import { hasRunStably } from '../../base/daemon.ts';
 
 /** Beyond this many tasks, a step's retry is placed like any woken task. */
 const TASKS_MAX = 50_000;
@@ -33,13 +34,13 @@ interface Notes {
 
 const none: readonly Attempt[] = [];
 
-/** The attempts that have failed or timed out since the task last suspended, latest first. The latest `skipped` are not examined. */
-export function failedAttemptsOf({ attempts }: Task, skipped = 0): readonly Attempt[] {
+/** The attempts that have failed or timed out since the task last suspended, or a daemon last ran stably, latest first. The latest `skipped` are not examined. */
+export function failedAttemptsOf({ attempts, daemon }: Task, skipped = 0): readonly Attempt[] {
   let found = none;
   for (let i = attempts.length - 1 - skipped; i >= 0 && found.length < FAILURES_MAX; i -= 1) {
     const attempt = attempts[i] as Attempt;
     const { end, error } = attempt;
-    if (end === 'suspended') break;
+    if (end === 'suspended' || (daemon !== undefined && hasRunStably(attempt))) break;
     if (end === 'timedOut' || (end === 'failed' && error?.code !== RETRY_LATER && !isUnknownState(error)))
       found = [...found, attempt];
   }

@@ -17,7 +17,7 @@ import { AttemptJournal, HAND_BACK_AFTER_MS, type JournalHost } from '../workflo
 import { completionOf } from '../reports/stored-changes.ts';
 import type { AgentReport } from '../reports/reports.ts';
 import { contextOf, type AttemptHandler, type ContextHost } from './handler-context.ts';
-import type { WorkflowAttempt } from '../workflows/workflow-attempt.ts';
+import type { Interruption, WorkflowAttempt } from '../workflows/workflow-attempt.ts';
 import {
   type JournalControl,
   type Formats,
@@ -331,6 +331,7 @@ export class Attempts {
       // Skip an attempt that was aborted before it began: a handler waiting for the abort event would wait forever.
       if (running.abort === null) {
         const result = await this.#handle(running);
+        if (isStoppedDaemon(running)) throw running.interruption.reason;
         if (running.durable !== null) warnIfAllOmitted(running.durable);
         const supervisor = running.durable?.supervisor ?? null;
         if (supervisor === null) this.#warnIfDiscarded(running);
@@ -355,6 +356,8 @@ export class Attempts {
     const key = keyOf(report.id, report.attempt);
     const running = this.#running.get(key);
     running?.hooks?.ended(report);
+    // Connections and timers that the handler has tied to its signal must not outlive it beside the next owner.
+    if (running?.assignment.isDaemon === true) stop(running, 'the attempt of the daemon has ended', false);
     storeOutput(this.#options, running);
     this.#running.delete(key);
     this.#ended.add(key);
@@ -395,7 +398,7 @@ export class Attempts {
 
   #threw(running: RunningAttempt, thrown: unknown): AgentReport {
     const { id, attempt } = running;
-    return this.#isHandingBack
+    return this.#isHandingBack || isStoppedDaemon(running)
       ? { kind: 'returned', id, attempt }
       : this.#failed(running, thrown, isFinal(thrown));
   }
@@ -438,6 +441,13 @@ export class Attempts {
       return this.#failed(running, error, true);
     }
   }
+}
+
+/** A daemon that was told to stop has not finished its work, however its handler ends. */
+function isStoppedDaemon(
+  running: RunningAttempt,
+): running is RunningAttempt & { interruption: Interruption } {
+  return running.assignment.isDaemon === true && running.interruption !== undefined;
 }
 
 /** `instanceof` can throw, for example on a revoked proxy. */

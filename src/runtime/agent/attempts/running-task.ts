@@ -41,6 +41,8 @@ export interface RunningTask<Payload = unknown> {
   readonly name?: string;
   /** Id of the task that submitted this one as its child, if any. */
   readonly parent?: string;
+  /** Set if the task was submitted with `daemon`. */
+  readonly isDaemon?: true;
   /** The task's group, if it has one. */
   readonly group?: string;
   /** The version of the type that first ran this task, for guarding a new step. Only a task that is built by hand lacks it. */
@@ -96,6 +98,7 @@ export function assignedTaskOf(assignment: Assignment): CarryingTask {
   if (assignment.tracestate !== undefined) Object.assign(task, { tracestate: assignment.tracestate });
   if (assignment.tick !== undefined) Object.assign(task, { tick: assignment.tick });
   if (assignment.name !== undefined) Object.assign(task, { name: assignment.name });
+  if (assignment.isDaemon === true) Object.assign(task, { isDaemon: true });
   if (assignment.group !== undefined) Object.assign(task, { group: assignment.group });
   if (assignment.parent !== undefined) Object.assign(task, { parent: assignment.parent });
   if (assignment.failure !== undefined) Object.assign(task, { failure: assignment.failure });

@@ -79,6 +79,8 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (options?.group !== undefined) assignment.group = options.group;
   if ((options?.tags ?? task.addedTags) !== undefined) assignment.tags = [...ownTagsOf(task)];
   if (options?.values !== undefined) assignment.isExact = true;
+  // A daemon's stored output would grow for ever.
+  if (task.daemon !== undefined) Object.assign(assignment, { isDaemon: true, keepOutput: false });
   if (options?.keepOutput !== undefined) assignment.keepOutput = options.keepOutput;
   if (spec.parent !== undefined)
     Object.assign(assignment, given({ parent: spec.parent.id, actor: runningRoleOf(spec) }));

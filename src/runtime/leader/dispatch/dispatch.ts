@@ -4,7 +4,7 @@
  * attempt and every message its target incarnation. An agent with the feature `pipelining` may have several messages unanswered.
  */
 import { ACTOR_MESSAGE } from '../../../domain/base/actor-tasks.ts';
-import type { AttemptEnd, EventOf, LedgerEvent } from '../../../domain/base/events.ts';
+import type { AttemptEnd, LedgerEvent } from '../../../domain/base/events.ts';
 import { isElector } from '../../../domain/votes/decide-proposals.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { mayBeUndelivered } from '../../../domain/placement/own-starts.ts';
@@ -29,6 +29,7 @@ import { CALL_DROPPED } from '../../../domain/workflows/workflows-model.ts';
 import { EVERYTHING } from '../../../domain/limits/scopes.ts';
 import { voteKey } from '../../../wire/messages/votes.ts';
 import { Seating } from './seating.ts';
+import { moveReasons } from '../../../domain/base/daemon.ts';
 
 export interface DispatchOptions extends InboxCaller, Omit<ComposeOptions, 'bus'> {
   /** That of this process. Another process may hold the same id, and then its work must go through NATS. */
@@ -94,6 +95,9 @@ export class Dispatch {
       case 'task.cancelling':
         this.#abortCurrent(event.id, 'cancelled');
         break;
+      case 'task.moving':
+        this.#abortAttempt(event.id, event.attempt, moveReasons[event.cause]);
+        break;
       case 'task.messaged':
         if (event.messageType === ACTOR_MESSAGE) this.#tellListener(event.id);
         break;
@@ -111,7 +115,8 @@ export class Dispatch {
         if (event.lingers) this.#abortEnded(event.id, event.end);
         break;
       case 'task.callDropped':
-        this.#abortDropped(event);
+        // If this message is lost with its leader, the agent's next heartbeat leads to the same abort.
+        this.#abortAttempt(event.id, event.stopped, CALL_DROPPED);
         break;
       case 'proposal.opened':
         this.#askForVotes(event.proposal.id);
@@ -221,6 +226,7 @@ export class Dispatch {
       const task = this.#options.state.tasks.get(id);
       if (task !== undefined && mayBeUndelivered(this.#options.state, task))
         this.#box(member.id).assign.set(id, task.attempt);
+      if (task?.daemon?.move !== undefined) this.#abortCurrent(id, moveReasons[task.daemon.move.cause]);
       if (task?.status === 'cancelling') this.#abortCurrent(id, 'cancelled');
       this.#tellCleanup(id);
       this.#actorOrder.note(id);
@@ -272,10 +278,9 @@ export class Dispatch {
     if (attempt !== undefined) this.abort(attempt.agent, { id, attempt: attempt.attempt }, 'ran too long');
   }
 
-  /** If this message is lost with its leader, the agent's next heartbeat leads to the same abort. */
-  #abortDropped({ id, stopped }: EventOf<'task.callDropped'>): void {
-    const attempt = this.#options.state.tasks.get(id)?.attempts.findLast((each) => each.attempt === stopped);
-    if (attempt !== undefined) this.abort(attempt.agent, { id, attempt: attempt.attempt }, CALL_DROPPED);
+  #abortAttempt(id: TaskId, number: number | undefined, reason: string): void {
+    const attempt = this.#options.state.tasks.get(id)?.attempts.findLast((each) => each.attempt === number);
+    if (attempt !== undefined) this.abort(attempt.agent, { id, attempt: attempt.attempt }, reason);
   }
 
   #askForVotes(id: ProposalId): void {

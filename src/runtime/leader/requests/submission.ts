@@ -196,7 +196,7 @@ function payloadOf(
 function taskRequest(task: TaskMessage, payload: RequestValue, proposer: () => string): TaskRequest {
   const { traceparent } = task;
   const options = storedOptionsIn(
-    (task.tags ?? task.once) === undefined && !carries(task) ? task : normalized(task),
+    (task.tags ?? task.once ?? task.daemon) === undefined && !carries(task) ? task : normalized(task),
   );
   const request = inFull(task, payload, proposer);
   if (traceparent !== undefined) Object.assign(request, { traceparent });
@@ -206,12 +206,20 @@ function taskRequest(task: TaskMessage, payload: RequestValue, proposer: () => s
   return task.idempotencyKey === undefined ? request : { ...request, digest: digestOfTask(request) };
 }
 
-/** Leaves out an empty list or map and `once: false`, which must not require a ledger format. */
-function normalized({ tags = none, once, carried, propagated, ...task }: TaskMessage): TaskMessage {
+/** Leaves out an empty list or map, `once: false` and `daemon: false`, which must not require a ledger format. */
+function normalized({
+  tags = none,
+  once,
+  daemon = false,
+  carried,
+  propagated,
+  ...task
+}: TaskMessage): TaskMessage {
   return {
     ...task,
     ...(tags.length > 0 && { tags: distinctTags(tags) }),
     ...(once === true && { once }),
+    ...(daemon !== false && { daemon }),
     ...carriedFieldsOf({ carried, propagated }),
   };
 }
@@ -307,6 +315,10 @@ function taskConflicts(task: SubmittedTask, toEach: boolean): FieldProblem[] {
     found.push({ field: 'idempotencyKey', message: 'names one task; give the key with the request instead' });
   if (toEach && task.name !== undefined)
     found.push({ field: 'name', message: 'must not be given for a task that goes to each agent' });
+  if ((task.daemon ?? false) !== false)
+    for (const field of ['runTimeoutMs', 'expiresMs'] as const)
+      if (task[field] !== undefined)
+        found.push({ field, message: 'must not be given for a daemon, which has no time limit' });
   if (task.replaces === true && task.name === undefined)
     found.push({ field: 'replaces', message: 'requires name' });
   if (task.replaces === true && approval !== undefined)

@@ -36,7 +36,7 @@ import { isCron } from '../../../domain/base/schedule-time.ts';
 import { zoneWarning } from '../../../lib/parse/zone-abbreviations.ts';
 import { cronCalendar } from '../../reads/views/cron-calendar.ts';
 import { fullFleet, type Capacity } from '../../../domain/capacity/fullness.ts';
-import type { AgentId } from '../../../domain/base/ids.ts';
+import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import { isPresent, type FleetState, type Task } from '../../../domain/base/state.ts';
 import { isOversizedState } from '../../../domain/capacity/ledger-size.ts';
 import { failedActorsProblem } from '../../../domain/retention/failed-actors.ts';
@@ -45,6 +45,7 @@ import type { Settings } from '../../../domain/settings/settings.ts';
 import { holdProblem } from '../../../domain/restores/hold.ts';
 import type { UnfinishedKind } from '../../../domain/base/decision.ts';
 import { unfinishedKinds, UnfinishedWork } from './unfinished-work.ts';
+import { stalledDaemons } from './stalled-daemons.ts';
 
 export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly clock: Pick<Clock, 'now' | 'ledgerClock'>;
@@ -54,6 +55,7 @@ export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly settings: Settings;
   readonly capacity: () => Capacity;
   readonly failingAgents: () => readonly FailingAgent[];
+  readonly downDaemons?: ReadonlySet<TaskId>;
   readonly ledgerBytesMax: number | undefined;
   readonly stream?: Pick<StreamHealth, 'observe' | 'check'>;
   readonly archive?: () => { readonly streamBytes: number | undefined; readonly isFullOfKeys: boolean };
@@ -112,7 +114,7 @@ export class WorkHealth {
     this.#unfinished.add(kind, spec, this.#options.ledgerNow());
   }
 
-  /** The current problems. The cost grows with members, queues, task types and diverged tasks, not with other tasks. */
+  /** The current problems. The cost grows with members, queues, task types, diverged tasks and daemons that are down, not with other tasks. */
   check(): WorkProblem[] {
     const { clock, ledgerNow, fleet, state, roster, ledgerBytesMax } = this.#options;
     const [now, at] = [(clock.ledgerClock ?? clock).now(), ledgerNow()];
@@ -132,6 +134,7 @@ export class WorkHealth {
       failed_actors: failedActorsProblem(fleet, state),
       diverged_tasks: divergedProblem(fleet, state, at),
       stalled_sources: stalledSources(sourceViews(state, { fleet, roster })),
+      stalled_daemons: this.#stalledDaemons(at),
       fleet_full: this.#mailboxes.named(
         fullFleet(fleet, this.#options.capacity(), ledgerBytesMax, archive?.isFullOfKeys),
         now,
@@ -153,6 +156,17 @@ export class WorkHealth {
       .slice(0, PROBLEMS_MAX);
     this.#logChanges(problems, now);
     return problems;
+  }
+
+  #stalledDaemons(now: number): WorkFinding | null {
+    const { fleet, state, roster, downDaemons, memberState, failingAgents } = this.#options;
+    if (downDaemons === undefined || downDaemons.size === 0 || state.hold !== null) return null;
+    return stalledDaemons(fleet, state, downDaemons, {
+      ...announcementsIn(roster),
+      now,
+      stateOf: ({ id, status }) => (memberState(id) === 'suspect' ? 'suspect' : status),
+      failingAgents: failingAgents(),
+    });
   }
 
   /** The schedule still works, so the fleet is not degraded. */
@@ -186,7 +200,7 @@ export class WorkHealth {
 interface CheckedLeader extends StreamLeader {
   readonly room: StreamLeader['room'] & { readonly capacity: Capacity };
   readonly inspectedStreams: InspectedStreams;
-  readonly placement: Pick<Placement, 'queueHeads' | 'avoidance'>;
+  readonly placement: Pick<Placement, 'queueHeads' | 'avoidance' | 'daemons'>;
   readonly liveness: { readonly stateOf: WorkHealthOptions['memberState'] };
 }
 
@@ -206,6 +220,7 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
     }),
     stream: new StreamHealth(leader),
     failingAgents: () => leader.placement.avoidance.failingAgents(),
+    downDaemons: leader.placement.daemons.down,
     queueHeads: () => leader.placement.queueHeads(),
     memberState: (id) => leader.liveness.stateOf(id),
   });

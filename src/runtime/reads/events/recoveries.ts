@@ -116,7 +116,7 @@ export function attemptOf(task: Task | undefined, attempt: number): Attempt | un
 function lossesIn(state: FleetState): Losses[] {
   const found = new Map<string, Losses>();
   for (const task of state.tasks.uncompressed()) {
-    const last = task.status === 'pending' ? currentAttempt(task) : undefined;
+    const last = task.status === 'pending' || task.status === 'scheduled' ? currentAttempt(task) : undefined;
     if (last?.end !== 'lost') continue;
     const member = state.members.get(last.agent);
     // An agent that was declared dead and came back has a join time after the loss.

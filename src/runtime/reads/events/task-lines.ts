@@ -13,6 +13,7 @@ import type { WakeCause } from '../../../domain/workflows/workflows-model.ts';
 import { addressText, dropText } from '../../../domain/messages/messages-model.ts';
 import { triesOf } from '../../../domain/workflows/workflow-outline.ts';
 import { namesAndRest } from '../../../lib/name-list.ts';
+import { moveReasons } from '../../../domain/base/daemon.ts';
 
 /** A line without its sequence, time and kind. */
 export type LineText = Pick<LineView, 'tone' | 'text' | 'detail' | 'about'>;
@@ -80,7 +81,18 @@ export function taskLine(
     }
     case 'task.attemptLost':
       return { tone: 'warn', text: `${what} lost attempt ${event.attempt}`, detail: event.reason };
+    case 'task.moving':
+      return plain(
+        `${what} is moving${event.to === undefined ? '' : ` to ${event.to}`}`,
+        moveReasons[event.cause],
+      );
     case 'task.attemptReturned': {
+      if (event.lingers === true)
+        return {
+          tone: 'warn',
+          text: `${what} did not stop in time`,
+          detail: 'it may run twice until its handler returns',
+        };
       if (event.proposal !== undefined) return plain(`${what} awaits the approval that its type requires`);
       const text =
         agent === undefined ? `${what} was returned to the queue` : `${agent} returned ${what} to the queue`;

@@ -152,8 +152,8 @@ function stuckIn(
     const { spec, status, dueAt, durable } = task;
     // An actor may rest between two calls for any time.
     if (status === 'suspended' && kindOf(task) === 'actor' && durable?.call === undefined) continue;
-    // A source never ends. If it stalls, that is among the reasons for `degraded`.
-    if (isSourceTask(spec)) continue;
+    // A source or a daemon never ends. If it stalls, that is among the reasons for `degraded`.
+    if (isSourceTask(spec) || task.daemon !== undefined) continue;
     // A call that blocks others has a row of its own.
     if (isBlockedByCall(task)) continue;
     // A diverged task has a row of its own, or is among the reasons for `degraded`.

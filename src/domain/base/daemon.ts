@@ -1,0 +1,49 @@
+/** What tasks know of daemons, which run until they are stopped. Format 8. */
+import type { AgentId } from './ids.ts';
+
+/** An attempt that has run this long works, and is not what made its agent die. */
+export const STABLE_MS = 60_000;
+
+export type DaemonOption = boolean | { readonly rebalance?: boolean | undefined };
+
+/** Why a daemon leaves its agent. Each text is also the reason of its handler's signal. */
+export const moveReasons = {
+  drain: 'the daemon moves, because its agent is draining',
+  retirement: 'the daemon moves, because its agent is retired',
+  balance: 'the daemon moves to an agent that has fewer',
+} as const;
+
+export interface DaemonMove {
+  readonly cause: keyof typeof moveReasons;
+  /** The agent on which a slot is reserved for it. */
+  readonly to?: AgentId;
+}
+
+/** Replaced, never changed in place. */
+export interface DaemonState {
+  /** Ledger time since which it should have been running. Attempts that keep ending within `STABLE_MS` do not advance it. */
+  readonly downSince: number;
+  /** Set once the current attempt is told to stop: the ledger time at which the leader no longer waits for that. */
+  readonly stopBy?: number;
+  /** Set while the current attempt stops for a move. */
+  readonly move?: DaemonMove;
+}
+
+export function isDaemon(
+  spec: { readonly options?: { readonly daemon?: DaemonOption } } | undefined,
+): boolean {
+  return (spec?.options?.daemon ?? false) !== false;
+}
+
+/** `at` is the ledger time up to which an open attempt has run. */
+export function hasRunStably(
+  { startedAt, endedAt }: { readonly startedAt: number | null; readonly endedAt: number | null },
+  at = 0,
+): boolean {
+  return startedAt !== null && (endedAt ?? at) - startedAt >= STABLE_MS;
+}
+
+/** `what` completes "it cannot …". */
+export function plainTaskText(what: string): string {
+  return `a daemon is a plain task, so it cannot ${what}`;
+}

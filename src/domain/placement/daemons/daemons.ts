@@ -1,0 +1,234 @@
+/**
+ * The part of placement that concerns daemons: where one starts, which must leave their agents, and which moves for balance. All of it
+ * follows from the state, so a new leader continues the moves of its predecessor.
+ */
+import { sumOf } from '../../../lib/sum.ts';
+import { hasRunStably, type DaemonMove } from '../../base/daemon.ts';
+import { memberOf, taskOf, type LedgerEvent } from '../../base/events.ts';
+import type { AgentId, TaskId } from '../../base/ids.ts';
+import type { FleetState, Member, Task } from '../../base/state.ts';
+import { isStableDaemon } from '../../tasks/decide-daemons.ts';
+import type { Avoidance } from '../failing/avoidance.ts';
+import { noteProbe } from '../failing/streaks.ts';
+import type { QueueNeeds } from '../queues.ts';
+import { isRoomier, type Room } from '../rooms.ts';
+import { nextMove, weightOf, type MoveRules } from './balance.ts';
+import { DaemonIndex, needsOf } from './daemon-index.ts';
+
+/** An agent that crashes soon after each start must not attract working daemons. */
+const UPTIME_MS_MIN = 30_000;
+/** For this long, a daemon is not moved back to a process on which it could not run. */
+const AVOIDED_MS = 600_000;
+/** The balance also depends on limits, streaks and free slots, so it is reviewed periodically. Heartbeats cause the passes. */
+const REVIEW_MS = 1_000;
+/** A review may compare each requirement with each agent. Where there are very many such pairs, it is less frequent. */
+const REVIEW_MS_PER_PAIR = 0.05;
+
+/** What this needs of placement. */
+interface DaemonsOptions {
+  readonly avoidance: Avoidance;
+  readonly isOpen: (member: Member) => boolean;
+  /** Whether the agent could take such tasks if it had a free slot. */
+  readonly isAble: (agent: AgentId, needs: QueueNeeds) => boolean;
+  /** Undefined unless it can take one now. */
+  readonly roomFor: (agent: AgentId, needs: QueueNeeds) => Room | undefined;
+  /** False if a pause, a limit or the value stream would delay the task's next attempt. */
+  readonly couldStart: (task: Task) => boolean;
+  readonly onReserved: (agent: AgentId) => void;
+}
+
+/** Each must emit its event before it returns. */
+export interface DaemonActions {
+  /** How many more events fit. */
+  readonly room: () => number;
+  readonly move: (task: Task, move: DaemonMove) => void;
+  readonly assign: (task: Task, agent: AgentId) => void;
+}
+
+export class Daemons {
+  readonly #state: FleetState;
+  readonly #options: DaemonsOptions;
+  readonly #index = new DaemonIndex();
+  /** The daemon that moves for balance, until its next attempt has started. */
+  #moving: Task | undefined;
+  #reserved: AgentId | undefined;
+  /** Full agents that have less than their share. Under a backlog, a slot is free only in the pass that follows its release. */
+  readonly #awaited = new Map<AgentId, QueueNeeds>();
+  #reviewAt = 0;
+  #nextAt = Infinity;
+
+  constructor(state: FleetState, options: DaemonsOptions) {
+    this.#state = state;
+    this.#options = options;
+  }
+
+  get isEmpty(): boolean {
+    return this.#index.types.size + this.#index.down.size === 0;
+  }
+
+  /** The open daemons whose handler is not known to run. */
+  get down(): ReadonlySet<TaskId> {
+    return this.#index.down;
+  }
+
+  /** The agent on which one slot is kept for the moving daemon. */
+  get reserved(): AgentId | undefined {
+    return this.#reserved;
+  }
+
+  /** Ledger time at which an agent has been up for long enough, or infinity. */
+  get nextAt(): number {
+    return this.isEmpty ? Infinity : this.#nextAt;
+  }
+
+  /** Call after the event has been applied. */
+  observe(event: LedgerEvent): void {
+    const { type } = event;
+    const mayAdd =
+      type === 'task.submitted'
+        ? event.task.options?.daemon !== undefined
+        : type === 'task.retried' || type === 'task.approved';
+    if (this.isEmpty && !mayAdd) return;
+    const id = taskOf(event);
+    const task = id === null ? undefined : this.#state.tasks.get(id);
+    if (task?.daemon !== undefined) this.update(task);
+    else if (memberOf(event) !== null) this.#reviewAt = 0;
+  }
+
+  update(task: Task): void {
+    this.#index.update(task, this.#state.at);
+    const to = task.daemon?.move?.to;
+    if (to !== undefined) {
+      this.#moving = task;
+      this.#reserve(to);
+    } else if (
+      task === this.#moving &&
+      task.status !== 'assigned' &&
+      (task.status !== 'pending' || this.#reserved === undefined)
+    )
+      this.#endMove();
+  }
+
+  /** The free agent on which the queue's next daemon weighs least. */
+  agentFor(needs: QueueNeeds): AgentId | undefined {
+    const { type, agent } = needs.requirement;
+    if (agent !== undefined) return undefined;
+    const { roomFor, avoidance } = this.#options;
+    const counts = this.#index.types.get(type)?.counts;
+    let best: Room | undefined;
+    let lightest = Infinity;
+    for (const member of this.#state.members.values()) {
+      const weight = weightOf((counts?.get(member.id) ?? 0) + 1, member);
+      const room =
+        weight > lightest || avoidance.isExcluded(member.id, type) ? undefined : roomFor(member.id, needs);
+      if (room !== undefined && (best === undefined || weight < lightest || isRoomier(room, best)))
+        [best, lightest] = [room, weight];
+    }
+    return best?.key;
+  }
+
+  /** Call before other tasks are placed, which could otherwise take the moving daemon's slot or its place in a limit. */
+  move(now: number, actions: DaemonActions): void {
+    if (actions.room() === 0) return;
+    if (this.#moving?.status === 'pending') this.#assignReserved(this.#moving, actions);
+    if (now < Math.min(this.#reviewAt, this.#nextAt) && !this.#hasAwaitedRoom()) return;
+    const members = [...this.#state.members.values()];
+    for (const member of members) this.#vacate(member, actions);
+    if (actions.room() === 0) return;
+    const pairs = members.length * sumOf([...this.#index.types.values()], ({ movable }) => movable.size);
+    this.#reviewAt = now + Math.max(REVIEW_MS, REVIEW_MS_PER_PAIR * pairs);
+    this.#nextAt = Math.min(...members.map(readyAt).filter((at) => at > now));
+    this.#awaited.clear();
+    this.#noteStable(now);
+    if (this.#moving === undefined) this.#rebalance(members.filter(this.#options.isOpen), now, actions);
+  }
+
+  /** If the reserved agent can no longer take the daemon, it is placed like any other. */
+  #assignReserved(task: Task, { assign }: DaemonActions): void {
+    const { roomFor, couldStart } = this.#options;
+    const agent = this.#reserved;
+    this.#reserve(undefined);
+    if (agent !== undefined && roomFor(agent, needsOf(task)) !== undefined && couldStart(task))
+      assign(task, agent);
+    else this.#endMove();
+  }
+
+  #vacate({ id, status, profile, held, daemons }: Member, { room, move }: DaemonActions): void {
+    if (daemons === undefined || (status !== 'draining' && profile.retired !== true)) return;
+    for (const each of held) {
+      const task = this.#state.tasks.get(each);
+      if (task?.daemon === undefined || task.daemon.stopBy !== undefined || room() === 0) continue;
+      if (status === 'draining') move(task, { cause: 'drain' });
+      // A retired agent would get back a daemon that is pinned to it, or that needs its version.
+      else if (!this.#options.isAble(id, needsOf(task))) move(task, { cause: 'retirement' });
+    }
+  }
+
+  /** A daemon does not complete, so a stable attempt is what ends its agent's streak of failures. */
+  #noteStable(now: number): void {
+    for (const task of this.#index.young) {
+      if (!isStableDaemon(task, now)) continue;
+      this.#index.update(task, now);
+      this.#options.avoidance.memory.becameStable(task, now);
+    }
+  }
+
+  #rebalance(members: readonly Member[], now: number, { move }: DaemonActions): void {
+    const { couldStart, avoidance } = this.#options;
+    const rules: MoveRules = {
+      members,
+      isReady: (member) => readyAt(member) <= now,
+      mayReceive: (member, needs) => this.#mayReceive(member, needs, now),
+      mayMove: (task, to) => couldStart(task) && !hasLatelyFailedOn(task, to, now),
+    };
+    for (const [type, daemons] of this.#index.types) {
+      const next = nextMove(daemons, rules);
+      if (next === undefined) continue;
+      const streak = avoidance.memory.streaks.longOf(next.to.id, type);
+      if (streak !== undefined) noteProbe(streak, now);
+      move(next.task, { cause: 'balance', to: next.to.id });
+      return;
+    }
+  }
+
+  /** An agent with a streak of failures gets a working daemon only as a probe, and an excluded one never. */
+  #mayReceive({ id }: Member, needs: QueueNeeds, now: number): boolean {
+    const { avoidance, isAble, roomFor } = this.#options;
+    const { type } = needs.requirement;
+    if (!isAble(id, needs) || avoidance.isExcluded(id, type)) return false;
+    if ((avoidance.memory.streaks.longOf(id, type)?.probeAt ?? now) > now) return false;
+    if (roomFor(id, needs) !== undefined) return true;
+    this.#awaited.set(id, needs);
+    return false;
+  }
+
+  #hasAwaitedRoom(): boolean {
+    for (const [id, needs] of this.#awaited) if (this.#options.roomFor(id, needs) !== undefined) return true;
+    return false;
+  }
+
+  #endMove(): void {
+    this.#moving = undefined;
+    this.#reserve(undefined);
+    this.#reviewAt = 0;
+  }
+
+  #reserve(agent: AgentId | undefined): void {
+    for (const each of [this.#reserved, agent]) if (each !== undefined) this.#options.onReserved(each);
+    this.#reserved = agent;
+  }
+}
+
+function readyAt({ joinedAt }: Member): number {
+  return joinedAt + UPTIME_MS_MIN;
+}
+
+function hasLatelyFailedOn({ attempts }: Task, { incarnation }: Member, now: number): boolean {
+  return attempts.some(
+    (each) =>
+      each.incarnation === incarnation &&
+      each.end === 'failed' &&
+      !hasRunStably(each) &&
+      now - each.assignedAt < AVOIDED_MS,
+  );
+}

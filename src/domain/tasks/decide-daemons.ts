@@ -1,0 +1,50 @@
+/**
+ * How a daemon moves, and how it starts again after a loss.
+ *
+ * A move has two steps, so that the daemon never has two owners. `task.moving` aborts the handler, but leaves the attempt with its agent.
+ * Only the handler's end, the agent's end or the deadline then ends the attempt.
+ */
+import { backoffMs } from '../../lib/backoff.ts';
+import { HOUR_MS } from '../../lib/duration.ts';
+import { hasRunStably, type DaemonMove } from '../base/daemon.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { Loss } from '../base/events.ts';
+import { currentAttempt, type Task } from '../base/state.ts';
+
+export function beginMove(context: DecisionContext, task: Task, move: DaemonMove): void {
+  const { spec, attempt } = task;
+  context.emit({ type: 'task.moving', id: spec.id, attempt, stopBy: stopDeadlineOf(context, task), ...move });
+}
+
+/** Ledger time until which the leader waits for the daemon's handler, if it tells that to stop now. */
+export function stopDeadlineOf({ at, settings }: DecisionContext, { daemon }: Task): number {
+  return daemon?.stopBy ?? at + settings.leaveGraceMs;
+}
+
+/** Whether the task is a daemon whose current attempt has run long enough to reset its backoff. */
+export function isStableDaemon(task: Task, at: number): boolean {
+  const attempt = task.daemon && currentAttempt(task);
+  return attempt !== undefined && hasRunStably(attempt, at);
+}
+
+/** A daemon that crashes its agents cannot be isolated. Its backoff grows instead, until the daemons beside it have time to become stable. */
+export function loseDaemon(context: DecisionContext, task: Task, reason: string, loss: Loss): void {
+  const { at, settings } = context;
+  const { spec, attempt } = task;
+  if (task.daemon?.move !== undefined) {
+    // A lost attempt could be resumed, although this one has been aborted.
+    context.emit({ type: 'task.attemptReturned', id: spec.id, attempt });
+    return;
+  }
+  const baseMs = spec.options?.backoff?.firstMs ?? settings.retryBackoffMs;
+  const failures = isStableDaemon(task, at) ? 1 : task.interruptions + 1;
+  const maxMs = Math.max(HOUR_MS, baseMs);
+  context.emit({
+    type: 'task.attemptLost',
+    id: spec.id,
+    attempt,
+    reason,
+    loss: loss === 'forgotten' ? loss : 'excused',
+    retryAt: at + backoffMs({ failures, baseMs, maxMs, randomness: context.randomness() }),
+  });
+}

@@ -1,0 +1,447 @@
+/** The rules of daemons, in whole fleets. `test/python/test_daemons.py` has those that depend on the agent's language. */
+import { afterEach, describe, expect, test } from 'vitest';
+import { createMachine } from 'xstate';
+import { defineActor, defineTask, defineWorkflow, DoNotRetry } from '../../../src/index.ts';
+import { defineMachine } from '../../../src/machines/index.ts';
+import { aborted, daemonFleet, watch } from '../support/daemon-fleet.ts';
+import { foreignAgent } from '../support/foreign-agent.ts';
+
+let latest;
+async function scene(agents, options) {
+  latest = await daemonFleet(options);
+  for (const id of agents) await latest.join(id);
+  await latest.pass(2_000);
+  return latest;
+}
+afterEach(() => expect(latest.report().problems).toEqual([]));
+
+const never = () => new Promise(() => undefined);
+const offline = () => Promise.reject(new Error('offline'));
+const waits = (events) => events.map(({ retryAt, at }) => retryAt - at);
+const slowToStop = ({ signal, sim }) => aborted(signal).then(() => sim.sleep(5_000));
+const reasonsOf = async (fleet) => (await fleet.status()).reasons.join('\n');
+
+describe('its life', () => {
+  test('a return, a final error and a cancellation end a daemon', async () => {
+    const bodies = { d1: () => 'done', d2: () => Promise.reject(new DoNotRetry('gone')), d3: aborted };
+    const { submit, pass, starts } = await scene('a', {
+      body: ({ task, signal }) => bodies[task.name](signal),
+    });
+    const tasks = await submit(3);
+    await pass(1_000);
+    await tasks[2].cancel();
+    const statuses = [];
+    for (const each of tasks) statuses.push((await each.outcome()).status);
+    expect(statuses).toEqual(['completed', 'failed', 'cancelled']);
+    expect(starts).toHaveLength(3);
+  });
+
+  test('errors use no retries, a minute of running resets the backoff, and the record is bounded', async () => {
+    const signals = [];
+    const { submit, pass, events, fleet } = await scene('a', {
+      body: async ({ task, sim, signal, log }) => {
+        signals.push(signal);
+        log('connecting');
+        if (task.attempt === 15) await sim.sleep(61_000);
+        return task.attempt <= 16 ? offline() : aborted(signal);
+      },
+    });
+    const [{ id }] = await submit(1, { maxRetries: 0, backoff: { firstMs: 100, maxMs: 1_000 } });
+    await pass(80_000);
+    const [before, after, next] = waits(events('task.attemptFailed')).slice(13);
+    expect([before >= 500, after <= 100, next <= 200]).toEqual([true, true, true]);
+    expect(await fleet.task(id)).toMatchObject({ status: 'running', daemon: true, attempts: { length: 10 } });
+    expect(events('attempt.wrote').filter(({ chunk }) => chunk !== undefined)).toEqual([]);
+    expect(signals.filter((each) => !each.aborted)).toHaveLength(1);
+  });
+
+  test.each([
+    ['stops', slowToStop, 0],
+    ['ignores its signal', never, 1],
+  ])('a replacement follows a daemon that %s', async (_, body, overlapping) => {
+    const { submit, pass, fleet, starts, overlaps } = await scene('a', { body });
+    const [old] = await submit(1);
+    await pass(1_000);
+    expect((await fleet.submit(watch, 'same', { name: 'd1', daemon: true })).id).toBe(old.id);
+    await fleet.submit(watch, 'new', { name: 'd1', daemon: true, replaces: true });
+    await pass(11_000);
+    expect((await fleet.task(old.id)).status).toBe('cancelled');
+    expect(starts.map(({ payload }) => payload)).toEqual([null, 'new']);
+    expect(overlaps).toHaveLength(overlapping);
+  });
+
+  test('a daemon in its backoff is replaced at once, and a failed one can be retried', async () => {
+    const body = ({ task, signal }) => {
+      if (task.payload === null) return offline();
+      return task.attempt === 1 ? Promise.reject(new DoNotRetry('gone')) : aborted(signal);
+    };
+    const { submit, pass, fleet, spread, join } = await scene('a', { body });
+    await submit(1, { backoff: { firstMs: 600_000 } });
+    await pass(1_000);
+    const { id } = await fleet.submit(watch, 'new', { name: 'd1', daemon: true, replaces: true });
+    await pass(1_000);
+    await fleet.retry(id);
+    await join('b');
+    await fleet.drain('a');
+    await pass(2_000);
+    expect(spread()).toEqual({ b: 1 });
+  });
+
+  test('only a plain task without time limits can be a daemon', async () => {
+    const types = [
+      defineWorkflow('flow'),
+      defineMachine('machine', createMachine({})),
+      defineActor('actor', { state: () => ({}), methods: { get: () => 1 }, defaults: { daemon: true } }),
+    ];
+    const effects = [];
+    const { fleet, submit } = await scene('a', {
+      tasks: () => [types[0].handle(() => effects.push('flow')), types[1].handle(), types[2].handle()],
+      body: ({ step }) => step('one', () => effects.push('step')).catch(() => 'caught'),
+    });
+    const naming = (field) => ({ code: 'INVALID', message: expect.stringContaining(field) });
+    for (const field of ['runTimeoutMs', 'expiresMs'])
+      await expect(submit(1, { [field]: 1_000 })).rejects.toMatchObject(naming(field));
+    for (const daemon of ['yes', { balance: false }, { rebalance: 0 }])
+      await expect(submit(1, { daemon })).rejects.toMatchObject(naming('daemon'));
+    for (const type of types.slice(0, 2))
+      await expect(fleet.submit(type, null, { daemon: true })).rejects.toMatchObject(naming('daemon'));
+    await expect(async () => fleet.actor(types[2], 'one').call('get')).rejects.toMatchObject(
+      naming('daemon'),
+    );
+    for (const { type } of [...types, watch]) {
+      const task = await fleet.submit({ type, daemon: true, name: 'one' });
+      expect(await task.outcome()).toMatchObject({
+        status: 'failed',
+        attempt: 1,
+        error: naming('plain task'),
+      });
+    }
+    expect(effects).toEqual([]);
+  });
+
+  test('an earlier format refuses a daemon, but not `daemon: false`', async () => {
+    const { submit } = await scene('', { settings: { formatMax: 7 } });
+    await expect(submit(1)).rejects.toMatchObject({ code: 'CONFLICT' });
+    expect(await submit(1, { daemon: false })).toHaveLength(1);
+  });
+
+  test('only an agent with the feature gets a daemon, and one that hands it back causes a backoff', async () => {
+    const { world, submit, pass, events } = await scene('');
+    const old = foreignAgent(world, 'old', { handles: ['watch'], slots: 4 }, []);
+    old.join();
+    await submit(1);
+    const [plain] = await submit(1, { daemon: false });
+    await pass(3_000);
+    expect(old.running).toMatchObject([{ id: plain.id }]);
+    const able = foreignAgent(world, 'able', { handles: ['watch'] }, ['daemons']);
+    able.join();
+    await pass(3_000);
+    able.report([{ kind: 'returned', ...able.running.pop() }]);
+    await pass(1_000);
+    expect(waits(events('task.attemptLost'))[0]).toBeGreaterThanOrEqual(250);
+    expect(able.running).toMatchObject([{ attempt: 2 }]);
+  });
+
+  test('a daemon finds a large saved value after a backoff of hours', async () => {
+    const found = [];
+    const { submit, pass, spread } = await scene('a', {
+      body: async ({ task, save, saved, signal }) => {
+        found.push(saved.frame?.length);
+        await save('frame', 'x'.repeat(300_000));
+        return task.attempt === 1 ? offline() : aborted(signal);
+      },
+    });
+    await submit(1, { backoff: { firstMs: 7_200_000 } });
+    await pass(7_300_000);
+    expect([spread(), found]).toEqual([{ a: 1 }, [undefined, 300_000]]);
+  });
+
+  test('the daemons of a broadcast do not expire', async () => {
+    const { fleet, pass, spread } = await scene('ab');
+    await fleet.submitToEach(watch.task(null, { daemon: true }));
+    await fleet.drain('a');
+    await pass(3_600_000);
+    expect(spread()).toEqual({ b: 1 });
+    await fleet.resume('a');
+    await pass(1_000);
+    expect(spread()).toEqual({ a: 1, b: 1 });
+  });
+});
+
+describe('crashes', () => {
+  test('early losses double the backoff up to an hour, and a stable attempt resets it', async () => {
+    const { submit, pass, hostOf, join, events, spread } = await scene('a');
+    await submit(1, { maxRetries: 0, backoff: { firstMs: 500_000 } });
+    for (const ranMs of [2_000, 2_000, 2_000, 2_000, 2_000, 62_000]) {
+      await pass(ranMs);
+      expect(spread()).toEqual({ a: 1 });
+      hostOf('a').crash();
+      await join('a');
+      await pass(100);
+      await pass(waits(events('task.attemptLost')).at(-1));
+    }
+    const fullMs = [500_000, 1_000_000, 2_000_000, 3_600_000, 3_600_000, 500_000];
+    const shares = waits(events('task.attemptLost')).map((ms, i) => ms / fullMs[i]);
+    expect(shares.filter((share) => share >= 0.5 && share <= 1)).toHaveLength(6);
+  });
+
+  test('daemons neither share the blame for a death nor keep a task from running alone', async () => {
+    let running = 0;
+    const job = defineTask('job');
+    const { submit, pass, hostOf, join, fleet, spread, events } = await scene('a', {
+      tasks: () => [job.handle((_, { signal }) => ((running += 1), aborted(signal)))],
+    });
+    await submit(3);
+    const [first, second] = await fleet.submitMany([job.task(null), job.task(null)]);
+    const crash = async () => {
+      await pass(62_000);
+      await fleet.pause('type:job');
+      hostOf('a').crash();
+      await join('a');
+      await pass(3_000);
+      running = 0;
+      await fleet.resume('type:job');
+      await pass(1_000);
+    };
+    await crash();
+    await crash();
+    expect([spread(), running]).toEqual([{ a: 3 }, 1]);
+    expect((await fleet.explain(second.id)).text).toContain('`daemon: true`');
+    await crash();
+    const losses = events('task.attemptLost').filter(({ id }) => id === first.id);
+    expect(losses.map(({ loss }) => loss)).toEqual(['beside', 'beside', 'alone']);
+  });
+
+  test('daemons start again on an agent where a task runs alone', async () => {
+    const job = defineTask('job');
+    const { submit, pass, hostOf, join, fleet, spread } = await scene('a', {
+      tasks: () => [job.handle(never)],
+    });
+    await submit(3);
+    const [first] = await fleet.submitMany([job.task(null), job.task(null)]);
+    for (let i = 0; i < 2; i += 1) {
+      await pass(3_000);
+      hostOf('a').crash();
+      await join('a');
+    }
+    await pass(5_000);
+    expect([spread(), (await fleet.task(first.id)).status]).toEqual([{ a: 3 }, 'running']);
+  });
+
+  test('a frozen owner overlaps with a successor that has a higher token, until it thaws', async () => {
+    const { submit, pass, hostOf, join, starts, spread } = await scene('a');
+    await submit(1);
+    await join('b');
+    await pass(1_000);
+    hostOf('a').pause();
+    await pass(30_000);
+    expect(starts[1].token).toBeGreaterThan(starts[0].token);
+    hostOf('a').resume();
+    await pass(5_000);
+    expect(spread()).toEqual({ b: 1 });
+  });
+});
+
+describe('leaving an agent', () => {
+  test.each([
+    ['drains', ({ fleet }) => fleet.drain('a'), { b: 3 }],
+    ['leaves', ({ agentOf }) => agentOf('a').leave(), { b: 3 }],
+    ['is retired', ({ fleet }) => fleet.retire('a'), { a: 1, b: 3 }],
+  ])('daemons move at once when their agent %s, however they stop', async (_, act, expected) => {
+    const ends = { d1: offline, d2: () => Promise.reject(new DoNotRetry('stopped')) };
+    const found = [];
+    const sim = await scene('a', {
+      body: async ({ signal, task, save, saved }) => {
+        found.push(saved.position);
+        await save('position', 1);
+        await aborted(signal);
+        await sim.sleep(1_500);
+        await save('position', 2);
+        return ends[task.name]?.();
+      },
+    });
+    await sim.submit(3, { daemon: { rebalance: false } });
+    await sim.submit(1, { agent: 'a' });
+    await sim.join('b');
+    await sim.pass(2_000);
+    const began = sim.world.now;
+    await act(sim);
+    await sim.pass(2_000);
+    expect([sim.spread(), sim.overlaps, found.slice(4)]).toEqual([expected, [], [2, 2, 2]]);
+    expect(sim.starts.at(-1).at - began).toBeLessThan(2_000);
+  });
+
+  test('a daemon that its own agent aborts, because no leader has answered, is not completed', async () => {
+    const { submit, pass, join, hostOf, agentOf, spread, world } = await scene('a', {
+      body: ({ signal }) => aborted(signal),
+    });
+    await submit(1);
+    await join('b');
+    await pass(1_000);
+    hostOf('hub').pause();
+    world.after(9_800, () => hostOf('hub').resume());
+    await agentOf('a').leave();
+    await pass(10_000);
+    expect(spread()).toEqual({ b: 1 });
+  });
+
+  test('a return that crosses the abort does not end a moving daemon', async () => {
+    const { submit, pass, fleet, join, hostOf, spread } = await scene('a', {
+      body: ({ agent, sim }) => (agent === 'a' ? sim.sleep(2_000) : never()),
+    });
+    await submit(1);
+    await join('b');
+    await pass(1_000);
+    hostOf('a').cut({ in: true });
+    await fleet.drain('a');
+    await pass(2_000);
+    expect(spread()).toEqual({ b: 1 });
+  });
+
+  test('a new leader waits for a handler that ignores its signal, until leaveGraceMs has passed', async () => {
+    const { submit, pass, fleet, join, spread } = await scene('a', { body: never, hubs: ['hub', 'spare'] });
+    const [{ id }] = await submit(1);
+    await join('b');
+    await pass(1_000);
+    await fleet.drain('a');
+    await fleet.elect();
+    await pass(7_000);
+    expect(spread()).toEqual({ a: 1 });
+    expect((await fleet.explain(id)).text).toContain('its agent is draining');
+    await pass(3_500);
+    expect(spread()).toEqual({ a: 1, b: 1 });
+  });
+
+  test('a moving daemon can be cancelled, and needs no backoff if its agent dies', async () => {
+    const { submit, pass, fleet, join, spread, hostOf } = await scene('a', { body: never });
+    const [first] = await submit(2, { backoff: { firstMs: 600_000 } });
+    await join('b');
+    await pass(1_000);
+    await fleet.drain('a');
+    await first.cancel();
+    hostOf('a').crash();
+    await pass(8_000);
+    expect([spread(), (await fleet.task(first.id)).status]).toEqual([{ b: 1 }, 'cancelled']);
+  });
+});
+
+describe('balance', () => {
+  test('new agents get their shares after 30 s, by the fewest moves, one at a time', async () => {
+    const { submit, pass, join, spread, events, overlaps, ledger, starts } = await scene('a');
+    await submit(12);
+    await join('b');
+    await pass(10_000);
+    await join('c', { slots: 24 });
+    await pass(19_000);
+    expect(spread()).toEqual({ a: 12 });
+    await pass(30_000);
+    expect([spread(), events('task.moving').length, overlaps]).toEqual([{ a: 3, b: 3, c: 6 }, 9, []]);
+    expect(starts.slice(13).filter(({ at }, i) => at - starts[12 + i].at < 200)).toEqual([]);
+    await submit(4);
+    await pass(2_000);
+    const entries = ledger.length;
+    await pass(86_400_000);
+    expect([spread(), events('task.moving').length, ledger.length]).toEqual([
+      { a: 4, b: 4, c: 8 },
+      9,
+      entries,
+    ]);
+  });
+
+  test.each([
+    ['a pause', (fleet) => fleet.pause('type:watch'), (fleet) => fleet.resume('type:watch')],
+    ['the pause of a group', (fleet) => fleet.pause('site:x'), (fleet) => fleet.resume('site:x')],
+    [
+      'a limit',
+      (fleet) => fleet.limit('type:watch', { running: 1 }),
+      (fleet) => fleet.limit('type:watch', { running: 9 }),
+    ],
+  ])('no daemon moves while %s would delay it', async (_, hold, release) => {
+    const { submit, pass, join, spread, fleet } = await scene('a');
+    await submit(2, { group: 'site:x' });
+    await hold(fleet);
+    await join('b');
+    await pass(40_000);
+    expect(spread()).toEqual({ a: 2 });
+    await release(fleet);
+    await pass(5_000);
+    expect(spread()).toEqual({ a: 1, b: 1 });
+  });
+
+  test('daemons stay if they ask to, are pinned, or need what the new agent lacks', async () => {
+    const { submit, pass, join, events } = await scene('');
+    await join('a', { capabilities: ['usb'] });
+    await pass(2_000);
+    for (const options of [
+      { daemon: { rebalance: false } },
+      { agent: 'a' },
+      { requiredCapabilities: ['usb'] },
+    ])
+      await submit(2, options);
+    const [{ id }] = await submit(1);
+    await join('b');
+    await pass(45_000);
+    expect(events('task.moving')).toMatchObject([{ id, to: 'b' }]);
+  });
+
+  test('the slot stays reserved against a backlog, also under a new leader', async () => {
+    const job = defineTask('job');
+    const { submit, pass, join, fleet, events, spread } = await scene('', {
+      body: slowToStop,
+      hubs: ['hub', 'spare'],
+      tasks: (_, { sleep }) => [job.handle(() => sleep(3_300))],
+    });
+    await join('a', { slots: 2 });
+    await pass(2_000);
+    await submit(2);
+    await join('b', { slots: 2 });
+    await fleet.submitMany(Array.from({ length: 40 }, () => job.task(null, { priority: 10 })));
+    await pass(34_000);
+    expect(events('task.moving')).toHaveLength(1);
+    await fleet.elect();
+    await pass(5_000);
+    expect(spread()).toEqual({ a: 1, b: 1 });
+  });
+
+  test('a broken agent is excluded, and then gets no working daemon', async () => {
+    const { submit, pass, join, fleet, events, spread } = await scene('a', {
+      body: ({ agent, signal }) => (agent === 'bad' ? offline() : aborted(signal)),
+    });
+    await submit(12);
+    await join('bad');
+    await pass(200_000);
+    expect(await reasonsOf(fleet)).toContain('`bad` is excluded');
+    const moves = events('task.moving').length;
+    await pass(3_600_000);
+    expect([spread(), events('task.moving').length]).toEqual([{ a: 12 }, moves]);
+  });
+
+  test('a daemon that keeps failing displaces no working one', async () => {
+    const { submit, pass, events } = await scene('ab', {
+      body: ({ task, signal, sim }) =>
+        task.name === 'd4' ? sim.sleep(3_000).then(offline) : aborted(signal),
+    });
+    await submit(4, { backoff: { maxMs: 2_000 } });
+    await pass(60_000);
+    expect(events('task.moving')).toEqual([]);
+  });
+});
+
+test('a daemon that is down for a minute needs attention, with its cause, and a running one never does', async () => {
+  let isOffline = true;
+  const { submit, pass, fleet, join } = await scene('', {
+    body: ({ signal }) => (isOffline ? offline() : aborted(signal)),
+  });
+  await submit(2, { backoff: { maxMs: 5_000 } });
+  await submit(1, { delayMs: 600_000 });
+  await pass(55_000);
+  expect(await reasonsOf(fleet)).not.toContain('daemon');
+  await pass(10_000);
+  expect(await reasonsOf(fleet)).toMatch(/daemon `d1` .*2 daemons.*no agent handles `watch`/);
+  await join('a');
+  await pass(10_000);
+  expect(await reasonsOf(fleet)).toMatch(/daemon `d\d` .*offline/);
+  isOffline = false;
+  await pass(7_200_000);
+  expect(await reasonsOf(fleet)).toBe('');
+});
