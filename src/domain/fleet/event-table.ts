@@ -29,7 +29,7 @@ export const eventTable = {
   'task.attemptLost': { about: 'task', kind: 'task.attemptLost' },
   'task.attemptReturned': { about: 'task', kind: 'task.attemptReturned' },
   'task.attemptResumed': { about: 'task', kind: 'task.attemptResumed', format: formatFor.lateResults },
-  'task.moving': { about: 'task', kind: 'task.moving', format: formatFor.typeApprovals },
+  'task.moving': { about: 'task', kind: 'task.moving', format: formatFor.daemons },
   'task.cancelling': { about: 'task', kind: 'task.cancelling' },
   'task.retried': { about: 'task', kind: 'task.retried' },
   'task.callDropped': { about: 'task', kind: 'task.callDropped', format: formatFor.droppedCalls },

@@ -208,7 +208,7 @@ export const taskOptions = {
     label: 'Daemon',
     help: 'the task runs until it returns or is cancelled, and starts again after an error or a loss',
     hiddenFrom: ['mcp', 'console'],
-    format: formatFor.typeApprovals,
+    format: formatFor.daemons,
   },
   idempotencyKey: {
     value: { kind: 'text', min: 1, max: 255 },
