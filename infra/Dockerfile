@@ -1,5 +1,5 @@
 # The command `conclave` as an image: docker build -f infra/Dockerfile -t conclave .
-# Handlers are mounted (--module /handlers/handlers.mjs), or copied into an image that begins with this one.
+# A mounted module (--module /handlers/handlers.mjs) can import no package. examples/billing has the image of an application.
 
 FROM node:22-bookworm-slim AS build
 WORKDIR /conclave

@@ -109,8 +109,12 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
   'deployment files': {
     inCi: 'test/infra/kubernetes.test.ts',
     files: [
+      'test/infra/admission.test.ts',
       'test/infra/agent-health.test.ts',
+      'test/infra/agent-options.test.ts',
+      'test/infra/application.test.ts',
       'test/infra/backup-guides.test.ts',
+      'test/infra/encrypted-backup.test.ts',
       'test/infra/encryption.test.ts',
       'test/infra/image.test.ts',
       'test/infra/nats-servers.test.ts',

@@ -1,4 +1,4 @@
-# Configuration shared by agents and HTTP servers, and example handlers. Put your own handlers into your own image.
+# Configuration shared by agents and HTTP servers, and example handlers. examples/billing replaces those with an application.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -32,7 +32,28 @@ container:
   merge:
     envFrom:
       - secretRef: { name: nats-login }
+    # The namespace enforces the `restricted` Pod Security level. Give this to any further container too, such as promExporter.
+    securityContext: &restricted
+      allowPrivilegeEscalation: false
+      readOnlyRootFilesystem: true
+      capabilities: { drop: [ALL] }
+
+reloader:
+  merge:
+    securityContext: *restricted
+
+# No value can give its test pod a security context.
+natsBox:
+  enabled: false
 
 podTemplate:
+  merge:
+    spec:
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
   topologySpreadConstraints:
     kubernetes.io/hostname: { maxSkew: 1, whenUnsatisfiable: ScheduleAnyway }

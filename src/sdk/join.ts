@@ -36,16 +36,30 @@ export function joinFleet(options: PanelJoinOptions): Promise<Agent> {
   return joinOnServer(options, { isLocal: false });
 }
 
-/** `isLocal`: the server is that of `conclave up`, which starts a new fleet whoever still waits for the previous one. */
+/**
+ * `isLocal`: the server is that of `conclave up`, which starts a new fleet whoever still waits for the previous one. `probesOption` is what
+ * an error calls the option `probes`.
+ */
 export async function joinOnServer(
   options: PanelJoinOptions,
-  server: { readonly isLocal: boolean },
+  { isLocal, probesOption = 'probes' }: { readonly isLocal: boolean; readonly probesOption?: string },
 ): Promise<Agent> {
   const takeover = new Takeover();
+  checkJoin(options);
+  const start = (): Promise<Agent> => joinOrReplace(options, takeover, isLocal);
+  if (options.probes === undefined) return start();
+  const { withProbes } = await import('./agent/probes.ts');
+  return withProbes(options.probes, probesOption, start);
+}
+
+async function joinOrReplace(
+  options: PanelJoinOptions,
+  takeover: Takeover,
+  isLocal: boolean,
+): Promise<Agent> {
   for (;;) {
     try {
-      checkJoin(options);
-      return await untraced(options.openTelemetry, () => join(options, takeover, server.isLocal));
+      return await untraced(options.openTelemetry, () => join(options, takeover, isLocal));
     } catch (error) {
       if (!(await takeover.makesRoom(error))) throw error;
     }

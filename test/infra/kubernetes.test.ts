@@ -172,6 +172,16 @@ test('the Helm values turn on JetStream with fsync, on the server version of the
   });
 });
 
+test('the Helm values give NATS the security contexts of the manifests', () => {
+  const { spec, container } = pods.find(({ name }) => name === 'nats')!;
+  const merge = { securityContext: container.securityContext };
+  expect(parse(textOf(`${folder}/nats-helm-values.yaml`))).toMatchObject({
+    container: { merge },
+    reloader: { merge },
+    podTemplate: { merge: { spec: { securityContext: spec.template.spec?.securityContext } } },
+  });
+});
+
 function specsOf<T>(kind: Kind): T[] {
   return manifests.filter((manifest) => manifest.kind === kind).map((manifest) => manifest['spec'] as T);
 }

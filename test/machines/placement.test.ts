@@ -74,6 +74,13 @@ test('a callback waits for its site instead of moving to another', async () => {
   expect(ran).toEqual(allAtC);
 });
 
+test('running callbacks do not use up a limit on the capability that they inherit', async () => {
+  const { fleet, run, ran } = await sites({ inheritPlacement: true });
+  await fleet.limit('capability:site-c', { running: 1 });
+  await run({ requiredCapabilities: ['site-c'] });
+  expect(ran).toEqual(allAtC);
+});
+
 test.each([
   [undefined, { agent: 'c' }, 1],
   [undefined, { requiredCapabilities: ['site-c'] }, 1],

@@ -2,23 +2,26 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { invalidField } from '../../domain/base/errors.ts';
-import type { Handler, TaskHandler, VoteHandler, WhileLeading } from '../../index.ts';
+import type { Handler, TaskHandler } from '../../index.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import { oneLine } from '../input/values.ts';
 import { isTypeName, nameRules } from '../../lib/parse/name.ts';
+import { optionsOfModule, type ModuleOptions } from './module-options.ts';
 
 /** The functions that an agent runs. */
-export interface HandlerSet {
+export interface HandlerSet extends ModuleOptions {
   readonly tasks: Readonly<Record<string, Handler>> | readonly TaskHandler[];
-  readonly vote?: VoteHandler | undefined;
-  readonly whileLeading?: WhileLeading | undefined;
 }
 
-/** Throws `INVALID` if the module cannot be loaded or its exports are not valid handlers. */
-export async function handlersOfModule(path: string): Promise<HandlerSet> {
-  const { tasks, vote, whileLeading } = exportsOf(await load(path));
-  // An agent may do leader-only work and nothing else.
-  const which = tasks === undefined && whileLeading !== undefined ? null : wrongIn(tasks);
+/** Throws `INVALID` if the module cannot be loaded or its exports are not valid handlers. `warn` is told of exports that are ignored. */
+export async function handlersOfModule(
+  path: string,
+  warn: (text: string) => void = () => undefined,
+): Promise<HandlerSet> {
+  const options = optionsOfModule(exportsOf(await load(path)), warn);
+  const { tasks, vote, whileLeading } = options;
+  // An agent may vote or do leader-only work, and nothing else.
+  const which = tasks === undefined && (vote ?? whileLeading) !== undefined ? null : wrongIn(tasks);
   if (which !== null) {
     throw invalidField(
       'module',
@@ -28,20 +31,19 @@ export async function handlersOfModule(path: string): Promise<HandlerSet> {
   for (const [name, value] of Object.entries({ vote, whileLeading }))
     if (value !== undefined && typeof value !== 'function')
       throw invalidField('module', `exports \`${name}\`, which must be a function (${path})`);
-  return { tasks: tasks ?? {}, vote, whileLeading } as HandlerSet;
+  return { ...options, tasks: tasks ?? {} } as HandlerSet;
 }
 
 type Exports = Readonly<Record<string, unknown>>;
 
 /**
- * Finds the handlers among the named exports or in the default export. Node passes CommonJS `module.exports` as the default export,
+ * Looks a name up among the named exports or in the default export. Node passes CommonJS `module.exports` as the default export,
  * and a transpiled `export default` lies one level deeper.
  */
-function exportsOf(module: Exports): Exports {
+function exportsOf(module: Exports): (name: string) => unknown {
   const inner = Object(module['default']) as Exports;
   const places = [module, inner, Object(inner['default']) as Exports];
-  const find = (name: string): unknown => places.find((place) => place[name] !== undefined)?.[name];
-  return { tasks: find('tasks'), vote: find('vote'), whileLeading: find('whileLeading') };
+  return (name) => places.find((place) => place[name] !== undefined)?.[name];
 }
 
 async function load(path: string): Promise<Exports> {

@@ -9,7 +9,7 @@ import { variableWarning } from '../agent/earlier-readings.ts';
 import { ledgerPlacementOf } from '../input/ledger-options.ts';
 import { variable } from '../input/environment.ts';
 import type { HandlerSet } from '../agent/handler-module.ts';
-import { healthAddress, openHealthPort } from '../agent/health-port.ts';
+import { parseListenAddress } from '../../lib/parse/listen-address.ts';
 import { printItem, remark } from '../output/terminal.ts';
 import { leaveWithParent, tellParent } from '../up/parent-process.ts';
 import type { JoinOptions, Handler, TaskHandler } from '../../index.ts';
@@ -31,12 +31,14 @@ interface Options {
 const REMARK_AFTER_MS = 5_000;
 
 const help = `
---module: the file exports \`tasks\`, a record of handlers by task type, and optionally \`vote\` and \`whileLeading\`:
+--module: the file exports at least one of \`tasks\` (a record of handlers by task type), \`vote\` and \`whileLeading\`:
   export const tasks = { scan: async (task, { signal, progress }) => ({ findings: [] }) };
   export const vote = (proposal) => (proposal.data?.threshold > 0.9 ? 'approve' : 'reject');
   export const whileLeading = async ({ signal, fencingToken }) => { /* runs only on the leader */ };
 \`tasks\` may also be a list, as for joinFleet, which can keep an old version of a type beside the new:
   export const tasks = [orderV1.handle(oldCode), orderV2.handle(newCode)];
+\`agentOptions\` has the options of joinFleet that are code, such as hooks:
+  export const agentOptions = { around: [spans], onLog, openTelemetry };
 
 --run: the program is started for each attempt, and must be safe to run twice for one task.
   input    the payload as JSON on standard input; CONCLAVE_TASK_ID, CONCLAVE_TASK_TYPE, CONCLAVE_ATTEMPT,
@@ -112,9 +114,10 @@ async function agent(options: Options, command: Command): Promise<void> {
   const id = idOf(configuration);
   const handlers = await handlersOf(options, { id, configuration, shared });
   const tasks = withVersions(handlers.tasks, configuration.value('agent.versions'));
-  const health = configuration.value('agent.health');
+  const probes = configuration.value('agent.health');
+  const address = probes === undefined ? null : parseListenAddress(probes);
+  if (address?.ok === false) throw invalidField('health', address.message);
   const parent = leaveWithParent();
-  const healthPort = health === undefined ? null : await openHealthPort(healthAddress(health));
   const { joinOnServer } = await import('../../sdk/join.ts');
   const { servers, fleet } = shared;
   const impatience = setTimeout(() => {
@@ -146,13 +149,13 @@ async function agent(options: Options, command: Command): Promise<void> {
       ledgerPlacement: ledgerPlacementOf(configuration),
     }),
     ...(isLocal ? { fsyncSource: 'started' } : {}),
-    ...given({ vote: handlers.vote, whileLeading: handlers.whileLeading }),
+    probes,
+    ...handlers,
     tasks,
   };
-  const joined = await joinOnServer(joinOptions, { isLocal });
+  const joined = await joinOnServer(joinOptions, { isLocal, probesOption: '--health' });
   clearTimeout(impatience);
   parent.leaves(joined);
-  healthPort?.tells(joined);
   // Handle the signal, so that a graceful leave exits with success.
   const left = new Interrupt().happened.then(() => joined.leave());
   // A failure to leave is reported through `ended`.
@@ -185,10 +188,12 @@ async function handlersOf(
       'module',
       'or run must be given, but not both: pass --module <file> or --run <type=program>',
     );
-  if (module !== undefined) return (await import('../agent/handler-module.ts')).handlersOfModule(module);
+  const log = (await import('../output/logger.ts')).loggerOf(shared, id);
+  if (module !== undefined) {
+    const { handlersOfModule } = await import('../agent/handler-module.ts');
+    return handlersOfModule(module, (text) => log.warn({ module }, text));
+  }
   if (run !== undefined) {
-    const { loggerOf } = await import('../output/logger.ts');
-    const log = loggerOf(shared, id);
     const { source } = configuration.entry('agent.run');
     const warning = source.kind === 'variable' ? variableWarning(variable(source.variable) ?? '', run) : null;
     if (warning !== null) log.warn({}, warning);

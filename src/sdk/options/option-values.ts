@@ -2,6 +2,7 @@
 import { ALLOWED_SILENCE_MS_MAX, isAllowedSilence } from '../../domain/members/failure-detector.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
+import { parseListenAddress } from '../../lib/parse/listen-address.ts';
 
 const logMethods = ['debug', 'info', 'warn', 'error'];
 
@@ -32,6 +33,11 @@ export function callbacks(value: unknown): string | null {
 export function observer(value: unknown): string | null {
   const { next = value } = (value ?? {}) as { readonly next?: unknown };
   return typeof next === 'function' ? null : 'must be a function or an observer, such as inspector.inspect';
+}
+
+export function listenAddress(value: unknown): string | null {
+  const parsed = parseListenAddress(value);
+  return parsed.ok ? null : parsed.message;
 }
 
 export function wholeNumber(value: unknown): string | null {

@@ -35,6 +35,7 @@ import {
   callback,
   callbacks,
   ledgerBytes,
+  listenAddress,
   logger,
   observer,
   silence,
@@ -174,6 +175,11 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    * `agent.ended` in that handler and then exit. Default true.
    */
   readonly handleSignals?: boolean | undefined;
+  /**
+   * Where to serve `/healthz` and `/readyz`, as `conclave agent --health` does: a port on loopback, or an address like `0.0.0.0:8201`.
+   * The join throws `CONFLICT` if it cannot listen there. A simulation serves none. Default none.
+   */
+  readonly probes?: number | string | undefined;
 }
 
 /** What `joinFleet` takes: `JoinOptions`, with a `vote` function that may also return one of a panel's `choices`. */
@@ -232,6 +238,7 @@ export const joinNames: NamesOf<PanelJoinOptions> = {
   ledgerPlacement: true,
   arePrefixesPinned: flag,
   handleSignals: flag,
+  probes: listenAddress,
 };
 
 const clientNames = { ...connectNames, ...joinNames };
