@@ -88,6 +88,14 @@ export const exactValues: readonly Mutant[] = [
   },
   {
     rule: 'type marks',
+    breaks: 'a worker of 0.7.0 replays a workflow that has acted on those of format 8',
+    file: 'src/domain/placement/pending-task.ts',
+    find: "features.push('extendedMarks')",
+    replace: 'void 0',
+    tests: of('values/type-marks', 'only a workflow that has acted on marks needs an agent that reads them'),
+  },
+  {
+    rule: 'type marks',
     breaks: 'an agent that ignores them replays a workflow that has acted on them',
     file: 'src/domain/placement/pending-task.ts',
     find: "features.push('typeMarks')",

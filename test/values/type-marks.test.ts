@@ -33,25 +33,31 @@ test('a handler with exact values gets the JSON', async () => {
   expect(await fleet.handle(id).result()).toEqual([{ id: 1 }, { id: 2 }]);
 });
 
-test('only a workflow that has acted on marks needs an agent that reads them', async () => {
-  const { ask, fleet, pass, world, killLeader } = await stage();
-  const older = foreignAgent(world, 'older', {}, ['durable']);
-  const { id } = await ask('submit', task);
-  await pass(3_000);
-  const values = [{ name: '(marks)', kind: 'part', value: '{}' }];
-  older.report([
-    { kind: 'suspended', ...older.running.pop(), wake: { messages: 'any' }, changes: { values } },
-  ]);
-  await pass(1_000);
-  await killLeader();
-  await ask('send', { id, message: 'go' });
-  await pass(5_000);
-  expect(older.running).toEqual([]);
-  expect(JSON.stringify(await fleet.explain(id))).toContain('typeMarks');
-  const newer = foreignAgent(world, 'newer', {}, ['durable', 'typeMarks']);
-  await pass(5_000);
-  expect(newer.running).toEqual([{ id, attempt: 2 }]);
-});
+test.each([
+  ['(marks)', 'typeMarks', ['durable']],
+  ['(extended marks)', 'extendedMarks', ['durable', 'typeMarks']],
+])(
+  'only a workflow that has acted on marks needs an agent that reads them',
+  async (name, feature, others) => {
+    const { ask, fleet, pass, world, killLeader } = await stage();
+    const older = foreignAgent(world, 'older', {}, others);
+    const { id } = await ask('submit', task);
+    await pass(3_000);
+    const values = [{ name, kind: 'part', value: '{}' }];
+    older.report([
+      { kind: 'suspended', ...older.running.pop(), wake: { messages: 'any' }, changes: { values } },
+    ]);
+    await pass(1_000);
+    await killLeader();
+    await ask('send', { id, message: 'go' });
+    await pass(5_000);
+    expect(older.running).toEqual([]);
+    expect(JSON.stringify(await fleet.explain(id))).toContain(feature);
+    const newer = foreignAgent(world, 'newer', {}, [...others, feature]);
+    await pass(5_000);
+    expect(newer.running).toEqual([{ id, attempt: 2 }]);
+  },
+);
 
 test('below format 7, a request with marks is refused with the name of the field', async () => {
   const { ask } = await stage({ formatMax: 6 });

@@ -183,6 +183,7 @@ export const formatTable = [
       daemons: 'tasks that run until they are stopped, and their moves',
       typeApprovals: "the approval that a task's type requires",
       instancePlacement: 'a leader that tells an instance where it may run',
+      extendedMarks: "Python's marks for refused fields, and for the bytes and mappings of errors",
     },
   },
 ] as const satisfies readonly FormatRow[];

@@ -54,7 +54,12 @@ import { refusalOfDuplicates } from './duplicate-children.ts';
 import { callBytesOf, refusalOfCall } from './actor-calls.ts';
 import { refusalOfMessages } from './sends.ts';
 import { refusalOfAwait, refusalOfCancel, type AwaitedTask } from './other-tasks.ts';
-import { isTypeMarksRecord, isValuesRecord, onceStateOf } from '../workflows/step-kinds.ts';
+import {
+  isExtendedMarksRecord,
+  isTypeMarksRecord,
+  isValuesRecord,
+  onceStateOf,
+} from '../workflows/step-kinds.ts';
 import { hasMarksInText } from '../tasks/decide-send.ts';
 import { refusalOfCarried, type Effect } from './carried-changes.ts';
 import { refusalOfAdvance, refusalOfIntake, refusalOfRouted } from '../sources/commits.ts';
@@ -245,6 +250,8 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
       ? null
       : requireFormatOfOptions(context, newTasksOf(changes), formatFor.workflows);
   if (tooNew !== null) return tooNew;
+  if (context.state.format < formatFor.extendedMarks && values.some(isExtendedMarksRecord))
+    return requireFormat(context, formatFor.extendedMarks, 'extendedMarks');
   if (values.some((each) => onceStateOf(each) !== null))
     return requireFormat(context, formatFor.atMostOnce, 'a step with atMostOnce');
   if (values.some(isTypeMarksRecord)) return requireFormat(context, formatFor.typeMarks, 'typeMarks');

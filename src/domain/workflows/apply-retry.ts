@@ -46,6 +46,7 @@ export function prepareRetry(
   if (fresh !== true) return;
   delete durable.hasOnceStep;
   delete durable.hasTypeMarks;
+  delete durable.hasExtendedMarks;
   durable.note = null;
   durable.states = [];
 }

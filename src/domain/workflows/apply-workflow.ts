@@ -44,7 +44,13 @@ import { withLargeEdit } from '../values/large-edits.ts';
 import { appendMoves, noteVisits } from './history.ts';
 import { appendEmitted } from '../rooms/series.ts';
 import { settleHoldings } from '../values/holders.ts';
-import { isTypeMarksRecord, isValuesRecord, recordKinds, onceStateOf } from './step-kinds.ts';
+import {
+  isExtendedMarksRecord,
+  isTypeMarksRecord,
+  isValuesRecord,
+  recordKinds,
+  onceStateOf,
+} from './step-kinds.ts';
 import { freeSlot } from './slotless.ts';
 import { addRequest, removeRequest } from '../answers/answer-tables.ts';
 import { given } from '../base/fields.ts';
@@ -89,6 +95,8 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
         task.failures = 0;
       if (isValuesRecord(value) && state.format >= formatFor.exactValues) durable.hasMarks = true;
       if (isTypeMarksRecord(value) && state.format >= formatFor.typeMarks) durable.hasTypeMarks = true;
+      if (isExtendedMarksRecord(value) && state.format >= formatFor.extendedMarks)
+        durable.hasExtendedMarks = true;
       if (onceStateOf(value) !== null && state.format >= formatFor.atMostOnce) durable.hasOnceStep = true;
       // On Node 20, a spread with an added field gives each value a hidden class of its own.
       setValue(

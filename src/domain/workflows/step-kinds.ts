@@ -133,6 +133,11 @@ export function isTypeMarksRecord({ name, kind }: Parameters<typeof isValuesReco
   return kind === recordKinds.part && name === '(marks)';
 }
 
+/** A workflow that has saved this part has acted on type marks that a Python worker of 0.7.0 ignores. Format 8. */
+export function isExtendedMarksRecord({ name, kind }: Parameters<typeof isValuesRecord>[0]): boolean {
+  return kind === recordKinds.part && name === '(extended marks)';
+}
+
 /** The value of a step's record before its outcome. The journal entry counts the tries that have failed. */
 export interface TryRecord {
   readonly use: number;

@@ -100,6 +100,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>(
     effectCounts: column.added(),
     hasOnceStep: column.added(),
     hasTypeMarks: column.added(),
+    hasExtendedMarks: column.added(),
   },
   emptyWorkflow,
 );
