@@ -64,6 +64,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/integration/python-agent.test.ts',
       'test/integration/releases.test.ts',
       'test/sources/outbox.test.ts',
+      'test/sources/stream-kinds.test.ts',
       'test/values/libraries.test.ts',
     ],
   },

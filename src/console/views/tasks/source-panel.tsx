@@ -6,20 +6,24 @@ import { Sentence } from '../../parts/sentence.tsx';
 import { capitalised, clock, count, duration, plural } from '../../parts/wording.ts';
 import { useFetched } from '../../state/fetched.ts';
 import { hrefOf } from '../../state/route.ts';
-import { shownAt } from '../../state/shown.ts';
+import { overview, shownAt } from '../../state/shown.ts';
 import { sourceTones, type SourceRow } from '../overview/source-table.tsx';
 import { taskHref, titleOf } from './task-link.ts';
+
+/** The commits of a source make its task look like a run, but it has no steps to show. */
+export function sourceOfTask(id: string): SourceRow | undefined {
+  return overview.value?.status.sources?.find(({ task }) => task === id);
+}
 
 export function SourceStanding({ source: { state, agent } }: { readonly source: SourceRow }) {
   return (
     <span>
-      Source, <span class={sourceTones[state]}>{state}</span>
-      {agent !== null && ` on ${agent}`}
+      Source{agent !== null && ` on ${agent}`}: <span class={sourceTones[state]}>{state}</span>
     </span>
   );
 }
 
-export function sourceFacts(source: SourceRow): (readonly [string, ComponentChildren])[] {
+export function SourceFacts({ source }: { readonly source: SourceRow }) {
   const { stream, position, lag, behind_since: since, skipped, refused, held_by: holder } = source;
   const now = shownAt.value;
   const facts: (readonly [string, ComponentChildren])[] = [
@@ -45,7 +49,17 @@ export function sourceFacts(source: SourceRow): (readonly [string, ComponentChil
         {plural(refused, 'message')}
       </a>,
     ]);
-  return facts;
+  facts.push(['Task', <span class="id">{source.task}</span>]);
+  return (
+    <dl class="facts" style={{ gridTemplateColumns: 'auto 1fr' }}>
+      {facts.map(([name, value]) => (
+        <>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </>
+      ))}
+    </dl>
+  );
 }
 
 export function SourceProblems({ source }: { readonly source: SourceRow }) {

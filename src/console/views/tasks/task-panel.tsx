@@ -34,25 +34,26 @@ import { scopeText } from '../../parts/pausing.tsx';
 import { Tags, tagsIn } from './tags.tsx';
 import { isPlainRetryLeading, retryTask } from '../run/retrying.tsx';
 import { carriedText } from '../../../domain/base/carried.ts';
-import { sourceFacts, SourceProblems, SourceStanding } from './source-panel.tsx';
+import { SourceFacts, sourceOfTask, SourceProblems, SourceStanding } from './source-panel.tsx';
 
 /** `onRun` is called if the task turns out to need a page. */
 export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: () => void }) {
   const path = `tasks/${encodeURIComponent(id)}`;
   const { data: task, problem } = useFetched<Task>(path, { exact: true, previews: true });
   const { data: why } = useFetched<Explanation>(`${path}/explanation`);
-  const needsPage = task !== null && isRun(task);
+  const source = sourceOfTask(id);
+  const needsPage = task !== null && source === undefined && isRun(task);
   useLayoutEffect(() => {
     if (needsPage) onRun();
   }, [needsPage]);
   if (task === null || needsPage) return <Panel title="Task" state={problem ?? '…'} />;
-  const source = overview.value?.status.sources?.find((each) => each.task === task.task_id);
   return (
     <Panel
       title={titleOf(task)}
       state={source === undefined ? <Standing task={task} why={why} /> : <SourceStanding source={source} />}
       actions={<Actions task={task} />}
-      facts={[...(source === undefined ? [] : sourceFacts(source)), ...factsOf(task)]}
+      facts={source === undefined ? factsOf(task) : []}
+      footer={source && <SourceFacts source={source} />}
     >
       {source !== undefined && <SourceProblems source={source} />}
       <Holds limits={why?.limits} />

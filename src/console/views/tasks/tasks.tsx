@@ -21,6 +21,7 @@ import { TaskPanel } from './task-panel.tsx';
 import { tagsIn } from './tags.tsx';
 import { ArchiveNote } from './archive-note.tsx';
 import { mayMatchArchived } from '../../../domain/archive/searches.ts';
+import { sourceOfTask } from './source-panel.tsx';
 
 const idOf = ({ task_id: id }: Task): string => id;
 const nothing = {};
@@ -28,7 +29,11 @@ const nothing = {};
 export function Tasks() {
   const { id } = route.value;
   const [run, setRun] = useState<string | null>(null);
-  return id !== null && id === run ? <RunPage key={id} id={id} /> : <TaskList onRun={setRun} />;
+  return id !== null && id === run && sourceOfTask(id) === undefined ? (
+    <RunPage key={id} id={id} />
+  ) : (
+    <TaskList onRun={setRun} />
+  );
 }
 
 /** `onRun` is told of a task that has a page instead of a panel. */
