@@ -55,6 +55,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/ai/other-versions.test.ts',
       'test/ai/providers.test.ts',
       'test/ai/recipes.test.ts',
+      'test/values/temporal-polyfills.test.ts',
       'test/compat/xstate.test.ts',
       'test/hooks/sentry.test.ts',
       'test/http/interoperability.test.ts',

@@ -5,7 +5,7 @@ import { eventBounds } from '../domain/rooms/rooms-model.ts';
 import { outputOf } from '../values/standard-schema.ts';
 import { fromJsonText, toJsonText } from '../wire/encoding/json-text.ts';
 import { marksAfter } from '../wire/encoding/marked-text.ts';
-import { sentResult, type ActorCode, modeOfActor, type CallState } from './code.ts';
+import { sentResult, type ActorCode, codecOwnerOf, type CallState } from './code.ts';
 import { codecFor } from '../values/codec.ts';
 
 export class CallEvents {
@@ -58,5 +58,5 @@ function checked({ events: schema }: ActorCode, event: unknown): unknown {
 /** An event as a listener gets it. */
 export function eventIn(code: ActorCode, text: string): unknown {
   const sent = { json: fromJsonText(text), marks: marksAfter(text) };
-  return codecFor(modeOfActor(code), 'event').read(sent, 'event', { errors: code.errors });
+  return codecFor(codecOwnerOf(code), 'event').read(sent, 'event', { errors: code.errors });
 }

@@ -15,6 +15,7 @@ import {
   sendable,
   type MessageFields,
   type Serialized,
+  type TemporalOption,
   type WriteSite,
 } from '../values/codec.ts';
 
@@ -29,6 +30,7 @@ export interface ActorCode extends ChangedCodeOptions {
   readonly events: StandardSchema | undefined;
   readonly migrate: ((old: unknown, fromVersion: number) => unknown) | undefined;
   readonly values: 'exact' | undefined;
+  readonly temporal: TemporalOption;
   readonly errors: readonly ErrorClass[];
   readonly steps: StepDefaults | undefined;
 }
@@ -46,14 +48,15 @@ export interface StoredActorState extends ReadableState {
   readonly singlyUpTo?: number | undefined;
 }
 
-export function modeOfActor({ values }: ActorCode): 'exact' | 'actor' {
-  return values ?? 'actor';
+/** What `codecFor` takes for the values of this actor. */
+export function codecOwnerOf(code: ActorCode): ActorCode | 'actor' {
+  return isExact(code) ? code : 'actor';
 }
 
 /** The saved value has two levels around the state. */
 const STATE_DEPTH_MAX = VALUE_DEPTH_MAX - 2;
 
-interface StateSite extends Pick<WriteSite, 'lacksExactValues'> {
+interface StateSite extends Pick<WriteSite, 'lacksExactValues' | 'warn'> {
   readonly log?: (text: string) => void;
 }
 
@@ -61,17 +64,18 @@ interface StateSite extends Pick<WriteSite, 'lacksExactValues'> {
 export function storedStateOf(
   code: ActorCode,
   state: unknown,
-  { log, lacksExactValues }: StateSite = {},
+  { log, warn, lacksExactValues }: StateSite = {},
 ): StoredActorState {
   if (typeof state !== 'object' || state === null || state instanceof Promise)
     throw invalidField('state', 'must be an object, such as { count: 0 }');
   const losesClass = (name: string, field: string): void =>
     log?.(`${field} is stored without its class ${name}: keep it as plain data`);
   const { version, errors } = code;
-  const { value: context, marks } = codecFor(modeOfActor(code), 'state').write(state, 'state', {
+  const { value: context, marks } = codecFor(codecOwnerOf(code), 'state').write(state, 'state', {
     errors,
     lacksExactValues,
     losesClass,
+    warn,
   });
   if (isDeeperThan(STATE_DEPTH_MAX, context))
     throw invalidField('state', `is nested more than ${STATE_DEPTH_MAX} levels deep`);
@@ -111,7 +115,7 @@ function isDeeperThan(levels: number, json: unknown): boolean {
 /** Returns a new object each time, which a method may change. */
 export function stateIn(code: ActorCode, { snapshot: { context, marks } }: StoredActorState): object {
   const stored = { value: context, ...(marks && { marks }) };
-  return codecFor(modeOfActor(code), 'state').read(stored, 'state', { errors: code.errors }) as object;
+  return codecFor(codecOwnerOf(code), 'state').read(stored, 'state', { errors: code.errors }) as object;
 }
 
 /** The state that this code works with: the initial one if there is none, and a migrated one if a lower version has stored it. */
@@ -154,8 +158,8 @@ export interface SentCall {
 
 /** The fields that carry this call to the actor. Throws `INVALID` or `TOO_LARGE`. */
 export function callFields(code: ActorCode, message: object): MessageFields {
-  const mode = modeOfActor(code);
-  return messageFields(mode, codecFor(mode, 'message').write(message, 'message'));
+  const owner = codecOwnerOf(code);
+  return messageFields(owner, codecFor(owner, 'message').write(message, 'message'));
 }
 
 /** The state of a call: as it was stored, and as its method has it. */
@@ -174,7 +178,7 @@ export function sentResult(
   result: unknown,
   field: 'result' | 'event' = 'result',
 ): unknown {
-  const codec = codecFor(modeOfActor(code), field === 'event' ? 'event' : 'answer');
+  const codec = codecFor(codecOwnerOf(code), field === 'event' ? 'event' : 'answer');
   const isFromCutText = (): boolean =>
     needsExactValues(before) || needsExactValues(storedStateOf(code, state));
   return sendable(codec.write(result, field, { isFromCutText }));
@@ -187,7 +191,8 @@ export async function boundMethod(
 ): Promise<(context: MethodContext) => unknown> {
   const { errors } = code;
   // The sender's mode has chosen how the marks travel.
-  const codec = codecFor(exactMarks === undefined ? 'actor' : 'exact', 'message');
+  const exactly = isExact(code) ? code : 'exact';
+  const codec = codecFor(exactMarks === undefined ? 'actor' : exactly, 'message');
   const message = codec.read({ json, marks: exactMarks ?? marks }, 'message', { errors });
   const { type, argument, ...others } = isRecord(message) ? message : {};
   const method = methodNamed(code, type);

@@ -1,9 +1,15 @@
 /** The public types of an actor that is declared apart from its methods. */
 import type { TaskHandler } from '../sdk/tasks/task-type.ts';
-import type { HandleOptions } from '../sdk/tasks/on-failure.ts';
 import type { StandardSchema } from '../values/standard-schema.ts';
-import type { ActorDefinition, ActorMethods, ActorType, AnyCaller, ExactMethods } from './types.ts';
-import type { ValuesOption } from '../values/codec.ts';
+import type {
+  ActorDefinition,
+  ActorHandleOptions,
+  ActorMethods,
+  ActorType,
+  AnyCaller,
+  ExactMethods,
+} from './types.ts';
+import type { TemporalOption, ValuesOption } from '../values/codec.ts';
 
 export interface MethodDeclaration {
   /** Schema of the argument. Callers pass its input, and the method gets its output. Default: any value, typed `unknown`. */
@@ -20,7 +26,8 @@ export interface ActorDeclaration<
   Values extends ValuesOption = ValuesOption,
   Caller = AnyCaller,
   Event = unknown,
-> extends Omit<ActorDefinition<State, unknown, Values, Caller, Event>, 'methods' | 'schemas'> {
+  Temporal extends TemporalOption = undefined,
+> extends Omit<ActorDefinition<State, unknown, Values, Caller, Event, Temporal>, 'methods' | 'schemas'> {
   /** The schemas of each method, such as `{ add: { argument: z.string(), result: z.number() }, clear: {} }`. */
   readonly methods: Declared;
 }
@@ -38,14 +45,14 @@ type CalledMethods<Declared> = {
 };
 
 /** The methods as their callers see them. */
-export type DeclaredMethods<Declared, Values> = [Values] extends ['exact']
-  ? ExactMethods<CalledMethods<Declared>>
+export type DeclaredMethods<Declared, Values, KeepsTemporal = false> = [Values] extends ['exact']
+  ? ExactMethods<CalledMethods<Declared>, KeepsTemporal>
   : CalledMethods<Declared>;
 
 /** The methods as an agent gives them. */
-export type ImplementedMethods<State, Declared, Values, Caller, Event> = {
+export type ImplementedMethods<State, Declared, Values, Caller, Event, KeepsTemporal = false> = {
   readonly [Name in keyof Declared]: (
-    context: Parameters<ActorMethods<State, Values, Caller, Event>[string]>[0],
+    context: Parameters<ActorMethods<State, Values, Caller, Event, KeepsTemporal>[string]>[0],
     argument: SidesOf<Declared[Name], 'argument'>['output'],
   ) => SidesOf<Declared[Name], 'result'>['input'] | Promise<SidesOf<Declared[Name], 'result'>['input']>;
 };
@@ -61,7 +68,7 @@ export interface DeclaredActor<
    * Builds the handler that runs the actors, for the `tasks` option of `joinFleet` or for `fakeActor`. `methods` is an object, or an instance
    * of a class, with a function for each declared method. Its other members cannot be called. Throws `INVALID`.
    */
-  handle(methods: Implemented, options?: HandleOptions): ActorHandler<State, Methods, Event>;
+  handle(methods: Implemented, options?: ActorHandleOptions<Methods>): ActorHandler<State, Methods, Event>;
 }
 
 /** The handler of a declared actor. */

@@ -16,7 +16,7 @@ import type {
 } from './declaration-types.ts';
 import { defineActor } from './define.ts';
 import type { ActorType, AnyCaller, HeardEvent } from './types.ts';
-import type { ValuesOption } from '../values/codec.ts';
+import type { HasTemporal, TemporalOption, ValuesOption } from '../values/codec.ts';
 
 // The built package loads this file when a program first needs either function.
 export { defineActor };
@@ -34,14 +34,15 @@ export function declareActor<
   Values extends ValuesOption = undefined,
   Caller = AnyCaller,
   Event = unknown,
+  Temporal extends TemporalOption = undefined,
 >(
   type: string,
-  declaration: ActorDeclaration<State, Declared, Values, Caller, Event>,
+  declaration: ActorDeclaration<State, Declared, Values, Caller, Event, Temporal>,
 ): DeclaredActor<
   State,
-  DeclaredMethods<Declared, Values>,
-  ImplementedMethods<State, Declared, Values, Caller, Event>,
-  HeardEvent<Event, Values>
+  DeclaredMethods<Declared, Values, HasTemporal<Temporal>>,
+  ImplementedMethods<State, Declared, Values, Caller, Event, HasTemporal<Temporal>>,
+  HeardEvent<Event, Values, HasTemporal<Temporal>>
 > {
   const declared = Object.entries(methodsIn(declaration));
   const schemas = given(Object.fromEntries(declared.map(([name, { argument }]) => [name, argument])));

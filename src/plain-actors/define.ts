@@ -17,7 +17,7 @@ import { intervalCheck } from '../sdk/tasks/reminders.ts';
 import { defineTask } from '../sdk/tasks/task-type.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { actorLoader } from './check.ts';
-import { actorCodeKey, boundMethod, modeOfActor, type ActorCode } from './code.ts';
+import { actorCodeKey, boundMethod, codecOwnerOf, type ActorCode } from './code.ts';
 import { runActor } from './driver.ts';
 import { handleOf } from './handle.ts';
 import type {
@@ -34,7 +34,10 @@ import {
   codecFor,
   isExact,
   markingKey,
+  temporalCheck,
   valuesCheck,
+  type HasTemporal,
+  type TemporalOption,
   type Marking,
   type ValuesOption,
   type WithOpenValues,
@@ -55,26 +58,38 @@ export function defineActor<
   Values extends ValuesOption = undefined,
   Caller = AnyCaller,
   Event = unknown,
+  Temporal extends TemporalOption = undefined,
 >(
   type: string,
   // As the constraint of `Methods`, this would give them their context before the compiler has inferred `State` from `(name) => …`.
-  definition: WithOpenValues<ActorDefinition<State, Methods, Values, Caller, Event>, Values> & {
-    readonly methods: ActorMethods<NoInfer<State>, Values, NoInfer<Caller>, NoInfer<Event>>;
+  definition: WithOpenValues<ActorDefinition<State, Methods, Values, Caller, Event, Temporal>, Values> & {
+    readonly methods: ActorMethods<
+      NoInfer<State>,
+      Values,
+      NoInfer<Caller>,
+      NoInfer<Event>,
+      HasTemporal<Temporal>
+    >;
   },
-): ActorType<State, [Values] extends ['exact'] ? ExactMethods<Methods> : Methods, HeardEvent<Event, Values>> {
+): ActorType<
+  State,
+  [Values] extends ['exact'] ? ExactMethods<Methods, HasTemporal<Temporal>> : Methods,
+  HeardEvent<Event, Values, HasTemporal<Temporal>>
+> {
   const code = codeOf(definition);
-  const { version, values } = code;
+  const { version, values, temporal } = code;
   const handler: Handler = (task, context) => runActor(code, task, context as TaskContext);
   const check: MachineCheck = (session, options) =>
     checkInstances(session, [[type, actorLoader(code)]], options, { readsMessages: true });
   const checkCall: CallCheck = (message) => {
-    const { json: data, marks } = codecFor(modeOfActor(code), 'message').write(message, 'message');
+    const { json: data, marks } = codecFor(codecOwnerOf(code), 'message').write(message, 'message');
     return boundMethod(code, isExact(code) ? { data, exactMarks: marks } : { data, marks });
   };
   return {
     ...defineTask(type, {
       version,
       values,
+      temporal,
       defaults: { ...actorDefaults, ...given(definition.defaults ?? {}) },
     }),
     handle: (options?: HandleOptions) =>
@@ -88,7 +103,9 @@ export function defineActor<
 }
 
 /** Throws `INVALID`. */
-function codeOf(definition: ActorDefinition<unknown, unknown, ValuesOption, unknown>): ActorCode {
+function codeOf(
+  definition: ActorDefinition<unknown, unknown, ValuesOption, unknown, unknown, TemporalOption>,
+): ActorCode {
   checkNames<ActorDefinition<unknown, unknown>>(definition, {
     state: true,
     methods: true,
@@ -102,6 +119,7 @@ function codeOf(definition: ActorDefinition<unknown, unknown, ValuesOption, unkn
     defaults: (value: unknown) => (isRecord(value) ? null : 'must be an object of task options'),
     errors: classesCheck,
     values: valuesCheck,
+    temporal: temporalCheck(definition),
     steps: true,
     ...replayChecks,
   });
@@ -137,6 +155,7 @@ function codeOf(definition: ActorDefinition<unknown, unknown, ValuesOption, unkn
     errors: classesIn(errors, 'type'),
     steps: steps && { ...steps },
     values: definition.values === 'exact' ? 'exact' : undefined,
+    temporal: definition.temporal,
     replay: definition.replay,
     changed: [...(definition.changed ?? [])],
   } as ActorCode;

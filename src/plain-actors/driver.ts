@@ -74,6 +74,8 @@ export async function runActor(code: ActorCode, task: RunningTask, context: Task
   if (attempt.reachableFormat < formatFor.actorCalls)
     await journalOf(context).requireFormat(formatFor.actorCalls, 'an actor');
   const lacksExactValues = attempt.reachableFormat < formatFor.exactValues;
+  if (code.temporal !== undefined && attempt.reachableFormat < formatFor.temporalValues)
+    await journalOf(context).requireFormat(formatFor.temporalValues, 'the option temporal');
   if (code.values === 'exact' && lacksExactValues)
     await journalOf(context).requireFormat(formatFor.exactValues, "values: 'exact'");
   if (stored !== undefined && stored.version > code.version && !attempt.isLowered)
@@ -194,7 +196,11 @@ class ActorAttempt {
     }
     try {
       const answer = { number: call.number, value: sentResult(code, { before, state }, outcome.value) };
-      const site = { log: context.log, lacksExactValues: attempt.reachableFormat < formatFor.exactValues };
+      const site = {
+        log: context.log,
+        warn: (text: string) => attempt.warn(text),
+        lacksExactValues: attempt.reachableFormat < formatFor.exactValues,
+      };
       const after = this.#hasEnded ? before : storedStateOf(code, state, site);
       checkNewFields(code, task.name ?? task.id, before, after);
       const reminders = this.#hasEnded ? undefined : reportedReminders(task.id, this.#reminders);
@@ -434,6 +440,7 @@ class ActorAttempt {
       changed,
       errors,
       values,
+      temporal: code.temporal,
       steps: code.steps,
     });
     const first = this.#isResumed ? null : { call: call.number, ...batch.take() };

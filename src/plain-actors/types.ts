@@ -12,7 +12,7 @@ import type { StandardSchema } from '../values/standard-schema.ts';
 import type { TaskHandler, TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt, SendOptions, TaskRequestOptions } from '../sdk/tasks/task.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
-import type { ValuesOption } from '../values/codec.ts';
+import type { TemporalOption, ValuesOption } from '../values/codec.ts';
 import type { Carried } from '../domain/base/carried.ts';
 
 /** The functions of a method that have records. `receive` is not among them, since an actor's messages are its calls. */
@@ -87,15 +87,25 @@ export interface RepeatingReminderOptions extends Omit<ActorReminderOptions, 'de
 }
 
 /** The first argument of a method in a type with `values: 'exact'`. */
-export type ExactMethodContext<State = object, Caller = AnyCaller, Event = unknown> = ExactFunctions &
-  MethodContext<State, Caller, Event>;
+export type ExactMethodContext<
+  State = object,
+  Caller = AnyCaller,
+  Event = unknown,
+  KeepsTemporal = false,
+> = ExactFunctions<KeepsTemporal> & MethodContext<State, Caller, Event>;
 
-export type ActorMethods<State, Values = undefined, Caller = AnyCaller, Event = unknown> = Readonly<
+export type ActorMethods<
+  State,
+  Values = undefined,
+  Caller = AnyCaller,
+  Event = unknown,
+  KeepsTemporal = false,
+> = Readonly<
   Record<
     string,
     (
       context: [Values] extends ['exact']
-        ? ExactMethodContext<State, Caller, Event>
+        ? ExactMethodContext<State, Caller, Event, KeepsTemporal>
         : MethodContext<State, Caller, Event>,
       argument: never,
     ) => unknown
@@ -106,13 +116,25 @@ interface ReturnsExactly {
   readonly values: 'exact';
 }
 
+interface ReturnsTemporal extends ReturnsExactly {
+  readonly keepsTemporal: true;
+}
+
+/** The options of `handle` for an actor with these methods. */
+export type ActorHandleOptions<Methods> = HandleOptions<
+  Methods extends Readonly<Record<string, ReturnsTemporal>> ? ExactFunctions<true> : unknown
+>;
+
 /** The methods of a type with `values: 'exact'`. The added field exists only in the type, where it selects the type of their results. */
-export type ExactMethods<Methods> = { readonly [Name in keyof Methods]: Methods[Name] & ReturnsExactly };
+export type ExactMethods<Methods, KeepsTemporal = false> = {
+  readonly [Name in keyof Methods]: Methods[Name] &
+    (KeepsTemporal extends true ? ReturnsTemporal : ReturnsExactly);
+};
 
 type ArgumentOf<Method> = Method extends (context: never, ...rest: infer Rest) => unknown ? Rest[0] : never;
 type ResultOf<Method> = Method extends (...all: never[]) => infer Result
   ? Method extends ReturnsExactly
-    ? Exact<Awaited<Result>>
+    ? Exact<Awaited<Result>, Method extends ReturnsTemporal ? true : false>
     : Stored<Awaited<Result>>
   : never;
 /** The compiler checks `schemas` once before it has inferred the methods, when every argument is still `never`. */
@@ -130,7 +152,9 @@ export type CallMessage<Methods> = {
 }[keyof Methods];
 
 /** An event as its listeners get it. */
-export type HeardEvent<Event, Values> = [Values] extends ['exact'] ? Exact<Event> : Stored<Event>;
+export type HeardEvent<Event, Values, KeepsTemporal = false> = [Values] extends ['exact']
+  ? Exact<Event, KeepsTemporal>
+  : Stored<Event>;
 
 export interface ActorDefinition<
   State,
@@ -138,6 +162,7 @@ export interface ActorDefinition<
   Values extends ValuesOption = ValuesOption,
   Caller = AnyCaller,
   Event = unknown,
+  Temporal extends TemporalOption = undefined,
 > {
   /** Returns the state of a new actor. It keeps what the context of a machine keeps, such as a `Date` or a `Map`. */
   readonly state: (name: string) => State;
@@ -176,6 +201,8 @@ export interface ActorDefinition<
   readonly changed?: readonly string[] | undefined;
   /** With `'exact'`, the results of its methods and of their steps keep what JSON lacks, as in `defineTask`. Default `'json'`. */
   readonly values?: Values | undefined;
+  /** With `values: 'exact'`, its state and its other values keep the classes of this `Temporal`, as in `defineTask`. Default: they become strings. */
+  readonly temporal?: Temporal | undefined;
 }
 
 type Replies<Methods> = {
@@ -194,7 +221,7 @@ export interface ActorType<State = unknown, Methods = unknown, Event = unknown>
   handle(): TaskHandler;
   /** The same with options, such as `onFailure`. */
   // oxlint-disable-next-line typescript/unified-signatures -- Only the first signature lets this type pass for a `TaskType`.
-  handle(options: HandleOptions | undefined): TaskHandler;
+  handle(options: ActorHandleOptions<Methods> | undefined): TaskHandler;
 }
 
 /** What `fleet.actor` returns. Later releases may add members. */

@@ -9,7 +9,7 @@ import {
   storedStateOf,
   type ActorCode,
   type SentCall,
-  modeOfActor,
+  codecOwnerOf,
 } from '../plain-actors/code.ts';
 import type { ActorHandler } from '../plain-actors/declaration-types.ts';
 import { FORMAT_LATEST } from '../domain/base/format-table.ts';
@@ -116,7 +116,7 @@ export function fakeActor<State, Methods, Event = unknown>(
       const id = eventIdOf({ series: 1, count: (count += 1) });
       for (const { listener } of [...listeners]) listener(eventIn(code, text) as Event, id);
     }
-    return codecFor(modeOfActor(code), 'answer').read(arriving(result), 'result');
+    return codecFor(codecOwnerOf(code), 'answer').read(arriving(result), 'result');
   };
   const enqueue = (call: FakeCall): Promise<unknown> => {
     const result = queue.then(() => take(call));
@@ -160,7 +160,7 @@ interface GuardedSteps {
 function guardedSteps(code: ActorCode, state: object, members: FakeContextOptions): GuardedSteps {
   const scopes = fakeStepScopes();
   const context = contextIn(scopes, members);
-  define(context, { values: code.values });
+  define(context, { values: code.values, temporal: code.temporal });
   const afterMicrotasks = (run: () => void): void => void Promise.resolve().then(() => nextTick(run));
   const nextTurn = (): Promise<void> => new Promise(afterMicrotasks);
   let isRefused = false;

@@ -27,7 +27,7 @@ import {
   type Definition,
   checkedStepOptions,
 } from '../sdk/steps/library.ts';
-import { codecFor, isExact } from '../values/codec.ts';
+import { codecFor } from '../values/codec.ts';
 import { approvalKey, openGate } from '../domain/votes/approval-gate.ts';
 
 const ID = '00000000000000000000000000';
@@ -157,15 +157,15 @@ export function contextIn(
   const accept = context['accept'] as (...args: unknown[]) => Promise<object | null>;
   context['accept'] = async (...args: unknown[]) => {
     const request = await accept(...args);
-    if (isRecord(request) && isExact(definition)) exactRequests.add(request);
+    if (isRecord(request)) acceptedBy.set(request, definition);
     return request;
   };
   Object.defineProperty(context, definitionKey, { value: (told: Definition) => (definition = told) });
   return context as unknown as TaskContext;
 }
 
-/** The requests that a handler with exact values has accepted. */
-const exactRequests = new WeakSet<object>();
+/** For each request, the definition of the handler that has accepted it. */
+const acceptedBy = new WeakMap<object, Definition>();
 
 /** A request that keeps its answer for a test to look at. */
 export interface FakeRequest<Message = unknown> extends AcceptedRequest<Message> {
@@ -182,7 +182,7 @@ export function fakeRequest<Message>(message: Message): FakeRequest<Message> {
       resolve();
     });
   const arrived = (value: unknown): unknown => {
-    const codec = codecFor(exactRequests.has(request) ? 'exact' : 'json', 'answer');
+    const codec = codecFor(acceptedBy.get(request), 'answer');
     return codec.read(codec.write(value, 'answer'), 'answer');
   };
   const request: FakeRequest<Message> = {

@@ -1,11 +1,12 @@
 /** Makes the codec for a use that has marks. */
-import type { ListedCodec, PackedCodec } from './contract.ts';
+import type { ListedCodec, PackedCodec, ReadSite } from './contract.ts';
 import { deserialize, lostClassAt } from './deserialize.ts';
 import { packed, packedIfRefused, packedMarks, receivedExactly, unpacked } from './exact.ts';
 import { marksIn, marksOf, receivedWithMarks, withMarks } from './sent-values.ts';
 import { needsMark, serialize } from './serialize.ts';
 import { asSent } from './standard-schema.ts';
 import type { UseRules } from './uses.ts';
+import type { TemporalOption } from './temporal-classes.ts';
 import { kindOfMark } from './kinds.ts';
 
 const carriers = {
@@ -21,26 +22,42 @@ const carriers = {
     receive: (schema, { json, marks }, field, site) =>
       receivedWithMarks(schema, { json, marks, field }, site?.errors ?? []),
   }),
-  list: (rules): ListedCodec => ({
+  list: (rules, temporal): ListedCodec => ({
     write: (value, field, site = {}) => serialize(value, field, rules, site),
-    read: (stored, field, site = {}) => deserialize(stored, field, site),
+    read: (stored, field, site = {}) => deserialize(stored, field, withTemporal(site, temporal)),
     needsMark: (value) => needsMark(value, rules),
     needsExactValues: (marks) =>
       marks?.some(([, kind, data]) => kind === 'key' || kindOfMark(kind, data)?.group !== undefined) === true,
     lostClassAt,
     listed: ({ json, marks }) => ({ value: json, ...(marks !== undefined && { marks: marksIn(marks) }) }),
   }),
-} satisfies Record<Exclude<UseRules['carrier'], 'none'>, (rules: UseRules) => unknown>;
+} satisfies Record<
+  Exclude<UseRules['carrier'], 'none'>,
+  (rules: UseRules, temporal: TemporalOption) => unknown
+>;
 
-export function markedCodec(carrier: keyof typeof carriers, rules: UseRules): PackedCodec | ListedCodec {
-  return carriers[carrier](rules);
+export function markedCodec(
+  carrier: keyof typeof carriers,
+  rules: UseRules,
+  temporal: TemporalOption,
+): PackedCodec | ListedCodec {
+  const { keeps = [] } = rules;
+  return carriers[carrier](
+    temporal === undefined ? rules : { ...rules, keeps: [...keeps, 'temporal'] },
+    temporal,
+  );
 }
 
-function textCodec(rules: UseRules): PackedCodec {
+function withTemporal(site: ReadSite, temporal: TemporalOption): ReadSite {
+  return temporal === undefined ? site : { ...site, temporal };
+}
+
+function textCodec(rules: UseRules, temporal?: TemporalOption): PackedCodec {
   return {
     write: (value, field, site = {}) => packed(value, field, rules, site),
     marksOf: (value, field) => packedMarks(value, field, rules),
-    read: unpacked,
-    receive: receivedExactly,
+    read: (stored, field, site = {}) => unpacked(stored, field, withTemporal(site, temporal)),
+    receive: (schema, sent, field, site = {}) =>
+      receivedExactly(schema, sent, field, withTemporal(site, temporal)),
   };
 }

@@ -2,10 +2,12 @@
  * The entry point to the codec of users' values. A caller names the type that a value belongs to and what the value is used for.
  * `uses.ts` says how it is then written, and `kinds.ts` what can be kept.
  */
+import { getOrMake } from '../lib/get-or-make.ts';
 import { VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
 import type { ListedCodec, PackedCodec } from './contract.ts';
 import { markedCodec } from './load-exact.ts';
-import { isExact, markingKey, modeOf, type MarkingType, type SentTask } from './modes.ts';
+import { isExact, markingKey, modeOf, temporalOf, type MarkingType, type SentTask } from './modes.ts';
+import type { TemporalOption } from './temporal-classes.ts';
 import { asSent, received, type StandardSchema } from './standard-schema.ts';
 import { arriving, sendable } from './typed-values.ts';
 import { uses, type CodecMode, type ListedUse, type UseRules, type ValueUse } from './uses.ts';
@@ -16,11 +18,13 @@ export type { Mark, PackedValue, Serialized } from './marks.ts';
 export {
   isExact,
   markingKey,
+  temporalCheck,
   valuesCheck,
   type Marking,
   type WithOpenValues,
   type ValuesOption,
 } from './modes.ts';
+export { isTemporalTag, lossOfTemporal, type HasTemporal, type TemporalOption } from './temporal-classes.ts';
 export { arriving, packedPayloadKey, packedPayloadOf, passPackedPayload, sendable } from './typed-values.ts';
 
 /** A task type, anything else with its option `values`, or the name of a mode. Null or undefined if the type is not known. */
@@ -35,16 +39,27 @@ const jsonCodec: PackedCodec = {
   receive: (schema, { json }, field) => received(schema, json, field),
 };
 
-const codecs = new Map<UseRules, PackedCodec | ListedCodec>();
+type Codecs = Map<UseRules, PackedCodec | ListedCodec>;
+
+const codecsWithoutTemporal: Codecs = new Map();
+const codecsByTemporal = new WeakMap<object, Codecs>();
 
 export function codecFor(type: Owner, use: ListedUse): ListedCodec;
 export function codecFor(type: Owner, use: Exclude<ValueUse, ListedUse>): PackedCodec;
 export function codecFor(type: Owner, use: ValueUse): PackedCodec | ListedCodec {
   const rules: UseRules = uses[use][modeOf(type)];
   if (rules.carrier === 'none') return jsonCodec;
+  const temporal = temporalOf(type);
+  const codecs = codecsWith(temporal);
   let codec = codecs.get(rules);
-  if (codec === undefined) codecs.set(rules, (codec = markedCodec(rules.carrier, rules)));
+  if (codec === undefined) codecs.set(rules, (codec = markedCodec(rules.carrier, rules, temporal)));
   return codec;
+}
+
+function codecsWith(temporal: TemporalOption): Codecs {
+  return temporal === undefined
+    ? codecsWithoutTemporal
+    : getOrMake(codecsByTemporal, temporal, (): Codecs => new Map());
 }
 
 export interface MessageFields {
@@ -74,12 +89,14 @@ export function markedMessageFor(type: MarkingType | null | undefined, message: 
 
 /** Gives a schema what `sendable` has returned, as the receiver will. Rejects with `INVALID`. */
 export function checkSent<Output>(
+  type: Owner,
   schema: StandardSchema<unknown, Output> | null,
   sent: unknown,
   field: string,
 ): Promise<Output> {
   const arrived = arriving(sent);
-  return codecFor(arrived.marks === undefined ? 'json' : 'exact', 'message').receive(schema, arrived, field);
+  const exactly = isExact(type) ? type : 'exact';
+  return codecFor(arrived.marks === undefined ? 'json' : exactly, 'message').receive(schema, arrived, field);
 }
 
 /** Like `checkSent` for a payload, whose marks may be in its task. */
@@ -91,6 +108,6 @@ export function checkSentPayload(
 ): Promise<unknown> {
   return (
     type[markingKey]?.checkPayload(arriving(payload).json, task, field) ??
-    checkSent(type.payload, payload, field)
+    checkSent(type, type.payload, payload, field)
   );
 }

@@ -1,6 +1,7 @@
 /** What a codec offers, and what its caller may tell it. A caller gives facts and callbacks, and never rules: those are in `uses.ts`. */
 import type { ErrorClass } from './errors/error-class.ts';
 import type { Mark, PackedValue, Serialized } from './marks.ts';
+import type { TemporalOption } from './temporal-classes.ts';
 import type { StandardSchema } from './standard-schema.ts';
 
 export interface WriteSite {
@@ -17,6 +18,8 @@ export interface WriteSite {
   ): { readonly json: unknown; readonly key?: string } | undefined;
   /** The value at `field` comes back without its class. */
   losesClass?(name: string, field: string): void;
+  /** Gets a warning that a process gives only once. Default: `process.emitWarning`. */
+  readonly warn?: ((text: string) => void) | undefined;
   /** Gets each object and `bigint` that comes back as JSON. Of the uses with marks, only the result of a step tells of them. */
   readonly onConverted?: ((value: object | bigint) => void) | undefined;
   /** Asked at each error in the JSON result of a step: whether every reader can restore it. Default true. */
@@ -26,6 +29,8 @@ export interface WriteSite {
 }
 
 export interface ReadSite {
+  /** The codec sets it from its type. Default: the values of Temporal stay strings. */
+  readonly temporal?: TemporalOption;
   /** Stored errors get these classes at once. Default none. */
   readonly errors?: readonly ErrorClass[] | undefined;
   /** `key` is undefined for a reference that has no mark. Default: a reference stays JSON. */

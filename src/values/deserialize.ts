@@ -96,8 +96,7 @@ function copyOf(json: unknown, site: ReadSite): unknown {
     : copy;
 }
 
-interface Marked extends Pick<KindReader, 'json' | 'data' | 'contents'> {
-  readonly where: () => string;
+interface Marked extends Pick<KindReader, 'json' | 'data' | 'contents' | 'where'> {
   readonly site: ReadSite;
   readonly producer: 'step' | 'actor';
 }
@@ -111,6 +110,8 @@ function revived(name: string, marked: Marked): unknown {
     json,
     data,
     contents,
+    where: marked.where,
+    temporal: site.temporal,
     apart: (stored) => deserialize(stored as Serialized, '', site),
     refusal: (className) => refusal(marked, className, useInside(marked)),
     warnOfDropped: (field) =>

@@ -4,46 +4,55 @@ import type { IsError, Method, MethodKey, Stored } from './stored.ts';
 
 /**
  * What `T` becomes with `values: 'exact'`. Data stays as it is, with its dates, maps, sets, bytes, big integers and `undefined`. An instance
- * of another class has only its fields, or is what its `toJSON` returns.
+ * of another class has only its fields, or is what its `toJSON` returns. `Exact<T, true>` is for a type with the option `temporal`.
  */
-export type Exact<T> = unknown extends T
+export type Exact<T, KeepsTemporal = false> = unknown extends T
   ? T
   : T extends Data
     ? T
     : T extends void
       ? undefined
-      : ExactObject<T>;
+      : ExactObject<T, KeepsTemporal>;
+
+interface TemporalValue {
+  readonly [Symbol.toStringTag]: `Temporal.${string}`;
+}
 
 type Data = boolean | null | KeptWhole | readonly Data[] | { readonly [key: string]: Data };
 
-type ExactObject<T> =
+type ExactObject<T, KeepsTemporal> =
   IsError<T> extends true
     ? T
     : T extends { toJSON(): infer Converted }
-      ? Stored<Converted>
+      ? [T, KeepsTemporal] extends [TemporalValue, true]
+        ? T
+        : Stored<Converted>
       : T extends readonly unknown[]
-        ? ExactList<T>
+        ? ExactList<T, KeepsTemporal>
         : T extends Map<infer Key, infer Value>
-          ? Map<Exact<Key>, Exact<Value>>
+          ? Map<Exact<Key, KeepsTemporal>, Exact<Value, KeepsTemporal>>
           : T extends ReadonlyMap<infer Key, infer Value>
-            ? ReadonlyMap<Exact<Key>, Exact<Value>>
+            ? ReadonlyMap<Exact<Key, KeepsTemporal>, Exact<Value, KeepsTemporal>>
             : T extends Set<infer Item>
-              ? Set<Exact<Item>>
+              ? Set<Exact<Item, KeepsTemporal>>
               : T extends ReadonlySet<infer Item>
-                ? ReadonlySet<Exact<Item>>
-                : ExactFields<T>;
+                ? ReadonlySet<Exact<Item, KeepsTemporal>>
+                : ExactFields<T, KeepsTemporal>;
 
-type ExactList<T extends readonly unknown[]> = T[number][] extends T
+type ExactList<T extends readonly unknown[], KeepsTemporal> = T[number][] extends T
   ? T extends unknown[]
-    ? Exact<T[number]>[]
-    : readonly Exact<T[number]>[]
+    ? Exact<T[number], KeepsTemporal>[]
+    : readonly Exact<T[number], KeepsTemporal>[]
   : [FieldKeys<T>] extends [never]
-    ? { [Index in keyof T]: Exact<T[Index]> }
-    : Exact<T[number]>[] & ExactFields<Pick<T, FieldKeys<T>>>;
+    ? { [Index in keyof T]: Exact<T[Index], KeepsTemporal> }
+    : Exact<T[number], KeepsTemporal>[] & ExactFields<Pick<T, FieldKeys<T>>, KeepsTemporal>;
 
 /** The names of the fields that an array has beside its items. */
 type FieldKeys<T> = Exclude<keyof T, keyof unknown[] | `${number}`>;
 
-type ExactFields<T> = {
-  [Key in keyof T as T[Key] extends Method ? MethodKey<T[Key], Key> : Key]: Exact<Required<T>[Key]>;
+type ExactFields<T, KeepsTemporal> = {
+  [Key in keyof T as T[Key] extends Method ? MethodKey<T[Key], Key> : Key]: Exact<
+    Required<T>[Key],
+    KeepsTemporal
+  >;
 };

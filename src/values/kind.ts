@@ -1,4 +1,5 @@
 /** What a row of the table of kinds says, and what it may ask of the serializer and the deserializer. */
+import type { TemporalOption } from './temporal-classes.ts';
 
 /** The name of an object's class, and its `toStringTag`, which also fits an object from another realm. Both are empty for a primitive. */
 export interface ClassNames {
@@ -6,8 +7,8 @@ export interface ClassNames {
   readonly tag: string;
 }
 
-/** The kinds that only some uses keep. `uses.ts` says which. */
-export type KindGroup = 'binary' | 'cutText' | 'escapedText';
+/** The kinds that only some uses keep. `uses.ts` says which, and a type's option adds `temporal`. */
+export type KindGroup = 'binary' | 'cutText' | 'escapedText' | 'temporal';
 
 export interface KindWriter {
   /** Whether the use keeps text with a lone surrogate. */
@@ -26,6 +27,10 @@ export interface KindWriter {
 export interface KindReader {
   readonly json: unknown;
   readonly data: unknown;
+  /** The option of the reader's type. */
+  readonly temporal: TemporalOption;
+  /** Names the place of the value. */
+  readonly where: () => string;
   /** The list or object that `json` is, with its items revived. */
   readonly contents: () => unknown;
   /** Revives what `KindWriter.apart` has made. */

@@ -10,6 +10,8 @@ import { membersOf, tagOf } from './objects.ts';
 import { flattened, withoutMembers } from './placeholders.ts';
 import { storedFieldsOf, withFields } from './array-fields.ts';
 import { fieldNamesOf } from './array-names.ts';
+import { isTemporalTag } from './temporal-classes.ts';
+import { markDataOf, revivedTemporal } from './temporal.ts';
 
 /** As base64, this is the longest string that a stored error has. */
 const BUFFER_IN_ERROR_BYTES_MAX = 6_144;
@@ -207,7 +209,18 @@ const holderKinds = {
   }),
 };
 
-export type KindName = keyof typeof wholeKinds | keyof typeof holderKinds;
+/** These come back with their class only in a type that asks for it. */
+const optionalKinds = {
+  Temporal: kind<unknown>({
+    format: formatFor.temporalValues,
+    group: 'temporal',
+    is: (_, { tag }) => isTemporalTag(tag),
+    write: (value, writer) => [writer.json(value), markDataOf(value as object)],
+    revive: revivedTemporal,
+  }),
+};
+
+export type KindName = keyof typeof wholeKinds | keyof typeof holderKinds | keyof typeof optionalKinds;
 
 /** The types that `Exact` leaves as they are. */
 export type KeptWhole = ReturnType<(typeof wholeKinds)[keyof typeof wholeKinds]['revive']>;
@@ -216,9 +229,11 @@ export interface NamedKind extends KindRules {
   readonly name: KindName;
 }
 
-export const kinds: readonly NamedKind[] = Object.entries<KindRules>({ ...wholeKinds, ...holderKinds }).map(
-  ([name, row]) => ({ name: name as KindName, ...row }),
-);
+export const kinds: readonly NamedKind[] = Object.entries<KindRules>({
+  ...wholeKinds,
+  ...holderKinds,
+  ...optionalKinds,
+}).map(([name, row]) => ({ name: name as KindName, ...row }));
 
 const byMark = new Map<unknown, NamedKind>(kinds.map((each) => [each.asInstance ?? each.name, each]));
 

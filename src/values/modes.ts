@@ -1,6 +1,7 @@
 /** Tells from a task type how its values are written. */
 import type { StandardSchema } from './standard-schema.ts';
 import { isRecord } from '../domain/base/fields.ts';
+import { temporalClasses, type TemporalNamespace, type TemporalOption } from './temporal-classes.ts';
 import type { CodecMode } from './uses.ts';
 
 /** The same symbol in every copy of this package. */
@@ -31,6 +32,21 @@ export function isExact(type: unknown): boolean {
 /** The check of the option `values`, for `checkNames`. */
 export function valuesCheck(value: unknown): string | null {
   return value === 'exact' || value === 'json' ? null : "must be 'exact' or 'json'";
+}
+
+/** Makes the check of the option `temporal` among these options, for `checkNames`. */
+export function temporalCheck(options: unknown): (value: unknown) => string | null {
+  return (value) => {
+    const classes = Object(value) as Partial<TemporalNamespace>;
+    if (!temporalClasses.every((name) => typeof classes[name]?.from === 'function'))
+      return 'must be the namespace Temporal, of the platform or of a polyfill';
+    return isExact(options) ? null : "needs the option values: 'exact'";
+  };
+}
+
+/** Takes whatever may be a task type. */
+export function temporalOf(type: unknown): TemporalOption {
+  return isRecord(type) ? (type['temporal'] as TemporalOption) : undefined;
 }
 
 export type ValuesOption = 'exact' | 'json' | undefined;

@@ -17,7 +17,7 @@ const folder = await (isVersion7
   : folderWith('@ai-sdk/openai@3.0.141', '@ai-sdk/anthropic@3.0.146'));
 const load = (name) =>
   folder === null
-    ? {}
+    ? Promise.resolve({})
     : import(
         pathToFileURL(
           join(folder, 'node_modules/@ai-sdk', name, 'dist', isVersion7 ? 'index.js' : 'index.mjs'),

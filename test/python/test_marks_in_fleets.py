@@ -1,5 +1,8 @@
 """Marks travel with a value in every use, and other readers get its JSON."""
 
+from dataclasses import dataclass
+from datetime import date, datetime
+
 import pytest
 from marked_values import Approved, Loan, Rejected, loan, state_of
 from support import PATIENCE, Cluster, result, until, until_status
@@ -51,6 +54,21 @@ def test_typescript_gets_the_json_and_a_key_ignores_marks(fleet):
     assert result(run) == run.info()["payload"] == {"id": 1}
     assert fleet.submit("ts-echo", {"id": 1}, idempotency_key="marked").id == run.id
     assert fleet.actor("account", "marked").call("note", Approved(id=2)) == {"id": 2}
+
+
+def test_a_value_of_temporal_is_its_string_or_what_the_annotation_parses(app, serve, fleet):
+    @dataclass
+    class Times:
+        Instant: datetime
+        PlainDate: date
+        ZonedDateTime: str
+
+    @app.task("times")
+    async def times(ctx, given: Times):
+        return [given.Instant.microsecond, given.PlainDate.day, given.ZonedDateTime]
+
+    serve()
+    assert result(fleet.submit("ts-times")) == ["2020-02-29", [123456, 29, "2020-10-25T02:30:00+01:00[Europe/Berlin]"]]
 
 
 def test_a_workflow_keeps_the_payload_with_which_it_has_begun():

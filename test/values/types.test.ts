@@ -10,9 +10,11 @@ import {
   type ActorType,
   type Exact,
   type ExactTaskType,
+  type Fleet,
   type TaskType,
   type TaskTypeOptions,
 } from '../../src/index.ts';
+import type { TemporalNamespace } from '../../src/values/temporal-classes.ts';
 
 test('a page gets JSON from an actor with exact values', () => {
   const auction = defineActor('auction', {
@@ -63,6 +65,32 @@ test('the functions among the options still get their parameters typed', () => {
     migrate: (_, from) => ({ name: from.toFixed() }),
     methods: { read: ({ state }) => expectTypeOf(state.name).toBeString() },
   });
+});
+
+test('the option temporal keeps the types of its classes', () => {
+  interface Instant {
+    readonly [Symbol.toStringTag]: 'Temporal.Instant';
+    toJSON(): string;
+  }
+  expectTypeOf<Exact<{ at?: Instant[] }>>().toEqualTypeOf<{ at?: string[] }>();
+  expectTypeOf<Exact<Map<string, Instant | null>, true>>().toEqualTypeOf<Map<string, Instant | null>>();
+  const define = (temporal: TemporalNamespace, at: Instant, fleet: Fleet) => {
+    defineWorkflow('a').handle(async (_, { step }) => expectTypeOf(await step('a', () => at)).toBeString());
+    defineWorkflow('a', { temporal }).handle((_, { step }): Promise<Instant> => step('a', () => at), {
+      onFailure: (_, { step }): Promise<Instant> => step('a', () => at),
+    });
+    const actor = defineActor('a', {
+      values: 'exact',
+      temporal,
+      state: () => ({ at }),
+      methods: { read: ({ state, step }) => step('a', () => state.at) },
+    });
+    actor.handle({ onFailure: (_, { step }): Promise<Instant> => step('a', () => at) });
+    // @ts-expect-error Its steps would be typed with strings.
+    defineWorkflow<number>('a', { temporal });
+    return fleet.actor(actor, 'one').call('read');
+  };
+  expectTypeOf(define).returns.resolves.toEqualTypeOf<Instant>();
 });
 
 test('an exact array with fields is still an array', () => {

@@ -103,7 +103,9 @@ async function requestByName(
   const { messages = null, answers } = definition ?? {};
   const schema = answerSchemaFor(answers, addressed.message);
   const send = async (outbound: Outbound) =>
-    session.sends.request(messages === null ? outbound : await checkedMessage(session, outbound, messages));
+    session.sends.request(
+      messages === null ? outbound : await checkedMessage(session, outbound, definition, messages),
+    );
   const callee = `${addressed.type} ${addressed.name}`;
   const reply = await replyTo(
     session,

@@ -202,7 +202,7 @@ export async function sendMessage(
   const schema = type?.messages ?? null;
   try {
     if (schema === null) return await session.wait(session.sends.one(outbound));
-    return await session.wait(session.sends.one(await checkedMessage(session, outbound, schema)));
+    return await session.wait(session.sends.one(await checkedMessage(session, outbound, type, schema)));
   } catch (error) {
     throw atCall(error);
   }
@@ -212,10 +212,11 @@ export async function sendMessage(
 export async function checkedMessage(
   session: FleetSession,
   outbound: Outbound,
+  type: object | null | undefined,
   schema: StandardSchema,
 ): Promise<Outbound> {
   const message = asSent(outbound.message, 'message');
-  await session.wait(checkSent(schema, message, 'message'));
+  await session.wait(checkSent(type, schema, message, 'message'));
   return { ...outbound, message };
 }
 

@@ -3,7 +3,7 @@ import type { StandardSchema } from '../../values/standard-schema.ts';
 import type { AnswerSchemas } from '../tasks/answers.ts';
 import type { ErrorClass, StepDefaults } from './steps.ts';
 import { readPayload, type InputRules } from '../tasks/stored-input.ts';
-import type { PackedValue } from '../../values/codec.ts';
+import type { PackedValue, TemporalOption } from '../../values/codec.ts';
 
 /** How the open tasks of a type meet changed code. */
 export interface ChangedCodeOptions {
@@ -17,6 +17,7 @@ export interface Definition extends ChangedCodeOptions {
   readonly errors?: readonly ErrorClass[];
   readonly cleanupMs?: number | undefined;
   readonly values?: 'exact' | undefined;
+  readonly temporal?: TemporalOption;
   readonly hasPayloadSchema?: boolean;
   /** The default schema of `receive`. */
   readonly messages?: StandardSchema | undefined;

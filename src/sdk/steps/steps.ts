@@ -146,12 +146,12 @@ interface Step {
 }
 
 /** What a type with `values: 'exact'` changes about the functions. */
-export interface ExactFunctions {
+export interface ExactFunctions<KeepsTemporal = false> {
   /** Like that of `WorkflowFunctions`. The result keeps its dates, maps, sets, bytes, big integers and `undefined`. */
-  readonly step: ExactStep;
+  readonly step: ExactStep<KeepsTemporal>;
 }
 
-interface ExactStep {
+interface ExactStep<KeepsTemporal> {
   <Parsed>(
     name: string,
     fn: (step: TryInfo) => unknown,
@@ -161,7 +161,7 @@ interface ExactStep {
     name: string,
     fn: (step: TryInfo) => Result,
     options?: StepOptions,
-  ): Promise<Exact<Awaited<Result>>>;
+  ): Promise<Exact<Awaited<Result>, KeepsTemporal>>;
 }
 
 export type { ErrorClass };

@@ -93,7 +93,7 @@ function addSteps(
     uuid: (name) =>
       derivedUuid({ task: keyId(), freshGeneration: workflowOf(context).freshGeneration, call: 0 }, name),
     [definitionKey]: (given, handed = context) => {
-      if (given.values === 'exact') beginExactly(workflowOf(context));
+      if (given.values === 'exact') beginExactly(workflowOf(context), given);
       if (given.replay === 'strict') workflowOf(context).isStrict = true;
       definition = given;
       mode = modeFor(given, handed);
@@ -107,10 +107,12 @@ function addSteps(
 }
 
 /** Throws `CONFLICT` if the fleet cannot store exact values, since they never fall back to JSON. */
-function beginExactly(attempt: WorkflowAttempt): void {
+function beginExactly(attempt: WorkflowAttempt, definition: Definition): void {
+  if (definition.temporal !== undefined && attempt.reachableFormat < formatFor.temporalValues)
+    throw lacksFormat(formatFor.temporalValues, 'the option temporal');
   if (attempt.reachableFormat < formatFor.exactValues)
     throw lacksFormat(formatFor.exactValues, "values: 'exact'");
-  attempt.isResultExact = true;
+  attempt.exactType = definition;
 }
 
 /** A `save` need not be awaited. Its rejection must not end the process as an unhandled one. */

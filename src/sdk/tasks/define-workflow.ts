@@ -4,7 +4,7 @@ import { checkObject } from '../../wire/validation/unknown-name.ts';
 import { checkStepDefaults, mergedDefaults, workflowStepDefaults } from '../options/step-defaults.ts';
 import type { StepDefaults } from '../steps/steps.ts';
 import { defineTask, type ExactTaskType, type TaskType, type TaskTypeOptions } from './task-type.ts';
-import type { ValuesOption } from '../../values/codec.ts';
+import type { HasTemporal, TemporalOption, ValuesOption } from '../../values/codec.ts';
 
 /**
  * Defines a type of workflows. It is `defineTask` with other defaults: `replay` is `'strict'`, `values` is `'exact'`, and `steps` is
@@ -24,6 +24,7 @@ export function defineWorkflow<
   Message = MessageInput,
   Answers = unknown,
   Values extends ValuesOption = 'exact',
+  Temporal extends TemporalOption = undefined,
 >(
   type: string,
   options: TaskTypeOptions<
@@ -34,11 +35,21 @@ export function defineWorkflow<
     MessageInput,
     Message,
     Answers,
-    Values
+    Values,
+    Temporal
   > = {},
 ): [Values] extends ['json']
   ? TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers>
-  : ExactTaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
+  : ExactTaskType<
+      PayloadInput,
+      Payload,
+      ResultInput,
+      Result,
+      MessageInput,
+      Message,
+      Answers,
+      HasTemporal<Temporal>
+    > {
   checkObject(options, 'options');
   const { steps = {} }: { readonly steps?: StepDefaults | undefined } = options;
   checkStepDefaults(steps);

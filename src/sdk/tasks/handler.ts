@@ -30,8 +30,12 @@ export interface TaskContext<Message = unknown, Payload = unknown, Answers = unk
 }
 
 /** The second argument in a type with `values: 'exact'`. */
-export type ExactContext<Message = unknown, Payload = unknown, Answers = unknown> = ExactFunctions &
-  TaskContext<Message, Payload, Answers>;
+export type ExactContext<
+  Message = unknown,
+  Payload = unknown,
+  Answers = unknown,
+  KeepsTemporal = false,
+> = ExactFunctions<KeepsTemporal> & TaskContext<Message, Payload, Answers>;
 
 /** Whatever an agent can call. Every `WorkflowHandler` is one. */
 export type AnyHandler = (task: AssignedTask, context: TaskContext) => unknown;

@@ -1,7 +1,6 @@
 /** The option `onFailure` of `handle`, and the handler of the workflow `TYPE:failed` that runs it. */
 import type { HookedFailure } from '../../domain/base/failure-hook.ts';
 import type { Carried } from '../../domain/base/carried.ts';
-import type { ErrorClass } from '../steps/steps.ts';
 import type { TaskError } from '../../domain/base/task-error.ts';
 import { codecFor, packedPayloadOf, type PackedValue } from '../../values/codec.ts';
 import { DoNotRetry } from '../../values/errors/do-not-retry.ts';
@@ -34,20 +33,23 @@ export interface FailedTask {
   readonly carried: Carried;
 }
 
-/** A workflow with the defaults of `defineWorkflow`. Its result is discarded. */
-export type FailureHandler = (failed: FailedTask, context: Omit<ExactContext, 'continueAsNew'>) => unknown;
+/** A workflow with the defaults of `defineWorkflow`. Its result is discarded. `Functions` types its steps in a type with `temporal`. */
+export type FailureHandler<Functions = unknown> = (
+  failed: FailedTask,
+  context: Functions & Omit<ExactContext, 'continueAsNew'>,
+) => unknown;
 
 /** The options of a type's `handle`. */
-export interface HandleOptions {
+export interface HandleOptions<Functions = unknown> {
   /**
    * Runs as the workflow `TYPE:failed` each time a task of this type fails for good, whatever the cause. Needs ledger format 7.
    * Default none.
    */
-  readonly onFailure?: FailureHandler | undefined;
+  readonly onFailure?: FailureHandler<Functions> | undefined;
 }
 
 /** What a hook shares with its type. */
-type Shared = Pick<Definition, 'errors' | 'changed'>;
+type Shared = Pick<Definition, 'errors' | 'changed' | 'temporal'>;
 
 /** What these options add to the code of a type's handler. Throws `INVALID`. */
 export function hookCodeOf(
@@ -60,10 +62,11 @@ export function hookCodeOf(
   return options.onFailure === undefined ? {} : { onFailure: handlerOf(options.onFailure, shared) };
 }
 
-function handlerOf(run: FailureHandler, { errors = [], changed = [] }: Shared): AnyHandler {
+function handlerOf(run: FailureHandler, { errors = [], changed = [], temporal }: Shared): AnyHandler {
   const definition: Definition = {
     replay: 'strict',
     values: 'exact',
+    temporal,
     steps: workflowStepDefaults,
     errors,
     changed,
@@ -73,7 +76,7 @@ function handlerOf(run: FailureHandler, { errors = [], changed = [] }: Shared): 
     if (failure === undefined)
       throw new DoNotRetry(`${task.type} runs onFailure, and only the fleet can submit it`);
     const { inputMarks, ...failed } = failure;
-    const payload = payloadOf(packedPayloadOf(task.payload, context), inputMarks, errors);
+    const payload = payloadOf(packedPayloadOf(task.payload, context), inputMarks, definition);
     define(context, definition);
     try {
       const returned = await run({ ...failed, payload, carried: task.carried ?? {} }, context);
@@ -85,14 +88,11 @@ function handlerOf(run: FailureHandler, { errors = [], changed = [] }: Shared): 
   };
 }
 
-function payloadOf(
-  sent: PackedValue,
-  inputMarks: string | undefined,
-  errors: readonly ErrorClass[],
-): unknown {
+function payloadOf(sent: PackedValue, inputMarks: string | undefined, definition: Definition): unknown {
+  const { errors } = definition;
   try {
     return inputMarks === undefined
-      ? codecFor('exact', 'payload').read(sent, 'payload', { errors })
+      ? codecFor(definition, 'payload').read(sent, 'payload', { errors })
       : codecFor('machine', 'payload').read({ json: sent.json, marks: inputMarks }, 'payload', { errors });
   } catch {
     // Marks that do not fit their JSON have failed the task, and must not fail its hook too.

@@ -4,12 +4,13 @@ import { formatFor } from '../../domain/base/format-table.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import type { PayloadOrigin } from '../../runtime/agent/attempts/payload-origin.ts';
 import type { StandardSchema } from '../../values/standard-schema.ts';
-import { type PackedValue, codecFor } from '../../values/codec.ts';
+import { type PackedValue, type TemporalOption, codecFor } from '../../values/codec.ts';
 
 /** The options of a type that decide whether it takes a stored payload or message. */
 export interface InputRules<Payload = unknown> {
   readonly version: number;
   readonly values: 'exact' | undefined;
+  readonly temporal?: TemporalOption;
   readonly isStrict: boolean;
   readonly payload: StandardSchema<unknown, Payload> | null;
   readonly messages: StandardSchema | null;

@@ -31,7 +31,7 @@ import type { AnswerSchemas } from './answers.ts';
 import { marksAfter } from '../../wire/encoding/marked-text.ts';
 import { classesCheck, classesIn, type ErrorClasses } from '../../values/errors/error-class.ts';
 import { checkStepDefaults } from '../options/step-defaults.ts';
-import type { StepDefaults } from '../steps/steps.ts';
+import type { ExactFunctions, StepDefaults } from '../steps/steps.ts';
 import {
   arriving,
   checkSentPayload,
@@ -39,7 +39,10 @@ import {
   isExact,
   packedPayloadOf,
   sendable,
+  temporalCheck,
   valuesCheck,
+  type HasTemporal,
+  type TemporalOption,
   type PackedValue,
   type ValuesOption,
   type WithOpenValues,
@@ -63,6 +66,7 @@ export interface TaskTypeOptions<
   Message = MessageInput,
   Answers = unknown,
   Values extends ValuesOption = ValuesOption,
+  Temporal extends TemporalOption = undefined,
 > {
   /**
    * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
@@ -115,6 +119,8 @@ export interface TaskTypeOptions<
    * sets, bytes, big integers and `undefined`. Default `'json'`, and `'exact'` in `defineWorkflow`.
    */
   readonly values?: Values | undefined;
+  /** `Temporal`, of the platform or a polyfill. Exact values then keep its classes. Needs ledger format 8. Default: they become strings. */
+  readonly temporal?: Temporal | undefined;
   /**
    * Options for each step, merged by key under its own. They do not apply to an inner step, a step of `conclave/ai`, or one that begins
    * after a cancellation. Default none, and `{ retries: 5, backoff: { firstMs: 4000 } }` in `defineWorkflow`.
@@ -187,15 +193,16 @@ export interface ExactTaskType<
   MessageInput = unknown,
   Message = MessageInput,
   Answers = unknown,
+  KeepsTemporal = false,
 > extends TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
   readonly values: 'exact';
   /** Like that of `TaskType`, with steps whose results are exact. */
   handle(
     run: (
       task: AssignedTask<Payload>,
-      context: ExactContext<Message, PayloadInput, Answers>,
+      context: ExactContext<Message, PayloadInput, Answers, KeepsTemporal>,
     ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
-    options?: HandleOptions,
+    options?: HandleOptions<ExactFunctions<KeepsTemporal>>,
   ): TaskHandler;
 }
 
@@ -218,23 +225,45 @@ export function defineTask<
   Message = MessageInput,
   Answers = unknown,
   Values extends ValuesOption = undefined,
+  Temporal extends TemporalOption = undefined,
 >(
   type: string,
   options: WithOpenValues<
-    TaskTypeOptions<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers, Values>,
+    TaskTypeOptions<
+      PayloadInput,
+      Payload,
+      ResultInput,
+      Result,
+      MessageInput,
+      Message,
+      Answers,
+      Values,
+      Temporal
+    >,
     Values
   > = {},
 ): [Values] extends ['exact']
-  ? ExactTaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers>
+  ? ExactTaskType<
+      PayloadInput,
+      Payload,
+      ResultInput,
+      Result,
+      MessageInput,
+      Message,
+      Answers,
+      HasTemporal<Temporal>
+    >
   : TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
   checkDefinition(type, options);
   const { payload = null, result = null, defaults = {}, version = FIRST_VERSION } = options;
   const { approval, messages, answers, cleanupMs, replay, changed = [] } = options;
   const values = isExact(options) ? ('exact' as const) : undefined;
+  const { temporal } = options;
   const exactly = values === undefined ? null : { values };
   const forSteps = {
     hasPayloadSchema: payload !== null,
     values,
+    temporal,
     replay,
     changed: [...changed],
     steps: options.steps && { ...options.steps },
@@ -246,6 +275,7 @@ export function defineTask<
   const input: InputRules<Payload> = {
     version,
     values,
+    temporal,
     isStrict: replay === 'strict',
     payload,
     messages: messages ?? null,
@@ -261,6 +291,7 @@ export function defineTask<
     ...(answers !== undefined && { answers }),
     version,
     ...exactly,
+    ...(temporal !== undefined && { temporal }),
     task: (sent, more = {}) =>
       checked({
         ...versionFieldsOf(definition),
@@ -339,6 +370,7 @@ function checkDefinition(type: string, options: object): void {
         : 'must be an object with a Standard Schema for each type of request',
     cleanupMs: cleanupTime,
     values: valuesCheck,
+    temporal: temporalCheck(options),
     steps: true,
     errors: classesCheck,
     ...replayChecks,

@@ -7,11 +7,12 @@ import { onTestFinished } from 'vitest';
 /** Answers each request with the next list of events, and repeats the last. It always ends the response cleanly. */
 export async function mockApi(...answers: object[][]) {
   const bodies = [];
-  const server = createServer(async (request, response) => {
+  const answer = async (request, response) => {
     const events = answers[bodies.push(await json(request)) - 1] ?? answers.at(-1);
     response.writeHead(200, { 'content-type': 'text/event-stream', connection: 'close' });
     response.end(events.map((event) => `data: ${JSON.stringify(event)}\n\n`).join(''));
-  });
+  };
+  const server = createServer((request, response) => void answer(request, response));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
   return { bodies, settings: { baseURL: `http://127.0.0.1:${server.address().port}/v1`, apiKey: 'none' } };

@@ -11,9 +11,9 @@ import { toolOf, ways as generators } from '../../ai/support/ways.ts';
 const defaults = { maxRetries: 0 };
 const resultOf = async (submitted) => (await submitted).result();
 
-function taskWays(probe, values) {
+function taskWays(probe, values, temporal) {
   const way = (name, handler, run = (fleet, type) => resultOf(fleet.submit(type, null))) => {
-    const type = defineTask(`${values}-${name}`, { values, defaults });
+    const type = defineTask(`${values}-${name}`, { values, temporal, defaults });
     return { handler: type.handle(handler), run: (fleet) => run(fleet, type) };
   };
   return {
@@ -57,10 +57,16 @@ function taskWays(probe, values) {
   };
 }
 
-function actorWays(probe, values) {
+function actorWays(probe, values, temporal) {
   const way = (name, method, run = (actor) => actor.call('method')) => {
     const methods = { method, look: ({ state }) => probe.see(state) };
-    const type = defineActor(`${values}-actor-${name}`, { values, defaults, state: () => ({}), methods });
+    const type = defineActor(`${values}-actor-${name}`, {
+      values,
+      temporal,
+      defaults,
+      state: () => ({}),
+      methods,
+    });
     return { handler: type.handle(), run: (fleet) => run(fleet.actor(type, 'one')) };
   };
   return {
@@ -131,10 +137,10 @@ function machineWays(probe) {
   };
 }
 
-export function waysFor(probe) {
+export function waysFor(probe, temporal) {
   const byType = {
-    'exact task': taskWays(probe, 'exact'),
-    'exact actor': actorWays(probe, 'exact'),
+    'exact task': taskWays(probe, 'exact', temporal),
+    'exact actor': actorWays(probe, 'exact', temporal),
     task: taskWays(probe, 'json'),
     actor: actorWays(probe, 'json'),
     machine: machineWays(probe),

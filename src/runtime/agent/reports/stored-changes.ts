@@ -59,7 +59,9 @@ export function completionOf(
 ): AgentReport {
   const mayUpload = (formats.reachableFormat ?? FORMAT_UNKNOWN) >= formatFor.valueStream;
   const value =
-    durable?.isResultExact === true ? sendable(codecFor('exact', 'answer').write(result, 'result')) : result;
+    durable?.exactType === undefined
+      ? result
+      : sendable(codecFor(durable.exactType, 'answer').write(result, 'result'));
   const sent = resultToSend(value, mayUpload ? limits.largeBytesMax : limits.resultBytesMax);
   const report = { kind: 'completed', id, attempt, result: sent } as const;
   return mayUpload && assignment.parent !== undefined && sent.length > SMALL_VALUE_BYTES_MAX

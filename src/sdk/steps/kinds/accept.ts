@@ -40,7 +40,7 @@ function acceptedRequest(
         const value = sendable(
           codecFor(journal.definition, 'answer').write(given, 'answer', { onConverted }),
         );
-        if (schema !== null) await checkSent(schema, value, 'answer');
+        if (schema !== null) await checkSent(journal.definition, schema, value, 'answer');
         return number === undefined ? null : { number, value };
       }),
     reject: (error) =>

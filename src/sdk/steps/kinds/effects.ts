@@ -230,7 +230,7 @@ export async function outgoingOf(to: Recipient, content: unknown): Promise<Outgo
   const { orStart: payload = defaultStartOf(definition), startOptions, once } = to;
   const type = definition?.type ?? (to.type as string);
   const fields = messageFields(definition, codecFor(definition, 'message').write(content, 'message'));
-  await checkSent(definition?.messages ?? null, fields.message, 'message');
+  await checkSent(definition, definition?.messages ?? null, fields.message, 'message');
   const outgoing = { to: address, ...fields, ...versionFieldsOf(definition) };
   if (once === true && payload === undefined) throw invalidField('once', 'requires orStart');
   if (payload === undefined) return outgoing;
