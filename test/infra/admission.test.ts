@@ -101,7 +101,7 @@ describe.skipIf(!hasTools('kube-apiserver', 'etcd', 'kubectl'))('a real API serv
         join(cwd, 'kubernetes/kustomization.yaml'),
         overlay.replace("newTag: '1'", "newTag: '2'"),
       );
-      const script = execa('./roll-out.sh', { cwd, env, reject: false });
+      const script = execa(join(cwd, 'roll-out.sh'), { cwd, env, reject: false });
       for await (const line of script) {
         const [, job] = /^(job\S+) created/.exec(line) ?? [];
         if (job === undefined) continue;
