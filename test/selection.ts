@@ -105,6 +105,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/simulation/cold/stored-logs.test.ts',
       'test/simulation/fleet/large-fleets.test.ts',
       'test/simulation/fleet/soak.test.ts',
+      'test/simulation/placement/daemon-month.test.ts',
       'test/workflows/wide-fan-out.test.ts',
     ],
   },

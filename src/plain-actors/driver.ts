@@ -54,6 +54,7 @@ import { rejectionBounds } from '../domain/base/ended-calls.ts';
 import { firstCharacters } from '../lib/cut-text.ts';
 import { carriedIn, partsOfCall } from '../domain/base/carried.ts';
 import type { HookedWork } from '../runtime/agent/attempts/attempt-hooks.ts';
+import { refusalOfDaemon } from '../sdk/tasks/no-daemon.ts';
 
 type Call = Extract<MailboxMessage, { readonly kind: 'sent' }>;
 
@@ -67,6 +68,7 @@ const NOTE = 'waits for a call';
 
 /** Resolves if a method has ended the actor. Otherwise it suspends the attempt, or rejects. */
 export async function runActor(code: ActorCode, task: RunningTask, context: TaskContext): Promise<null> {
+  if (task.isDaemon === true) throw refusalOfDaemon('be an actor');
   const attempt = workflowOf(context);
   const stored = attempt.saved.get(MACHINE)?.value as StoredActorState | undefined;
   // A retry with `skip` must drop no call for a fault of `state` or `migrate`. The leader knows which call has begun a step.

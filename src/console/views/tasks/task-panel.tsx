@@ -149,7 +149,7 @@ export function factsOf(task: Task): readonly Fact[] {
     ['Id', <span class="id">{task.task_id}</span>],
     ['Priority', task.priority],
     ['Submitted', clock(task.submitted_at, now)],
-    ['Retries', retriesText(task.max_retries)],
+    ['Retries', task.daemon === undefined ? retriesText(task.max_retries) : 'unlimited, as a daemon'],
   ];
   if (endedAt !== null)
     facts.push(['Ended', clock(endedAt, now)], ['Duration', duration(endedAt - task.submitted_at)]);
