@@ -91,8 +91,8 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'hooks are stored in format 6',
     file: 'src/domain/formats/wide-input.ts',
-    find: '? profile : withoutHooks',
-    replace: '? profile : profile',
+    find: 'if (format < formatFor.failureHooks) return withoutHooks;',
+    replace: '',
     tests: named('in format 6 the agent warns once, and its hook runs after the upgrade'),
   },
   {
