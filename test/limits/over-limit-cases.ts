@@ -114,6 +114,21 @@ const ofFleets: readonly Excess[] = [
       ),
   },
   {
+    limit: 'seats of a panel',
+    by: 'with seats',
+    ...invalid,
+    names: /panel.*64/,
+    exceed: ({ fleet, times }) => fleet.propose({ type: 'plan', panel: words(times * 64) }),
+  },
+  {
+    limit: 'seats of a panel',
+    by: 'with choices',
+    ...invalid,
+    names: /choices.*64/,
+    exceed: ({ fleet, times }) =>
+      fleet.propose({ type: 'plan', panel: ['judge'], choices: words(times * 64) }),
+  },
+  {
     limit: 'pauses',
     ...full,
     names: /1000 pauses/,

@@ -143,6 +143,8 @@ const python = {
       run(`[each async for each in fleet.run("${id}").output()]`),
     ),
     'Run.cancel': write('ALREADY_ENDED', (run, { id }) => run(`await fleet.run("${id}").cancel()`)),
+    'Run.retry': write(ENDED, (run, { id }) => run(`await fleet.run("${id}").retry()`)),
+    'Fleet.tasks': read(ENDED, (run, { name }) => run(`await fleet.tasks(name="${name}")`)),
     'Recipient.saved': read('receipt', (run, { name }) =>
       run(`await fleet.named("${type}", "${name}").saved("charge")`),
     ),
@@ -166,9 +168,9 @@ const python = {
       run(`await fleet.actor("tally", "${instance.name}").state()`),
     ),
   },
-  others: words('run named actor schedule unschedule schedules run_schedule close').map(
-    (name) => `Fleet.${name}`,
-  ),
+  others: words(
+    'run named actor schedule unschedule schedules run_schedule propose open_proposal decision close',
+  ).map((name) => `Fleet.${name}`),
 };
 
 const command = {
