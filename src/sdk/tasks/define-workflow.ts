@@ -12,7 +12,7 @@ import type { HasTemporal, TemporalOption, ValuesOption } from '../../values/cod
  *
  * ```ts
  * const order = defineWorkflow('order', { payload: z.object({ cart: z.string() }), errors: { CardDeclined } });
- * const handler = order.handle(async ({ payload }, { step }) => step('charge', ({ key }) => charge(payload.cart, key)));
+ * const handler = order.handle(async ({ payload }, { step }) => step('charge', () => charge(payload.cart, `charge-${payload.cart}`)));
  * ```
  */
 export function defineWorkflow<
