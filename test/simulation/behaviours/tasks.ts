@@ -94,8 +94,8 @@ export const tasks: Behaviours = {
     await fleetOf(stage);
     const id = await stage.submit({ ms: 60_000 }, { daemon: true, agent: 'c', backoff: { firstMs: 2_000 } });
     await stage.becomes(id, 'running');
-    await stage.ask(stage.client.remove('c'));
-    await stage.becomes(id, 'scheduled');
+    stage.fleet.kill('c');
+    await stage.becomes(id, 'scheduled', 15_000);
     await stage.becomes(id, 'pending');
   }),
 
