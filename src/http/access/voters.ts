@@ -16,11 +16,6 @@ export function voterOf(request: FastifyRequest): string | undefined {
   return request.identity?.name;
 }
 
-/** Whether the route has already limited its response to what this voter may see. */
-export function isVotersRequest({ routeOptions, identity }: FastifyRequest): boolean {
-  return routeOptions.config.isForVoters === true && identity?.scopes.includes('vote') === true;
-}
-
 export function isProposalOf({ proposals }: FleetState, id: string, voter: string): boolean {
   const proposal = proposals.get(id as ProposalId);
   return proposal !== undefined && namesVoter(proposal.spec, voter);

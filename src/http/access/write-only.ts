@@ -32,6 +32,9 @@ export function visibleTo(request: FastifyRequest, body: object): object {
   if (taskToken !== null)
     return taskTokenView(body, routeOptions.config.taskToken?.shows ?? [], taskToken.grants);
   if (mayRead(request)) return body;
+  // Such a route has already limited its response to what the voter may see.
+  if (routeOptions.config.isForVoters === true && request.identity?.scopes.includes('vote') === true)
+    return body;
   const sent = [...Object.keys(request.params ?? {}), ...(routeOptions.config.echoes ?? [])];
   return Object.fromEntries(
     Object.entries(body).filter(([field]) => idsAndStatuses.has(field) || sent.includes(field)),

@@ -14,7 +14,6 @@ import {
   type When,
 } from '../../runtime/reads/index.ts';
 import type { AsOf } from '../../wire/views/views.ts';
-import { isVotersRequest } from '../access/voters.ts';
 import { visibleTo } from '../access/write-only.ts';
 import { MIN_SEQUENCE_HEADER, SEQUENCE_HEADER } from './headers.ts';
 import { MIN_SEQUENCE_WAIT_MS } from './limits.ts';
@@ -65,7 +64,7 @@ export function readsOf(parts: {
   const answer: Reads['answer'] = (reply, body, asOf = readReplica.asOf) => {
     // A write has already set the header.
     if (!reply.hasHeader(SEQUENCE_HEADER)) void reply.header(SEQUENCE_HEADER, String(asOf.sequence));
-    return { ...(isVotersRequest(reply.request) ? body : visibleTo(reply.request, body)), as_of: asOf };
+    return { ...visibleTo(reply.request, body), as_of: asOf };
   };
   return {
     get asOf() {
