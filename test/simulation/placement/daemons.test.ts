@@ -268,7 +268,7 @@ describe('leaving an agent', () => {
     await act(sim);
     await sim.pass(2_000);
     expect([sim.spread(), sim.overlaps, found.slice(4)]).toEqual([expected, [], [2, 2, 2]]);
-    expect(sim.starts.at(-1).at - began).toBeLessThan(2_000);
+    expect(sim.starts.filter(({ at }) => at - began >= 2_000)).toEqual([]);
   });
 
   test('a daemon that its own agent aborts, because no leader has answered, is not completed', async () => {
