@@ -107,7 +107,10 @@ test("a stop names `gaps: 'skip'`, which passes removed sequences and counts eac
   site.publish([1]);
   const agent = await site.reader();
   await site.reaches(1);
-  const lose = (from, to, upTo) => [site.publish(range(from, to)), site.stream('DEVICES').trim(upTo)];
+  const lose = (from, to, upTo) => {
+    site.publish(range(from, to));
+    site.stream('DEVICES').trim(upTo);
+  };
   lose(2, 4, 3);
   await site.until(() => site.warnings.some((text) => text.includes("gaps: 'skip'")));
   await agent.leave();

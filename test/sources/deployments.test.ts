@@ -26,7 +26,8 @@ test.each(['leaves', 'crashes'])(
     expect([await site.got('dev.b'), site.warnings]).toEqual([[2, 2], []]);
     await site.agentOf('ada').leave();
     await site.join('bob');
-    await (how === 'leaves' ? canary.leave() : site.hostOf('canary').crash());
+    if (how === 'leaves') await canary.leave();
+    else site.hostOf('canary').crash();
     site.publish([4]);
     await site.reaches(4);
     expect(site.warnings).toContainEqual(expect.stringMatching(/version 2 have left.*after sequence 3/));
