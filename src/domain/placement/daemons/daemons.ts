@@ -3,11 +3,10 @@
  * follows from the state, so a new leader continues the moves of its predecessor.
  */
 import { sumOf } from '../../../lib/sum.ts';
-import { hasRunStably, type DaemonMove } from '../../base/daemon.ts';
+import { hasRunStably, STABLE_MS, type DaemonMove } from '../../base/daemon.ts';
 import { memberOf, taskOf, type LedgerEvent } from '../../base/events.ts';
 import type { AgentId, TaskId } from '../../base/ids.ts';
-import type { FleetState, Member, Task } from '../../base/state.ts';
-import { isStableDaemon } from '../../tasks/decide-daemons.ts';
+import { currentAttempt, type FleetState, type Member, type Task } from '../../base/state.ts';
 import type { Avoidance } from '../failing/avoidance.ts';
 import { noteProbe } from '../failing/streaks.ts';
 import type { QueueNeeds } from '../queues.ts';
@@ -76,7 +75,7 @@ export class Daemons {
     return this.#reserved;
   }
 
-  /** Ledger time at which an agent has been up for long enough, or infinity. */
+  /** Ledger time at which an agent has been up for long enough or a daemon becomes stable, or infinity. */
   get nextAt(): number {
     return this.isEmpty ? Infinity : this.#nextAt;
   }
@@ -167,7 +166,11 @@ export class Daemons {
   /** A daemon does not complete, so a stable attempt is what ends its agent's streak of failures. */
   #noteStable(now: number): void {
     for (const task of this.#index.young) {
-      if (!isStableDaemon(task, now)) continue;
+      const stableAt = (currentAttempt(task)?.startedAt ?? now) + STABLE_MS;
+      if (stableAt > now) {
+        this.#nextAt = Math.min(this.#nextAt, Math.max(stableAt, this.#reviewAt));
+        continue;
+      }
       this.#index.update(task, now);
       this.#options.avoidance.memory.becameStable(task, now);
     }
