@@ -27,6 +27,7 @@ const descriptions = {
   snapshotStarts: 'instances that start from a persisted snapshot',
   exactValues: 'values with marks for what JSON lacks',
   typeMarks: 'workflows that have read or saved values with the marks of Python',
+  extendedMarks: 'workflows with the marks that Python writes from format 8 on',
   divergence: 'offers of diverged tasks, and declines them with a report of that kind',
   pipelining: 'a work message before it has answered the previous one',
   atMostOnce: 'tasks with a step that must not begin again',
