@@ -142,7 +142,7 @@ scenarios-update: setup ## rewrite the transcripts in test/scenarios; review the
 simulate: build ## simulate SEEDS fleets under faults and check invariants (KIND: restless, long, large or lone)
 	SEEDS=$(SEEDS) KIND=$(KIND) node dist/test/simulation/simulate.js
 
-soak: build ## run steady loads for a simulated week or year, and report the peaks of memory, keys and stream (half an hour; LOADS, DAYS)
+soak: build ## run steady loads for a simulated week or year, and report the peaks of memory, keys and stream (up to an hour; LOADS, DAYS)
 	DAYS='$(DAYS)' LOADS='$(LOADS)' node dist/test/simulation/soak.js
 
 replay: build ## print the trace of one SEED, a line per transition (TRACE=1: per step; STACKS=1: with stack traces)

@@ -31,7 +31,7 @@ export interface SourceTakeover {
   readonly to: number;
 }
 
-interface SourceVersions {
+export interface SourceVersions {
   readonly takeover?: SourceTakeover;
   /** This attempt of its task runs a lower version again, because the agents of `version` have left. */
   readonly fallback?: { readonly version: number; readonly attempt: number };

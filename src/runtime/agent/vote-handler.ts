@@ -49,7 +49,7 @@ export function ballotIn({ id, seat, choices }: VoteRequest, answer: Answer | un
   const choice = choices === undefined ? undefined : fields?.choice;
   const decision = fields?.decision ?? (choice === undefined ? undefined : 'approve');
   if (!isOneOf(decisions, decision)) {
-    if (decision === undefined && fields?.choice !== undefined)
+    if (choices === undefined && fields?.choice !== undefined)
       throw new Error(
         'a vote can have a `choice` only if its proposal has `choices`; return approve, reject or abstain',
       );
