@@ -132,6 +132,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
   'faults one by one': {
     inCi: 'test/integration/leader-kills.test.ts',
     files: [
+      'test/chaos/scenarios/delayed-appends.test.ts',
       'test/chaos/scenarios/frozen-standby.test.ts',
       'test/hooks/failure-causes.test.ts',
       'test/integration/faults.test.ts',
@@ -139,6 +140,7 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/links/server-search.test.ts',
       'test/restores/bank.test.ts',
       'test/restores/survivors.test.ts',
+      'test/simulation/placement/broken-agents.test.ts',
       'test/sources/cluster.test.ts',
       // It removes each transition of the protocol's charts in turn.
       'test/simulation/fleet/chart-edges.test.ts',
