@@ -6,6 +6,17 @@ const tests = 'simulation/placement/daemons';
 export const daemons: readonly Mutant[] = [
   {
     rule: 'daemons',
+    breaks: 'an agent that ends daemons gets one after another',
+    file: 'src/domain/placement/daemons/move-outcomes.ts',
+    find: 'failures >= FAILURES_MAX',
+    replace: 'false',
+    tests: of(
+      tests,
+      'an agent that keeps daemons down by a final error gets two, and its share after a restart',
+    ),
+  },
+  {
+    rule: 'daemons',
     breaks: 'a daemon runs out of retries',
     file: 'src/domain/tasks/decide-attempts.ts',
     find: ' && task.daemon === undefined',

@@ -416,6 +416,25 @@ describe('balance', () => {
     expect([spread(), events('task.moving').length]).toEqual([{ a: 12 }, moves]);
   });
 
+  test.each([
+    ['a higher version', 2, offline],
+    ['a final error', 1, () => Promise.reject(new DoNotRetry('bad credential'))],
+  ])(
+    'an agent that keeps daemons down by %s gets two, and its share after a restart',
+    async (_, version, fail) => {
+      const { submit, pass, join, spread, agentOf } = await scene('a');
+      const typed = defineTask('watch', { version });
+      await submit(12);
+      await join('bad', { tasks: [typed.handle(fail)] });
+      await pass(900_000);
+      expect(spread()).toEqual({ a: 10 });
+      await agentOf('bad').leave();
+      await join('bad');
+      await pass(60_000);
+      expect(spread()).toEqual({ a: 5, bad: 5 });
+    },
+  );
+
   test('a daemon that keeps failing displaces no working one', async () => {
     const { submit, pass, events } = await scene('ab', {
       body: ({ task, signal, sim }) =>

@@ -1,6 +1,6 @@
 /**
- * The part of placement that concerns daemons: where one starts, which must leave their agents, and which moves for balance. All of it
- * follows from the state, so a new leader continues the moves of its predecessor.
+ * The part of placement that concerns daemons: where one starts, which must leave their agents, and which moves for balance. A move
+ * is in the state, so a new leader continues that of its predecessor.
  */
 import { sumOf } from '../../../lib/sum.ts';
 import { hasRunStably, STABLE_MS, type DaemonMove } from '../../base/daemon.ts';
@@ -13,6 +13,7 @@ import type { QueueNeeds } from '../queues.ts';
 import { isRoomier, type Room } from '../rooms.ts';
 import { nextMove, weightOf, type MoveRules } from './balance.ts';
 import { DaemonIndex, needsOf } from './daemon-index.ts';
+import { MoveOutcomes } from './move-outcomes.ts';
 
 /** An agent that crashes soon after each start must not attract working daemons. */
 const UPTIME_MS_MIN = 30_000;
@@ -48,6 +49,7 @@ export class Daemons {
   readonly #state: FleetState;
   readonly #options: DaemonsOptions;
   readonly #index = new DaemonIndex();
+  readonly #outcomes = new MoveOutcomes();
   /** The daemon that moves for balance, until its next attempt has started. */
   #moving: Task | undefined;
   #reserved: AgentId | undefined;
@@ -96,6 +98,7 @@ export class Daemons {
 
   update(task: Task): void {
     this.#index.update(task, this.#state.at);
+    this.#outcomes.update(task, this.#state.at);
     const to = task.daemon?.move?.to;
     if (to !== undefined) {
       this.#moving = task;
@@ -139,6 +142,7 @@ export class Daemons {
     this.#nextAt = Math.min(...members.map(readyAt).filter((at) => at > now));
     this.#awaited.clear();
     this.#noteStable(now);
+    this.#outcomes.prune(this.#state);
     if (this.#moving === undefined) this.#rebalance(members.filter(this.#options.isOpen), now, actions);
   }
 
@@ -172,6 +176,7 @@ export class Daemons {
         continue;
       }
       this.#index.update(task, now);
+      this.#outcomes.update(task, now);
       this.#options.avoidance.memory.becameStable(task, now);
     }
   }
@@ -190,6 +195,7 @@ export class Daemons {
       const streak = avoidance.memory.streaks.longOf(next.to.id, type);
       if (streak !== undefined) noteProbe(streak, now);
       move(next.task, { cause: 'balance', to: next.to.id });
+      this.#outcomes.moved(next.task, next.to);
       return;
     }
   }
@@ -199,6 +205,7 @@ export class Daemons {
     const { avoidance, isAble, roomFor } = this.#options;
     const { type } = needs.requirement;
     if (!isAble(id, needs) || avoidance.isExcluded(id, type)) return false;
+    if (this.#outcomes.bars(id, type)) return false;
     if ((avoidance.memory.streaks.longOf(id, type)?.probeAt ?? now) > now) return false;
     if (roomFor(id, needs) !== undefined) return true;
     this.#awaited.set(id, needs);
