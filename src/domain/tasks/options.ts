@@ -254,7 +254,7 @@ export const taskOptions = {
   replaces: {
     value: { kind: 'flag' },
     label: 'Replaces',
-    help: 'cancel the task that has the name if it has not begun, and otherwise wait for its end',
+    help: 'cancel the task that has the name if it has not begun or is a daemon, and otherwise wait for its end',
     hiddenFrom: ['mcp', 'console'],
     format: formatFor.taskNames,
   },
