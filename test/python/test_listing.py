@@ -10,11 +10,13 @@ import conclave
 
 def test_a_list_follows_its_pages(fleet, monkeypatch):
     monkeypatch.setattr(conclave.client, "_PAGE_ITEMS_MAX", 2)
-    runs = [fleet.submit(conclave.TaskType("listed", version=2), tags=[f"side-{number % 2}"]) for number in range(5)]
+    runs = [
+        fleet.submit(conclave.TaskType("paged-list", version=2), tags=[f"side-{number % 2}"]) for number in range(5)
+    ]
     ids = [run.id for run in runs]
 
     def listed(**filter):
-        return [each["id"] for each in fleet.tasks("listed", **filter)]
+        return [each["id"] for each in fleet.tasks("paged-list", **filter)]
 
     assert listed() == listed(since=datetime(2020, 1, 1, tzinfo=UTC), on_version=2, status="open") == ids
     assert (listed(tag="side-1"), listed(order="newest", limit=3), listed(until="1h")) == (ids[1::2], ids[:1:-1], [])
