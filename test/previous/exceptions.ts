@@ -3,13 +3,6 @@ import type { TestException } from './verdict.ts';
 
 export const exceptions: readonly TestException[] = [
   {
-    file: 'test/archive/storage.test.ts',
-    test: 'room > archived runs go before a value is refused or an ended task is dropped',
-    error: 'to be less than or equal to 1000000',
-    kind: 'corrected result',
-    reason: 'Archived runs keep a tenth of the stream beside other data, so that their names stay protected.',
-  },
-  {
     file: 'test/machines/records.test.ts',
     test: 'the chart of a task > has no unused transition or unreachable state',
     error: 'expected [ …(2) ] to deeply equal []',
