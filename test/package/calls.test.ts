@@ -63,8 +63,8 @@ test('an account takes typed calls, and a throw rejects only its own', async () 
     await alice.call('deposit', 50);
     const { balance } = await alice.state();
     console.log(balance satisfies number);
-    console.log(await alice.call('withdraw', 80).catch((error) => error instanceof InsufficientFunds));
-    console.log((await alice.call('withdraw', 20)) satisfies number);
+    console.log(await alice.call('withdraw', { id: 'w1', amount: 80 }).catch((error) => error instanceof InsufficientFunds));
+    console.log((await alice.call('withdraw', { id: 'w2', amount: 20 })) satisfies number);
     async function mistakes() {
       // @ts-expect-error
       await alice.call('depost', 50);
