@@ -72,6 +72,21 @@ test('refused messages are retried by the highest version that is present', asyn
   expect(await site.got()).toEqual(range(1, 8));
 });
 
+test('explain says that a retry waits for the higher version', async () => {
+  const site = await sourceSite();
+  site.publish([1]);
+  await site.reader({ route: () => 'wrong' });
+  await site.reaches(1);
+  await site.reader({ version: 2 }, { id: 'next' });
+  await site.fleet.pause('type:readings:refused');
+  await site.fleet.retryMany({ type: 'readings:refused' });
+  const { tasks } = await site.fleet.tasks({ type: 'readings:refused' });
+  const { agents } = await site.fleet.explain(tasks[0].id);
+  expect(agents.find(({ id }) => id === 'reader').obstacles).toMatchObject([
+    { text: expect.stringContaining('lower version of the source') },
+  ]);
+});
+
 test('the check warns of a rename, and its remedy repeats and skips nothing', async () => {
   const site = await reading();
   const { fleet } = site;

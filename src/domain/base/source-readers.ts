@@ -1,6 +1,6 @@
-/** The agents that can run a source, and the version of it that placement prefers. */
+/** The agents that can run a source. */
 import type { AgentId } from './ids.ts';
-import { isSourceTask, type SourceCode } from './source.ts';
+import type { SourceCode } from './source.ts';
 import type { FleetState } from './state.ts';
 
 export interface SourceReader extends SourceCode {
@@ -17,12 +17,4 @@ export function readersOf({ members }: FleetState, name: string): SourceReader[]
       readers.push({ agent, stream: source.stream, ...source.code });
   }
   return readers.sort((a, b) => a.version - b.version);
-}
-
-/** The lowest version of `source` that gets its tasks of this type now. The retry of a refused message needs the newest `route`. */
-export function preferredVersion(state: FleetState, source: string, type: string): number {
-  const version = isSourceTask({ type, source })
-    ? state.sources.get(source)?.takeover?.to
-    : readersOf(state, source).at(-1)?.version;
-  return version ?? 0;
 }

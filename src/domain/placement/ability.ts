@@ -13,7 +13,6 @@ import type { MaxPayloadOf } from './message-size.ts';
 import { isPresent, type FleetState, type Member } from '../base/state.ts';
 import type { Requirement } from './pending-task.ts';
 import type { AgentFeature, FeaturesOf } from '../formats/agent-features.ts';
-import { preferredVersion } from '../base/source-readers.ts';
 
 /** The properties of an agent that determine which tasks it can take. */
 export interface Ability {
@@ -176,18 +175,11 @@ export function missingFeatures(
 
 /** An agent that announces no versions may take what no version above the first has run. */
 export function hasVersion({ versions }: Pick<Ability, 'versions'>, requirement: Requirement): boolean {
-  const { type, version, needsAnnounced } = requirement;
-  if (version === undefined || versions === undefined) return true;
+  const { type, version, needsAnnounced, source = type, sourceVersion } = requirement;
+  if (versions === undefined) return true;
+  if (sourceVersion !== undefined && versionIn(versions, source) < sourceVersion) return false;
+  if (version === undefined) return true;
   return versions === 'none' ? needsAnnounced !== true : versionIn(versions, type) >= version;
-}
-
-/** False if the task is a source's, and is kept for the agents with a higher version of that source. */
-export function hasPreferredVersion(
-  state: FleetState,
-  { versions }: Ability,
-  { source, type }: Requirement,
-): boolean {
-  return source === undefined || versionIn(versions, source) >= preferredVersion(state, source, type);
 }
 
 export type Lack =

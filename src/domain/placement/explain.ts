@@ -30,6 +30,7 @@ import {
   featureText,
   fullRoleText,
   olderHookText,
+  olderSourceText,
   otherCodeText,
   versionText,
   retiredText,
@@ -70,7 +71,7 @@ import type { FailingAgent } from './failing/failing-agent.ts';
 import { failingObstacles } from './failing/obstacles.ts';
 import { isForRetired } from './retirement.ts';
 import { votersOf } from '../votes/panel.ts';
-import { withPreferredVersion } from './hook-versions.ts';
+import { withPreferredVersion } from './preferred-versions.ts';
 
 /** Facts that are not in the replicated state. */
 export interface LiveFacts extends Announcements {
@@ -167,7 +168,7 @@ function chancesOf(fleet: FleetState, task: Task, sight: LiveFacts): Chance[] {
   const { members } = fleet;
   const abilities = presentAbilities(fleet, sight);
   const avoided = codesToAvoid(requirementOf(task), abilities);
-  const preferred = withPreferredVersion(fleet, requirementOf(task), abilities);
+  const preferred = withPreferredVersion(fleet, requirementOf(task), () => abilities);
   const avoidsRetired = !isForRetired(fleet, preferred ?? requirementOf(task), abilities);
   const only = task.spec.options?.agent;
   const candidates = [...members.values()].filter((member) =>
@@ -185,7 +186,7 @@ function chancesOf(fleet: FleetState, task: Task, sight: LiveFacts): Chance[] {
       canHandle(abilityOf(member.profile), preferred) &&
       !hasVersion(announced, preferred)
     )
-      obstacles.unshift(olderHookText);
+      obstacles.unshift(preferred.source === undefined ? olderHookText : olderSourceText);
     if (avoidsRetired && member.profile.retired === true) obstacles.unshift(retiredText(member));
     // A handler with other code is closer than none.
     const base = canHandle(abilityOf(member.profile), requirementOf(task)) ? 0 : 0.5;

@@ -82,6 +82,12 @@ export function retiredText({ id }: Member): Obstacle {
   return { kind: 'handler', text: 'is retired', remedy: `conclave resume ${id}` };
 }
 
+export const olderSourceText: Obstacle = {
+  kind: 'handler',
+  text: 'has a lower version of the source than another agent',
+  remedy: 'wait for an agent with the higher version; this one gets the task once there is none',
+};
+
 export const olderHookText: Obstacle = {
   kind: 'handler',
   text: "has a lower version than the hook's payload",

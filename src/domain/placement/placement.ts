@@ -1,7 +1,8 @@
 /**
  * Assigns tasks to agents. Tasks go by priority, then by the turn of their group, then by age; the least loaded agent is chosen,
- * and ties rotate. Agents with the same handlers and capabilities form a class with one heap, and tasks with the same requirement
- * form a queue (`queues.ts`), so a choice scans classes and queues, never all agents, groups or tasks. `limiter.ts` applies limits.
+ * and ties rotate. Agents with the same handlers and capabilities form a class with one heap (`class-index.ts`), and tasks with the same
+ * requirement form a queue (`queues.ts`), so a choice scans classes and queues, never all agents, groups or tasks.
+ * `limiter.ts` applies limits.
  *
  * A resident instance, or a woken task with large saved values, goes back to the agent that has its state (`cached-values.ts`), unless that is much busier.
  * Failures come before that preference: `failing/avoidance.ts` keeps tasks from the agents that fail them.
@@ -18,20 +19,12 @@
  * This is the leader's index over the state, rebuilt when a term starts. `placement-reference.ts` in the tests is the slow reference
  * implementation.
  */
-import {
-  abilityOf,
-  canTake,
-  classKeyOf,
-  hasPreferredVersion,
-  presentAbilities,
-  type PresentAbility,
-} from './ability.ts';
+import { canTake } from './ability.ts';
+import { ClassIndex } from './class-index.ts';
 import { HookWaits } from './hook-waits.ts';
-import { codesToAvoid } from './other-code.ts';
-import { codeIn, versionIn } from '../versions/versions.ts';
-import { Heap, KeyedHeap } from '../../lib/heap.ts';
+import { versionIn } from '../versions/versions.ts';
+import { Heap } from '../../lib/heap.ts';
 import { keepsStatus, memberOf, taskOf, type LedgerEvent } from '../base/events.ts';
-import { RECEIVABLE_BYTES } from './message-size.ts';
 import { pauseOf, requirementOf, signatureOf } from './pending-task.ts';
 import type { AgentId, TaskId } from '../base/ids.ts';
 import { busySince, isQuieter, isRoomier, quietRoomOf, type QuietRoom, type Room } from './rooms.ts';
@@ -61,12 +54,10 @@ import { isCachedAfter, isResidentAfter } from '../workflows/cached-values.ts';
 import type { PlacementOptions } from './placement-options.ts';
 import { changesRequirement, endsWait } from './queue-changes.ts';
 import { fullRolesOf, runningRoleOf } from '../base/actor-tasks.ts';
-import { close, leastPenalised, nextOf, takesNow, type AgentClass, type Penalty } from './agent-class.ts';
+import { close, leastPenalised, nextOf, type AgentClass, type Penalty } from './agent-class.ts';
 import { Avoidance } from './failing/avoidance.ts';
 import { SeedSupport } from './seed-support.ts';
-import { isForRetired } from './retirement.ts';
 import { ReplayShares } from './replay-shares.ts';
-import { withPreferredVersion } from './hook-versions.ts';
 import { Daemons, type DaemonActions } from './daemons/daemons.ts';
 import type { Scoped } from '../limits/scopes.ts';
 
@@ -103,11 +94,7 @@ export class Placement {
   readonly #hookWaits: HookWaits;
   readonly #limiter: Limiter;
   readonly #replayShares: ReplayShares;
-  readonly #classes = new Map<string, AgentClass>();
-  readonly #classOf = new Map<AgentId, AgentClass>();
-  readonly #matching = new Map<string, readonly AgentClass[]>();
-  /** Computed only for tasks whose agent depends on which others are present, and again after any agent has changed. */
-  #present: readonly PresentAbility[] | null = null;
+  readonly #classes: ClassIndex;
   readonly #turns = new Map<AgentId, number>();
   readonly #touched = new Set<AgentId>();
   #turn = 0;
@@ -129,14 +116,15 @@ export class Placement {
   constructor(state: FleetState, options: PlacementOptions) {
     this.#state = state;
     this.#options = options;
+    this.#classes = new ClassIndex(state, options);
     this.#hookWaits = new HookWaits(state, (task) => this.#add(task));
     this.#limiter = new Limiter(state, this.#waiting);
     this.#replayShares = new ReplayShares(state);
     this.avoidance = new Avoidance(state, {
       ...options,
       queues: this.#waiting,
-      isAble: (id, wanted) => this.#isAble(id, wanted),
-      isFree: (id, queue) => this.#matchingClasses(queue).some(({ rooms }) => rooms.get(id) !== undefined),
+      isAble: (id, wanted) => this.#classes.isAble(id, wanted),
+      isFree: (id, queue) => this.#classes.matching(queue).some(({ rooms }) => rooms.get(id) !== undefined),
       best: (queue, penalty) => {
         const room = this.#best(queue, penalty);
         // A task that must run alone would be moved from a busy agent to any idle one.
@@ -152,7 +140,7 @@ export class Placement {
     this.offers = new Offers(state, {
       classWithRoom: (id) => {
         this.#refresh();
-        const agentClass = this.#classOf.get(id);
+        const agentClass = this.#classes.of(id);
         return agentClass?.rooms.get(id) === undefined ? undefined : agentClass;
       },
       admits,
@@ -161,7 +149,7 @@ export class Placement {
     this.daemons = new Daemons(state, {
       avoidance: this.avoidance,
       isOpen: (member) => this.#isOpen(member),
-      isAble: (id, needs) => this.#isAble(id, needs),
+      isAble: (id, needs) => this.#classes.isAble(id, needs),
       roomFor: (id, needs) => this.#roomFor(id, needs),
       couldStart: (task) => admits(task.spec) && isReadable(task),
       onReserved: (id) => this.touch(id),
@@ -393,7 +381,7 @@ export class Placement {
     if (queue.requirement.role === undefined || spec.parent === undefined) return undefined;
     const sibling = this.#latestActors.get(spec.parent.id);
     const agent = sibling && currentAttempt(sibling)?.agent;
-    const hasRoom = agent !== undefined && this.#classOf.get(agent)?.rooms.get(agent) !== undefined;
+    const hasRoom = agent !== undefined && this.#classes.of(agent)?.rooms.get(agent) !== undefined;
     return hasRoom && this.#couldRunOn(agent, queue) ? agent : undefined;
   }
 
@@ -401,7 +389,7 @@ export class Placement {
   #cachingAgent(queue: Queue, task: Task, best: Room): AgentId | undefined {
     const last = task.durable === undefined ? undefined : currentAttempt(task);
     if (last?.end !== 'suspended' || queue.isAlone || queue.requirement.agent !== undefined) return undefined;
-    const agentClass = this.#classOf.get(last.agent);
+    const agentClass = this.#classes.of(last.agent);
     const room = agentClass?.rooms.get(last.agent);
     if (agentClass === undefined || room === undefined || room.load > best.load + EXTRA_LOAD_MAX)
       return undefined;
@@ -413,10 +401,10 @@ export class Placement {
     const isKept =
       this.#state.members.get(last.agent)?.incarnation === last.incarnation &&
       (isResident || (features.includes('cache') && isCachedAfter(task, last)));
-    if (!isKept || !this.#matchingClasses(queue).includes(agentClass)) return undefined;
+    if (!isKept || !this.#classes.matching(queue).includes(agentClass)) return undefined;
     const { type } = task.spec;
     const hasNewer =
-      versionIn(this.#classOf.get(best.key)?.ability.versions, type) > versionIn(versions, type);
+      versionIn(this.#classes.of(best.key)?.ability.versions, type) > versionIn(versions, type);
     return hasNewer ? undefined : last.agent;
   }
 
@@ -439,12 +427,12 @@ export class Placement {
   }
 
   #couldRunOn(agent: AgentId, queue: Queue): boolean {
-    const agentClass = this.#classOf.get(agent);
+    const agentClass = this.#classes.of(agent);
     return (
       !queue.isAlone &&
       (queue.requirement.agent ?? agent) === agent &&
       agentClass !== undefined &&
-      this.#matchingClasses(queue).includes(agentClass) &&
+      this.#classes.matching(queue).includes(agentClass) &&
       pauseOf(this.#state, queue.requirement) === undefined &&
       this.avoidance.barsOf(queue)?.(agent) !== Infinity &&
       this.#limiter.isOpen(queue)
@@ -454,22 +442,10 @@ export class Placement {
   /** Only for a daemon. */
   #roomFor(id: AgentId, needs: QueueNeeds): Room | undefined {
     this.#refresh();
-    const agentClass = this.#classOf.get(id);
-    return agentClass && this.#matchingClasses(needs).includes(agentClass)
+    const agentClass = this.#classes.of(id);
+    return agentClass && this.#classes.matching(needs).includes(agentClass)
       ? (agentClass.rooms.get(id) ?? this.#daemonRooms.get(id))
       : undefined;
-  }
-
-  /** Whether the agent could take such tasks if it had a free slot. */
-  #isAble(id: AgentId, wanted: QueueNeeds): boolean {
-    const { requirement } = this.#currentNeeds(wanted);
-    const ability = this.#classOf.get(id)?.ability;
-    if (ability === undefined || !canTake(ability, requirement)) return false;
-    if (!hasPreferredVersion(this.#state, ability, requirement)) return false;
-    if (ability.isRetired !== true && requirement.decliners === undefined) return true;
-    this.#present ??= presentAbilities(this.#state, this.#options);
-    if (ability.isRetired === true && !isForRetired(this.#state, requirement, this.#present)) return false;
-    return !codesToAvoid(requirement, this.#present).has(codeIn(ability.versions, requirement.type));
   }
 
   #add(task: Task): void {
@@ -519,7 +495,7 @@ export class Placement {
       isAlone: true,
       lane: MAIN_LANE,
     };
-    const ability = this.#classOf.get(member.id)?.ability;
+    const ability = this.#classes.of(member.id)?.ability;
     if (!this.#isOpen(member) || ability === undefined || !canTake(ability, wanted.requirement)) return true;
     const other = this.#quietest(wanted);
     if (other === undefined || other.used === 0) return other !== undefined;
@@ -542,12 +518,12 @@ export class Placement {
   #bestUnreserved(queue: Queue, penalty: Penalty | undefined): Room | undefined {
     if (penalty !== undefined)
       return leastPenalised(
-        this.#matchingClasses(queue).map(({ rooms }) => rooms),
+        this.#classes.matching(queue).map(({ rooms }) => rooms),
         penalty,
         isRoomier,
       );
     let best: Room | undefined;
-    for (const each of this.#matchingClasses(queue)) {
+    for (const each of this.#classes.matching(queue)) {
       const room = nextOf(each.rooms, queue.requirement);
       if (room !== undefined && (best === undefined || isRoomier(room, best))) best = room;
     }
@@ -562,7 +538,7 @@ export class Placement {
   }
 
   #quietest(wanted: QueueNeeds, penalty = this.avoidance.barsOf(wanted)): QuietRoom | undefined {
-    const classes = this.#matchingClasses(wanted);
+    const classes = this.#classes.matching(wanted);
     for (const each of classes) this.#sortQuiet(each);
     if (penalty !== undefined)
       return leastPenalised(
@@ -586,49 +562,10 @@ export class Placement {
     unsorted.clear();
   }
 
-  /** The version that a failure hook needs depends on the agents that are present. */
-  #currentNeeds(wanted: QueueNeeds): QueueNeeds {
-    if (wanted.requirement.preferredVersion === undefined) return wanted;
-    this.#present ??= presentAbilities(this.#state, this.#options);
-    const requirement = withPreferredVersion(this.#state, wanted.requirement, this.#present);
-    return requirement === null
-      ? wanted
-      : { ...wanted, requirement, signature: `${wanted.signature}>preferred` };
-  }
-
-  #matchingClasses(wanted: QueueNeeds): readonly AgentClass[] {
-    const queue = this.#currentNeeds(wanted);
-    let able = this.#ableClasses(queue);
-    if (queue.requirement.source !== undefined)
-      able = able.filter(({ ability }) => hasPreferredVersion(this.#state, ability, queue.requirement));
-    if (queue.requirement.continuesVersion !== true || !able.some(hasRetiredRoom)) return able;
-    this.#present ??= presentAbilities(this.#state, this.#options);
-    if (isForRetired(this.#state, queue.requirement, this.#present)) return able;
-    return able.filter(({ ability }) => ability.isRetired !== true);
-  }
-
-  #ableClasses(queue: QueueNeeds): readonly AgentClass[] {
-    if (queue.requirement.decliners !== undefined) return this.#classesWithOtherCode(queue);
-    let matching = this.#matching.get(queue.signature);
-    if (matching === undefined) {
-      matching = [...this.#classes.values()].filter((each) => takesNow(each, queue.requirement));
-      this.#matching.set(queue.signature, matching);
-    }
-    return matching;
-  }
-
-  #classesWithOtherCode({ requirement }: QueueNeeds): readonly AgentClass[] {
-    this.#present ??= presentAbilities(this.#state, this.#options);
-    const avoided = codesToAvoid(requirement, this.#present);
-    return [...this.#classes.values()].filter(
-      (each) => takesNow(each, requirement) && !avoided.has(codeIn(each.ability.versions, requirement.type)),
-    );
-  }
-
   /** Fast path for an assignment that changes only the agent's free capacity. Returns false if a full refresh is needed. */
   #tookSlot(id: AgentId): boolean {
     const member = this.#state.members.get(id);
-    const agentClass = this.#classOf.get(id);
+    const agentClass = this.#classes.of(id);
     if (member?.apart !== null || agentClass === undefined || fullRolesOf(member).length > 0) return false;
     this.#refreshRoom(member, agentClass);
     return true;
@@ -636,25 +573,17 @@ export class Placement {
 
   #refresh(): void {
     if (this.#touched.size === 0) return;
-    this.#present = null;
     for (const id of this.#touched) this.#refreshOne(id);
     this.#touched.clear();
   }
 
   #refreshOne(id: AgentId): void {
     const member = this.#state.members.get(id);
-    const now = member === undefined ? undefined : this.#classFor(member);
-    const before = this.#classOf.get(id);
-    if (before !== undefined && before !== now) close(before, id);
+    const now = this.#classes.update(id, member);
     this.#refreshIsolation(id, member);
     this.#daemonRooms.delete(id);
     this.seedSupport.update(id, member, this.#options.featuresOf);
-    if (member === undefined || now === undefined) {
-      this.#classOf.delete(id);
-      return;
-    }
-    this.#classOf.set(id, now);
-    this.#refreshRoom(member, now);
+    if (member !== undefined && now !== undefined) this.#refreshRoom(member, now);
   }
 
   #refreshRoom(member: Member, now: AgentClass): void {
@@ -689,37 +618,6 @@ export class Placement {
   #isOpen({ id, status }: Member): boolean {
     return status === 'alive' && this.#options.isEligible(id);
   }
-
-  #classFor(member: Member): AgentClass {
-    const { profile } = member;
-    const { maxPayloadOf, featuresOf, versionsOf } = this.#options;
-    const maxPayload = maxPayloadOf === undefined ? Infinity : (maxPayloadOf(member) ?? RECEIVABLE_BYTES);
-    const announced = featuresOf?.(member);
-    const isUnheard = announced === null;
-    const features = isUnheard ? [] : announced;
-    const versions = versionsOf === undefined ? undefined : (versionsOf(member) ?? []);
-    const holding = this.#options.holdingOf?.(member);
-    const fullRoles = fullRolesOf(member);
-    const key = `${classKeyOf(profile, { maxPayload, features, versions, holding })}|${fullRoles.join()}|${isUnheard}`;
-    let found = this.#classes.get(key);
-    if (found === undefined) {
-      found = {
-        ability: { ...abilityOf(profile), maxPayload, features, versions, holding },
-        isUnheard,
-        fullRoles,
-        rooms: new KeyedHeap(isRoomier),
-        quiet: new KeyedHeap(isQuieter),
-        unsorted: new Map(),
-      };
-      this.#classes.set(key, found);
-      this.#matching.clear();
-    }
-    return found;
-  }
-}
-
-function hasRetiredRoom({ ability, rooms }: AgentClass): boolean {
-  return ability.isRetired === true && rooms.peek() !== undefined;
 }
 
 function isAhead(a: Head, b: Head): boolean {
