@@ -23,7 +23,7 @@ interface Picture {
   readonly name: string;
   readonly scheme: 'light' | 'dark';
   readonly address: string;
-  /** Shows only the elements that match `selector`, in a window of this width, so that they stay legible in the README. */
+  /** Shows only the elements that match `selector`, in a window of this width, so that they stay legible within a page. */
   readonly crop?: { readonly width: number; readonly selector: string };
   /** Interaction before the screenshot. */
   readonly act?: (page: Page) => Promise<void>;
@@ -78,10 +78,12 @@ async function takeAll(story: StagedStory, all: readonly Picture[]): Promise<voi
   }
 }
 
-/** Runs the README's first program as its reader does: once with a crash, and once more. */
+/** Runs the README's workflow as its reader does: once with a crash, and once more. */
 async function takeCheckout(): Promise<void> {
-  const [program] = stepsOf(textOf('README.md'));
-  if (program?.kind !== 'save') throw new Error('the README does not begin with a program');
+  const program = stepsOf(textOf('README.md')).find(
+    (step) => step.kind === 'save' && step.file === 'checkout.mts',
+  );
+  if (program?.kind !== 'save') throw new Error('the README has no checkout.mts');
   // Inside the package, the name `conclave` resolves to the package itself.
   const cwd = join(root, 'dist');
   writeFileSync(join(cwd, program.file), program.text);

@@ -250,6 +250,7 @@ async function packClone(): Promise<string> {
 async function installInto(cwd: string, source: string): Promise<void> {
   mkdirSync(cwd);
   writeFileSync(join(cwd, 'package.json'), '{ "name": "theirs", "private": true }');
+  writeFileSync(join(cwd, '.npmrc'), 'allow-git=root\n');
   const { version } = JSON.parse(readFileSync(join(root, 'node_modules/zod/package.json'), 'utf8')) as {
     version: string;
   };

@@ -15,12 +15,15 @@ import { binary } from '../support/nats-server.ts';
 import { packedArchive } from '../support/packed-package.ts';
 import { outputPattern, stepsOf, withValues, type TutorialStep } from '../support/tutorial.ts';
 import { PATIENCE_MS } from '../support/until.ts';
+import { natsCommandFolder } from '../support/nats-command.ts';
+import { otherNode } from '../support/other-runtimes.ts';
 
 /** A command that keeps running. */
 interface Terminal {
   readonly script: string;
   /** Waits until the unread output matches, and returns the values of its placeholders. */
   read(output: string): Promise<Values>;
+  hasPrintedOrEnded(text: string): boolean;
   interrupt(): Promise<void>;
 }
 
@@ -33,6 +36,8 @@ interface Reader {
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-start-pages-'));
+const NODE_WATCH_LINES =
+  /^(Restarting|Failed running|Completed running|Change detected|Waiting for graceful|Gracefully restarted).*\n/gm;
 const pages = pagesAfter('README.md');
 /** The index offers these after the start path, in the same folder. */
 const furtherPages = textOf('docs/README.md').match(/(?<=^- .*\(start\/)[\w.-]+/gm) ?? [];
@@ -55,29 +60,18 @@ test('install.md sets up the same project as the README, and leads to the same p
 });
 
 test('the README and the start pages work as printed, in order', { timeout: 8 * PATIENCE_MS }, async () => {
-  // The guide to web services continues with the same project.
-  const text = [
-    'README.md',
-    ...[...pages, ...furtherPages].map((page) => `docs/start/${page}`),
-    'docs/guides/web-service.md',
-  ]
-    .map((path) => textOf(path))
-    .join('\n')
-    .replaceAll(/\b3000\b/g, String(await freePort()))
-    // An archive installs the same files as the git URL, without building them again.
-    .replaceAll('git+file:///path/to/conclave', await packedArchive());
-  // `make` is for the clone.
-  const steps = stepsOf(text).filter((step) => step.kind !== 'run' || !step.script.startsWith('make '));
-  // The README shows its first program's output before the installation, which a reader does first.
-  steps.unshift(
-    ...steps.splice(
-      steps.findIndex((step) => step.kind === 'run' && startsFleet(step.script)),
-      1,
-    ),
-  );
   const reader = await newReader();
-  await follow(steps, reader);
+  await follow(readersSteps(await startPages()), reader);
   await checkTypes(reader.cwd);
+  await watchElection(reader);
+});
+
+test("they also work with Node's own type stripping", { timeout: 8 * PATIENCE_MS }, async ({ skip }) => {
+  const node = (await otherNode(24)) ?? skip();
+  const text = (await startPages())
+    .replaceAll('npx tsx watch', 'npx tsx --watch')
+    .replaceAll('npx tsx', node);
+  await follow(readersSteps(text), await newReader());
 });
 
 test(
@@ -90,6 +84,42 @@ test(
     await follow(stepsOf(text), await newReader());
   },
 );
+
+async function startPages(): Promise<string> {
+  // The guide to web services continues with the same project.
+  return (
+    [
+      'README.md',
+      ...[...pages, ...furtherPages].map((page) => `docs/start/${page}`),
+      'docs/guides/web-service.md',
+    ]
+      .map((path) => textOf(path))
+      .join('\n')
+      .replaceAll(/\b3000\b/g, String(await freePort()))
+      // An archive installs the same files as the git URL, without building them again.
+      .replaceAll('git+file:///path/to/conclave', await packedArchive())
+  );
+}
+
+/** `make` is for the clone, and `watchElection` runs the `nats` command. */
+function readersSteps(text: string): TutorialStep[] {
+  return stepsOf(text).filter((step) => step.kind !== 'run' || !/^(make|nats) /.test(step.script));
+}
+
+async function watchElection(reader: Reader): Promise<void> {
+  const bin = await natsCommandFolder();
+  if (bin === null) {
+    process.stderr.write('SKIPPED: there is no nats command, and no Go to build it with\n');
+    return;
+  }
+  const { script, output } = stepsOf(textOf('README.md')).find((step) => step.script?.startsWith('nats '));
+  const terminal = openTerminal(`${bin}/${script}`, reader);
+  onTestFinished(() => terminal.interrupt());
+  // The command does not say when it has subscribed, so the program runs until an election has been seen.
+  do await run('npx tsx hunters.mts', '…\n', reader);
+  while (!terminal.hasPrintedOrEnded('candidacy'));
+  await terminal.read(`…\n${output}…\n`);
+}
 
 function pagesAfter(path: string): string[] {
   const [, next] = /^\**Next\b.*?([\w-]+\.md)\)/m.exec(textOf(path)) ?? [];
@@ -111,8 +141,8 @@ async function follow(steps: readonly TutorialStep[], reader: Reader): Promise<v
       writeFileSync(join(cwd, step.file), parts.join(step.text + step.above));
     } else if (step.kind === 'interrupt') await terminals.pop()?.interrupt();
     else if (step.kind === 'look') {
-      const terminal = terminals.find(({ script }) => script.includes('tsx watch'));
-      if (terminal === undefined) throw new Error('tsx watch is not running');
+      const terminal = terminals.find(({ script }) => script.includes('watch '));
+      if (terminal === undefined) throw new Error('the service is not running');
       Object.assign(values, await terminal.read(step.output));
     } else if (step.keepsRunning) {
       // The commands before the last one end by themselves. An installation among them must not use up the time for the last one's output.
@@ -150,7 +180,9 @@ function openTerminal(script: string, { cwd, env }: Reader): Terminal {
   const hasEnded = () => running.exitCode !== null || running.signalCode !== null;
   let unread = '';
   // tsx clears the screen when it restarts.
-  running.stdout.on('data', (data: Buffer) => (unread += stripVTControlCharacters(data.toString())));
+  running.stdout.on('data', (data: Buffer) => {
+    unread = (unread + stripVTControlCharacters(data.toString())).replaceAll(NODE_WATCH_LINES, '');
+  });
   return {
     script,
     async read(output) {
@@ -162,6 +194,7 @@ function openTerminal(script: string, { cwd, env }: Reader): Terminal {
       unread = '';
       return values;
     },
+    hasPrintedOrEnded: (text) => unread.includes(text) || hasEnded(),
     async interrupt() {
       // As a terminal does, to the whole process group.
       if (!hasEnded()) process.kill(-Number(running.pid), 'SIGINT');
@@ -193,6 +226,7 @@ async function checkTypes(cwd: string): Promise<void> {
   const compilerOptions = {
     strict: true,
     noEmit: true,
+    allowImportingTsExtensions: true,
     skipLibCheck: true,
     module: 'nodenext',
     types: ['node'],

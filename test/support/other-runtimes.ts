@@ -1,4 +1,4 @@
-/** Other versions of Node and XState, and Deno, from npm. They are kept in `.local`. */
+/** Other versions of Node, npm and XState, and Deno, from npm. They are kept in `.local`. */
 import { execa, ExecaError } from 'execa';
 import { join } from 'node:path';
 import { makeOnce } from './make-once.ts';
@@ -8,6 +8,11 @@ const platform = `${process.platform}-${process.arch}`;
 
 export function otherNode(version: number): Promise<string | null> {
   return fetched(`node-${version}`, `node-${platform}@${version}`, 'package/bin/node');
+}
+
+/** The folder of the package, which bundles its dependencies. */
+export function otherNpm(version: number): Promise<string | null> {
+  return fetched(`npm-${version}`, `npm@${version}`, 'package');
 }
 
 export function deno(version: string): Promise<string | null> {
