@@ -14,7 +14,9 @@ import { noUnstableValue } from './rules/no-unstable-value.ts';
 import { noClockInSchema } from './rules/no-clock-in-schema.ts';
 import { noConstantNameInLoop } from './rules/no-constant-name-in-loop.ts';
 import { noIdOutsideStep } from './rules/no-id-outside-step.ts';
+import { noResourceAcrossWait } from './rules/no-resource-across-wait.ts';
 import { noTimerOutsideStep } from './rules/no-timer-outside-step.ts';
+import { noUnstableTemporal } from './rules/no-unstable-temporal.ts';
 import { noWaitInStep } from './rules/no-wait-in-step.ts';
 
 /** The plugin's types are its own, so that a project with only oxlint needs none of ESLint. */
@@ -54,7 +56,9 @@ const warnings = {
   'no-clock-in-schema': noClockInSchema,
   'no-constant-name-in-loop': noConstantNameInLoop,
   'no-id-outside-step': noIdOutsideStep,
+  'no-resource-across-wait': noResourceAcrossWait,
   'no-timer-outside-step': noTimerOutsideStep,
+  'no-unstable-temporal': noUnstableTemporal,
   'no-wait-in-step': noWaitInStep,
 };
 

@@ -3,15 +3,19 @@ import type { Node } from 'estree';
 import { ancestorsOf, dottedNameOf, functionAround } from './nodes.ts';
 
 /** Also those of Luxon, Day.js and Moment. With an argument, most of them parse a date instead. */
-const clock = /^(?:Date|Date\.now|performance\.now|DateTime\.(?:now|utc|local)|dayjs|moment)$/;
+const clock =
+  /^(?:Date|Date\.now|performance\.now|DateTime\.(?:now|utc|local)|dayjs|moment|Temporal\.Now\.\w+)$/;
 /** Their argument is a time zone, so they read the clock with or without one. */
 const temporalClock = /(?:^|\.)Temporal\.Now\.\w+$/;
 const logging = /(?:^|\.)(?:console|log|logger)(?:\.|$)/;
 
 export function readsClock(node: Node): boolean {
   if (node.type !== 'CallExpression' && node.type !== 'NewExpression') return false;
-  const name = dottedNameOf(node.callee);
-  return temporalClock.test(name) || (clock.test(name) && node.arguments.length === 0);
+  return clock.test(dottedNameOf(node.callee)) && node.arguments.length === 0;
+}
+
+export function readsTemporalClock(node: Node): boolean {
+  return node.type === 'CallExpression' && temporalClock.test(dottedNameOf(node.callee));
 }
 
 /** Whether the node is such a function, as in `.default(Date.now)`. */

@@ -337,10 +337,11 @@ export const samples: readonly Sample[] = [
       `const c = await pool.connect(); await c.query('begin'); await c.query('commit'); ${debit}`,
     ],
   ),
+  ...bodies('no-release-after-wait', ['try { await call("a", child) } finally { await lock?.unlock() }'], []),
   ...bodies(
-    'no-release-after-wait',
+    'no-resource-across-wait',
     [
-      'try { await call("a", child) } finally { await lock?.unlock() }',
+      'const rest = () => sleep("a", 1); try { await rest() } finally { lock.release() }',
       'using lock = take(); await sleep("a", 1)',
       'await using db = await open(); await Promise.all(payload.map((id) => receive(id)))',
       'const rest = () => sleep("a", 1); using lock = take(); await rest()',
@@ -357,8 +358,9 @@ export const samples: readonly Sample[] = [
       'signal.addEventListener("abort", free); try { await sleep("b", 1) } finally { c.release() }',
     ],
   ),
+  ...bodies('no-unstable-value', ['await step(`day-${Temporal.Now.plainDateISO()}`, work)'], []),
   ...bodies(
-    'no-unstable-value',
+    'no-unstable-temporal',
     [
       'await step(`day-${Temporal.Now.plainDateISO("UTC")}`, work)',
       'if (Temporal.Instant.compare(Temporal.Now.instant(), payload.ends) < 0) await step("a", work)',

@@ -1,7 +1,7 @@
 import type { Node } from 'estree';
 import { contains, is, parentOf, propertyOf } from '../nodes.ts';
 import { ruleOf } from '../rule.ts';
-import { isClockFunction, readsClock } from '../sources.ts';
+import { isClockFunction, readsClock, readsTemporalClock } from '../sources.ts';
 import type { Workflows } from '../workflows.ts';
 
 export const noClockInSchema = ruleOf(
@@ -21,7 +21,7 @@ export const noClockInSchema = ruleOf(
         if (!workflows.calls.some(({ call }) => contains(value, call))) parts.add(value);
       }
     return file.nodes
-      .filter((node) => readsClock(node) || isPassedClock(node))
+      .filter((node) => readsClock(node) || readsTemporalClock(node) || isPassedClock(node))
       .filter((node) => [...parts].some((part) => contains(part, node)))
       .map((node) => ({ node, messageId: 'clock', shown: { clock: node } }));
   },

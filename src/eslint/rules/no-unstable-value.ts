@@ -21,8 +21,6 @@ import { isLogged, readsClock } from '../sources.ts';
 import type { RecordedCall, Workflows } from '../workflows.ts';
 
 const chance = /^(?:Math\.random|(?:\w+\.)?random(?:UUID|Bytes|Int)|uuid(?:v[47]|\.v[47])?|nanoid|ulid)$/;
-/** Temporal has no operators, so times are compared by its static functions and by these methods. */
-const ofTemporal = /(?:^|\.)Temporal\.|\.(?:since|until|equals)$/;
 
 export const noUnstableValue = ruleOf(
   'The time and random values must come from a step if steps depend on them',
@@ -47,9 +45,15 @@ export function isUnstableValue(node: Node, workflows: Workflows): boolean {
 
 /**
  * Follows a value through expressions and variables, to a name, a decision or a step's function. Other arguments may differ in a replay:
- * the end of a wait is fixed when it begins, and a child or message is sent once.
+ * the end of a wait is fixed when it begins, and a child or message is sent once. `followedCalls` matches further functions whose results
+ * depend on their arguments.
  */
-function matters(source: Node, isRandom: boolean, workflows: Workflows): boolean {
+export function matters(
+  source: Node,
+  isRandom: boolean,
+  workflows: Workflows,
+  followedCalls?: RegExp,
+): boolean {
   const home = workflows.stepAround(source);
   const calls = workflows.calls.filter(({ call }) => workflows.stepAround(call) === home);
   // The iteration visits the additions.
@@ -71,7 +75,7 @@ function matters(source: Node, isRandom: boolean, workflows: Workflows): boolean
       (home === undefined && decides(node, calls, workflows.file))
     )
       return true;
-    for (const next of derivedFrom(node, workflows.file)) places.add(next);
+    for (const next of derivedFrom(node, workflows.file, followedCalls)) places.add(next);
   }
   return false;
 }
@@ -107,7 +111,7 @@ function conditionOf(node: Node): Node | null | undefined {
 }
 
 /** The expressions that this value goes into. What a function of the program or of a library makes of an argument is unknown. */
-function derivedFrom(node: Node, file: LintedFile): readonly Node[] {
+function derivedFrom(node: Node, file: LintedFile, followedCalls: RegExp | undefined): readonly Node[] {
   const parent = parentOf(node);
   if (parent === undefined || parent.type.endsWith('Statement')) return [];
   if (parent.type === 'VariableDeclarator')
@@ -116,5 +120,6 @@ function derivedFrom(node: Node, file: LintedFile): readonly Node[] {
   if (isFunction(parent)) return listFor(parent) === undefined ? [] : ancestorsOf(parent).slice(0, 1);
   if (parent.type !== 'CallExpression' && parent.type !== 'NewExpression') return [parent];
   const isBuiltIn = /^(?:Math|String|Number|Date)$/.test(nameOf(rootOf(parent.callee)));
-  return is(parent.callee, node) || isBuiltIn || ofTemporal.test(dottedNameOf(parent.callee)) ? [parent] : [];
+  const isFollowed = followedCalls?.test(dottedNameOf(parent.callee)) === true;
+  return is(parent.callee, node) || isBuiltIn || isFollowed ? [parent] : [];
 }
