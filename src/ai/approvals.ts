@@ -69,15 +69,18 @@ export class Approvals {
     throw await this.#deny(call, reason, doubt);
   }
 
-  /** Null if the request is left to the application: a step cannot wait, and an earlier release may have gone on without a decision. */
+  /**
+   * Null if the request is left to the application, as it is inside a step, which cannot wait. Whatever `hostedApprovals` says now, an
+   * approval that was requested stays, and a call that has gone on without one needs none.
+   */
   hostedCall({ call: hosted, reason }: HostedRequest): ToolCall | null {
     const generation = this.#generation;
-    const { work, hasNextRound, hasEnded } = generation;
+    const { work, options, hasNextRound, hasEnded } = generation;
     const { toolName = '', toolCallId = '' } = hosted;
     const name = generation.nameIn(shortName(toolName));
     const wasDecided = work.hasRecord(`${name} begun`) || work.hasRecord(`${name}/approval denied`);
-    const wasPassed = (hasNextRound || hasEnded) && !wasDecided && !this.#wasRequested(name);
-    if (work.scope !== null || wasPassed) return null;
+    const isWanted = options.hostedApprovals === true && !hasNextRound && !hasEnded;
+    if (work.scope !== null || !(isWanted || wasDecided || this.#wasRequested(name))) return null;
     return { name, toolName, toolCallId, input: inputIn(hosted['input']), isGated: true, reason, hosted };
   }
 

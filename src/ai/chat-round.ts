@@ -3,7 +3,7 @@
  * the model must still learn what the user has read, and above all which tools have had their effect.
  */
 import type { AssistantContent, JSONValue, ModelMessage, ToolCallPart, ToolResultPart } from 'ai';
-import { hostedRequestsIn, isLocalCall } from './hosted-approvals.ts';
+import { isLocalCall, withoutOpenCalls } from './hosted-approvals.ts';
 import { isVersion5, type Part } from './sdk.ts';
 import { shown, type Chunk } from './ui-chunks.ts';
 
@@ -64,7 +64,7 @@ function withAllResults(messages: ModelMessage[]): ModelMessage[] {
 export class OpenRound {
   /** The calls of the latest answer. The SDK runs none that is invalid, or that a rule denies. */
   readonly #calls = new Map<string, Call>();
-  /** The hosted calls of the latest answer that need an approval. The provider runs them in its next answer. */
+  /** The hosted calls of the latest answer whose approval the chat awaits. The provider runs them in its next answer. */
   readonly #hosted = new Map<string, Pick<Call, 'state'>>();
   /** Gives the content of the round's saved answers, if they have a tool call. A replay writes no chunks for them. */
   #savedContent: (() => Promise<Part[]>) | undefined;
@@ -84,8 +84,6 @@ export class OpenRound {
     this.#savedContent = savedContent;
     if (savedContent !== undefined) this.#text = '';
     this.#hosted.clear();
-    for (const { call } of hostedRequestsIn(parts))
-      this.#hosted.set(String(call.toolCallId), { state: 'waiting' });
     this.#calls.clear();
     this.#invalid = [];
     this.#isReported = false;
@@ -94,6 +92,10 @@ export class OpenRound {
       const part = { type, toolCallId, toolName, input: parsed(input), providerOptions: providerMetadata };
       this.#calls.set(String(toolCallId), { part: part as ToolCallPart, state: 'waiting' });
     }
+  }
+
+  hostedToolWaits(toolCallId: string): void {
+    this.#hosted.set(toolCallId, { state: 'waiting' });
   }
 
   toolIs(toolCallId: string, state: Call['state']): void {
@@ -132,7 +134,7 @@ export class OpenRound {
     const calls = this.#isReported ? [] : [...this.#calls.values()];
     const texts = hasText && this.#text.trim() !== '' ? [{ type: 'text', text: this.#text } as const] : [];
     // Some providers refuse a tool call without the reasoning that has led to it, so the content is kept whole.
-    const saved = (await this.#savedContent?.()) ?? [];
+    const saved = withoutOpenCalls((await this.#savedContent?.()) ?? []);
     const known = saved.filter((part) => !isLocalCall(part) || this.#calls.has(String(part.toolCallId)));
     const others = calls
       .map(({ part }) => part)

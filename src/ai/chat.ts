@@ -17,6 +17,7 @@ import { STOP, StopListener } from './chat-stop.ts';
 import { anyMessage, isCondition } from './conditions.ts';
 import type { CallRole } from './history/call-names.ts';
 import { turnCallsOf } from './history/turn-calls.ts';
+import { hasUndecidedRequest } from './hosted-approvals.ts';
 import {
   forModel,
   forPage,
@@ -74,6 +75,7 @@ export interface Conversation extends ChatSession {
 /** What a turn needs of a `Generation`. */
 interface AnswerCall {
   readonly name: string;
+  readonly options: { readonly hostedApprovals?: boolean | undefined };
   readonly stopped: AbortSignal;
   endWith(reason: unknown): Promise<void>;
 }
@@ -106,6 +108,8 @@ interface EarlyEnd {
 }
 
 const ERROR_TEXT = 'An error occurred.';
+const UNDECIDED =
+  "the answer ends with a hosted tool's request for approval; give durable the option { hostedApprovals: true } to let the page decide, or false if the handler does";
 const NOT_EDITABLE = 'This conversation cannot be changed, because its chatSession has no history.';
 
 /** What versions 6 and 7 return from `streamText` and `generateText`. */
@@ -260,6 +264,10 @@ export class Chat implements Conversation {
     this.#turn.round.modelAnswered(parts, savedContent);
   }
 
+  hostedToolWaits(toolCallId: string): void {
+    this.#turn.round.hostedToolWaits(toolCallId);
+  }
+
   toolBegan(toolCallId: string): void {
     this.#turn.round.toolIs(toolCallId, 'begun');
   }
@@ -360,7 +368,10 @@ export class Chat implements Conversation {
       async (): Promise<unknown> => {
         const isStopped = turn.stop.signal.aborted;
         this.closeRound(former?.round, { endsTurn: true });
-        this.#showEnd(failure, fixed === undefined ? turn.rounds.at(-1)?.finishReason : 'stop');
+        this.#showEnd(
+          failure ?? this.#reportUndecided(),
+          fixed === undefined ? turn.rounds.at(-1)?.finishReason : 'stop',
+        );
         if (!isStopped && failure === null && former === null) return null;
         const end: EarlyEnd = {
           isFailed: !isStopped && failure !== null && !isOutage(failure.error),
@@ -395,6 +406,21 @@ export class Chat implements Conversation {
       libraryStep(),
     );
     return part.text === '' ? [] : [{ role: 'assistant', content: [part] }];
+  }
+
+  /**
+   * Warns if the answer ends with a hosted tool's request and no option says who decides. Returns the error for the pages, unless the
+   * handler keeps its own list of messages, to which it may add the decision in a later turn.
+   */
+  #reportUndecided(): Failure {
+    const { latestCall, rounds } = this.#turn;
+    if (
+      latestCall?.options.hostedApprovals !== undefined ||
+      !hasUndecidedRequest(rounds.at(-1)?.content ?? [])
+    )
+      return null;
+    this.#journal.warnOnce('hostedApprovals', UNDECIDED);
+    return this.#options.history === undefined ? null : { error: new Error(UNDECIDED) };
   }
 
   #showEnd(failure: Failure, finishReason: string | undefined): void {

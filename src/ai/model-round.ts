@@ -59,6 +59,7 @@ export async function answerOfRound(
     transformed.push(async () => withDecisions(await parts(), decisions));
     const hasCalls = whole !== undefined || said.some(({ type }) => type === 'tool-call');
     chat.modelAnswered(said, hasCalls ? contentSoFar : undefined);
+    for (const { call } of waits) chat.hostedToolWaits(call.toolCallId);
     // Each wait is guarded by itself, so that an aborted call does not end before all of them have.
     const decided = waits.map(({ request, call }) =>
       generation.guarded(async () => decisions.set(request, await approvals.hostedDecision(call))),

@@ -16,6 +16,11 @@ export interface DurableOptions {
    * whole answers so. Default: such an answer is accepted, with one warning.
    */
   readonly wholeAnswers?: boolean | undefined;
+  /**
+   * With true, a chat's answer waits until the page or `approve` has decided on a tool that the provider runs. Use false if the handler
+   * decides. Default: the call returns the request, and an answer that ends with one warns.
+   */
+  readonly hostedApprovals?: boolean | undefined;
   /** False keeps the model's reasoning from the chat's pages. Default true. */
   readonly sendReasoning?: boolean | undefined;
   /** False keeps the model's sources from the chat's pages. Default true. */
@@ -67,6 +72,7 @@ export function checkOptions(options: DurableOptions): void {
     name: true,
     chat: true,
     wholeAnswers: true,
+    hostedApprovals: true,
     onText: true,
     approve: true,
     tools: true,
@@ -81,7 +87,7 @@ export function checkOptions(options: DurableOptions): void {
   for (const field of ['onText', 'approve'] as const)
     if (options[field] !== undefined && typeof options[field] !== 'function')
       throw invalidField(field, 'must be a function');
-  for (const field of ['wholeAnswers', 'sendReasoning', 'sendSources'] as const)
+  for (const field of ['wholeAnswers', 'hostedApprovals', 'sendReasoning', 'sendSources'] as const)
     if (typeof (options[field] ?? true) !== 'boolean') throw invalidField(field, 'must be true or false');
   const { sendToolResults: sent = true } = options;
   if (typeof sent !== 'boolean' && !(Array.isArray(sent) && sent.every((each) => typeof each === 'string')))

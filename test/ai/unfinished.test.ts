@@ -46,7 +46,7 @@ async function chatWith(call, { way = 'streamText', define = defineTask, ...opti
   const { fleet, pass, warnings } = await fleetWith(
     type.handle(async ({ payload }, context) => {
       const chat = chatSession(context, { history: payload });
-      const generate = durable(context, ai[way], { chat, ...options });
+      const generate = durable(context, ai[way], { chat, hostedApprovals: true, ...options });
       for (let turn = 0; turn < 2; turn += 1) {
         await chat.question();
         const onStepFinish = ({ stepNumber, usage }) =>
@@ -75,6 +75,22 @@ async function chatWith(call, { way = 'streamText', define = defineTask, ...opti
   await ask('first');
   const stop = () => send({ type: 'stop-answer', id: 'first' });
   return { ask, requests, decide, stop, bills, warnings, parts: async () => partsOf(await chunksOf(task)) };
+}
+
+/** A chat whose result is the messages of its only answer. */
+async function oneTurn(session, answer) {
+  const type = defineWorkflow('chat');
+  const { fleet, pass, warnings } = await fleetWith(
+    type.handle(async (_, context) => {
+      const chat = chatSession(context, session);
+      await chat.question();
+      return chat.answer(() => answer(context, chat));
+    }),
+  );
+  const task = await fleet.submit(type);
+  await task.send(question('first', text('Refund it')));
+  await pass(5_000);
+  return { task, chunks: await chunksOf(task), warnings };
 }
 
 describe('a stream that ends early', () => {
@@ -194,6 +210,14 @@ describe('Stop at an approval', () => {
       ]);
     },
   );
+
+  test('leaves no hosted call without a result in the prompt', async () => {
+    const { model, prompts } = answering([...runs('a'), hostedCall('b'), toolCall('pay', {}, 'c')]);
+    const chat = await chatWith({ model, tools: { pay } });
+    await chat.stop();
+    await chat.ask('second');
+    expect(prompts[1][1].content.map(({ toolCallId }) => toolCallId)).toEqual(['a', 'a', 'c']);
+  });
 });
 
 describe("a hosted tool's approval", () => {
@@ -278,6 +302,57 @@ describe("a hosted tool's approval", () => {
     await chat.decide(0, { approved: true });
     await chat.ask('second');
     expect(prompts.map(responsesIn)).toMatchObject([[], [{ approved: true }], [{ approved: false }]]);
+  });
+
+  test('is left to a handler that decides within the turn, without the option', async () => {
+    const { model, prompts } = answering(asks('a'), [text('Done.')]);
+    const response = {
+      type: 'tool-approval-response',
+      approvalId: 'r-a',
+      approved: true,
+      providerExecuted: true,
+    };
+    const { chunks, warnings } = await oneTurn({ history: [] }, async (context, chat) => {
+      const generate = durable(context, ai.generateText, { chat });
+      const first = await generate({ model, messages: chat.messages });
+      await context.sleep('manager', 2_000);
+      const decision = { role: 'tool', content: [response] };
+      return generate({ model, messages: [...chat.messages, ...first.response.messages, decision] });
+    });
+    expect(prompts.map(responsesIn)).toMatchObject([[], [{ approved: true }]]);
+    expect([chunks.at(-1).type, warnings]).toEqual(['finish', []]);
+  });
+
+  test.each([
+    [undefined, { history: [] }, 'error', 1],
+    [undefined, {}, 'finish', 1],
+    [false, { history: [] }, 'finish', 0],
+  ])(
+    'with the option %s and the session %j, ends the answer with %s',
+    async (hostedApprovals, session, end, count) => {
+      const { model } = answering(asks('a'));
+      const { task, chunks, warnings } = await oneTurn(session, (context, chat) =>
+        durable(context, ai.streamText, { chat, hostedApprovals })({ model, messages: chat.messages }),
+      );
+      expect(chunks.map(({ type }) => type).filter((type) => /error|approval|^finish$/.test(type))).toEqual([
+        end,
+      ]);
+      expect(warnings).toEqual(Array(count).fill(expect.stringContaining('hostedApprovals')));
+      expect(outlineOf(await task.result())).toEqual(['assistant: tool-call tool-approval-request']);
+    },
+  );
+
+  test('stays open when a deployment removes the option', async () => {
+    const { model, prompts } = answering(asks('a'), runs('a'));
+    const { task, chunks } = await oneTurn({}, (context, chat) =>
+      durable(context, ai.streamText, { chat, hostedApprovals: prompts.length === 0 })({
+        model,
+        messages: chat.messages,
+      }),
+    );
+    await task.send({ type: chunks.at(-1).approvalId, approved: true });
+    await task.result();
+    expect(prompts.map(responsesIn)).toMatchObject([[], [{ approved: true }]]);
   });
 
   test('is returned by a call without a chat', async () => {

@@ -66,4 +66,12 @@ export const ai: readonly Mutant[] = [
     replace: 'false',
     tests: of('ai/unfinished', 'does not outlast a turn that has failed'),
   },
+  {
+    rule,
+    breaks: 'a chat waits for the page although its handler decides on hosted tools',
+    file: 'src/ai/approvals.ts',
+    find: 'options.hostedApprovals === true',
+    replace: 'true',
+    tests: of('ai/unfinished', 'is left to a handler that decides within the turn'),
+  },
 ];
