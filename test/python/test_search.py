@@ -3,6 +3,8 @@
 import asyncio
 import json
 import time
+from types import SimpleNamespace
+from unittest import mock
 
 import nats.aio.client
 import pytest
@@ -10,6 +12,7 @@ from support import PATIENCE, Cluster, result, serving
 
 import conclave
 from conclave._nats_client import NatsClient
+from conclave._search import ServerSearch
 
 
 @pytest.fixture
@@ -20,6 +23,19 @@ def lonely(tmp_path, monkeypatch):
             nats.aio.client, "shuffle", lambda pool: pool.sort(key=lambda each: each.uri.geturl() != server.url)
         )
         yield server
+
+
+def test_the_search_yields_although_a_program_has_mocked_sleep():
+    async def sleeps():
+        search = ServerSearch()
+        # The mock raises after these results, which ends a loop that never yields.
+        with mock.patch("conclave._search.asyncio", wraps=asyncio, sleep=mock.AsyncMock(side_effect=[None] * 9)) as own:
+            search.start(SimpleNamespace(is_closed=False), {})
+            await asyncio.sleep(0)
+            await search.close()
+        return own.sleep.call_count
+
+    assert asyncio.run(sleeps()) == 0
 
 
 def test_a_client_and_a_worker_move_to_the_leader(cluster, lonely, app, caplog):

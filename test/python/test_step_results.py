@@ -1,4 +1,4 @@
-"""A step that has had its effect gives its result to the handler, or stops the task. It never looks like a failure."""
+"""A step that has had its effect gives its result to the handler, or stops a task with `strict_results`."""
 
 import asyncio
 import collections
@@ -25,7 +25,7 @@ from pydantic import (
     create_model,
     model_validator,
 )
-from support import until_status
+from support import result, until_status
 
 import conclave
 from conclave._check.replay import judge
@@ -220,7 +220,7 @@ Rated = Annotated[str, AfterValidator(lambda currency: {"EUR": currency}[currenc
 def test_a_replay_gets_the_kept_result_and_a_key_error_stops_the_task(app, serve, fleet):
     seen = []
 
-    @app.workflow()
+    @app.workflow(strict_results=True)
     async def converting(ctx):
         seen.append(await ctx.step("find", lambda: ADA, returns=Customer))
         await ctx.receive("go")
@@ -237,8 +237,29 @@ def test_a_replay_gets_the_kept_result_and_a_key_error_stops_the_task(app, serve
     assert seen == [ADA, ADA]
 
 
-def test_the_check_reports_a_validator_that_raises(app):
+def test_without_strict_results_the_handler_gets_the_key_error_also_in_a_replay(app, serve, fleet, warned):
     @app.workflow()
+    async def falling_back(ctx):
+        try:
+            return await ctx.step("quote", str, "NOK", returns=Rated)
+        except KeyError as error:
+            return [*error.args, await ctx.receive("rate")]
+
+    serve()
+    run = fleet.submit(falling_back)
+    until_status(run, "suspended")
+    run.send(11)
+    assert result(run) == ["NOK", 11]
+    assert sum("strict_results" in line for line in warned()) == 1
+
+
+def test_strict_results_must_be_a_boolean(app):
+    with pytest.raises(conclave.ConclaveError, match="strict_results"):
+        app.workflow(strict_results="yes")
+
+
+def test_the_check_reports_a_validator_that_raises(app):
+    @app.workflow(strict_results=True)
     async def checked(ctx):
         await ctx.step("charge", str, returns=Rated)
 
@@ -258,7 +279,7 @@ def same(value: T) -> T:
 def test_the_warning_for_a_generic_or_mocked_function_names_it_and_the_remedy(app, function, warned):
     @app.workflow()
     async def untyped(ctx):
-        assert await ctx.step("typed", function, date.min, returns=date) == date.min
+        assert await ctx.step("typed", function, date.min, returns=conclave.typed(date)) == date.min
         assert await ctx.step("untyped", function, date.min) == "0001-01-01"
 
     asyncio.run(FakeContext(untyped).run())

@@ -3,6 +3,7 @@
 from typing import Any, assert_type
 
 import conclave
+from conclave import typed
 from conclave.context import StepOptions
 
 
@@ -12,21 +13,37 @@ def text(number: int) -> str:
 
 async def handler(ctx: conclave.Context, form: object, options: StepOptions) -> None:
     assert_type(await ctx.step("a", text, 1), str)
-    assert_type(await ctx.step("a", text, 1, returns=int, retries=0), int)
-    assert_type(await ctx.step("a", lambda: [], returns=list[int] | None), list[int] | None)
+    assert_type(await ctx.step("a", text, 1, returns=typed(int), retries=0), int)
+    assert_type(await ctx.step("a", lambda: [], returns=typed(list[int] | None)), list[int] | None)
     assert_type(await ctx.step("a", text, 1, returns=form), str)
-    await ctx.step("a", text, 1, **options)
-    assert_type(await ctx.step("a", text, 1, returns=int | bytes), int | bytes)
-    assert_type(await ctx.step("a", text, 1, returns=list[int]), list[int])
-    await ctx.step("a", text, "1", returns=int)  # type: ignore[arg-type]
+    assert_type(await ctx.step("a", text, 1, **options), str)
+    assert_type(await ctx.step("a", text, 1, returns=typed(int | bytes)), int | bytes)
+    assert_type(await ctx.step("a", text, 1, returns=typed(list[int])), list[int])
+    await ctx.step("a", text, "1", returns=typed(int))  # type: ignore[arg-type]
     assert_type(await ctx.request("a", "id", 1), Any)
-    assert_type(await ctx.request("a", "id", 1, returns=int | str), int | str)
-    assert_type(await ctx.actor("a", "b").call("a", "get", returns=int), int)
+    assert_type(await ctx.request("a", "id", 1, returns=typed(int | str)), int | str)
+    assert_type(await ctx.actor("a", "b").call("a", "get", returns=typed(int)), int)
 
 
 async def client(run: conclave.Run[None], blocking: conclave.blocking.Run[None]) -> None:
-    assert_type(await run.request(1, returns=int), int)
-    assert_type(blocking.request(1, returns=int), int)
-    assert_type(blocking.saved("a", returns=int), int | Any)
+    assert_type(await run.request(1, returns=typed(int)), int)
+    assert_type(blocking.request(1, returns=typed(int)), int)
+    assert_type(blocking.saved("a", returns=typed(int)), int | None)
     reply, saved = blocking.request(1), await run.saved("a")
     print(reply["a"], saved["a"], blocking.saved("a")["a"])
+
+
+async def without_typed(ctx: conclave.Context, actor: conclave.blocking.Actor, form: object) -> None:
+    assert_type(await ctx.step("a", text, 1, returns=int), str)
+    assert_type(await ctx.request("a", "id", 1, returns=int), Any)
+    assert_type(actor.call("get", returns=form), Any)
+    assert_type(actor.state(returns=int | None), Any)
+
+
+def decision_in(vote: conclave.Vote) -> str:
+    return vote if isinstance(vote, str) else vote[0]
+
+
+@conclave.App().vote()
+async def chooses(proposal: conclave.Proposal) -> conclave.Vote | conclave.Choice:
+    return conclave.Choice("a")

@@ -4,6 +4,7 @@ from . import blocking
 from ._around import Work
 from ._failure import FailedTask
 from ._reader import Piece
+from ._typed import typed
 from .app import App, Handler
 from .client import Actor, Fleet, Recipient, Run, connect
 from .context import Accepted, Context, step_key
@@ -60,4 +61,5 @@ __all__ = [
     "named",
     "new_event_loop",
     "step_key",
+    "typed",
 ]

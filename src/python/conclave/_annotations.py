@@ -16,10 +16,6 @@ from pydantic_core import CoreSchema, core_schema
 
 from .errors import invalid
 
-#: The type that an option `returns` names, and the default of that option.
-Returned = typing_extensions.TypeVar("Returned", default=Any)
-PLAIN_JSON: Any = Any
-
 if sys.version_info >= (3, 14):
     import annotationlib
 

@@ -36,6 +36,7 @@ class Handler(TaskType[P, R]):
         changed: Sequence[str] = (),
         cleanup_ms: int | None = None,
         migrate: Migrate | None = None,
+        strict_results: bool = False,
     ) -> None:
         if migrate is not None and not callable(migrate):
             raise invalid("migrate", "must be a function, as in (payload, from_version)")
@@ -55,6 +56,7 @@ class Handler(TaskType[P, R]):
         self.is_changed = patterns_of(tuple(changed))
         self.cleanup_ms = cleanup_ms
         self.migrate = migrate
+        self.strict_results = strict_results
         self.has_warned_of_payload = False
         #: Those of its app.
         self.around: Sequence[Hook] = ()

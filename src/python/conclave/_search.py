@@ -84,7 +84,8 @@ class ServerSearch:
         due: float | None = None
         pause = _FIRST_PAUSE
         while not client.is_closed:
-            await asyncio.sleep(_CHECK)
+            # A program's tests may mock `asyncio.sleep`, and this loop would then never yield.
+            await asyncio.wait([asyncio.Future()], timeout=_CHECK)
             if (subject := self._missed_on()) is None:
                 due, pause = None, _FIRST_PAUSE
             elif due is None:

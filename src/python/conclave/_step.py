@@ -16,12 +16,13 @@ from . import _loop
 from ._annotations import name_of
 from ._attempt import forbids_retry
 from ._connection import log
+from ._losses import warn_once
 from ._mailbox import Mailbox
 from ._operations import End, Operation, Scheduler, escaped, failed_end
 from ._outbox import Change
 from ._output import Try, current_try
 from ._stored_errors import ErrorClasses, cut, description_of
-from ._values import Codec, Json
+from ._values import Codec, Json, Mismatch
 from ._wire import Changes, Entry, Record
 from .errors import ConclaveError, Interrupted, RetryLater
 
@@ -52,12 +53,15 @@ class Step(Operation):
         arguments: tuple[object, ...],
         codec: Codec,
         tries: Tries,
+        *,
+        is_strict: bool,
     ) -> None:
         super().__init__(name, errors)
         self.function = function
         self.arguments = arguments
         self.codec = codec
         self.tries = tries
+        self._is_strict = is_strict
         self._context = contextvars.copy_context()
         self._failures = 0
         self._current: Try | None = None
@@ -221,7 +225,16 @@ class Step(Operation):
         journal.wait(self)
 
     def result(self, value: Any, journal: Entry) -> Any:
-        return self.codec.load(value, "result", is_step=True)
+        try:
+            return self.codec.load(value, "result", is_step=True)
+        except Mismatch as mismatch:
+            if self._is_strict or mismatch.__cause__ is None:
+                raise
+            error = mismatch.__cause__
+        # One handler expects its validator's `KeyError`, while another takes it for a failure and repeats the effect.
+        problem = f"raises {type(error).__name__} in validation, which the handler gets although the step has run"
+        warn_once(name_of(self.function), "result", f"{problem}; strict_results=True stops the task instead")
+        raise error
 
     def stop(self, journal: Scheduler) -> Changes:
         if self._current is not None and not self._current.is_stopped:

@@ -76,7 +76,7 @@ def _is_array_index(key: str) -> bool:
 
 
 class Mismatch(ConclaveError):
-    """A value does not have its declared type."""
+    """A value does not have its declared type. It has a `__cause__` if a validator has raised a built-in exception."""
 
     def __init__(self, field: str, error: Exception) -> None:
         if isinstance(error, ValidationError):
@@ -131,7 +131,6 @@ class Codec:
         except ValidationError as error:
             raise Mismatch(field, error) from None
         except Exception as error:
-            # The step has had its effect, so its handler must not take a validator's `KeyError` for its failure.
             if is_step and is_refusal(error):
                 raise Mismatch(field, error) from error
             raise

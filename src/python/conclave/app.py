@@ -83,6 +83,7 @@ class App:
         step_retries: float = 5,
         step_backoff: Duration = 4,
         step_timeout: Duration | None = None,
+        strict_results: bool = False,
         cleanup: Duration | None = None,
         migrate: Migrate | None = None,
         on_failure: OnFailure | None = None,
@@ -90,6 +91,7 @@ class App:
         """
         A handler whose steps and waits are recorded. A step that raises one of `errors` gets no default retries.
         `changed` lists the names that this code has added or removed, in which `*` stands for any text.
+        With `strict_results`, a validator's built-in exception on a step's result stops the task, and cannot be caught.
         `cleanup` is how long the handler may go on with steps after its task is cancelled or has expired.
         """
         _check_name(name, "workflow")
@@ -97,6 +99,8 @@ class App:
             raise invalid("errors", "must be a list of exception classes")
         if not isinstance(changed, list | tuple) or not all(isinstance(each, str) for each in changed):
             raise invalid("changed", "must be a list of names")
+        if not isinstance(strict_results, bool):
+            raise invalid("strict_results", "must be True or False")
         options = StepOptions(retries=step_retries, backoff=step_backoff, timeout=step_timeout)
         tries = replace(tries_with(DEFAULT_TRIES, options, "step_"), expected_retries=0)
         cleanup_ms = None if cleanup is None else milliseconds(cleanup, "cleanup")
@@ -114,6 +118,7 @@ class App:
                 changed=changed,
                 cleanup_ms=cleanup_ms,
                 migrate=migrate,
+                strict_results=strict_results,
             )
             return self._add(handler, on_failure)
 
@@ -139,7 +144,9 @@ class App:
         if type in self.handlers and type not in self.failure_hooks:
             raise invalid("on_failure", f"needs the type {type}, which has a handler of its own")
         self._add_version(handler)
-        self._add_version(Handler(workflow, type, handler.version, is_workflow=True))
+        self._add_version(
+            Handler(workflow, type, handler.version, is_workflow=True, strict_results=handler.strict_results)
+        )
         self.failure_hooks[type] = handler.name
         return handler
 

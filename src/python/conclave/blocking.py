@@ -4,17 +4,15 @@ import asyncio
 import contextvars
 import threading
 from collections.abc import Callable, Coroutine, Iterator, Sequence
-from typing import Any, Concatenate, Generic, ParamSpec, Self, TypedDict, TypeVar, Unpack, overload
-
-from typing_extensions import TypeForm
+from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, Unpack, overload
 
 from . import client
-from ._annotations import PLAIN_JSON, Returned
 from ._carried import Carried, CarriedSource, checked_source
 from ._connection import ConnectOptions
 from ._forks import renew_after_fork
 from ._reader import Piece
-from ._stored_errors import ErrorClasses
+from ._typed import Returned, Typed
+from .client import _RequestOptions
 from .errors import ConclaveError
 from .tasks import _NO_START, Duration, TaskOptions, TaskType
 
@@ -116,23 +114,23 @@ def _blocking(
     return call
 
 
-class _RequestOptions(TypedDict, total=False):
-    errors: ErrorClasses
-    timeout: Duration | None
-    idempotency_key: str | None
-
-
-# The methods with `returns` are written out, since mypy loses the default of their type in `_blocking`.
+# The methods with `returns` are written out, since `_blocking` cannot pass on overloads.
 class Recipient(_Twin):
     _twin: client.Recipient
     send = _blocking(client.Recipient.send, carries=True)
 
-    def request(
-        self, message: object, *, returns: TypeForm[Returned] = PLAIN_JSON, **options: Unpack[_RequestOptions]
-    ) -> Returned:
+    @overload
+    def request(self, message: object, *, returns: Typed[Returned], **options: Unpack[_RequestOptions]) -> Returned: ...
+    @overload
+    def request(self, message: object, *, returns: Any = Any, **options: Unpack[_RequestOptions]) -> Any: ...
+    def request(self, message: object, *, returns: Any = Any, **options: Unpack[_RequestOptions]) -> Any:
         return self._thread.carrying().run(self._thread.wait, self._twin.request(message, returns=returns, **options))
 
-    def saved(self, name: str, *, returns: TypeForm[Returned] = PLAIN_JSON) -> Returned | Any:
+    @overload
+    def saved(self, name: str, *, returns: Typed[Returned]) -> Returned | None: ...
+    @overload
+    def saved(self, name: str, *, returns: Any = Any) -> Any: ...
+    def saved(self, name: str, *, returns: Any = Any) -> Any:
         return self._thread.wait(self._twin.saved(name, returns=returns))
 
 
@@ -140,19 +138,26 @@ class Actor(_Twin):
     _twin: client.Actor
     send = _blocking(client.Actor.send, carries=True)
 
+    @overload
     def call(
-        self,
-        method: str,
-        argument: object = None,
-        *,
-        returns: TypeForm[Returned] = PLAIN_JSON,
-        **options: Unpack[_RequestOptions],
-    ) -> Returned:
+        self, method: str, argument: object = None, *, returns: Typed[Returned], **options: Unpack[_RequestOptions]
+    ) -> Returned: ...
+    @overload
+    def call(
+        self, method: str, argument: object = None, *, returns: Any = Any, **options: Unpack[_RequestOptions]
+    ) -> Any: ...
+    def call(
+        self, method: str, argument: object = None, *, returns: Any = Any, **options: Unpack[_RequestOptions]
+    ) -> Any:
         return self._thread.carrying().run(
             self._thread.wait, self._twin.call(method, argument, returns=returns, **options)
         )
 
-    def state(self, *, returns: TypeForm[Returned] = PLAIN_JSON) -> Returned | Any:
+    @overload
+    def state(self, *, returns: Typed[Returned]) -> Returned | None: ...
+    @overload
+    def state(self, *, returns: Any = Any) -> Any: ...
+    def state(self, *, returns: Any = Any) -> Any:
         return self._thread.wait(self._twin.state(returns=returns))
 
 

@@ -2,11 +2,8 @@
 
 import asyncio
 from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
-from typing import Any, Generic, Self, TypeVar, Unpack, cast, overload
+from typing import Any, Generic, Self, TypedDict, TypeVar, Unpack, cast, overload
 
-from typing_extensions import TypeForm
-
-from ._annotations import PLAIN_JSON, Returned
 from ._carried import Carried, CarriedSource, carried_field, checked_source, dropped_by_schedule, explain_old_leader
 from ._connection import (
     Connection,
@@ -30,6 +27,7 @@ from ._sessions import Session
 from ._special_values import BINARY_KEY
 from ._stored_errors import ErrorClasses, failure_of, reply_in
 from ._task_filter import TaskFilter, filter_fields
+from ._typed import Returned, Typed
 from ._values import Codec, Json, codec_for, encode, plain
 from .errors import ConclaveError, TaskFailed, invalid, milliseconds
 from .proposals import ProposalOptions, ProposalResult, proposal_fields, result_in
@@ -198,6 +196,12 @@ def _limit(timeout: Duration | None) -> asyncio.Timeout:
     return asyncio.timeout(None if timeout is None else milliseconds(timeout, "timeout") / 1000)
 
 
+class _RequestOptions(TypedDict, total=False):
+    errors: ErrorClasses
+    timeout: Duration | None
+    idempotency_key: str | None
+
+
 class Recipient:
     """A task that takes messages."""
 
@@ -209,22 +213,32 @@ class Recipient:
         """Returns the id of the task when the message is stored. A message's type is its field `type`."""
         return str((await self._api.send(self._address, message, idempotency_key))["id"])
 
+    @overload
+    async def request(
+        self, message: object, *, returns: Typed[Returned], **options: Unpack[_RequestOptions]
+    ) -> Returned: ...
+    @overload
+    async def request(self, message: object, *, returns: Any = Any, **options: Unpack[_RequestOptions]) -> Any: ...
     async def request(
         self,
         message: object,
         *,
-        returns: TypeForm[Returned] = PLAIN_JSON,
+        returns: Any = Any,
         errors: ErrorClasses = (),
         timeout: Duration | None = None,
         idempotency_key: str | None = None,
-    ) -> Returned:
+    ) -> Any:
         """Returns the reply. Raises the rejection, `Unanswered`, or `TimeoutError`, which withdraws nothing."""
         codec = codec_for(returns, "returns")
         async with _limit(timeout):
             answer = await self._api.request(self._address, message, idempotency_key)
-        return cast(Returned, codec.load(reply_in(answer, errors), "answer"))
+        return codec.load(reply_in(answer, errors), "answer")
 
-    async def saved(self, name: str, *, returns: TypeForm[Returned] = PLAIN_JSON) -> Returned | Any:
+    @overload
+    async def saved(self, name: str, *, returns: Typed[Returned]) -> Returned | None: ...
+    @overload
+    async def saved(self, name: str, *, returns: Any = Any) -> Any: ...
+    async def saved(self, name: str, *, returns: Any = Any) -> Any:
         """What the handler has last given to `save` under this name, or None. It does not wake the task."""
         codec = codec_for(returns, "returns")
         _, value = await self._api.saved(self._address, name)
@@ -289,16 +303,24 @@ class Actor:
         self._address = actor_address(type, name)
         self._recipient = Recipient(api, self._address)
 
+    @overload
+    async def call(
+        self, method: str, argument: object = None, *, returns: Typed[Returned], **options: Unpack[_RequestOptions]
+    ) -> Returned: ...
+    @overload
+    async def call(
+        self, method: str, argument: object = None, *, returns: Any = Any, **options: Unpack[_RequestOptions]
+    ) -> Any: ...
     async def call(
         self,
         method: str,
         argument: object = None,
         *,
-        returns: TypeForm[Returned] = PLAIN_JSON,
+        returns: Any = Any,
         errors: ErrorClasses = (),
         timeout: Duration | None = None,
         idempotency_key: str | None = None,
-    ) -> Returned:
+    ) -> Any:
         """Returns what the method returns, and raises what it throws."""
         return await self._recipient.request(
             call_message(method, argument),
@@ -312,7 +334,11 @@ class Actor:
         """Stores the call, and does not wait for its end."""
         await self._recipient.send(call_message(method, argument), idempotency_key=idempotency_key)
 
-    async def state(self, *, returns: TypeForm[Returned] = PLAIN_JSON) -> Returned | Any:
+    @overload
+    async def state(self, *, returns: Typed[Returned]) -> Returned | None: ...
+    @overload
+    async def state(self, *, returns: Any = Any) -> Any: ...
+    async def state(self, *, returns: Any = Any) -> Any:
         """The stored state, or None if nobody has called the actor, or it has ended."""
         codec = codec_for(returns, "returns")
         try:

@@ -9,12 +9,9 @@ import uuid
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from types import UnionType
 from typing import Any, Generic, Protocol, TypedDict, TypeVar, TypeVarTuple, Unpack, overload
 
-from typing_extensions import TypeForm
-
-from ._annotations import PLAIN_JSON, Returned, annotation_of, name_of
+from ._annotations import annotation_of, name_of
 from ._ask import Ask
 from ._awaits import Awaits, must_be_awaited
 from ._carried import carried_in
@@ -26,6 +23,7 @@ from ._operations import Call, Operation, Receive, Reply, Request, Sleep, reject
 from ._output import current_try
 from ._step import Step, Tries
 from ._stored_errors import cut
+from ._typed import Returned, Typed
 from ._values import Json, codec_for, encode, plain
 from ._wire import Assignment, Completed
 from .errors import ConclaveError, DoNotRetry, invalid, milliseconds
@@ -56,7 +54,7 @@ class _UntypedStepOptions(TypedDict, total=False):
 
 class StepOptions(_UntypedStepOptions, total=False):
     #: The type of the result. Default: the function's annotation, or else plain JSON.
-    returns: Any
+    returns: object
 
 
 class ChildOptions(TaskOptions, total=False):
@@ -264,20 +262,9 @@ class Context:
         function: Callable[[*Arguments], object],
         /,
         *arguments: *Arguments,
-        returns: TypeForm[Returned],
+        returns: Typed[Returned],
         **options: Unpack[_UntypedStepOptions],
     ) -> Returned: ...
-    # mypy also tries `A | B` as a value. Without this overload, it would then prefer the function's own type.
-    @overload
-    async def step(
-        self,
-        name: str,
-        function: Callable[[*Arguments], object],
-        /,
-        *arguments: *Arguments,
-        returns: UnionType | type,
-        **options: Unpack[_UntypedStepOptions],
-    ) -> Any: ...
     @overload
     async def step(
         self,
@@ -310,7 +297,8 @@ class Context:
                 name_of(function), "result", f"has the type {returns!r}, which cannot be stored, so its step never runs"
             )
             raise
-        step = Step(_checked_name(name), self._handler.errors, function, arguments, codec, tries)
+        errors, is_strict = self._handler.errors, self._handler.strict_results
+        step = Step(_checked_name(name), errors, function, arguments, codec, tries, is_strict=is_strict)
         return await self._perform(step, options.get("cancellable", True))
 
     @must_be_awaited
@@ -429,6 +417,30 @@ class Context:
         """Sends a message once, to a task's id or to `conclave.named(...)`. Raises `NOT_FOUND` or `ALREADY_ENDED`."""
         await self._perform(Send(_checked_name(name), _outgoing(to, message)), cancellable)
 
+    @overload
+    async def request(
+        self,
+        name: str,
+        to: Address | str,
+        message: object,
+        /,
+        *,
+        returns: Typed[Returned],
+        timeout: Duration | None = None,
+        cancellable: bool = True,
+    ) -> Returned: ...
+    @overload
+    async def request(
+        self,
+        name: str,
+        to: Address | str,
+        message: object,
+        /,
+        *,
+        returns: Any = Any,
+        timeout: Duration | None = None,
+        cancellable: bool = True,
+    ) -> Any: ...
     @must_be_awaited
     async def request(
         self,
@@ -437,10 +449,10 @@ class Context:
         message: object,
         /,
         *,
-        returns: TypeForm[Returned] = PLAIN_JSON,
+        returns: Any = Any,
         timeout: Duration | None = None,
         cancellable: bool = True,
-    ) -> Returned:
+    ) -> Any:
         """
         Sends a message once, to a task's id or to `conclave.named(...)`, and returns the reply. Raises the rejection,
         `Unanswered`, or `TimeoutError`, which does not withdraw the message.
@@ -448,8 +460,7 @@ class Context:
         send = _outgoing(to, message)
         codec, errors = codec_for(returns, "returns"), self._handler.errors
         request = Request(_checked_name(name), errors, send, codec, _optional_ms(timeout))
-        reply: Returned = await self._perform(request, cancellable)
-        return reply
+        return await self._perform(request, cancellable)
 
     @must_be_awaited
     async def ask(
@@ -487,6 +498,30 @@ class ActorCalls:
         self._awaits = context._awaits
         self._address = address
 
+    @overload
+    async def call(
+        self,
+        name: str,
+        method: str,
+        argument: object = None,
+        /,
+        *,
+        returns: Typed[Returned],
+        timeout: Duration | None = None,
+        cancellable: bool = True,
+    ) -> Returned: ...
+    @overload
+    async def call(
+        self,
+        name: str,
+        method: str,
+        argument: object = None,
+        /,
+        *,
+        returns: Any = Any,
+        timeout: Duration | None = None,
+        cancellable: bool = True,
+    ) -> Any: ...
     @must_be_awaited
     async def call(
         self,
@@ -495,10 +530,10 @@ class ActorCalls:
         argument: object = None,
         /,
         *,
-        returns: TypeForm[Returned] = PLAIN_JSON,
+        returns: Any = Any,
         timeout: Duration | None = None,
         cancellable: bool = True,
-    ) -> Returned:
+    ) -> Any:
         """A `request` with this `name` that calls the method."""
         message = call_message(method, argument)
         return await self._context.request(

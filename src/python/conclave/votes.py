@@ -25,8 +25,8 @@ class Choice:
     reason: str | None = None
 
 
-#: A decision, alone or with its reason, or a choice.
-Vote = Decision | tuple[Decision, str] | Choice
+#: A decision, alone or with its reason.
+Vote = Decision | tuple[Decision, str]
 
 
 @dataclass(frozen=True)
@@ -44,7 +44,7 @@ class Proposal:
     choices: tuple[str, ...] | None = None
 
 
-Voter = Callable[[Proposal], Vote | Awaitable[Vote]]
+Voter = Callable[[Proposal], Vote | Choice | Awaitable[Vote | Choice]]
 
 
 async def ballot_of(voter: Voter, request: VoteRequest, read: Transfer) -> Ballot:
@@ -65,7 +65,7 @@ async def ballot_of(voter: Voter, request: VoteRequest, read: Transfer) -> Ballo
     return ballot
 
 
-def _ballot_for(vote: Vote, request: VoteRequest) -> Ballot:
+def _ballot_for(vote: Vote | Choice, request: VoteRequest) -> Ballot:
     """Raises `INVALID`."""
     choices = request.get("choices", [])
     if isinstance(vote, Choice):
