@@ -136,6 +136,14 @@ export const limits: readonly Mutant[] = [
   },
   {
     rule: '7, limits',
+    breaks: 'the key of a long request does not survive a new format',
+    file: 'src/domain/keys/request-keys.ts',
+    find: ' || known.digest === otherDigest?.()',
+    replace: '',
+    tests: of('simulation/keys/long-requests'),
+  },
+  {
+    rule: '7, limits',
     breaks: 'any number of request keys is remembered',
     file: 'src/domain/keys/request-keys.ts',
     find: 'const isOver = Math.max(requests, keys) > requestKeysMax;',

@@ -184,6 +184,7 @@ export const formatTable = [
       typeApprovals: "the approval that a task's type requires",
       instancePlacement: 'a leader that tells an instance where it may run',
       extendedMarks: "Python's marks for refused fields, and for the bytes and mappings of errors",
+      requestChecksums: "a checksum as the digest of a long request's key",
     },
   },
 ] as const satisfies readonly FormatRow[];

@@ -9,15 +9,18 @@ import { liveKey } from './key-lifetimes.ts';
 import type { Remembered } from '../base/state.ts';
 
 /** A key with the digest of its request body. */
-export type NamedRequest = Omit<RequestKey, 'expiresAt'>;
+export interface NamedRequest extends Omit<RequestKey, 'expiresAt'> {
+  /** Computes the body's digest in the other ledger formats, since the format can be raised between two tries. */
+  readonly otherDigest?: () => string;
+}
 
 /** The recorded result of the same request, or undefined if it is new. Refuses a key that was used with another body. */
 export function repeatOf(
   { state, at }: DecisionContext,
-  { key, digest, isIdempotency }: NamedRequest,
+  { key, digest, isIdempotency, otherDigest }: NamedRequest,
 ): Remembered | Refusal | undefined {
   const known = isIdempotency === true ? liveKey(state, key, at) : state.requests.get(key);
-  if (known === undefined || known.digest === digest) return known;
+  if (known === undefined || known.digest === digest || known.digest === otherDigest?.()) return known;
   const what = isIdempotency === true ? `idempotency key ${key}` : `request ${key}`;
   return refused('CONFLICT', `${what} was already used with a different request`);
 }

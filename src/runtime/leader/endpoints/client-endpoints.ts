@@ -357,7 +357,7 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
     return;
   }
   const request = proposalRequest(body);
-  const name = nameOf(body, message.data, () => leader.options.random.id());
+  const name = nameOf(body, message.data, () => leader.options.random.id(), leader.state.format);
   leader.retention.makeRoom(0);
   leader.requestQueue.decide(message, {
     bytes: bytesOfProposals([request], leader.state),

@@ -10,6 +10,7 @@ import {
   type FieldProblem,
   type Problem,
 } from '../../../domain/base/errors.ts';
+import { FORMAT_BASE, formatFor } from '../../../domain/base/format-table.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import {
   isLargeValue,
@@ -23,6 +24,7 @@ import {
 import type { Settings } from '../../../domain/settings/settings.ts';
 import type { Incoming } from '../../../ports.ts';
 import { decode, formatOf, type Format } from '../../../wire/encoding/codec.ts';
+import { checksumOf } from '../../../wire/encoding/checksum.ts';
 import { digestOf, digestOfValue } from '../../../wire/encoding/digest.ts';
 import { validatorFor, type Admitted } from '../../../wire/validation/validator.ts';
 import {
@@ -63,6 +65,8 @@ export interface SubmissionOptions {
   readonly settings: Pick<Settings, 'entryBytesMax' | 'payloadBytesMax' | 'submitTasksMax'>;
   /** Generates a key for a request that has none. */
   readonly key: () => string;
+  /** See `nameOf`. */
+  readonly ledgerFormat?: number;
   /** The submitter's name, recorded as the proposer of task approvals. Not called for other tasks. */
   readonly proposer: () => string;
   /** The sender's finished upload with this id, or null. Default: it has none. */
@@ -71,6 +75,9 @@ export interface SubmissionOptions {
 
 /** Stands for the agent until the task is expanded, so that a key's digest does not depend on which agents are alive. */
 const EACH_AGENT = '*';
+
+/** Below this size, setting up a checksum costs more than SHA-256. It decides which digest is stored, so it must never change. */
+const CHECKSUM_BYTES_MIN = 4_096;
 
 const one = validatorFor(SubmittedTaskSchema);
 const many = validatorFor(SubmitManySchema);
@@ -119,7 +126,7 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
   return {
     kind: 'ok',
     value: {
-      request: Object.assign(nameOf(content, data, options.key), { tasks }),
+      request: Object.assign(nameOf(content, data, options.key, options.ledgerFormat), { tasks }),
       isMany,
       toEach,
       agents,
@@ -150,15 +157,27 @@ export function readNestedTask(
   return { kind: 'bad', problem: tooLarge('the payload', settings.payloadBytesMax, bytes) };
 }
 
-/** The key and digest that identify retries. With an idempotency key the digest covers values, since the bytes may differ. */
+/**
+ * The key and digest that identify retries. With an idempotency key the digest covers values, since the bytes may differ.
+ *
+ * The digest of a request key only reveals a sender that reuses its key by mistake, so a checksum is enough. Operations that carry
+ * payloads pass the `ledgerFormat`, and then only the chain of entries hashes a long request.
+ */
 export function nameOf(
   body: { readonly key?: string; readonly idempotencyKey?: string },
   data: Uint8Array,
   freshKey: () => string,
+  ledgerFormat: number = FORMAT_BASE,
 ): NamedRequest {
-  if (body.idempotencyKey === undefined) return { key: body.key ?? freshKey(), digest: digestOf(data) };
-  const { key: _, idempotencyKey, ...rest } = body;
-  return { key: idempotencyKey, digest: digestOfValue(rest), isIdempotency: true };
+  if (body.idempotencyKey !== undefined) {
+    const { key: _, idempotencyKey, ...rest } = body;
+    return { key: idempotencyKey, digest: digestOfValue(rest), isIdempotency: true };
+  }
+  const key = body.key ?? freshKey();
+  if (data.length < CHECKSUM_BYTES_MIN) return { key, digest: digestOf(data) };
+  return ledgerFormat >= formatFor.requestChecksums
+    ? { key, digest: checksumOf(data), otherDigest: () => digestOf(data) }
+    : { key, digest: digestOf(data), otherDigest: () => checksumOf(data) };
 }
 
 export function limitsOf(
