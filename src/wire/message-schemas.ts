@@ -2,7 +2,7 @@
 import { BallotReplySchema, JoinReplySchema, ProblemSchema, ReportReplySchema } from './messages/answers.ts';
 import { ChartsSchema, StepSchema } from './views/protocol-charts.ts';
 import { AwakeSchema, ElectionMessageSchema } from './messages/elections.ts';
-import { AgentBallotSchema } from './messages/votes.ts';
+import { AgentBallotSchema, BallotListSchema } from './messages/votes.ts';
 import { EventMessageSchema, WatchSchema } from './messages/events.ts';
 import { HeartbeatSchema, DirectivesSchema } from './messages/heartbeats.ts';
 import { InboxReplySchema, InboxSchema, ReportSchema } from './messages/work.ts';
@@ -23,6 +23,8 @@ export const messageSchemas: ReadonlyMap<string, TSchema> = new Map<string, TSch
   ['fetch.reply', FetchReplySchema],
   ['ballot', AgentBallotSchema],
   ['ballot.reply', BallotReplySchema],
+  ['ballots', BallotListSchema],
+  ['ballots.reply', BallotReplySchema],
   ['inbox', InboxSchema],
   ['inbox.reply', InboxReplySchema],
   ['output', OutputSchema],

@@ -79,6 +79,20 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     replace: 'continue',
     tests: of('simulation/votes/panels', 'counts the wait from the resume of a held fleet'),
   },
+  {
+    breaks: 'an older leader is sent a list of ballots',
+    file: 'src/runtime/agent/ballot-groups.ts',
+    find: 'seat !== undefined && isError',
+    replace: 'isError',
+    tests: of('simulation/votes/ballot-lists'),
+  },
+  {
+    breaks: 'the ballots of a refused list are given up',
+    file: 'src/runtime/agent/ballots.ts',
+    find: '!isList && heard',
+    replace: 'heard',
+    tests: of('simulation/votes/ballot-lists'),
+  },
 ];
 
 export const panels: readonly Mutant[] = mutants.map((each) => ({ rule: 'votes, panels', ...each }));

@@ -164,7 +164,7 @@ export class AssignedWork {
       this.attempts.cancelled(id, attempt, { at: since, isExpiry });
     for (const { id, attempt } of message.mail ?? []) this.attempts.mailed(id, attempt);
     this.#takeForHeld(assign, message);
-    for (const request of vote) this.#options.ballots.ask(request);
+    if (vote.length > 0) this.#options.ballots.ask(...vote);
     if (message.closedVotes !== undefined) this.#options.ballots.close(message.closedVotes);
     return evicted.length === 0 ? undefined : evicted;
   }

@@ -1,6 +1,9 @@
 /**
  * Implements the `voting` region of the agent chart. The vote handler is called once per proposal or seat, and the ballot is resent
  * until it is answered. Only a seat's error is not final. The maps and the chart's events identify a request by its `voteKey`.
+ *
+ * Transitions and requests cost more than ballots do. So the vote requests of one message share an event, which names the first of them,
+ * and the seats that are decided in one turn of the event loop share an event and a request.
  */
 import type { AgentEvent } from '../../../actors/agent.ts';
 import { errorKinds } from '../../domain/base/errors.ts';
@@ -11,6 +14,8 @@ import { voteKey, type AgentBallot } from '../../wire/messages/votes.ts';
 import type { VoteRequest } from '../../wire/messages/work.ts';
 import { answered } from '../messaging/answered.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
+import { Timeout } from '../messaging/timeout.ts';
+import { groupsOf, isListable } from './ballot-groups.ts';
 import { taskErrorOf } from './attempts/task-error.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 import { withLargePayload } from './payloads/large-values.ts';
@@ -26,6 +31,8 @@ export interface BallotsOptions extends Pick<AgentDependencies, 'bus' | 'clock' 
 
 /** Number of proposals whose ballots are remembered. */
 const REMEMBERED_MAX = 10_000;
+/** Old ballots are forgotten this many at a time, because each search for the oldest passes over the map's deleted entries. */
+const FORGOTTEN_AT_ONCE = 1_000;
 const validator = validatorFor(BallotReplySchema);
 const headers = { 'Content-Type': contentTypes.json };
 
@@ -36,28 +43,39 @@ export class Ballots {
   readonly #calls = new Map<string, { readonly id: string; readonly controller: AbortController }>();
   /** Requests whose ballot has not been sent yet. They are kept here so that their data stays out of the chart's events. */
   readonly #requests = new Map<string, VoteRequest>();
-  /** Cancels the request in flight. */
+  /** The requests for the next `decide` action. */
+  readonly #asked: string[] = [];
+  /** The ballots for the next `sendBallot` action. */
+  readonly #ready = new Set<string>();
+  readonly #endOfTurn: Timeout;
+  /** Cancels the request in flight, which the ballots of a list share. */
   readonly #sending = new Map<string, () => void>();
   /** Proposals whose ballot waits for the retry. */
   readonly #failed = new Set<string>();
 
   constructor(options: BallotsOptions) {
     this.#options = options;
+    this.#endOfTurn = new Timeout(options.clock);
   }
 
   /** A repeated request, such as one from a new leader, resends the ballot already cast. */
-  ask(request: VoteRequest): void {
-    const key = voteKey(request);
-    if (this.#requests.has(key)) return;
-    if (this.#cast.get(key)?.isError === true) {
-      this.#cast.delete(key);
-      this.#sending.get(key)?.();
-      this.#sending.delete(key);
-      this.#failed.delete(key);
-      this.#options.chart.send({ type: 'ballot.answered' });
+  ask(...requests: readonly VoteRequest[]): void {
+    const { chart } = this.#options;
+    for (const request of requests) {
+      const key = voteKey(request);
+      if (this.#requests.has(key)) continue;
+      if (this.#cast.get(key)?.isError === true) {
+        this.#cast.delete(key);
+        this.#sending.get(key)?.();
+        this.#sending.delete(key);
+        this.#failed.delete(key);
+        chart.send({ type: 'ballot.answered' });
+      }
+      this.#requests.set(key, request);
+      this.#asked.push(key);
     }
-    this.#requests.set(key, request);
-    this.#options.chart.send({ type: 'vote.requested', proposal: key });
+    const [proposal] = this.#asked;
+    if (proposal !== undefined) chart.send({ type: 'vote.requested', proposal });
   }
 
   /** The proposals for which the vote handler is running. */
@@ -79,16 +97,15 @@ export class Ballots {
   stop(): void {
     for (const { controller } of this.#calls.values()) controller.abort();
     this.#calls.clear();
+    this.#endOfTurn.clear();
   }
 
   /** Resends pending ballots after a leader change: the previous leader will not answer them. */
   askAgain(): void {
-    // Iterate over a copy, because `#send` adds the entry to the map again.
-    for (const [proposal, forget] of [...this.#sending]) {
-      forget();
-      this.#sending.delete(proposal);
-      this.#options.chart.send({ type: 'ballot.ready', proposal });
-    }
+    for (const forget of new Set(this.#sending.values())) forget();
+    for (const key of this.#sending.keys()) this.#ready.add(key);
+    this.#sending.clear();
+    this.#announceReady();
   }
 
   /** The region's guards, actions and delays. */
@@ -100,14 +117,16 @@ export class Ballots {
         hasNoOpenVote: () => isAnswered() && this.#requests.size === 0,
       },
       actions: {
-        decide: ({ event }: { readonly event: AgentEvent }) => {
-          if (event.type === 'vote.requested') this.#decide(event.proposal);
+        decide: () => {
+          for (const key of this.#asked.splice(0)) this.#decide(key);
         },
-        sendBallot: ({ event }: { readonly event: AgentEvent }) => {
-          if (event.type === 'ballot.ready') this.#send(event.proposal);
+        sendBallot: () => {
+          const ballots = this.#takeUnsent(this.#ready);
+          for (const group of groupsOf(ballots)) this.#send(group);
         },
         resendBallots: () => {
-          for (const proposal of [...this.#failed]) this.#send(proposal);
+          // Each goes alone, because a list may have been too large for the leader's limits.
+          for (const ballot of this.#takeUnsent(this.#failed)) this.#send([ballot]);
           // A repeated request may have delivered the ballots during the delay.
           if (isAnswered()) this.#options.chart.send({ type: 'ballot.answered' });
         },
@@ -118,8 +137,10 @@ export class Ballots {
 
   #decide(proposal: string): void {
     const request = this.#requests.get(proposal);
-    if (this.#cast.has(proposal)) this.#options.chart.send({ type: 'ballot.ready', proposal });
-    else if (request !== undefined) void this.#think(request);
+    if (this.#cast.has(proposal)) {
+      this.#ready.add(proposal);
+      this.#announceReady();
+    } else if (request !== undefined) void this.#think(request);
   }
 
   async #think(request: VoteRequest): Promise<void> {
@@ -148,37 +169,57 @@ export class Ballots {
     this.#calls.delete(key);
     this.#cast.set(key, ballot);
     this.#forgetOldest();
-    this.#options.chart.send({ type: 'ballot.ready', proposal: key });
+    this.#ready.add(key);
+    if (!isListable(ballot)) this.#announceReady();
+    else if (!this.#endOfTurn.isSet) this.#endOfTurn.set(0, () => this.#announceReady());
   }
 
-  #send(proposal: string): void {
-    this.#requests.delete(proposal);
-    this.#failed.delete(proposal);
-    const ballot = this.#cast.get(proposal);
-    if (ballot === undefined || this.#sending.has(proposal)) return;
+  #announceReady(): void {
+    const [proposal] = this.#ready;
+    if (proposal !== undefined) this.#options.chart.send({ type: 'ballot.ready', proposal });
+  }
+
+  /** Empties `keys`, and returns their ballots that are not in flight. */
+  #takeUnsent(keys: Set<string>): AgentBallot[] {
+    const ballots: AgentBallot[] = [];
+    for (const key of keys) {
+      this.#requests.delete(key);
+      this.#failed.delete(key);
+      const ballot = this.#cast.get(key);
+      if (ballot !== undefined && !this.#sending.has(key)) ballots.push(ballot);
+    }
+    keys.clear();
+    return ballots;
+  }
+
+  #send(ballots: readonly AgentBallot[]): void {
     const { bus, subject, rejections, log, chart } = this.#options;
-    const forget = bus.request(
-      { subject, data: encode(ballot, 'json'), headers, timeoutMs: 4 * RESEND_MS },
-      (outcome) => {
-        this.#sending.delete(proposal);
-        const heard = answered(outcome, { validator, subject, rejections });
-        const isRefused = heard.kind === 'refused' && !errorKinds[heard.problem.code].isRetryable;
-        if (isRefused) log.debug({ proposal, problem: heard.problem }, 'ballot refused');
-        const isAnswered = heard.kind === 'answer' || isRefused;
-        if (!isAnswered) this.#failed.add(proposal);
-        chart.send({ type: isAnswered ? 'ballot.answered' : 'ballot.failed' });
-      },
-    );
-    this.#sending.set(proposal, forget);
+    const keys = ballots.map(({ proposal, seat }) => voteKey({ id: proposal, seat }));
+    const isList = ballots.length > 1;
+    const data = encode(isList ? { ballots } : ballots[0], 'json');
+    const forget = bus.request({ subject, data, headers, timeoutMs: 4 * RESEND_MS }, (outcome) => {
+      for (const key of keys) this.#sending.delete(key);
+      const heard = answered(outcome, { validator, subject, rejections });
+      // The refusal of a whole list says nothing about its ballots.
+      const isRefused = !isList && heard.kind === 'refused' && !errorKinds[heard.problem.code].isRetryable;
+      if (isRefused) log.debug({ proposal: keys[0], problem: heard.problem }, 'ballot refused');
+      if (heard.kind === 'answer')
+        for (const { index, ...problem } of heard.value.refusals ?? [])
+          log.debug({ proposal: keys[index], problem }, 'ballot refused');
+      const isAnswered = heard.kind === 'answer' || isRefused;
+      if (!isAnswered) for (const key of keys) this.#failed.add(key);
+      chart.send({ type: isAnswered ? 'ballot.answered' : 'ballot.failed' });
+    });
+    for (const key of keys) this.#sending.set(key, forget);
   }
 
-  /** Forgets the oldest ballot that a leader has answered, if too many are remembered. */
+  /** Forgets the oldest ballots that a leader has answered, if too many are remembered. */
   #forgetOldest(): void {
-    if (this.#cast.size <= REMEMBERED_MAX) return;
+    if (this.#cast.size < REMEMBERED_MAX + FORGOTTEN_AT_ONCE) return;
     for (const proposal of this.#cast.keys()) {
       if (this.#requests.has(proposal) || this.#sending.has(proposal) || this.#failed.has(proposal)) continue;
       this.#cast.delete(proposal);
-      return;
+      if (this.#cast.size === REMEMBERED_MAX) return;
     }
   }
 }

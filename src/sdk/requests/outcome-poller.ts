@@ -83,6 +83,8 @@ export function pollOutcomes({ clock, wait, caller, onItems }: OutcomePollerOpti
   });
   const askDecisions = async (ids: readonly string[]): Promise<void> => {
     for (const id of ids) {
+      // Events announce the decisions of all clients, and an event may have settled this wait during an earlier read.
+      if (!decisions.isAwaited(id)) continue;
       try {
         const proposal = await caller.call('proposal', { id }, behind);
         if (proposal.status !== 'open') decisions.settle(id, proposal);

@@ -63,6 +63,10 @@ export class PendingResults<T> {
     return wait(untilAborted(result, signal, () => this.#forget(id, waiter)));
   }
 
+  isAwaited(id: string): boolean {
+    return this.#waiters.has(id);
+  }
+
   settle(id: string, value: T): void {
     for (const { resolve } of this.#take(id)) resolve(value);
   }

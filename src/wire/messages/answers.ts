@@ -47,4 +47,8 @@ export const ReportReplySchema = Type.Object({
 });
 export type ReportReply = Shown<typeof ReportReplySchema>;
 
-export const BallotReplySchema = Type.Object({ term: Count });
+export const BallotReplySchema = Type.Object({
+  term: Count,
+  /** For a list: the ballots that were not counted, each with its position. These refusals are final. */
+  refusals: Type.Optional(Type.Array(Type.Object({ index: Count, ...ProblemSchema.properties }))),
+});

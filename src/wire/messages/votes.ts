@@ -34,8 +34,15 @@ export const AgentBallotSchema = Closed({
 });
 export type AgentBallot = Static<typeof AgentBallotSchema>;
 
+export const LISTED_BALLOTS_MAX = 64;
+/** Several ballots in one request. Every leader that asks for seats accepts it. */
+export const BallotListSchema = Closed({
+  ballots: Type.Array(AgentBallotSchema, { minItems: 1, maxItems: LISTED_BALLOTS_MAX }),
+});
+export type BallotList = Static<typeof BallotListSchema>;
+
 /** Identifies a request for a vote. One agent may be asked for several seats of a proposal. */
-export function voteKey({ id, seat }: { readonly id: string; readonly seat?: string }): string {
+export function voteKey({ id, seat }: { readonly id: string; readonly seat?: string | undefined }): string {
   return seat === undefined ? id : `${id} ${seat}`;
 }
 

@@ -11,7 +11,6 @@ import {
   SOURCES_HEADER,
 } from '../../../wire/messages/headers.ts';
 import { announcedSourceOf, failureHookOf } from '../../../wire/companion-types.ts';
-import { decideBallot } from '../../../domain/votes/decide-proposals.ts';
 import {
   decideDrain,
   decideJoin,
@@ -24,7 +23,7 @@ import {
 import { isAllowedSilence } from '../../../domain/members/failure-detector.ts';
 import { invalid, problem } from '../../../domain/base/errors.ts';
 import type { Profile } from '../../../domain/base/events.ts';
-import type { AgentId, Incarnation, ProposalId } from '../../../domain/base/ids.ts';
+import type { AgentId, Incarnation } from '../../../domain/base/ids.ts';
 import { LARGE_VALUE_HINT, valueBytes } from '../../../domain/base/value-bytes.ts';
 import { presentMember } from '../../../domain/base/state.ts';
 import type { Incoming, Subscription } from '../../../ports.ts';
@@ -35,7 +34,7 @@ import {
   type Admitted,
   type MessageValidator,
 } from '../../../wire/validation/validator.ts';
-import { AgentBallotSchema, type AgentBallot } from '../../../wire/messages/votes.ts';
+import { AgentBallotSchema, BallotListSchema } from '../../../wire/messages/votes.ts';
 import { JoinSchema, type JoinMessage } from '../../../wire/messages/members.ts';
 import { ReportSchema } from '../../../wire/messages/work.ts';
 import type { AgentOperation } from '../../../wire/subjects.ts';
@@ -51,11 +50,15 @@ import { given } from '../../../domain/base/fields.ts';
 import { isStreamName, type AnnouncedSource } from '../../../domain/base/source.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { sumOf } from '../../../lib/sum.ts';
-import { decideSeat } from '../../../domain/votes/decide-seats.ts';
+import { ballot } from './ballot-endpoint.ts';
 
 const joinValidator = validatorFor(JoinSchema);
 const reportValidator = validatorForEither('fetch', validatorFor(FetchSchema), validatorFor(ReportSchema));
-const ballotValidator = validatorFor(AgentBallotSchema);
+const ballotValidator = validatorForEither(
+  'ballots',
+  validatorFor(BallotListSchema),
+  validatorFor(AgentBallotSchema),
+);
 
 /** The answer when the last token of the subject is not an agent's id. */
 const nobody = problem('INVALID', `the subject names no agent: an id is ${nameRules.id.allowed}`);
@@ -269,20 +272,4 @@ function normal(profile: Profile): Profile {
     labels,
     ...given({ encoding, failureHooks, sources, retired }),
   };
-}
-
-function ballot(leader: Leader, voter: AgentId, body: AgentBallot, message: Incoming): void {
-  const { decision, reason = null, seat } = body;
-  leader.requestQueue.decide(message, {
-    decide: (context) => {
-      // The voter was removed or forgotten, so no proposal is waiting for its ballot.
-      if (!context.state.members.has(voter)) return refused('NOT_A_MEMBER', 'join first');
-      const proposal = body.proposal as ProposalId;
-      if (seat !== undefined) return decideSeat(context, { ...body, proposal, voter, seat, reason });
-      if ((body.choice ?? body.isError) !== undefined)
-        return refused('INVALID', 'choice and isError require seat');
-      return decideBallot(context, { proposal, voter, by: 'agent', decision, reason });
-    },
-    view: () => ({ term: leader.options.author.term }),
-  });
 }

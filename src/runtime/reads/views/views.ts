@@ -227,13 +227,12 @@ export function proposalView(proposal: Proposal): ProposalView {
 function ballotsView(ballots: Proposal['ballots']): ProposalView['ballots'] {
   return Array.from(ballots, ([key, ballot]) => {
     const { decision, reason, at } = ballot;
-    return {
-      ...originOf(key, ballot),
+    return Object.assign(originOf(key, ballot), {
       decision,
       reason,
       at,
-      ...(isErrorBallot(ballot) && { isError: true }),
-    };
+      ...(isErrorBallot(ballot) && { isError: true as const }),
+    });
   });
 }
 
