@@ -48,6 +48,8 @@ export interface AgentOptions extends JoinOptions {
   readonly isDurable?: boolean | undefined;
   /** Runs only the source of the benchmark and its actors. Default false. */
   readonly hasSource?: boolean | undefined;
+  /** It votes for this seat, and runs only the tasks of the benchmark's decisions. Default: none. */
+  readonly seat?: string | undefined;
   /** It has no handlers. Default false. */
   readonly isIdle?: boolean;
 }
@@ -59,6 +61,8 @@ export interface AgentPoolOptions extends Pick<
   readonly servers: string | readonly string[];
   readonly fleet: string;
   readonly agents: number;
+  /** The seat of each agent. Default: none. */
+  readonly seats?: readonly string[] | undefined;
   /** The first agent has no handlers, and no other may lead. Default false. */
   readonly hasIdleLeader?: boolean | undefined;
 }
@@ -74,6 +78,7 @@ export function startAgent(options: AgentOptions, nodeFlags?: readonly string[])
 export async function startAgentPool({
   agents,
   hasIdleLeader,
+  seats,
   ...options
 }: AgentPoolOptions): Promise<AgentPool> {
   const children = new Map<string, ChildProcess>();
@@ -82,7 +87,11 @@ export async function startAgentPool({
   const start = async (id: string, priority: number): Promise<void> => {
     priorities.set(id, priority);
     const role = id === idOf(0) ? { isIdle: true } : { electable: false };
-    children.set(id, await startAgent({ ...options, ...(hasIdleLeader === true && role), id, priority }));
+    const seat = seats?.find((_, i) => idOf(i) === id);
+    children.set(
+      id,
+      await startAgent({ ...options, ...(hasIdleLeader === true && role), id, priority, seat }),
+    );
   };
   const childOf = (id: string): ChildProcess => {
     const child = children.get(id);

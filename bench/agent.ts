@@ -8,10 +8,12 @@ import { moduleOf } from './library.ts';
 import { startProfile, type Profile } from './report/profile.ts';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 
-const { library, isDurable, hasSource, isIdle, ...given } = JSON.parse(process.argv[2] ?? '') as AgentOptions;
+const { library, isDurable, hasSource, isIdle, seat, ...given } = JSON.parse(
+  process.argv[2] ?? '',
+) as AgentOptions;
 const { joinFleet } = moduleOf('conclave', library);
-const tasks = await handlers();
-const agent = await joinFleet({ slots: 200, ...(isIdle !== true && { tasks }), ...given });
+const work = seat === undefined ? { tasks: await handlers() } : await voterFor(seat);
+const agent = await joinFleet({ slots: 200, ...(isIdle !== true && work), ...given });
 let profile: Profile | undefined;
 
 const stalls = monitorEventLoopDelay({ resolution: 20 });
@@ -38,6 +40,11 @@ async function handlers(): Promise<JoinOptions['tasks']> {
   if (isDurable === true)
     return (await import('./contestants/durable-types.ts')).durableTypesOf(library).handlers;
   return { work: ({ payload }) => resultFor(payload) };
+}
+
+async function voterFor(capability: string): Promise<Omit<JoinOptions, 'id'>> {
+  const { handlers: tasks, vote } = await import('./contestants/vote-types.ts');
+  return { tasks, vote, capabilities: [capability] };
 }
 
 function usage(): Usage {

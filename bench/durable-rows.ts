@@ -15,6 +15,7 @@ import { Missing } from './contestants/programs.ts';
 import type { Release } from './contestants/release.ts';
 import { startRestate, type RestateOptions } from './contestants/restate.ts';
 import { startTemporal } from './contestants/temporal.ts';
+import { SEATS } from './contestants/vote-types.ts';
 import { startDelayingProxy, type DelayingProxy } from './delaying-proxy.ts';
 import { isolatingPrefix } from './isolation.ts';
 import { actorCallsOf, lateCallOf } from './measures/actor-calls.ts';
@@ -26,6 +27,7 @@ import type { Finding } from './measures/finding.ts';
 import { leaderCpuOf, MANY_AGENTS, MANY_CLIENTS, manyClientsOf } from './measures/leader-cpu.ts';
 import { coldMachinesOf, coldSettings, idleActorsOf, idleMachinesOf } from './measures/many-actors.ts';
 import { hopsOf, delayedOf, roundTripOf } from './measures/network.ts';
+import { panelSettings, panelsOf } from './measures/panels.ts';
 import { roomOf } from './measures/room.ts';
 import { sourceOf } from './measures/source.ts';
 import { openInstancesOf, suspendedOf } from './measures/suspended.ts';
@@ -166,6 +168,12 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
   },
   'workflow-defaults': (run, request) =>
     run.withSides({ agents: 1 }, ({ ours }) => workflowDefaultsOf(ours, request)),
+  panels: async (run, request) => {
+    const voters = { agents: SEATS.length, seats: SEATS, settings: panelSettings };
+    const children = await run.start(voters);
+    await run.withSides(voters, ({ ours }) => panelsOf({ panels: ours, children }, request));
+    await children.close();
+  },
   actors: async (run, request) => {
     const rival = await run.rival('temporal', startTemporal);
     const temporal = rival?.forCalls ?? null;

@@ -20,6 +20,7 @@ export const rows = [
   'idle',
   'workflows',
   'workflow-defaults',
+  'panels',
   'actors',
   'statecharts',
   'large-statecharts',

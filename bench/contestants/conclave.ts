@@ -58,6 +58,8 @@ export interface ConclaveOptions {
   readonly isDurable?: boolean;
   /** Its agents run only a source and its actors. Default false. */
   readonly hasSource?: boolean;
+  /** The seat of each agent, which then only takes part in decisions. Default: none. */
+  readonly seats?: readonly string[];
   /** Spreads the tasks over this many groups, each limited to two at once. Default: plain tasks. */
   readonly groups?: number;
   /** An earlier release, for agents and client alike. Default: the working tree. */
@@ -76,6 +78,7 @@ export async function startConclave(options: ConclaveOptions): Promise<Conclave>
     library: release?.library,
     isDurable: options.isDurable,
     hasSource: options.hasSource,
+    seats: options.seats,
     hasIdleLeader: options.hasIdleLeader,
   });
   const { connectFleet } = moduleOf('conclave', release?.library);
