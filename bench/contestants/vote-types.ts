@@ -20,7 +20,7 @@ export const byChildren = defineWorkflow('by-children');
 
 export const handlers = [
   byPanel.handle(async ({ payload }, { ask }) => {
-    const { ballots = [] } = await ask('verdict', proposalFor(payload));
+    const { ballots } = await ask('verdict', proposalFor(payload));
     return ballots.filter(({ decision }) => decision === 'approve').length;
   }),
   // One `call` starts all children in one write, and wakes the workflow only once.

@@ -2,7 +2,7 @@
  * The leader's endpoints for agents: join, drain, leave, report and ballot. The sender is taken from the subject, and every reply
  * waits until its entry is committed.
  */
-import { accepted, refused } from '../../../domain/base/decision.ts';
+import { accepted } from '../../../domain/base/decision.ts';
 import type { FailureHook } from '../../../domain/base/failure-hook.ts';
 import {
   FAILURE_HOOKS_HEADER,
