@@ -25,7 +25,7 @@ const server = defineConfig({
     bodies: 'src/http/requests/body-thread.ts',
     past: 'src/http/past/thread.ts',
   },
-  plugins: [...lean.plugins, lazyModules(), apiPage(), licences(), billOfMaterials()],
+  plugins: [...lean.plugins, lazyModules(), plainExports(), apiPage(), licences(), billOfMaterials()],
   output: {
     ...lean.output,
     dir: 'dist/lib',
@@ -69,6 +69,27 @@ function lazyModules(): Plugin {
       },
       handler: (id) =>
         id.endsWith('.cjs') ? { id, external: true } : join(import.meta.dirname, 'infra/lazy-modules.ts'),
+    },
+  };
+}
+
+/**
+ * Rolldown exports every name of a shared chunk through a getter, in case its module assigns it again. So each use of a function from
+ * another chunk would be two calls. This exports functions, classes and constants as plain properties, and leaves other variables alone.
+ */
+function plainExports(): Plugin {
+  const getter =
+    /^Object\.defineProperty\(exports, ['"]([\w$]+)['"], \{\s+enumerable: true,\s+get: function ?\(\) \{\s+return ([\w$]+);\s+\}\s+\}\);$/gm;
+  // Only the declarations at the top level are not indented. Rolldown writes a class as a `var`.
+  const constant = /^(?:const |(?:async )?function\*? |var (?=[\w$]+ = class\b))([\w$]+)/gm;
+  return {
+    name: 'plain-exports',
+    renderChunk(code) {
+      const constants = new Set(Array.from(code.matchAll(constant), ([, name]) => name));
+      const replace = (original: string, exported: string, name: string): string =>
+        constants.has(name) ? `exports.${exported} = ${name};` : original;
+      // The exports follow all code that has a source, so the source map stays.
+      return { code: code.replaceAll(getter, replace), map: null };
     },
   };
 }
