@@ -37,6 +37,7 @@ import { recipientsFeature } from '../keys/key-recipients.ts';
 import { keysFeature } from '../keys/keys-feature.ts';
 import { restoresFeature } from '../restores/restores-feature.ts';
 import { holdFeature } from '../pauses/hold-feature.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
 const workflowsFeature: Feature<'durable'> = {
@@ -106,6 +107,8 @@ const features = Object.values({
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;
 type HistoryCheck = (state: FleetState, event: LedgerEvent, entry: Entry) => string | null;
 
+const historyChecks = new Map<LedgerEvent['type'], readonly HistoryCheck[]>();
+
 const appliers = new Map(features.flatMap(({ apply }) => Object.entries(apply) as [string, Apply][]));
 
 /** Returns false if no feature knows the event, which a newer release may have written. */
@@ -131,8 +134,8 @@ export function checkFeatures(state: FleetState, check: InvariantCheck, changes?
 
 /** The problems that features find with a recorded event. Call before it is applied. */
 export function historyProblems(state: FleetState, event: LedgerEvent, entry: Entry): string[] {
-  return features.flatMap(
-    ({ checkHistory }) =>
-      (checkHistory?.[event.type] as HistoryCheck | undefined)?.(state, event, entry) ?? [],
+  const checks = getOrMake(historyChecks, event.type, (type) =>
+    features.flatMap(({ checkHistory }) => (checkHistory?.[type] as HistoryCheck | undefined) ?? []),
   );
+  return checks.flatMap((check) => check(state, event, entry) ?? []);
 }
