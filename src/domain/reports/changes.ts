@@ -68,6 +68,8 @@ import type { TaskError } from '../base/task-error.ts';
 import type { Lookup } from '../archive/addresses.ts';
 import { lookupsOfMessages, lookupsOfTasks } from '../tasks/request-lookups.ts';
 import { requireFormatOfFields } from '../formats/message-formats.ts';
+import { hasExactly } from '../base/fields.ts';
+import { isPlainStep } from '../workflows/plain-steps.ts';
 
 export interface ChildRequest extends Effect {
   readonly key: string;
@@ -144,6 +146,19 @@ export const noChanges: TaskChanges = {
   sends: [],
 };
 
+const requiredFields = Object.keys(noChanges);
+
+/** Whether the changes only save plain steps, none of which is an upload: see `plain-steps.ts`. */
+export function savesOnlyPlainSteps(changes: TaskChanges): boolean {
+  const { values, read, cancel, children, votes, sends } = changes;
+  return (
+    read.length + cancel.length + children.length + votes.length + sends.length === 0 &&
+    hasExactly(changes, requiredFields) &&
+    values.length > 0 &&
+    values.every((each) => typeof each.value === 'string' && isPlainStep(each))
+  );
+}
+
 /** What the changes remove from a task. */
 export interface Removals {
   /** The messages in `read` that the attempt was shown and that are still unread. */
@@ -174,6 +189,10 @@ export function removalsOf({ durable = empty }: Task, changes: TaskChanges): Rem
 /** Why the attempt cannot continue or suspend with these changes, or null. Call it last, since it may raise the format. */
 export function refusalOfChanges(context: DecisionContext, task: Task, changes: TaskChanges): Refusal | null {
   const removals = removalsOf(task, changes);
+  if (context.state.format >= FORMAT_LATEST && savesOnlyPlainSteps(changes))
+    return (
+      refusalOfValues(context, task, changes, removals) ?? refusalOfGrowth(context, task, changes, removals)
+    );
   return (
     refusalOfAdvance(context, task, changes) ??
     refusalOfArchived(context, task, changes) ??
@@ -243,12 +262,10 @@ const laterFields = [
 ] as const;
 
 function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusal | null {
+  if (context.state.format >= FORMAT_LATEST) return null;
   const { values, shown, children, votes, sends } = changes;
   // This comes first, because an option may need a later format than the field that carries its task.
-  const tooNew =
-    context.state.format >= FORMAT_LATEST
-      ? null
-      : requireFormatOfOptions(context, newTasksOf(changes), formatFor.workflows);
+  const tooNew = requireFormatOfOptions(context, newTasksOf(changes), formatFor.workflows);
   if (tooNew !== null) return tooNew;
   if (context.state.format < formatFor.extendedMarks && values.some(isExtendedMarksRecord))
     return requireFormat(context, formatFor.extendedMarks, 'extendedMarks');
@@ -328,8 +345,11 @@ function savedGrowthOf(
   let bytes = 0;
   for (const { name, value } of values)
     bytes += bytesOf(edits?.get(name)?.after ?? value) - bytesOf(durable.saved.get(name)?.value);
-  const dropped = cancelled.flatMap(({ message }) => durable.mailbox.get(message ?? 0) ?? []);
-  for (const message of [...read, ...dropped]) {
+  const removed =
+    cancelled.length === 0
+      ? read
+      : [...read, ...cancelled.flatMap(({ message }) => durable.mailbox.get(message ?? 0) ?? [])];
+  for (const message of removed) {
     if (message.kind === 'child') bytes -= bytesOf(message.result) + valueBytes(message.error);
     else if (message.kind !== 'sent') bytes -= contentBytes(message);
   }
@@ -379,6 +399,8 @@ function refusalOfChildren(
   removals: Removals,
 ): Refusal | null {
   const { children, votes } = changes;
+  if (children.length + votes.length + changes.sends.length === 0 && changes.awaits === undefined)
+    return null;
   const requests: { readonly key: string }[] = changes.sends.flatMap(({ request }) => request?.caller ?? []);
   if (changes.awaits !== undefined) requests.push(changes.awaits);
   if (children.length + votes.length + requests.length === 0) return null;
@@ -457,6 +479,7 @@ export function isRouted(changes: TaskChanges): boolean {
 
 /** The sends with children addressed by id. Those to an unknown key are left out, and a workflow's to a child that has ended. */
 export function messagesOf({ durable }: Task, changes: TaskChanges): AddressedMessage[] {
+  if (changes.sends.length === 0) return [];
   return changes.sends.flatMap(({ to, ...outgoing }) => {
     if (!('child' in to)) return { to, ...outgoing };
     const child = durable?.children.get(to.child);

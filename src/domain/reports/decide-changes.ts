@@ -17,6 +17,7 @@ import {
   messagesOf,
   noChanges,
   removalsOf,
+  savesOnlyPlainSteps,
   type ChildRequest,
   type Removals,
   type TaskChanges,
@@ -57,9 +58,16 @@ export function emitChanges(
   reported: TaskChanges,
   commit?: number,
 ): void {
-  const changes = withSeeds(context, task, withCarried(task, reported));
   const { id } = task.spec;
   context.mailboxWaits?.delete(id);
+  if (commit !== undefined && task.spec.source === undefined && savesOnlyPlainSteps(reported)) {
+    const values = reported.values.map((each) =>
+      withPackedTimes(context.state, task, storeSaved(context, each)),
+    );
+    context.emit({ type: 'task.saved', id, attempt: task.attempt, commit, values });
+    return;
+  }
+  const changes = withSeeds(context, task, withCarried(task, reported));
   if (changes.tags !== undefined) {
     decideTags(context, task, changes.tags);
     // Tags can be added twice without harm, so their commit needs no record.

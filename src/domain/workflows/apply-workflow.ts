@@ -28,7 +28,7 @@ import {
 } from './workflow-state.ts';
 import { areSameStates } from './runs.ts';
 import { edited, type TextEdit } from '../../lib/text-edit.ts';
-import { withUnpackedTimes } from './step-times.ts';
+import { unpackedPlainStep, withUnpackedTimes } from './step-times.ts';
 import type { LoggedValue, NamedValue } from './workflows-model.ts';
 import { measureWorkflow, workflowGrowth } from '../base/bytes.ts';
 import {
@@ -84,7 +84,8 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
   changeWorkflow(state, task, (durable) => {
     if (event.moves !== undefined) noteVisits(durable, event.moves);
     for (const logged of values) {
-      const value = withUnpackedTimes(task, logged);
+      const plainStep = unpackedPlainStep(task, logged);
+      const value = plainStep ?? withUnpackedTimes(task, logged);
       // A new step is progress, so steps do not share one count of retries.
       if (
         state.format >= formatFor.retriesPerStep &&
@@ -101,7 +102,8 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
       // On Node 20, a spread with an added field gives each value a hidden class of its own.
       setValue(
         durable,
-        Object.assign({ at: state.at }, storedValueOf(durable, value), withEarlierErrors(durable, value)),
+        plainStep ??
+          Object.assign({ at: state.at }, storedValueOf(durable, value), withEarlierErrors(durable, value)),
       );
     }
     if (event.shown !== undefined && durable.seeded > 0) durable.assignedUpTo ??= durable.shown;

@@ -5,10 +5,16 @@
 import { formatFor } from '../base/format-table.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import type { LoggedValue } from './workflows-model.ts';
+import { isPackedPlainStep, isPlainStep } from './plain-steps.ts';
+import type { DurableValue } from './workflow-state.ts';
 
 /** Nothing is refused for the time of a step's end, so a fleet that cannot store it leaves it out. */
 export function withPackedTimes({ format }: FleetState, task: Task, logged: LoggedValue): LoggedValue {
   if (logged.at === undefined) return logged;
+  if (format >= formatFor.recordedTimes && logged.tookMs !== undefined && isPlainStep(logged)) {
+    const { name, kind, value } = logged;
+    return { name, kind, value, ms: logged.tookMs, to: logged.at - originOf(task) } as LoggedValue;
+  }
   const { at, ...untimed } = logged;
   if (format < formatFor.recordedTimes) return untimed;
   const { tookMs, ...others } = untimed;
@@ -19,6 +25,13 @@ export function withUnpackedTimes(task: Task, logged: LoggedValue): LoggedValue 
   if (logged.to === undefined) return logged;
   const { ms = 0, to, ...others } = logged;
   return Object.assign(others, { tookMs: ms, at: originOf(task) + to });
+}
+
+/** A plain step as the state keeps it, or null for any other value. */
+export function unpackedPlainStep(task: Task, logged: LoggedValue): (LoggedValue & DurableValue) | null {
+  const { name, kind, value, ms = 0, to } = logged;
+  if (to === undefined || kind !== 'step' || !isPackedPlainStep(logged)) return null;
+  return { at: originOf(task) + to, name, kind, value, tookMs: ms };
 }
 
 export function tookMsOf({ tookMs, ms }: LoggedValue): number | undefined {

@@ -1,7 +1,7 @@
 /**
  * Builds decoded rows. V8 creates an object from a literal several times faster than field by field, and smaller, so the rows of a
- * plain task's life and of a call each have one. Any other row is built field by field. `test/unit/wire/row-shapes.test.ts` fails if a literal no longer
- * matches what a fleet sends.
+ * plain task's life, of a step and of a call each have one. Any other row is built field by field. `test/unit/wire/row-shapes.test.ts`
+ * fails if a literal no longer matches what a fleet sends.
  */
 
 type Row = Record<string, unknown>;
@@ -41,6 +41,10 @@ const literals: readonly RowBuilder[] = [
   (v) => ({ kind: v[0], id: v[1], attempt: v[2], result: v[3] }),
   (v) => ({ type: v[0], id: v[1], attempt: v[2], result: v[3] }),
   (v) => ({ id: v[0], status: v[1], result: v[2], agent: v[3], attempt: v[4] }),
+  // The report of a plain step, and `task.saved` with its value.
+  (v) => ({ kind: v[0], id: v[1], attempt: v[2], commit: v[3], changes: v[4] }),
+  (v) => ({ type: v[0], id: v[1], attempt: v[2], commit: v[3], values: v[4] }),
+  (v) => ({ name: v[0], kind: v[1], value: v[2], ms: v[3], to: v[4] }),
   // A call as a client sends it, then `task.messaged`, and the task that it would start.
   (v) => ({ ticket: v[0], type: v[1], name: v[2], message: v[3], orStart: v[4] }),
   (v) => ({
@@ -82,6 +86,23 @@ const literals: readonly RowBuilder[] = [
   }),
   (v) => ({ name: v[0], kind: v[1], value: v[2] }),
   (v) => ({ type: v[0], id: v[1], attempt: v[2], wake: v[3], note: v[4] }),
+  // The assignment of a resident actor with its call, the report, and the answer and duration in `task.saved`.
+  (v) => ({
+    id: v[0],
+    attempt: v[1],
+    fencingToken: v[2],
+    attemptToken: v[3],
+    previousToken: v[4],
+    at: v[5],
+    shown: v[6],
+    messages: v[7],
+    charts: v[8],
+    isStarted: v[9],
+  }),
+  (v) => ({ kind: v[0], number: v[1], at: v[2], type: v[3], data: v[4], isRequest: v[5], keySalt: v[6] }),
+  (v) => ({ kind: v[0], id: v[1], attempt: v[2], changes: v[3], wake: v[4] }),
+  (v) => ({ number: v[0], value: v[1] }),
+  (v) => ({ number: v[0], tookMs: v[1] }),
 ];
 
 export const rowShapes = literals.map((build) => ({ build, names: Object.keys(build([])) }));

@@ -4,6 +4,7 @@ import { defineActor } from '../../../src/plain-actors/define.ts';
 import { simulateFleet } from '../../../src/simulation/index.ts';
 import { decodeShown } from '../../../src/wire/encoding/codec.ts';
 import { rowShapes } from '../../../src/wire/encoding/row-shapes.ts';
+import { defineTask } from '../../../src/sdk/tasks/task-type.ts';
 
 function addShapes(value: unknown, shapes: Set<string>): void {
   if (typeof value !== 'object' || value === null) return;
@@ -11,12 +12,13 @@ function addShapes(value: unknown, shapes: Set<string>): void {
   for (const each of Object.values(value)) addShapes(each, shapes);
 }
 
+const flow = defineTask('flow');
 const counter = defineActor('counter', {
   state: () => ({ count: 0 }),
   methods: { add: ({ state }) => (state.count += 1) },
 });
 
-test('each object literal matches the rows that a fleet sends for plain tasks and calls', async () => {
+test('each object literal matches the rows that a fleet sends for plain tasks, steps and calls', async () => {
   const simulation = simulateFleet({ seed: 1 });
   await simulation.joinFleet({ id: 'ada' });
   const fleet = await simulation.connectFleet();
@@ -33,7 +35,12 @@ test('each object literal matches the rows that a fleet sends for plain tasks an
   // The client waits before the tasks run, and they run on an agent that the leader reaches through the broker.
   await simulation.joinFleet({ id: 'bob', slots: 10, tasks: { work: () => 1 } });
   await simulation.settled(outcomes);
-  await simulation.joinFleet({ id: 'cyd', slots: 10, tasks: [counter.handle()] });
+  await simulation.joinFleet({
+    id: 'cyd',
+    slots: 10,
+    tasks: [counter.handle(), flow.handle((_, { step }) => step('one', () => 1))],
+  });
+  await (await fleet.submit(flow)).result();
   // The first calls create the actors.
   for (let i = 0; i < 2; i += 1)
     await simulation.settled(

@@ -30,6 +30,7 @@ export function withEdits(report: AgentReport, records: SavedRecords, limits: Ed
   const isCommit = report.kind === 'saved';
   if (limits.format < (isCommit ? formatFor.largeEdits : formatFor.valueEdits)) return report;
   const whole = report.changes.values;
+  if (isCommit && whole.every(({ kind }) => kind !== recordKinds.machine)) return report;
   const values = whole.map((each) =>
     isCommit && each.kind !== recordKinds.machine
       ? each

@@ -76,7 +76,8 @@ export class ReportUploads {
   planFor(report: AgentReport): UploadPlan | null {
     const { inlineBytesMax, reachableFormat } = this.#options;
     const mayBeLarge =
-      'changes' in report || (report.kind === 'completed' && isAbove(report.result, inlineBytesMax));
+      ('changes' in report && mayHaveUploads(report.changes, this.#sizes)) ||
+      (report.kind === 'completed' && isAbove(report.result, inlineBytesMax));
     return mayBeLarge && reachableFormat() >= formatFor.valueStream ? this.#plan(report, this.#sizes) : null;
   }
 
@@ -182,6 +183,16 @@ function isOfRunningActor(report: AgentReport): boolean {
 export function isAbove(text: unknown, bytesMax: number): text is Text {
   if (typeof text !== 'string' && !(text instanceof Uint8Array)) return false;
   return 3 * text.length > bytesMax && Buffer.byteLength(text) > bytesMax;
+}
+
+/** False only if `withUploads` would find nothing. It spares the commits of steps and calls that copy. */
+function mayHaveUploads(changes: Changes, sizes: InlineSizes): boolean {
+  const { values, children, starts, sends, successor, answers } = changes;
+  return (
+    (children ?? starts ?? sends ?? successor) !== undefined ||
+    values?.some(({ value }) => isAbove(value, sizes.saved)) === true ||
+    answers?.some(({ value }) => isAbove(value, sizes.other)) === true
+  );
 }
 
 /** A copy of changes in their stored form, in which uploads stand for the large values. */

@@ -29,6 +29,8 @@ import type { GivenAnswer } from '../../../domain/answers/answers-model.ts';
 import { markedText, marksAfter } from '../../../wire/encoding/marked-text.ts';
 import { codecFor, sendable } from '../../../values/codec.ts';
 import { hasLoneSurrogate } from '../../../lib/cut-text.ts';
+import { hasOnlyValues } from '../../../domain/workflows/plain-steps.ts';
+import { without } from '../../../domain/base/fields.ts';
 
 /**
  * `marks` go into the stored text of the value. `isChecked`: the codec has made the value, which is plain data. That field is not
@@ -92,16 +94,18 @@ function limited<Text extends string | Uint8Array>(stored: Text, field: string, 
 
 /** Returns a copy. `bytesMax` limits each saved value. Throws `INVALID` or `TOO_LARGE`. */
 export function storedChanges(given: Changes, bytesMax = SAVED_VALUE_BYTES_MAX): Changes {
+  if (given.values?.length === 1 && hasOnlyValues(given))
+    return { values: given.values.map((each) => storedItem(each, bytesMax)) };
   if (given.answers !== undefined) {
-    const { answers, ...rest } = given;
+    const { answers } = given;
     // On Node 20, adding a field to a spread copy would give each report a hidden class of its own.
-    const stored = storedChanges(rest, bytesMax);
+    const stored = storedChanges(without(given, 'answers'), bytesMax);
     return { answers: answers.map((each) => storedAnswer(each, bytesMax)), ...stored };
   }
   if (isOnlyTransitions(given))
     return { ...given, values: given.values.map((each) => storedItem(each, bytesMax)) };
   const { values, ...others } = given;
-  // Nearly every commit is one step's value, which needs neither the copy nor the schema.
+  // Values alone need neither the copy nor the schema.
   const changes = Object.keys(others).length === 0 ? {} : storedOthers(others);
   if (values === undefined || values.length === 0) return changes;
   return Object.assign(changes, { values: values.map((each) => storedItem(each, bytesMax)) });
@@ -123,15 +127,12 @@ export function changesBytesOf(changes: Changes = {}): number {
 }
 
 function otherBytesOf(changes: Changes): number {
+  if (hasOnlyValues(changes)) return 0;
   if (isOnlyTransitions(changes))
-    return valueBytes([
-      transitionFields,
-      changes.states,
-      changes.note,
-      changes.read,
-      changes.moves,
-      changes.calls,
-    ]);
+    return (
+      TRANSITION_NAMES_BYTES +
+      valueBytes([changes.states, changes.note, changes.read, changes.moves, changes.calls])
+    );
   const { values: _, answers: _answers, ...others } = changes;
   return Object.keys(others).length === 0 ? 0 : encode(others, 'msgpack').length;
 }
@@ -145,6 +146,7 @@ const transitionFields: readonly string[] = [
   'calls',
   'answers',
 ] satisfies (keyof Changes)[];
+const TRANSITION_NAMES_BYTES = 1 + valueBytes(transitionFields);
 
 /**
  * Whether an instance has only taken events. Apart from its state and answers, such changes have nothing that the user's code has made at run time,

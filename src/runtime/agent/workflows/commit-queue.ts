@@ -13,6 +13,7 @@ import type { Shortage } from '../reports/shortage.ts';
 import { isStreamRefusal, type StreamRefusal } from '../reports/reports.ts';
 import { REFUSED_RETRY_MS, type HeldCommit, type Unstored } from './held-results.ts';
 import { tooManyValuesText, type WorkflowBounds } from '../../../domain/base/workflow-bounds.ts';
+import { hasOnlyValues } from '../../../domain/workflows/plain-steps.ts';
 
 interface Commit {
   /** Already in their stored form. */
@@ -93,7 +94,7 @@ export class CommitQueue {
         isBarrier,
         resolve,
         reject,
-        mayShare: Object.keys(changes).join() === 'values',
+        mayShare: hasOnlyValues(changes),
       });
       if (this.isEmpty) this.#sendNext();
     });
@@ -173,12 +174,12 @@ export class CommitQueue {
   }
 
   #send(): void {
-    const [first, second] = this.#inFlight;
+    const first = this.#inFlight[0];
     if (first === undefined) return;
     this.#number += 1;
     this.#options.send(
       this.#number,
-      second === undefined ? first.changes : merged(this.#inFlight),
+      this.#inFlight.length === 1 ? first.changes : merged(this.#inFlight),
       this.#inFlight.at(-1)?.output,
       this.#refusals > 0,
     );
@@ -186,7 +187,7 @@ export class CommitQueue {
 
   /** How many of the waiting commits go into the next report. */
   #sharing(): number {
-    if (this.#waiting.length === 1) return 1;
+    if (this.#waiting.length <= 1) return this.#waiting.length;
     let bytes = 0;
     const end = this.#waiting.findIndex(({ changes, mayShare }) => {
       bytes += changesBytesOf(changes);

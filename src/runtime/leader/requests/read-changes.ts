@@ -3,7 +3,13 @@ import { ACTOR_MESSAGE, isXStateType, MARKS_IN_TEXT, ROUTE_EVENT } from '../../.
 import { sumOf } from '../../../lib/sum.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX, SENDS_MAX } from '../../../domain/base/workflow-bounds.ts';
-import type { ChildRequest, ReportedMessage, TaskChanges } from '../../../domain/reports/changes.ts';
+import {
+  noChanges,
+  savesOnlyPlainSteps,
+  type ChildRequest,
+  type ReportedMessage,
+  type TaskChanges,
+} from '../../../domain/reports/changes.ts';
 import { eventBounds, type ReportedEvents } from '../../../domain/rooms/rooms-model.ts';
 import { loggedValues } from '../../../domain/reports/edits.ts';
 import type { OutgoingMessage } from '../../../domain/tasks/decide-send.ts';
@@ -45,6 +51,7 @@ import {
 } from '../../../domain/base/carried.ts';
 import { inheritedCarriedBytes } from '../../../domain/reports/carried-changes.ts';
 import { fieldBytes, type Attachments } from '../../../domain/base/message-fields.ts';
+import { hasOnlyValues } from '../../../domain/workflows/plain-steps.ts';
 
 /** The request being read. Every function here throws `INVALID` or `TOO_LARGE`, and `NOT_FOUND` for an upload. */
 interface Reading {
@@ -85,6 +92,8 @@ type Addressed = Pick<
   };
 
 export function readChanges(changes: Changes, id: TaskId, source: Reading): TaskChanges {
+  if (changes.values?.length === 1 && hasOnlyValues(changes))
+    return { ...noChanges, values: changes.values.map((each) => readSaved(each, source)) };
   const {
     values = [],
     read = [],
@@ -106,15 +115,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
     );
   if (sends.some(({ request, to }) => request !== undefined && (states !== undefined || 'child' in to)))
     throw invalidField('changes.sends', 'may have a request only to an id or a name, and not beside states');
-  const stored = values.map(({ valueUpload: upload, typeMarks, ...each }) => ({
-    ...each,
-    value: readValue(
-      { value: each.value, upload, typeMarks },
-      `the value ${each.name}`,
-      source,
-      SAVED_VALUE_BYTES_MAX,
-    ),
-  }));
+  const stored = values.map((each) => readSaved(each, source));
   const proposer = `task:${id}`;
   const tasksOf = (list: typeof children, field: string): ChildRequest[] =>
     list.map(({ task, ...others }, i) => ({
@@ -177,6 +178,17 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       tags: changes.tags && distinctTags(changes.tags),
     }),
   };
+}
+
+function readSaved(
+  sent: NonNullable<Changes['values']>[number],
+  source: Reading,
+): TaskChanges['values'][number] {
+  const wire = { value: sent.value, upload: sent.valueUpload, typeMarks: sent.typeMarks };
+  const value = readValue(wire, `the value ${sent.name}`, source, SAVED_VALUE_BYTES_MAX);
+  if (!('valueUpload' in sent || 'typeMarks' in sent)) return { ...sent, value };
+  const { valueUpload: _upload, typeMarks: _marks, ...others } = sent;
+  return { ...others, value };
 }
 
 /** Every listener would stop at an event that it cannot receive or parse. */
@@ -284,7 +296,6 @@ const ROUTED_BYTES = 120;
 /** Upper bound of the size that the changes take in an entry. */
 export function bytesOfChanges(changes: TaskChanges, state: FleetState): number {
   const { values, read, cancel, votes, sends, note, states, starts = [], successor } = changes;
-  const children = [...changes.children, ...starts];
   let bytes = bytesInEntry.event + valueBytes(read) + valueBytes(note) + valueBytes(states);
   for (const each of loggedValues(values, changes.edits))
     bytes +=
@@ -293,6 +304,8 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
       2 * journalBytes(each.journal) +
       (each.copies === undefined ? 0 : valueBytes(each.copies) + valueBytes(each.large)) +
       bytesOfValue(each.value);
+  if (savesOnlyPlainSteps(changes)) return bytes;
+  const children = [...changes.children, ...starts];
   for (const { value } of changes.answers ?? []) bytes += bytesInEntry.item + bytesOfValue(value);
   if (changes.accepted !== undefined) bytes += bytesInEntry.field + valueBytes(changes.accepted);
   if (changes.tags !== undefined) bytes += bytesInEntry.event + valueBytes(changes.tags);
@@ -353,6 +366,7 @@ function bytesOfCalls({ calls, moves = [], states }: TaskChanges): number {
 /** Upper bound of what new tasks inherit of this one: each its group, version and `carried`, and a successor everything but the payload. */
 export function inheritedBytesOf(task: Task | undefined, changes: Changes): number {
   if (task === undefined) return 0;
+  if ((changes.children ?? changes.starts ?? changes.sends ?? changes.successor) === undefined) return 0;
   const { children, starts, sends = [], successor, tags } = changes;
   const tagsFrom = tags !== undefined || tagsOf(task).length > 0 ? task.spec.id : undefined;
   const texts = [task.spec.options?.group, tagsFrom].filter((text) => text !== undefined);
