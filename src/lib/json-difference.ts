@@ -40,7 +40,16 @@ export function differenceOf({ value: root, known }: Sample, model: Sample): str
     } else if (Array.isArray(value) && Array.isArray(like)) {
       if (value.length === like.length) agreed += 1;
       else note(LENGTH, value.length);
-      for (let i = 0; i < value.length; i += 1) walk(value[i], itemOf(like, i));
+      for (let i = 0; i < value.length; i += 1) {
+        const item: unknown = value[i];
+        const likeItem = itemOf(like, i);
+        // Most items are nulls and small numbers that agree. Neither can stand for a known value.
+        if (
+          item === null ? likeItem === null : typeof item === 'number' && item === likeItem && item < TIME_MIN
+        )
+          agreed += 1;
+        else walk(item, likeItem);
+      }
     } else if (isObject(value) && isObject(like) && hasKeysOf(value, like)) {
       agreed += 1;
       for (const key in like) walk(value[key], like[key]);

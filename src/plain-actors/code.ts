@@ -194,9 +194,10 @@ export async function boundMethod(
   const exactly = isExact(code) ? code : 'exact';
   const codec = codecFor(exactMarks === undefined ? 'actor' : exactly, 'message');
   const message = codec.read({ json, marks: exactMarks ?? marks }, 'message', { errors });
-  const { type, argument, ...others } = isRecord(message) ? message : {};
+  const fields = isRecord(message) ? message : {};
+  const { type, argument } = fields;
   const method = methodNamed(code, type);
-  const [stray] = Object.keys(others);
+  const stray = Object.keys(fields).find((name) => name !== 'type' && name !== 'argument');
   if (stray !== undefined)
     throw invalidField(`message.${stray}`, 'is unknown: a call has only type and argument');
   const schema = code.schemas.get(type as string) ?? null;

@@ -10,7 +10,8 @@ export function tasksRemovedBy(event: LedgerEvent): readonly TaskId[] {
 }
 
 export function removesTasks(event: LedgerEvent): event is EventOf<'tasks.dropped' | 'archive.written'> {
-  return event.type === 'tasks.dropped' || event.type === 'archive.written';
+  const { type } = event;
+  return type === 'tasks.dropped' || type === 'archive.written';
 }
 
 export function taskRecalledBy(event: LedgerEvent): TaskId | undefined {

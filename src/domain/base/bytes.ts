@@ -91,7 +91,8 @@ function attemptBytes({ agent, error, blame }: Attempt): number {
 /** For a list that has lost attempts at its start and gained some at its end. The others must be unchanged. */
 export function attemptsGrowth(before: readonly Attempt[], after: readonly Attempt[]): number {
   if (before === after) return 0;
-  let [bytes, dropped] = [0, 0];
+  let bytes = 0;
+  let dropped = 0;
   for (; dropped < before.length && before[dropped] !== after[0]; dropped += 1)
     bytes -= attemptBytes(before[dropped] as Attempt);
   for (let i = before.length - dropped; i < after.length; i += 1) bytes += attemptBytes(after[i] as Attempt);

@@ -300,8 +300,9 @@ export function keepsStatus(event: LedgerEvent): event is StatusKeepingEvent {
 
 /** The task that this event changes, or null if it changes none or several. */
 export function taskOf(event: LedgerEvent): TaskId | null {
-  if (event.type === 'task.submitted') return event.task.id;
-  return event.type.startsWith('task.') ? (event as EventOf<'task.due'>).id : null;
+  const { type } = event;
+  if (type === 'task.submitted') return event.task.id;
+  return type.startsWith('task.') ? (event as EventOf<'task.due'>).id : null;
 }
 
 /** The member that this event changes, or null. */

@@ -23,6 +23,9 @@ export class IdMap<Id extends string, Value> {
   #first = 0;
   #end = 0;
   #size = 0;
+  /** The latest access. The decision about an event, `apply` and the event's observers all ask for the same task. */
+  #lastId = '';
+  #lastValue: Value | undefined;
 
   constructor(entries: Iterable<readonly [Id, Value]> = []) {
     this.#rebuild();
@@ -38,11 +41,18 @@ export class IdMap<Id extends string, Value> {
   }
 
   get(id: Id): Value | undefined {
-    const place = this.#placeOf(id, tailOf(id));
-    return place === NONE ? undefined : this.#values[place];
+    if (id !== this.#lastId) {
+      const place = this.#placeOf(id, tailOf(id));
+      this.#lastValue = place === NONE ? undefined : this.#values[place];
+    }
+    // This may be another string with the same text, and V8 compares a string with itself much faster.
+    this.#lastId = id;
+    return this.#lastValue;
   }
 
   set(id: Id, value: Value): void {
+    this.#lastId = id;
+    this.#lastValue = value;
     const hash = tailOf(id);
     const place = this.#placeOf(id, hash);
     if (place !== NONE) this.#values[place] = value;
@@ -56,6 +66,8 @@ export class IdMap<Id extends string, Value> {
   delete(id: Id): boolean {
     const place = this.#placeOf(id, tailOf(id));
     if (place === NONE) return false;
+    this.#lastId = id;
+    this.#lastValue = undefined;
     this.#keys[place] = this.#values[place] = undefined;
     this.#size -= 1;
     while (this.#first < this.#end && this.#keys[this.#first] === undefined) this.#first += 1;

@@ -4,6 +4,10 @@ import { utf8Length } from '../../lib/utf8-length.ts';
 /** A long string is measured by sampling about 2 ** LOOKED_AT_BITS of its code units. */
 const LOOKED_AT_BITS = 9;
 
+/** The same few names of fields make up most of the measured text, and a lookup is faster than reading one. */
+const bytesByName = new Map<string, number>();
+const KEPT_NAMES = { count: 1_024, bytes: 64 };
+
 /** Estimates a value's MessagePack size to within a few bytes per element. Null and undefined count as 0. */
 export function valueBytes(value: unknown): number {
   if (typeof value === 'string') return textBytes(value);
@@ -15,7 +19,7 @@ export function valueBytes(value: unknown): number {
   if (Array.isArray(value)) for (const each of value) bytes += 1 + valueBytes(each);
   else {
     for (const name in value) {
-      bytes += textBytes(name) + 1 + valueBytes((value as Readonly<Record<string, unknown>>)[name]);
+      bytes += nameBytes(name) + 1 + valueBytes((value as Readonly<Record<string, unknown>>)[name]);
     }
   }
   return bytes;
@@ -27,6 +31,15 @@ function numberBytes(value: number): number {
 }
 
 /** UTF-8 size of a string with its length prefix. For a long string it is extrapolated from a sample. */
+function nameBytes(name: string): number {
+  let bytes = bytesByName.get(name);
+  if (bytes !== undefined) return bytes;
+  bytes = textBytes(name);
+  if (bytesByName.size === KEPT_NAMES.count) bytesByName.clear();
+  if (bytes <= KEPT_NAMES.bytes) bytesByName.set(name, bytes);
+  return bytes;
+}
+
 function textBytes(text: string): number {
   return 2 + utf8Length(text, 1 + (text.length >> LOOKED_AT_BITS));
 }

@@ -15,7 +15,8 @@ import { ACTORS_MAX, addRejection, GROUPS_MAX, SPANS_MAX, sweepRejections } from
 export function countCalls(state: FleetState, { id, calls }: EventOf<'task.saved'>): void {
   if (calls === undefined) return;
   const task = present(state.tasks.get(id), 'task ', id);
-  const [{ type }, version] = [task.spec, ranVersion(task)];
+  const { type } = task.spec;
+  const version = ranVersion(task);
   sweepRejections(state);
   for (const call of calls) {
     const { number, tookMs, cause, error } = call;

@@ -17,9 +17,12 @@ export interface CountedCall extends Pick<MethodCounts, 'type' | 'version' | 'me
 
 export function countCall({ methodCounts, at }: FleetState, call: CountedCall): void {
   const counts = methodCounts.get(methodKeyOf(call)) ?? addMethod(methodCounts, call, at);
-  const [earlier, previous, full] = counts.tallies;
-  if (full.calls >= TALLY_CALLS) counts.tallies = [sumOfTallies([earlier, previous]), full, emptyTally()];
-  const [tally, minute] = [counts.tallies[2], minuteOf(counts, at)];
+  if (counts.tallies[2].calls >= TALLY_CALLS) {
+    const [earlier, previous, full] = counts.tallies;
+    counts.tallies = [sumOfTallies([earlier, previous]), full, emptyTally()];
+  }
+  const tally = counts.tallies[2];
+  const minute = minuteOf(counts, at);
   counts.lastAt = at;
   tally.calls += 1;
   minute[1] += 1;
@@ -90,7 +93,8 @@ function addMethod(
 }
 
 function minuteOf({ minutes }: MethodCounts, at: number): MethodCounts['minutes'][number] {
-  const [startedAt, last] = [at - (at % MINUTE_MS), minutes.at(-1)];
+  const startedAt = at - (at % MINUTE_MS);
+  const last = minutes.at(-1);
   if (last !== undefined && last[0] >= startedAt) return last;
   const minute: MethodCounts['minutes'][number] = [startedAt, 0, 0];
   minutes.push(minute);

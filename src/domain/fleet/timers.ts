@@ -55,6 +55,9 @@ interface Pending {
 type ChangedBy = Partial<Record<string, 'all' | ((event: LedgerEvent) => string | null)>>;
 
 const taskFollowers = timerSources.filter((source) => source.changedByTask !== undefined);
+const endFollowers = timerSources.filter((source) => source.changedByEnd !== undefined);
+/** The events that concern any feature's timers. */
+const featureEvents = new Set(timerSources.flatMap(({ changedBy }) => Object.keys(changedBy)));
 
 /** The timers of compressible tasks are too many for the heap. A scan finds those that are due within this time. */
 const HORIZON_MS = 60_000;
@@ -142,7 +145,7 @@ export class Timers {
       case 'task.cancelled':
         this.#watchStopsBelow(event.id);
         this.#set(event.id, dropTimerOf(this.#state, this.#state.tasks.get(event.id)));
-        for (const source of timerSources)
+        for (const source of endFollowers)
           this.#watchRecord(source, source.changedByEnd?.(this.#state, event.id) ?? null);
         break;
       case 'archive.recalled':
@@ -245,9 +248,11 @@ export class Timers {
 
   /** Recomputes the timer of each record that the event changed. */
   #watchChanged(event: LedgerEvent): void {
-    const [task, member] = [taskOf(event), memberOf(event)];
+    const task = taskOf(event);
+    const member = task === null ? memberOf(event) : null;
     if (task !== null) this.#watchTask(this.#state.tasks.get(task));
     if (member !== null) this.#watchMember(member);
+    if (!featureEvents.has(event.type)) return;
     for (const source of timerSources) {
       const idOf = (source.changedBy as ChangedBy)[event.type];
       if (idOf === 'all') for (const id of source.ids(this.#state)) this.#watchRecord(source, id);

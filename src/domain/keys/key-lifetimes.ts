@@ -129,10 +129,9 @@ export function reviewMessageKeysOf(state: FleetState, task: Task): void {
 }
 
 /** Call after the rest of the event. */
-export function noteEndedMessages(
-  state: FleetState,
-  { id, read = [], answers = [] }: EventOf<'task.saved'>,
-): void {
+export function noteEndedMessages(state: FleetState, event: EventOf<'task.saved'>): void {
+  if ((event.read ?? event.answers) === undefined) return;
+  const { id, read = [], answers = [] } = event;
   const keys = keysOfMessagesTo(state, id);
   const task = keys && state.tasks.get(id);
   if (keys === undefined || task === undefined) return;

@@ -23,7 +23,8 @@ export const EXPIRED = 'EXPIRED';
 
 /** Ledger time at which the task expires, or null if it has no such time or cannot expire now. */
 export function expiryOf(state: FleetState, task: Task): number | null {
-  const [own, latestStart] = [ownExpiryOf(task), latestStartOf(state, task)];
+  const own = ownExpiryOf(task);
+  const latestStart = latestStartOf(state, task);
   return latestStart === null ? own : Math.min(own ?? Infinity, latestStart + 1);
 }
 

@@ -39,10 +39,13 @@ function nextWindow(durable: WorkflowState): CallWindow {
 }
 
 function firstCalls({ mailbox }: WorkflowState, callsMax: number, numberMax = Infinity): CallWindow {
-  let [calls, upTo] = [0, 0];
+  let calls = 0;
+  let upTo = 0;
   for (const { kind, number } of mailbox.values()) {
     if (calls === callsMax || number > numberMax) break;
-    if (kind === 'sent') [calls, upTo] = [calls + 1, number];
+    if (kind !== 'sent') continue;
+    calls += 1;
+    upTo = number;
   }
   return { calls, upTo };
 }

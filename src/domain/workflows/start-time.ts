@@ -8,7 +8,8 @@ import type { FleetState, Task } from '../base/state.ts';
 const PROMPT_MS = 100;
 
 /** Undefined if the task began at the time in its id. */
-export function lateStartOf({ startAt, attempts: [first], submittedAt }: Task): number | undefined {
+export function lateStartOf({ startAt, attempts, submittedAt }: Task): number | undefined {
+  const first = attempts.at(0);
   if (startAt !== undefined || first?.attempt !== 1) return startAt;
   return first.assignedAt - submittedAt < PROMPT_MS ? undefined : first.assignedAt;
 }

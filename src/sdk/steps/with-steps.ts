@@ -42,6 +42,8 @@ type Untyped = {
   ) => unknown;
 };
 
+type Added = Untyped & StableValues & TakesDefinition & { readonly [journalKey]: () => Journal };
+
 export function withSteps(
   handlers: Readonly<Record<string, AnyHandler>>,
   modeFor = modeOfType,
@@ -74,36 +76,39 @@ function addSteps(
       handler,
       (mode ??= modeFor(definition, context)),
     ));
-  const steps: Untyped & StableValues & TakesDefinition & { readonly [journalKey]: () => Journal } = {
-    save: (name, value) => save(journal(), name, value),
-    step: (name, fn, options) => step(journal(), definition.keyPrefix ?? keyId(), name, fn, options),
-    sleep: (name, ms, options) => sleep(journal(), name, ms, options),
-    call: (name, tasks, options) => call(journal(), name, tasks, options),
-    ask: (name, proposal, options) => ask(journal(), name, proposal, options),
-    receive: (name, options) => receive(journal(), name, options),
-    accept: (name, options) => accept(journal(), name, options),
-    request: (name, to, message, options) => request(journal(), name, to, message, options),
-    start: (name, task, options) => start(journal(), name, task, options),
-    send: (name, to, message, options) => send(journal(), name, to, message, options),
-    outcome: (name, task, options) => awaitOutcome(journal(), name, task, options),
-    cancel: (name, task, options) => cancel(journal(), name, task, options),
-    cancelReminder: (name, to, reminder, options) => cancelReminder(journal(), name, to, reminder, options),
-    continueAsNew: (payload) => continueAsNew(journal(), payload),
-    now: () => journal().now(workflowOf(context).startAt),
-    uuid: (name) =>
-      derivedUuid({ task: keyId(), freshGeneration: workflowOf(context).freshGeneration, call: 0 }, name),
-    [definitionKey]: (given, handed = context) => {
-      if (given.values === 'exact') beginExactly(workflowOf(context), given);
-      if (given.replay === 'strict') workflowOf(context).isStrict = true;
-      definition = given;
-      mode = modeFor(given, handed);
-      made?.changeMode(mode);
-    },
-    [journalKey]: journal,
-    [warningsKey]: typeWarnings,
-    [payloadKey]: takePayload,
+  // V8 turns an object that gains many members by computed names, as in `Object.assign`, into a slow dictionary. Symbols count as
+  // computed, so they come first.
+  const steps = (isDaemon === true ? {} : context) as { -readonly [Name in keyof Added]: Added[Name] };
+  steps[definitionKey] = (given, handed = context) => {
+    if (given.values === 'exact') beginExactly(workflowOf(context), given);
+    if (given.replay === 'strict') workflowOf(context).isStrict = true;
+    definition = given;
+    mode = modeFor(given, handed);
+    made?.changeMode(mode);
   };
-  return Object.assign(context, steps, isDaemon && daemonSteps(context, steps)) as TaskContext;
+  steps[journalKey] = journal;
+  steps[warningsKey] = typeWarnings;
+  steps[payloadKey] = takePayload;
+  steps.save = (name, value) => save(journal(), name, value);
+  steps.step = (name, fn, options) => step(journal(), definition.keyPrefix ?? keyId(), name, fn, options);
+  steps.sleep = (name, ms, options) => sleep(journal(), name, ms, options);
+  steps.call = (name, tasks, options) => call(journal(), name, tasks, options);
+  steps.ask = (name, proposal, options) => ask(journal(), name, proposal, options);
+  steps.receive = (name, options) => receive(journal(), name, options);
+  steps.accept = (name, options) => accept(journal(), name, options);
+  steps.request = (name, to, message, options) => request(journal(), name, to, message, options);
+  steps.start = (name, task, options) => start(journal(), name, task, options);
+  steps.send = (name, to, message, options) => send(journal(), name, to, message, options);
+  steps.outcome = (name, task, options) => awaitOutcome(journal(), name, task, options);
+  steps.cancel = (name, task, options) => cancel(journal(), name, task, options);
+  steps.cancelReminder = (name, to, reminder, options) =>
+    cancelReminder(journal(), name, to, reminder, options);
+  steps.continueAsNew = (payload) => continueAsNew(journal(), payload);
+  steps.now = () => journal().now(workflowOf(context).startAt);
+  steps.uuid = (name) =>
+    derivedUuid({ task: keyId(), freshGeneration: workflowOf(context).freshGeneration, call: 0 }, name);
+  if (isDaemon === true) Object.assign(context, steps, daemonSteps(context, steps));
+  return context as TaskContext;
 }
 
 /** Throws `CONFLICT` if the fleet cannot store exact values, since they never fall back to JSON. */

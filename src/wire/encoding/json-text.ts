@@ -30,6 +30,8 @@ const UNREAD_BYTES_MAX = 262_144;
 /** `value` must be plain data, encoded already, or undefined. */
 export function toJsonText(value: unknown): JsonText {
   if (value instanceof EncodedValue) return value.text.toString();
+  // `JSON.stringify` takes long to start for so little text.
+  if (typeof value === 'number' && Number.isFinite(value)) return String(value);
   return value === undefined || value === null ? 'null' : JSON.stringify(value);
 }
 

@@ -32,7 +32,10 @@ export interface PlainOptions {
 
 /** Returns a plain-data copy. Throws `INVALID` listing the fields that cannot be sent, or `TOO_LARGE`. */
 export function plain(value: unknown, options: PlainOptions = {}): unknown {
-  return value === null ? null : new Copy(options).of(value);
+  if (value === null) return null;
+  const bytes = typeof value === 'string' ? 1 + value.length : 1;
+  if (bytes <= (options.bytesMax ?? COPY_BYTES_MAX) && isJsonPrimitive(value)) return value;
+  return new Copy(options).of(value);
 }
 
 /** A deep copy of what `plain` or `JSON.parse` has returned. It shares the strings, and so costs far less than parsing. */

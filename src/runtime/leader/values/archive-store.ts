@@ -77,6 +77,7 @@ export class ArchiveStore {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
+    if (!event.type.startsWith('archive.')) return;
     this.#leader.options.directoryLoader.directory.observe(event);
     this.indexer.observe(event);
   }

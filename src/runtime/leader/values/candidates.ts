@@ -79,16 +79,17 @@ export class Candidates {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
-    if (event.type === 'task.submitted') {
+    const { type } = event;
+    if (type === 'task.submitted') {
       const { payload, id } = event.task;
       if (3 * (textIn(payload)?.length ?? 0) >= PAYLOAD_BYTES_MIN) this.#queued(this.#state.tasks.get(id));
-    } else if (event.type === 'task.assigned') this.#dequeued(event.id);
+    } else if (type === 'task.assigned') this.#dequeued(event.id);
     else if (removesTasks(event)) {
       if (this.idleBytes > 0) for (const id of event.ids) this.#wake(id);
-    } else if (event.type === 'archive.recalled' && event.row.kind === 'run') {
+    } else if (type === 'archive.recalled' && event.row.kind === 'run') {
       this.look(present(this.#state.tasks.get(event.row.id), 'a recalled run'), this.#state.at);
     } else if ('id' in event) {
-      if (event.type === 'task.cancelled' || event.type === 'task.failed') this.#dequeued(event.id);
+      if (type === 'task.cancelled' || type === 'task.failed') this.#dequeued(event.id);
       const task = this.#state.tasks.get(event.id as TaskId);
       if (task !== undefined && mayIdle(task)) this.look(task, this.#state.at);
     }

@@ -64,13 +64,10 @@ export class AnswerWaits {
 
   /** An applied event. Call `flush` when its entry is sealed. */
   observe(event: LedgerEvent): void {
+    const { type } = event;
     if (this.#count === 0) return;
-    const isSkip = event.type === 'task.callDropped' || event.type === 'task.retried';
-    if (
-      isSkip ||
-      isOutcome(event) ||
-      (event.type === 'task.saved' && (event.read ?? event.answers) !== undefined)
-    )
+    const isSkip = type === 'task.callDropped' || type === 'task.retried';
+    if (isSkip || isOutcome(event) || (type === 'task.saved' && (event.read ?? event.answers) !== undefined))
       this.#changed.add(event.id);
   }
 

@@ -32,11 +32,11 @@ export class FailingTypes {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
-    if (event.type !== 'task.completed' && event.type !== 'task.failed' && event.type !== 'task.retried')
-      return;
+    const { type } = event;
+    if (type !== 'task.completed' && type !== 'task.failed' && type !== 'task.retried') return;
     const task = this.#state.tasks.get(event.id);
     if (task === undefined) return;
-    if (event.type !== 'task.retried') this.#count(task);
+    if (type !== 'task.retried') this.#count(task);
     else for (const { failed } of this.#types.buckets(-Infinity, task.spec.type)) failed.delete(event.id);
   }
 

@@ -76,6 +76,10 @@ export class LateWork {
 
   /** No wait ends while the earliest must let late work catch up. The pauses of that work do. */
   notHeld(due: DueWait[], mailbox: Mailbox | undefined): DueWait[] {
+    if (due.length === 0) {
+      this.heldUntil = null;
+      return due;
+    }
     const { attempt } = this.#parts;
     const isPause = ({ operation }: DueWait): boolean => this.#isPause(operation);
     const first = due.find((each) => !isPause(each));

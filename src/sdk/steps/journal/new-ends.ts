@@ -170,6 +170,7 @@ export class NewEnds {
    * So records list the running steps. `isLasting`: a replay is certain to find this list, so no later record need repeat it.
    */
   #unlistedSteps(isLasting: boolean): string[] {
+    if (this.#unlisted.length === 0) return [];
     const listed: Operation[] = [];
     for (let step; listed.length < LISTED_STEPS_MAX && (step = this.#unlisted.pop()) !== undefined;)
       if (this.#steps.has(step) && !step.isAdded) listed.push(step);

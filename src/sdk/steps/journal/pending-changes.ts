@@ -32,7 +32,7 @@ export class PendingChanges {
   readonly #options: PendingChangesOptions;
   #items: Changes[] = [];
   /** The tries whose outcomes are among the items. */
-  readonly #tries: object[] = [];
+  #tries: object[] = [];
   #bytes = 0;
   #blocksEffects = false;
   #isBroken = false;
@@ -69,7 +69,7 @@ export class PendingChanges {
     if (this.#items.length === 0 || this.#isBroken) return this.#barrier ?? Promise.resolve();
     const { attempt, onStored, onRefused } = this.#options;
     const isBarrier = step === undefined || this.#items.length > 1;
-    const tries = this.#tries.splice(0);
+    const tries = this.#takeTries();
     const changes = this.take();
     const commit = (): Promise<void> => {
       for (const each of tries) attempt.tryEnded(each, 'saved');
@@ -110,7 +110,7 @@ export class PendingChanges {
 
   /** The caller takes over what it holds. */
   take(): Changes {
-    for (const each of this.#tries.splice(0)) this.#options.attempt.tryEnded(each, 'saved');
+    for (const each of this.#takeTries()) this.#options.attempt.tryEnded(each, 'saved');
     const changes = merged(this.#items);
     this.#items = [];
     this.#bytes = 0;
@@ -122,5 +122,11 @@ export class PendingChanges {
   withShown(changes: Changes): Changes {
     const shown = changes.read === undefined ? undefined : this.#options.shown();
     return shown === undefined ? changes : { ...changes, shown };
+  }
+
+  #takeTries(): object[] {
+    const tries = this.#tries;
+    this.#tries = [];
+    return tries;
   }
 }

@@ -57,7 +57,8 @@ export function step(
       throw invalidField('fn', "must be a function, as in step('plan', () => plan())");
     const options = given === undefined ? {} : checkedStepOptions(given);
     const errors = journal.classesFor(options.errors);
-    const described = Object.assign({ journal, taskId, fn }, options, { errors });
+    const described: Step = { journal, taskId, fn, errors };
+    if (given !== undefined) Object.assign(described, options, { errors });
     // An actor has no `cleanupMs` to give.
     const { cleanupMs, keyPrefix } = journal.definition;
     if (options.cancellable === false && (cleanupMs ?? keyPrefix) === undefined)
