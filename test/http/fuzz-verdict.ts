@@ -84,6 +84,8 @@ function ofQuery(document: ApiDocument, request: FuzzRequest): Verdict {
   if (all.includes('refused')) return 'refused';
   // Only the description of `archived` says that it excludes `sort`.
   if (names.includes('archived') && names.includes('sort')) return 'open';
+  // Likewise, only its description says that `task_type` must equal `type`.
+  if (names.includes('task_type') && names.includes('type')) return 'open';
   return all.includes('open') ? 'open' : 'valid';
 }
 

@@ -147,6 +147,27 @@ test('the list can be filtered by type', async () => {
   expect(body.items.every((each) => each['task_type'] === 'scan')).toBe(true);
 });
 
+test('lists take task_type for type, and refuse two different types', async () => {
+  const here = await site();
+  for (const type of ['scan', 'probe', 'scan']) await submitted(here, { task_type: type });
+  const read = async (path) => (await here.call(`${root}/${path}`)).body;
+  const first = await read('tasks?task_type=scan&limit=1');
+  expect(first).toMatchObject({ total: 2, items: [{ task_type: 'scan' }] });
+  expect(await read(`tasks?task_type=scan&cursor=${String(first.next_cursor)}`)).toMatchObject({
+    items: [{ task_type: 'scan' }],
+  });
+  expect(await read('tasks?task_type=probe&type=probe')).toMatchObject({ total: 1 });
+  expect(await read('types?task_type=probe')).toMatchObject({ types: [{ task_type: 'probe' }] });
+  for (const list of ['tasks', 'failures']) {
+    expect((await read(`${list}?task_type=scna`)).warnings).toEqual([expect.stringContaining('type scna')]);
+    for (const query of ['task_type=scan&type=probe', 'task_type='])
+      expect(await read(`${list}?${query}`)).toMatchObject({
+        code: 'INVALID',
+        errors: [{ field: 'task_type' }],
+      });
+  }
+});
+
 test('the list can be filtered by status, agent and text', async () => {
   const here = await site();
   const done = await submitted(here, { task_type: 'echo', target: 'Host-7' });

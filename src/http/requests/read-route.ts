@@ -1,7 +1,7 @@
 /** Shared by all read routes: waiting for the requested freshness, and serving historical state. */
 import { camelCase, renameKeys } from '../../lib/snake-case.ts';
 import type { FastifyInstance, FastifyRequest, FastifySchema } from 'fastify';
-import { ConclaveError } from '../../domain/base/errors.ts';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import type { QueryName, NamedQueries } from '../../runtime/reads/index.ts';
 import { readHeaders } from '../schemas/header-schemas.ts';
 import { problems } from '../schemas/openapi.ts';
@@ -34,13 +34,20 @@ export function addView<L extends Exclude<QueryName, ItemQuery>>(
 ): void {
   const { look, bodyOf, ...schema } = route;
   app.get(url, reading(reads, schema), async (request, reply) => {
-    const query = renameKeys(request.query as Record<string, unknown>, camelCase);
+    const query = wireQueryOf(request.query as Record<string, unknown>);
     const asked = (schema.querystring === undefined ? null : query) as NamedQueries[L]['asked'];
     const body = await reads.show({ request, reply }, { look, asked, bodyOf });
     // Today's names say nothing about a historical query.
     const isUnmatched = 'total' in body && body.total === 0 && !('at' in query || 'time' in query);
     return isUnmatched ? { ...body, ...(await reads.warningsFor(query)) } : body;
   });
+}
+
+/** Gives the parameters their names on the wire. Throws `INVALID` if the two names of the task type disagree. */
+function wireQueryOf({ task_type: type, ...others }: Record<string, unknown>): Record<string, unknown> {
+  if (type !== undefined && (others['type'] ?? type) !== type)
+    throw invalidField('task_type', 'differs from type, which is the same filter: give only one');
+  return renameKeys(type === undefined ? others : { ...others, type }, camelCase);
 }
 
 /** Adds a route for one item, identified by the parameter in `url`. `missing` gives the message of the 404. */

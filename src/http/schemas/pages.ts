@@ -54,7 +54,7 @@ export const queries = {
     previews: says('do not fetch a large payload or result, which is then null beside its preview'),
     exact: says('the task with this id, even if it was continued; default: its latest successor'),
   }),
-  tasks: queryOf(TasksSchema, {
+  tasks: queryByTaskType(TasksSchema, {
     ...taskFilters,
     status: says('tasks with this status; open: all that have not ended'),
     sort: says(SORT_HELP),
@@ -63,8 +63,11 @@ export const queries = {
     ),
     ...paging,
   }),
-  failures: queryOf(FailuresSchema, { ...taskFilters, limit: says('maximum number of groups; default 50') }),
-  types: queryOf(TypesSchema, {
+  failures: queryByTaskType(FailuresSchema, {
+    ...taskFilters,
+    limit: says('maximum number of groups; default 50'),
+  }),
+  types: queryByTaskType(TypesSchema, {
     type: says('only this task type'),
     windowMs: says('how far to look back, in milliseconds; default 5 minutes'),
     limit: says('maximum number of types; default 50'),
@@ -138,6 +141,16 @@ export function byId(field: string): JsonSchema {
 function queryOf(schema: object, descriptions: Readonly<Record<string, Difference>>): JsonSchema {
   const { schema: query } = shapeOf(schema, new Map([[schema, descriptions]]));
   return { ...query, properties: { ...query.properties, consistent, ...moment } };
+}
+
+/** The filter `type` is also accepted as `task_type`, which is its name in bodies. */
+function queryByTaskType(schema: object, descriptions: Readonly<Record<string, Difference>>): JsonSchema {
+  const query = queryOf(schema, descriptions);
+  const alias = {
+    ...query.properties?.['type'],
+    description: 'the same as type; if both are given, they must be equal',
+  };
+  return { ...query, properties: { ...query.properties, task_type: alias } };
 }
 
 /** `statistics` cover all retained items, not only the page. */
