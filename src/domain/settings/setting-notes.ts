@@ -1,5 +1,5 @@
 /**
- * The unit and the meaning of each setting, as `conclave config` and docs/reference/limits.md show them.
+ * The unit and the meaning of each setting, as editors, `conclave config` and docs/reference/limits.md show them.
  */
 import type { Settings } from './settings.ts';
 

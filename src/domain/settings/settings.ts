@@ -1,15 +1,17 @@
 /**
  * A fleet's settings: their defaults and the constraints between them. `setting-notes.ts` gives each one's meaning, unit and
- * rationale. A test compares the defaults with docs/reference/limits.md.
+ * rationale. A test compares the defaults with docs/reference/limits.md. After a change to either file, `make docs` updates
+ * `described-settings.ts`.
  */
 import { invalidFields, type FieldProblem } from '../base/errors.ts';
 import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-table.ts';
+import type { DescribedSettings } from './described-settings.ts';
 import { HEARTBEAT_MS_MAX, HEARTBEAT_MS_MIN } from './pace.ts';
 import { DECIDED_BYTES_PARTS, ENDED_BYTES_PARTS, slackOf } from './retention.ts';
 import { VALUE_BYTES_MAX } from '../values/references.ts';
 
 /** See docs/reference/limits.md for meanings and units. Names that contain `Ms` are in milliseconds. */
-export type Settings = Readonly<typeof defaults>;
+export type Settings = Readonly<DescribedSettings>;
 
 /** Partial settings. Omitted ones take their defaults. */
 export type GivenSettings = { readonly [Name in keyof Settings]?: Settings[Name] | undefined };

@@ -85,9 +85,12 @@ export interface TaskOptionValues {
    * `defineTask`, else 1.
    */
   readonly minVersion?: number | undefined;
-  /** Set by `defineMachine`. Like `minVersion`, which overrides it, except that an older fleet drops it instead of refusing the task. Default 1. */
+  /**
+   * Internal: `defineMachine` sets it, and programs use `minVersion`, which overrides it. It differs only in that an older fleet drops it
+   * instead of refusing the task. Default 1.
+   */
   readonly machineVersion?: number | undefined;
-  /** Set by `defineMachine`: where the payload stands for values that JSON lacks. Default none. */
+  /** Internal: `defineMachine` sets it, and programs leave it out. It says where the payload stands for values that JSON lacks. Default none. */
   readonly inputMarks?: string | undefined;
   /** Set by a type with `values: 'exact'`. The task goes only to agents that support exact values. Default none. */
   readonly values?: 'exact' | undefined;
@@ -275,7 +278,7 @@ export const taskOptions = {
   machineVersion: {
     value: { kind: 'integer', min: 1, max: VERSION_MAX },
     label: 'Machine version',
-    help: 'like minVersion, but a fleet below ledger format 4 drops it instead of refusing the task',
+    help: 'internal, set by the SDK: like minVersion, but a fleet below ledger format 4 drops it instead of refusing the task',
     hiddenFrom: ['command', 'mcp', 'console'],
     format: formatFor.versions,
     isAdvisory: true,
@@ -283,7 +286,7 @@ export const taskOptions = {
   inputMarks: {
     value: { kind: 'text', min: 1, max: MARKS_LENGTH_MAX },
     label: 'Input marks',
-    help: "set by the SDK: where a machine's input has values that JSON lacks",
+    help: "internal, set by the SDK: where a machine's input has values that JSON lacks",
     hiddenFrom: ['command', 'mcp', 'console'],
     format: formatFor.valueMarks,
     isAdvisory: true,

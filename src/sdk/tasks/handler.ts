@@ -10,7 +10,10 @@ import type {
   WaitOptions,
 } from '../steps/steps.ts';
 
-/** A handler's second argument. */
+/**
+ * The basic part of a handler's second argument. For `start`, `send` and `continueAsNew`, use `WorkflowContext`. `TaskContext` has
+ * everything that an agent passes.
+ */
 export interface HandlerContext extends AttemptContext, StepFunctions {}
 
 export type Handler = (task: RunningTask, context: HandlerContext) => unknown;

@@ -210,6 +210,8 @@ export interface ExactTaskType<
  * Defines a task type that submitters and handlers share. `type` is a name like `email.send`. Schemas may come from any Standard
  * Schema library, and may be asynchronous. Throws `INVALID`.
  *
+ * For a new type whose handler has steps or waits, use `defineWorkflow`: it replays strictly, keeps exact values and retries steps.
+ *
  * ```ts
  * const scan = defineTask('scan', { payload: z.object({ path: z.string() }), result: z.object({ found: z.number() }) });
  * await joinFleet({ id: 'ada', tasks: [scan.handle(async ({ payload }) => ({ found: await count(payload.path) }))] });
