@@ -1,5 +1,5 @@
 /**
- * Every method of the SDK, used once. docs/reference/sdk.md shows what is in these tests, under their names. They run in a simulated
+ * Every method of the SDK, used once. docs/reference/sdk shows what is in these tests, under their names. They run in a simulated
  * fleet, and are the same calls on NATS.
  */
 import { afterAll, expect, test } from 'vitest';

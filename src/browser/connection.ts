@@ -15,6 +15,7 @@ export interface RemoteOptions {
  */
 export class RemoteError extends Error {
   override readonly name = 'RemoteError';
+  /** The kind of error, such as `NOT_FOUND` or `REJECTED`. */
   readonly code: string;
   /** Whether the same request may succeed later. */
   readonly isRetryable: boolean;

@@ -78,7 +78,7 @@ const names: NamesOf<TaskTokenOptions> = {
 };
 
 /**
- * Asks an HTTP server for a short-lived token with which [a page](../guides/browser.md) can follow one task. Throws `INVALID` naming the
+ * Asks an HTTP server for a short-lived token with which [a page](../../guides/browser.md) can follow one task. Throws `INVALID` naming the
  * bad option, `FORBIDDEN`, `CONFLICT` if the server has no signing key, or `TIMEOUT` if it cannot be reached.
  */
 export async function mintTaskToken(

@@ -29,7 +29,7 @@ export interface HttpOptions extends Omit<ConnectOptions, 'settings'> {
   /** Accepted tokens, as `conclave token` prints their entries. Default: no authentication. */
   readonly tokens?: readonly TokenEntry[] | undefined;
   /**
-   * Secrets of at least 32 random characters for [task tokens](../guides/browser.md), the same on all servers. The first signs, and all
+   * Secrets of at least 32 random characters for [task tokens](../../guides/browser.md), the same on all servers. The first signs, and all
    * are accepted. Default: none or, on a server without `tokens` and `proxy`, a random one.
    */
   readonly signingKeys?: readonly string[] | undefined;
@@ -37,10 +37,10 @@ export interface HttpOptions extends Omit<ConnectOptions, 'settings'> {
   readonly origins?: readonly string[] | undefined;
   /** This server's public address behind a reverse proxy, such as `https://ops.example.org/conclave`. */
   readonly publicUrl?: string | undefined;
-  /** Gives a name and scopes to the people whom [a proxy has signed in](../guides/sign-in.md). Every other caller then needs a token. */
+  /** Gives a name and scopes to the people whom [a proxy has signed in](../../guides/sign-in.md). Every other caller then needs a token. */
   readonly proxy?: ProxySignInOptions | undefined;
   /**
-   * Writes [a line for each write and each refused request](http.md#audit-log), at the level `info`: to the given logger or, with true, to
+   * Writes [a line for each write and each refused request](../http.md#audit-log), at the level `info`: to the given logger or, with true, to
    * `log` or else to standard error. Default false.
    */
   readonly audit?: boolean | Pick<Log, 'info'> | undefined;

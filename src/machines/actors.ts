@@ -176,6 +176,7 @@ export class ActorError extends Error {
     this.code = code;
   }
 
+  /** Returns `name`, `message`, `id`, `status` and `code`. */
   toJSON(): object {
     const { name, message, id, status, code } = this;
     return { name, message, id, status, code };

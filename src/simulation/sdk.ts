@@ -60,9 +60,11 @@ export interface SimulationOptions extends WorldOptions {
 
 /** A simulated world with the SDK's entry points. Options for the NATS address and credentials are ignored. */
 export interface Simulation {
+  /** The virtual clock, the broker and the ledgers. */
   readonly world: SimulatedWorld;
   /** Works as on NATS, but does not handle the real process's signals. */
   readonly joinFleet: (options: JoinOptions) => Promise<Agent>;
+  /** Connects a client, as on NATS. */
   readonly connectFleet: (options?: ConnectOptions) => Promise<Fleet>;
   /** The host of the agent that last joined under this id. Use it to crash, pause or partition the agent. */
   readonly hostOf: (id: string) => SimulatedHost;

@@ -61,7 +61,9 @@ export interface ErrorDetails {
 /** An error with a stable code. `fields` lists every bad field of an `INVALID` one. */
 export class ConclaveError extends Error {
   override readonly name = 'ConclaveError';
+  /** The kind of error. Unlike the message, it is stable across releases. */
   readonly code: ErrorCode;
+  /** The fields at fault, each with its problem. May be empty. */
   readonly fields: readonly FieldProblem[];
   /**
    * Equal to `status`. Web frameworks build their response from `statusCode` and `expose`, following the `http-errors` package. It
@@ -79,10 +81,12 @@ export class ConclaveError extends Error {
     this.expose = this.statusCode < 500;
   }
 
+  /** The HTTP status of the code. */
   get status(): number {
     return errorKinds[this.code].status;
   }
 
+  /** Whether the same call may succeed later. */
   get isRetryable(): boolean {
     return errorKinds[this.code].isRetryable;
   }

@@ -10,6 +10,7 @@ export class ChildFailed extends DoNotRetry {
   override readonly name: 'ChildFailed' = CHILD_FAILED;
   /** Id of the child. */
   readonly id: string;
+  /** How the child ended. */
   readonly status: 'failed' | 'cancelled';
   /** The code of the child's error, if it has one. The whole error is the `cause`. */
   readonly code: string | undefined;

@@ -12,7 +12,7 @@ const examples = readdirSync(join(root, 'examples'), { recursive: true, encoding
 const toCopy = documents.filter(
   (path) =>
     !/^(README|docs\/(start\/|reference\/|guides\/(browser|web-service|nest-and-hono)))/.test(path) ||
-    /\/(sdk|machines|actors)\.md$/.test(path),
+    /reference\/(sdk|machines|actors)\.md$/.test(path),
 );
 const program = programOf(false);
 
@@ -56,8 +56,7 @@ describe('detects a nonexistent command', () => {
 });
 
 function blocksIn(path: string, language: string): string[] {
-  const [text = ''] = textOf(path).split('\n## Reference\n');
-  return [...blocksByHeading(`# \n${text}`, language).values()].flat();
+  return [...blocksByHeading(`# \n${textOf(path)}`, language).values()].flat();
 }
 
 /** The lines that name a command, an option, a target or an example that there is not. */

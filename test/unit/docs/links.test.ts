@@ -4,6 +4,9 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { documents, root, textOf } from '../../support/docs.ts';
 
+/** Hundreds of links lead to some pages, so each text is searched for headings only once. */
+const anchorsByPath = new Map<string, Set<string>>();
+
 test.each(documents)('%s has no broken link or path', (path) => {
   expect(deadIn(path, textOf(path))).toEqual([]);
 });
@@ -35,17 +38,21 @@ function deadIn(path: string, text: string): string[] {
   const paths = [
     ...current.matchAll(/`((?:src|actors|test|infra|docs|examples|bench)\/[A-Za-z0-9_./*-]*)`/g),
   ].map(([, each]) => each ?? '');
+  const ownAnchors = anchorsIn(text);
   return [
-    ...links.filter((link) => !/^[a-z]+:/.test(link) && !isThere(path, text, link)),
+    ...links.filter((link) => !/^[a-z]+:/.test(link) && !isThere(path, ownAnchors, link)),
     ...paths.filter((each) => !existsSync(join(root, each.replace(/[^/]*\*.*$/, '')))),
   ];
 }
 
-function isThere(path: string, text: string, link: string): boolean {
+function isThere(path: string, ownAnchors: Set<string>, link: string): boolean {
   const [file = '', anchor] = link.split('#');
   const target = file === '' ? path : join(dirname(path), file);
   if (!existsSync(join(root, target))) return false;
-  return anchor === undefined || anchorsIn(file === '' ? text : textOf(target)).has(anchor);
+  if (anchor === undefined) return true;
+  if (file === '') return ownAnchors.has(anchor);
+  if (!anchorsByPath.has(target)) anchorsByPath.set(target, anchorsIn(textOf(target)));
+  return anchorsByPath.get(target).has(anchor);
 }
 
 /** As GitHub makes them from headings. */

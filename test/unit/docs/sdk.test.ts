@@ -1,15 +1,143 @@
-/** docs/reference/sdk.md matches the doc comments and examples. `make docs` regenerates its reference. */
+/**
+ * The SDK's reference and hovers match what the entry points export. `make docs` regenerates the pages; add what they lack to
+ * `infra/sdk-reference/contents.ts`. These tests share a file because the compiler takes seconds to load the sources.
+ */
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import { sdkReference, sdkStage } from '../../../infra/sdk-reference.ts';
+import ts from 'typescript';
+import { describe, expect, test } from 'vitest';
+import { checker, entryPoints, exportOf, moduleOf } from '../../../infra/sdk-reference/declarations.ts';
+import { sharedSetup } from '../../../infra/sdk-reference/examples.ts';
+import { anchorOf } from '../../../infra/sdk-reference/links.ts';
+import { sdkIndex, sdkPages } from '../../../infra/sdk-reference/pages.ts';
+import { settingNotes } from '../../../src/domain/settings/setting-notes.ts';
 import { laidOut, root, textOf } from '../../support/docs.ts';
 
-const path = join(root, 'docs', 'reference', 'sdk.md');
-const heading = '\n## Reference\n';
+const folder = join(root, 'docs', 'reference', 'sdk');
+const pages = await sdkPages();
+const testing = 'conclave/testing';
 
-test('the reference matches the docstrings and examples', async () => {
-  const [guides = ''] = textOf('docs/reference/sdk.md').split(heading);
-  const intro = `\`examples/sdk.test.ts\` has an example of every call. Those on this page share this setup:\n\n\`\`\`ts\n${sdkStage()}\n\`\`\``;
-  const page = `${guides}${heading}\n${intro}\n\n${sdkReference()}\n`;
-  await expect(await laidOut(page)).toMatchFileSnapshot(path);
+/** The types that a program fills in or calls. What a read returns is described by its type declaration alone. */
+const mainTypes =
+  /(Options|Filter|Spec|Input|Definition|Selection|Recipient|Context|Functions|Handle|Info)$|^(Fleet|Agent|TaskType|RunningTask|Conversation|Remote(Actor|Task|Snapshot))$/;
+const sdkPage = oneLine([textOf('docs/reference/sdk.md'), ...pages.values()].join('\n'));
+const testingPage = oneLine(textOf('docs/reference/testing.md'));
+
+test.each([...pages.keys()])('%s matches the declarations and examples', async (file) => {
+  await expect(await laidOut(pages.get(file))).toMatchFileSnapshot(join(folder, file));
 });
+
+test('the index lists the pages, and no other page is left', async () => {
+  const [prose] = textOf('docs/reference/sdk.md').split('\n## Examples\n');
+  const examples = `\`examples/sdk.test.ts\` has an example of every call of a client or agent. They share this setup:\n\n\`\`\`ts\n${sharedSetup}\n\`\`\``;
+  const index = `${prose.replace(/^\| entry point.*(\n\|.*)*/m, sdkIndex)}\n## Examples\n\n${examples}\n`;
+  await expect(await laidOut(index)).toMatchFileSnapshot(`${folder}.md`);
+  expect(readdirSync(folder).filter((file) => !pages.has(file))).toEqual([]);
+});
+
+test.each([...pages.keys()])('no two headings of %s share an anchor', (file) => {
+  const anchors = [...pages.get(file).matchAll(/^#+ (.*)$/gm)].map(([, heading]) => anchorOf(heading));
+  expect(anchors.filter((anchor, index) => anchors.indexOf(anchor) !== index)).toEqual([]);
+});
+
+test.each([
+  ['a later overload', 'client.md', 'fleet.submit(task: TaskInput): Promise<TaskHandle>'],
+  ['the parts of a rest parameter', 'client.md', 'payload: Input, options?: EachOptions,'],
+  ['the signature that overrides another', 'tasks.md', 'context.sleep(name: string, time: number | Date,'],
+  ['a link to another page', 'tasks.md', '[`ProposalInput`](client.md#a-proposal)'],
+  ['the type of an option', 'tasks.md', "| `replay?` | `'strict' | 'lenient'` |"],
+  [
+    'a field that a schema describes',
+    'types.md',
+    '| `agent` | `string | null` | agent of the latest attempt',
+  ],
+])('the reference has %s', (_, file, text) => {
+  expect(oneLine(pages.get(file))).toContain(text);
+});
+
+describe("an editor's hover", () => {
+  const hoverOf = (symbol) => oneLine(ts.displayPartsToString(symbol.getDocumentationComment(checker)));
+  const fieldOf = (type, name) =>
+    checker.getDeclaredTypeOfSymbol(exportOf('conclave', type)).getProperty(name);
+
+  test.each([
+    ['defineTask', 'defineWorkflow'],
+    ['HandlerContext', 'WorkflowContext'],
+  ])('of %s names %s', (name, other) => {
+    expect(hoverOf(exportOf('conclave', name))).toContain(other);
+  });
+
+  test.each(['Settings', 'GivenSettings'])('describes each field of %s', (type) => {
+    for (const [name, { reason }] of Object.entries(settingNotes))
+      expect(hoverOf(fieldOf(type, name))).toContain(reason);
+  });
+
+  test.each(['inputMarks', 'machineVersion'])(
+    'calls %s internal, without the tag that would remove it',
+    (name) => {
+      expect(hoverOf(fieldOf('TaskOptions', name))).toMatch(/^Internal:/);
+      expect(fieldOf('TaskOptions', name).getJsDocTags(checker)).toEqual([]);
+    },
+  );
+});
+
+test.each(entryPoints)('the reference names every function, class and constant of %s', (entryPoint) => {
+  const page = entryPoint === testing ? testingPage : sdkPage;
+  const values = checker.getTypeOfSymbol(moduleOf(entryPoint)).getProperties();
+  expect(values).not.toEqual([]);
+  expect(values.map(({ name }) => name).filter((name) => !isNamed(name, page))).toEqual([]);
+});
+
+test.each(entryPoints.filter((entryPoint) => entryPoint !== testing))(
+  'the reference describes every member of the main types of %s',
+  (entryPoint) => {
+    expect(membersIn(entryPoint, mainTypes)).not.toEqual([]);
+    expect(undescribed(entryPoint, sdkPage)).toEqual([]);
+  },
+);
+
+test('the reference of conclave/testing names every member and option of a simulation', () => {
+  const members = membersIn(testing, /^Simulation(Options)?$/);
+  expect(members).not.toEqual([]);
+  expect(members.filter(([, { name }]) => !isNamed(name, testingPage)).map(([label]) => label)).toEqual([]);
+});
+
+describe('the comparison', () => {
+  test('misses a row although another type has a member of that name', () => {
+    const page = sdkPage.replace('`send(name, to, message)`', '');
+    expect(undescribed('conclave', page)).toContain('TaskContext.send');
+  });
+});
+
+/** Many types have a `send` or a `signal`, so the page must have the member's own doc comment, unless that only refers to another. */
+function undescribed(entryPoint: string, page: string): string[] {
+  return membersIn(entryPoint, mainTypes).flatMap(([label, member]) => {
+    // Each overload adds a part, and the page has only the first.
+    const words = oneLine(member.getDocumentationComment(checker)[0]?.text ?? '');
+    const isDescribed = words.startsWith('Like that of') || (words !== '' && page.includes(words));
+    return isDescribed && isNamed(member.name, page) ? [] : [label];
+  });
+}
+
+/** The public members, also inherited ones, of the exported types whose names match. */
+function membersIn(entryPoint: string, types: RegExp): (readonly [label: string, member: ts.Symbol])[] {
+  return checker
+    .getExportsOfModule(moduleOf(entryPoint))
+    .filter(({ name }) => types.test(name))
+    .flatMap((type) =>
+      checker
+        .getDeclaredTypeOfSymbol(type)
+        .getProperties()
+        .filter(({ name }) => /^[a-z]/.test(name))
+        .map((member) => [`${type.name}.${member.name}`, member] as const),
+    );
+}
+
+/** Whether the name begins a piece of code, or has a heading. */
+function isNamed(name: string, page: string): boolean {
+  return new RegExp(`(\`|##+ (\\w+\\.)?)${name}\\b`).test(page);
+}
+
+function oneLine(text: string): string {
+  return text.replaceAll('\\|', '|').replaceAll(/\s+/g, ' ');
+}

@@ -20,7 +20,9 @@ export interface RetryLaterOptions {
 /** Throw this from a handler to run the task again after `afterMs`, without using a retry. The constructor throws `INVALID`. */
 export class RetryLater extends Error {
   override readonly name = 'RetryLater';
+  /** Time until the next attempt, rounded and at least 0. */
   readonly afterMs: number;
+  /** The work to pause for that time, if any. */
   readonly pause: string | undefined;
 
   constructor(options: RetryLaterOptions) {
