@@ -289,6 +289,7 @@ export class FleetNode {
       snapshotError: () => this.elector?.snapshotter.error ?? null,
       term: () => this.#restoreWatch.term,
       onLoneCommit: () => this.elector?.replica.hurry(),
+      onNoResponders: () => this.elector?.doubtLeader(),
       nextHeartbeatNumber: () => ++this.#heartbeats,
       joinTimeoutMs: this.#hasJoined ? null : (joinTimeoutMs ?? null),
       hasLeaderWork: () => this.#leaderWork?.isRunning === true,

@@ -22,6 +22,7 @@ import {
 import { endOfProcess, isEnding, leaveOnSignals } from './agent/signals.ts';
 import { untraced } from './tasks/tracing.ts';
 import { Takeover } from './agent/takeover.ts';
+import { processWarmUp } from './agent/warm-up.ts';
 
 /**
  * Joins a fleet as an agent, and resolves once the agent is a member. The first agent creates the fleet, unless
@@ -110,6 +111,7 @@ async function join(options: PanelJoinOptions, takeover: Takeover, isLocal: bool
           leave: (why) => node.leave(why),
         });
         if (options.handleSignals !== false) leaveOnSignals(agent);
+        if (profile.electable) processWarmUp.add(node, agent.ended);
       },
     });
   } catch (error) {

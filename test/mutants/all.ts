@@ -23,6 +23,7 @@ import { divergence } from './divergence.ts';
 import { failures } from './failures.ts';
 import { formats } from './formats.ts';
 import { instanceMessages } from './instance-messages.ts';
+import { failOver } from './fail-over.ts';
 import { leaderWork } from './leader-work.ts';
 import { failingAgents } from './failing-agents.ts';
 import { groups } from './groups.ts';
@@ -90,6 +91,7 @@ export const mutants: readonly Mutant[] = [
   ...limits,
   ...groups,
   ...failingAgents,
+  ...failOver,
   ...leaderWork,
   ...operations,
   ...tasks,

@@ -194,6 +194,8 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'node:worker_threads',
   ],
   'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
+  // A standby warms up with a simulated fail-over, which it loads when it needs it.
+  'src/sdk/agent/warm-up.ts': ['type:src/runtime/', 'src/simulation/warm-up-script.ts', 'node:'],
   // The two rules may not import each other either.
   ...Object.fromEntries(
     ['journal', 'kinds', 'warnings', 'lenient', 'strict'].map((folder) => [

@@ -39,6 +39,8 @@ export interface WorkerOptions extends WorkOptions, HeartbeatSource {
   readonly onWelcome: MemberRequestsOptions['onWelcome'];
   /** No leader seems to be answering join requests. */
   readonly onNobody: () => void;
+  /** The broker had no receiver for a report. */
+  readonly onNoResponders: () => void;
   readonly onJoined: () => void;
   /** Whether `whileLeading` is running. A leaving agent waits for it as for a task. */
   readonly hasLeaderWork: () => boolean;

@@ -115,6 +115,11 @@ export class Elector {
     if (this.#campaign.isDormant) this.#dormancy.nobodyLeads();
   }
 
+  /** Call when a request to the leader had no responders. A standby then probes at once, and only that probe can start a campaign. */
+  doubtLeader(): void {
+    if (this.isStandby && this.#watch.isLeaderAlive) this.#watch.look(true);
+  }
+
   /** Call when a leader has answered. */
   led(): void {
     if (this.#campaign.isDormant) this.#dormancy.ordered();
@@ -142,6 +147,11 @@ export class Elector {
   /** Whether this process has caught up with the ledger and could lead. */
   get isStandby(): boolean {
     return this.#following.isCaughtUp && !this.#campaign.isDormant;
+  }
+
+  /** Whether this process would be the first candidate if the leader failed now. */
+  get ranksFirst(): boolean {
+    return this.#candidacy.candidates()[0]?.id === this.#options.id;
   }
 
   /** Whether this process could lead, but would make requests wait until it has loaded the archive's directory. */

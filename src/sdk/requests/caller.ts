@@ -138,7 +138,7 @@ export class Caller {
   readonly #options: CallerOptions;
   readonly #elections: Subscription;
   readonly #calls = new Set<Call>();
-  /** Callbacks that resend the tries in flight when a new leader is elected. */
+  /** Callbacks that resend the tries in flight, and those that found no leader, when a new leader is elected. */
   readonly #tries = new Set<() => void>();
   /** The reason for closing, or null while open. */
   #end: Problem | null = null;
@@ -359,7 +359,7 @@ export class Caller {
         const isFinal = outcome.kind === 'refused' && (mayEnd || !mayPass(outcome.problem));
         if (isFinal) this.#fail(call, outcome);
         else if (isOver) this.#giveUp(call, outcome, failures);
-        else clock.setTimeout(() => this.#try(call, failures + 1, outcome), delay);
+        else this.#tryLater(call, failures + 1, outcome, delay);
       },
     );
     const again = (): void => {
@@ -370,6 +370,22 @@ export class Caller {
     call.forget = forget;
     // Do not resend `trigger` on `leader.elected`: that event is its result.
     if (operation !== 'trigger') this.#tries.add(again);
+  }
+
+  /** A call that found no leader stops waiting when one is elected. A crowd of calls keeps its backoff, which spreads the retries. */
+  #tryLater(call: Call, failures: number, previous: Unanswered, delayMs: number): void {
+    const { clock } = this.#options.ports;
+    const retry = (): void => {
+      this.#tries.delete(hurry);
+      this.#try(call, failures, previous);
+    };
+    const timer = clock.setTimeout(retry, delayMs);
+    const hurry = (): void => {
+      if (this.#calls.size > CROWD) return;
+      clock.clearTimeout(timer);
+      retry();
+    };
+    if (previous.kind === 'noResponders' && call.operation !== 'trigger') this.#tries.add(hurry);
   }
 
   /** Returns a check that a key first sent now has not expired. It also uses wall time, which advances during a suspend. */

@@ -46,6 +46,8 @@ export interface ReportOutboxOptions
   readonly onAnswered: () => void;
   /** A commit is sent, and the agent has nothing else to report. So the time to its answer counts, rather than the cost of reading. */
   readonly onLoneCommit: () => void;
+  /** The broker had no receiver for a report. */
+  readonly onNoResponders?: () => void;
 }
 
 /** Maximum reports per message. */
@@ -171,6 +173,7 @@ export class ReportOutbox {
 
   #answered(batch: Batch, outcome: RequestOutcome): void {
     if (this.#isStopped) return;
+    if (outcome.kind === 'noResponders') this.#options.onNoResponders?.();
     const heard = this.#heard(batch.reports, outcome);
     if (heard.kind !== 'answer') {
       this.#notRecorded(batch, heard.kind === 'refused' ? heard.problem : null);
