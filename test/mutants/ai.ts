@@ -72,6 +72,6 @@ export const ai: readonly Mutant[] = [
     file: 'src/ai/approvals.ts',
     find: 'options.hostedApprovals === true',
     replace: 'true',
-    tests: of('ai/unfinished', 'is left to a handler that decides within the turn'),
+    tests: of('ai/unfinished', 'is left to a handler that decides within the turn, without the option'),
   },
 ];
