@@ -97,6 +97,19 @@ describe('after a streak', () => {
     expect(agentsOf(fleet.place())).toHaveLength(placed);
   });
 
+  it.each([
+    [2, 5_000],
+    [1, 30_000],
+  ])('with %i retries, the first probe comes after %i ms', (maxRetries, ms) => {
+    const { fleet, ids } = withStreak({ maxRetries });
+    fleet.place(0);
+    expect(fleet.place(ms - 1)).toEqual({});
+    expect(fleet.place(1)).toEqual({ [ids[0]]: 'bad' });
+    fleet.failed(ids[0]);
+    fleet.place(0);
+    expect(fleet.place(29_999)).toEqual({});
+  });
+
   it('the wait ends when the sound agent drains', () => {
     const { fleet } = withStreak();
     expect(fleet.place()).toEqual({});
@@ -193,6 +206,21 @@ describe('an exclusion', () => {
     }
     fleet.completed(ids[5]);
     expect(agentsOf(fleet.place())).toHaveLength(4);
+  });
+
+  it('has a probe whenever half of the time of a waiting task has passed, at most every 5 s', () => {
+    const fleet = withExclusion();
+    fleet.runOn('good');
+    const ids = fleet.submitAll(Array(5).fill({ maxRetries: 0, options: { expiresMs: 28_000 } }));
+    for (const [i, ms] of [14_000, 7_000, 5_000].entries()) {
+      expect(fleet.place(ms - 1)).toEqual({});
+      expect(fleet.placement.roomAt).toBe(fleet.at + 1);
+      expect(fleet.place(1)).toEqual({ [ids[i]]: 'bad' });
+      if (i < 2) fleet.failed(ids[i]);
+    }
+    fleet.completed(ids[2]);
+    expect(agentsOf(fleet.place())).toHaveLength(2);
+    expect(fleet.placement.avoidance.memory.size).toBe(0);
   });
 
   it('spends no retry on a probe while a sound agent is free', () => {

@@ -6,6 +6,7 @@
  * 3. Every task but a cleanup is barred from an excluded agent, if an agent that is not excluded could take it.
  *
  * A probe is one task that passes a bar. `streaks.ts` decides on streaks, exclusions and the times of probes, and `lanes.ts` limits the wait.
+ * `deadlines.ts` asks for earlier probes.
  * The rules are expressed as penalties: placement takes the agent with the lowest, and decides between equal ones as it does without failures.
  */
 import { getOrMake } from '../../../lib/get-or-make.ts';
@@ -17,7 +18,7 @@ import { MAIN_LANE, type Queue, type Queues, type QueueNeeds } from '../queues.t
 import type { FailingAgent } from './failing-agent.ts';
 import { FailureMemory } from './failure-memory.ts';
 import { CLEANUP_LANE } from './lanes.ts';
-import { exclude, noteProbe, type FailureStreak } from './streaks.ts';
+import { exclude, hastenFirstProbe, hastenProbe, noteProbe, type FailureStreak } from './streaks.ts';
 
 /** Each failure of the task on an agent is a penalty of 1, so a streak only decides between agents that have failed it equally often. */
 const STREAK_PENALTY = 0.5;
@@ -61,7 +62,7 @@ export class Avoidance {
 
   /** Ledger time of the next probe or end of a wait, or infinity. */
   get nextAt(): number {
-    let at = this.memory.lanes.next?.until ?? Infinity;
+    let at = Math.min(this.memory.lanes.next?.until ?? Infinity, this.memory.deadlines.nextAt);
     for (const { probeAt } of this.memory.streaks.long) if (probeAt > this.#now) at = Math.min(at, probeAt);
     return at;
   }
@@ -87,11 +88,13 @@ export class Avoidance {
 
   /** Starts a pass of placement at this ledger time. */
   begin(now: number): void {
-    const { streaks, lanes, newCleanups } = this.memory;
+    const { streaks, lanes, deadlines, newCleanups } = this.memory;
     this.#now = now;
     if (this.#candidates.size > 0) this.#candidates.clear();
     for (const streak of streaks.long)
       if (streak.stage === 'failing' && this.#isUnhealthiest(streak)) exclude(streak, now);
+    for (let type = deadlines.takeDue(now); type !== undefined; type = deadlines.takeDue(now))
+      for (const streak of streaks.ofType(type)?.values() ?? []) hastenProbe(streak, now);
     for (let next = lanes.next; next !== undefined && next.until <= now; next = lanes.next)
       this.#leaveLane(next.key);
     for (const id of newCleanups) {
@@ -101,9 +104,11 @@ export class Avoidance {
   }
 
   /** Call before a pending task is queued. */
-  adding({ spec, durable }: Task): void {
-    if (durable?.cleanup !== undefined && this.memory.streaks.ofType(spec.type) !== undefined)
-      this.memory.lanes.enter(spec.id, CLEANUP_LANE);
+  adding(task: Task): void {
+    const { streaks, lanes, deadlines } = this.memory;
+    if (streaks.ofType(task.spec.type) === undefined) return;
+    if (task.durable?.cleanup !== undefined) lanes.enter(task.spec.id, CLEANUP_LANE);
+    else if (streaks.long.size > 0) deadlines.watch(this.#state, task, Math.max(this.#now, this.#state.at));
   }
 
   /** Rules out the agents that no task of the queue may go to now. Undefined if there are none. */
@@ -141,9 +146,14 @@ export class Avoidance {
 
   /** Gives the task the lane of a waiting retry. The caller must move it there. */
   wait(task: Task): void {
-    const { lanes, outcomes } = this.memory;
+    const { lanes, outcomes, deadlines, streaks } = this.memory;
     const until = this.#now + lanes.allowanceOf(this.#state, task, this.#now);
     lanes.enter(task.spec.id, outcomes.failuresOf(task).length, until);
+    deadlines.watch(this.#state, task, this.#now);
+    // A failed probe uses a retry, so only a task that is known to have one to spare asks for an early one.
+    if (task.failures > 0 && task.failures < task.spec.maxRetries)
+      for (const streak of streaks.ofType(task.spec.type)?.values() ?? [])
+        hastenFirstProbe(streak, this.#now);
   }
 
   /** Call before the queue's next task is assigned. */

@@ -4,6 +4,7 @@ import type { EventOf, LedgerEvent, TaskError } from '../../base/events.ts';
 import type { AgentId, TaskId } from '../../base/ids.ts';
 import { currentAttempt, type Attempt, type FleetState, type Task } from '../../base/state.ts';
 import { kindOf } from '../../base/task-kind.ts';
+import { Deadlines } from './deadlines.ts';
 import { Lanes } from './lanes.ts';
 import { Outcomes } from './outcomes.ts';
 import { RecentTypes } from './recent-types.ts';
@@ -12,6 +13,7 @@ import { Streaks } from './streaks.ts';
 export class FailureMemory {
   readonly outcomes = new Outcomes();
   readonly lanes = new Lanes();
+  readonly deadlines = new Deadlines();
   readonly recentTypes = new RecentTypes();
   readonly streaks: Streaks;
   /** The tasks whose cleanup has begun since the last pass of placement. They may have to change their lane. */
@@ -27,7 +29,7 @@ export class FailureMemory {
 
   /** The number of records about tasks and types. */
   get size(): number {
-    return this.outcomes.size + this.lanes.size + this.streaks.size;
+    return this.outcomes.size + this.lanes.size + this.deadlines.size + this.streaks.size;
   }
 
   /** Counts the task's current attempt as a failure of its agent. */
@@ -58,9 +60,10 @@ export class FailureMemory {
 
   #observeTask(event: LedgerEvent): void {
     const { type } = event;
-    if (type === 'task.assigned' || type === 'task.attemptResumed')
+    if (type === 'task.assigned' || type === 'task.attemptResumed') {
       this.lanes.leave(event.id, this.#state.at);
-    else if (type === 'task.suspended') this.#suspended(event);
+      this.deadlines.forget(event.id);
+    } else if (type === 'task.suspended') this.#suspended(event);
     else if (type === 'task.cleanupStarted') this.newCleanups.add(event.id);
     else if (type === 'task.callDropped') this.outcomes.forget(event.id);
     else if (type === 'task.completed' || type === 'task.failed' || type === 'task.cancelled') {
@@ -69,6 +72,7 @@ export class FailureMemory {
       if (task !== undefined) this.#succeeded(task, this.outcomes.failuresOf(task));
       this.outcomes.forget(event.id);
       this.lanes.forget(event.id);
+      this.deadlines.forget(event.id);
     }
   }
 

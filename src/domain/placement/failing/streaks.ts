@@ -12,6 +12,8 @@ import { FAILING_ERROR_MAX } from './failing-agent.ts';
 
 const PROBE_MS = 30_000;
 const PROBE_MS_MAX = 300_000;
+/** The shortest time before a probe that is brought forward. */
+const PROBE_MS_MIN = 5_000;
 /** How many tasks of a streak must succeed elsewhere. */
 const FINISHED_MIN = 3;
 /** Beyond this many types, the one whose latest failure is oldest is forgotten. */
@@ -32,6 +34,8 @@ export interface FailureStreak {
   finished: readonly { readonly by: AgentId; readonly at: number }[];
   probeAt: number;
   probeMs: number;
+  /** The time of its latest probe. */
+  probedAt: number | null;
   hadEarlyProbe: boolean;
 }
 
@@ -135,7 +139,7 @@ export class Streaks {
 }
 
 function newStreak({ agent, incarnation }: Attempt, type: string, since: number): FailureStreak {
-  const probes = { probeAt: Infinity, probeMs: PROBE_MS, hadEarlyProbe: false };
+  const probes = { probeAt: Infinity, probeMs: PROBE_MS, probedAt: null, hadEarlyProbe: false };
   return {
     agent,
     incarnation,
@@ -157,4 +161,16 @@ export function exclude(streak: FailureStreak, at: number): void {
 export function noteProbe(streak: FailureStreak, at: number): void {
   if (streak.stage === 'excluded') streak.probeMs = Math.min(2 * streak.probeMs, PROBE_MS_MAX);
   streak.probeAt = at + streak.probeMs;
+  streak.probedAt = at;
+}
+
+/** Brings the next probe forward for a task whose time is running out. */
+export function hastenProbe(streak: FailureStreak, at: number): void {
+  if (streak.stage === 'short') return;
+  streak.probeAt = Math.min(streak.probeAt, Math.max(at, (streak.probedAt ?? -Infinity) + PROBE_MS_MIN));
+}
+
+/** An outage of a moment also causes a streak, and must not delay its retries for a whole interval. */
+export function hastenFirstProbe(streak: FailureStreak, at: number): void {
+  if (streak.stage === 'failing' && streak.probedAt === null) hastenProbe(streak, at + PROBE_MS_MIN);
 }
