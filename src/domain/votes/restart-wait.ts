@@ -1,4 +1,5 @@
 /** How long a vote without a panel waits for the voters who have not answered. A deployment must not turn their no into a yes. */
+import { nextExpiryInLineage } from '../base/ancestors.ts';
 import type { AgentId } from '../base/ids.ts';
 import { isPresent, type FleetState, type Proposal } from '../base/state.ts';
 import { outcomeOf, tally } from './quorum.ts';
@@ -22,7 +23,15 @@ export function awaitedUntil(state: FleetState, { spec, ballots, resumedAt = -In
   let lead = counted.approve.weight - counted.reject.weight;
   for (const { weight, since } of missing.sort((a, b) => b.since - a.since)) {
     lead -= weight;
-    if (lead <= 0) return state.hold === null ? since + RESTART_WAIT_MS : Infinity;
+    if (lead <= 0) return state.hold === null ? since + waitMsOf(state, spec, since) : Infinity;
   }
   return -Infinity;
+}
+
+/** The task that waits for the vote must not expire over a voter that has left for good, so it keeps half of its remaining time. */
+function waitMsOf(state: FleetState, spec: Proposal['spec'], since: number): number {
+  const id = spec.task ?? state.voteOwners.get(spec.id)?.task;
+  const task = id === undefined ? undefined : state.tasks.peek(id);
+  const expiry = task === undefined ? Infinity : nextExpiryInLineage(state, task, since);
+  return Math.min(RESTART_WAIT_MS, Math.floor((expiry - since) / 2));
 }
