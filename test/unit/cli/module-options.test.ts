@@ -9,7 +9,9 @@ const code = {
   carried: a,
   openTelemetry: {},
   inspect: a,
-  log: {},
+  log: console,
+  authenticator: a,
+  connection: { isClosed: a },
   connect: a,
   vote: a,
 };
@@ -30,6 +32,18 @@ test.each([
     [],
   ],
   ['two vote functions', { vote: a, agentOptions: { vote: b } }, { vote: a }, ['agentOptions.vote']],
+  [
+    'the handlers of another program',
+    { tasks: [], agentOptions: { vote: a, whileLeading: b } },
+    { tasks: [] },
+    ['agentOptions.vote', 'agentOptions.whileLeading'],
+  ],
+  [
+    "the options of another library's agent",
+    { agentOptions: { connect: { timeout: 5_000 }, log: true, connection: {}, authenticator: 'oauth' } },
+    {},
+    ['agentOptions.connect', 'agentOptions.log', 'agentOptions.connection', 'agentOptions.authenticator'],
+  ],
   ['a function', { agentOptions: a }, {}, ['agentOptions']],
   ['a promise', { agentOptions: Promise.resolve(code) }, {}, ['agentOptions']],
 ])('%s', (_, module, options, ignored) => {
