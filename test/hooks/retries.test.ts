@@ -1,6 +1,7 @@
 /** A retry meets the failure hook that may have undone its task's work. */
 import { expect, test } from 'vitest';
 import { addHookRisks } from '../../src/domain/failure-hooks/hook-risks.ts';
+import { defineTask, DoNotRetry } from '../../src/index.ts';
 import { stepsOf } from '../../src/domain/workflows/workflow-outline.ts';
 import { MINUTE, SECOND } from '../simulation/support/value-fleet.ts';
 import { failureSite } from './support/failure-site.ts';
@@ -93,6 +94,29 @@ test('a bulk retry takes only the hook of the latest failure, unless it names an
   expect(await dryRun({ ids: [hooks()[0].id] })).toMatchObject({ count: 1, warnings });
   expect((await fleet.planRetry(hooks()[0].id)).warnings).toEqual(warnings);
   expect((await fleet.planRetry(hooks()[1].id)).warnings).toEqual([]);
+});
+
+test.each([
+  ['was never retried takes its hook', false, 8, 1],
+  ['was retried leaves out its hook', true, 8, 0],
+  ['was retried takes its hook in format 7, which cannot store that', true, 7, 1],
+])('a bulk retry after the drop of a task that %s', async (_, isRetried, formatMax, count) => {
+  const { fleet, state, worker, hooksEnded, until } = await failureSite({
+    settings: { formatMax, failedTasksMax: 3, failedRunsMax: 100, endedTasksMs: 10 * SECOND },
+  });
+  const refuse = (text) => Promise.reject(new DoNotRetry(text));
+  const onFailure = (_failed, { step }) => step('look up', () => 1).then(() => refuse('no refund'));
+  await worker([
+    defineTask('order').handle(({ attempt }) => attempt > 1 || refuse('no stock'), { onFailure }),
+    defineTask('other').handle(() => refuse('no luck')),
+  ]);
+  const { id } = await fleet.submit({ type: 'order' });
+  await hooksEnded(1);
+  if (isRetried) await fleet.retry(id);
+  await fleet.submitMany(Array(5).fill({ type: 'other' }));
+  await until(() => !state.tasks.has(id));
+  const { skippedHooks = 0, ...result } = await fleet.retryMany({ error: 'no refund' });
+  expect([result.count, skippedHooks]).toEqual([count, 1 - count]);
 });
 
 test('the batches of a bulk retry add up', () => {

@@ -104,13 +104,20 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'a bulk retry takes the hook of an earlier failure',
-    file: 'src/domain/tasks/hook-retries.ts',
-    find: ' || (owner.endedAt ?? Infinity) > submittedAt',
+    file: 'src/domain/failure-hooks/outdated-hooks.ts',
+    find: ' || (owner.endedAt ?? Infinity) > hook.submittedAt',
     replace: '',
     tests: of(
       'hooks/retries',
       'a bulk retry takes only the hook of the latest failure, unless it names another',
     ),
+  },
+  {
+    breaks: 'a hook forgets the retry of its task when that is dropped',
+    file: 'src/domain/fleet/remove-task.ts',
+    find: 'markOutdatedHooks(state, task);',
+    replace: '',
+    tests: of('hooks/retries', 'a bulk retry after the drop of a task that %s'),
   },
   {
     breaks: "a hook goes to a lower version than its payload's",

@@ -179,6 +179,7 @@ export const formatTable = [
         "a source's origin, last message, skipped sequences and takeovers, and the source of a task or message",
       resumedVotes: 'when the hold of an open vote ended',
       hookVersions: "the version of a failure hook's payload",
+      outdatedHooks: "that a failure hook's task was retried before it was dropped or archived",
       temporalValues: "the marks that keep Temporal's classes",
       daemons: 'tasks that run until they are stopped, and their moves',
       typeApprovals: "the approval that a task's type requires",

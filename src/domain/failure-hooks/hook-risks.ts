@@ -32,7 +32,7 @@ export function keptStepsText(steps: readonly string[]): string {
 export function bulkHookWarnings({ hooked, keptSteps, outdated }: HookRisks, skipped = 0): string[] {
   const warnings: string[] = [];
   const hooks = (count: number): string =>
-    `${counted(count, 'task')} of failure hooks whose failed task is retried too, was retried since or is no longer kept`;
+    `${counted(count, 'task')} of failure hooks whose failed task is retried too, or was retried since`;
   if (hooked > 0)
     warnings.push(
       `a failure hook may have undone the work of ${counted(hooked, 'task')}${keptStepsText(keptSteps)}`,

@@ -10,6 +10,7 @@ import type { TaskId } from '../base/ids.ts';
 import { hasRelations, relateDropped } from '../workflows/apply-relations.ts';
 import { releaseHoldings } from '../values/holders.ts';
 import { releaseSegments } from '../values/segments.ts';
+import { markOutdatedHooks } from '../failure-hooks/outdated-hooks.ts';
 import { forgetReminders } from '../messages/messages-feature.ts';
 
 /** Its keys stay until they expire, and a handler that outlived its attempt keeps its slot. */
@@ -20,6 +21,7 @@ export function removeTask(state: FleetState, id: TaskId): void {
   if (task.status === 'failed') forgetReminders(state, task);
   if (kindOf(task) === 'actor') forgetRejections(state, id);
   if (hasRelations(task)) relateDropped(state, task);
+  markOutdatedHooks(state, task);
   const { type } = task.spec;
   const left = (counts.tasksByType.get(type) ?? 0) - 1;
   bytes.kept -= taskBytes(task);

@@ -59,6 +59,7 @@ const taskLayout: Layout<Task> = {
   isDeletedAtEnd: 'added',
   typeApproval: 'added',
   daemon: 'added',
+  isOutdatedHook: 'added',
 };
 
 /** The added fields of a task and of its spec share one object, so no name may be in both. */

@@ -3,10 +3,12 @@
  * its task has achieved since.
  */
 import { namesAndRest } from '../../lib/name-list.ts';
+import { ancestorsOf } from '../base/ancestors.ts';
 import type { Discards } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { keptStepsText, type HookRisks } from '../failure-hooks/hook-risks.ts';
+import { isOutdatedHook } from '../failure-hooks/outdated-hooks.ts';
 import { forgottenBy } from '../workflows/forgetting.ts';
 import { hasEffect } from '../workflows/step-kinds.ts';
 import { blameOf, descendantsOf, STEPS_LISTED } from './retry-advice.ts';
@@ -28,14 +30,6 @@ function keptStepsOf(task: Task, discards: Discards = {}): string[] {
   );
 }
 
-/** Nearest first. */
-function ancestorsOf({ tasks }: FleetState, task: Task): Task[] {
-  const ancestors: Task[] = [];
-  const parentOf = ({ spec }: Task): Task | undefined => spec.parent && tasks.peek(spec.parent.id);
-  for (let next = parentOf(task); next !== undefined; next = parentOf(next)) ancestors.push(next);
-  return ancestors;
-}
-
 /** Those that have had a hook, among the descendants that are retried with the task and the failed ancestors whose work it does. */
 function hookedRelativesOf(state: FleetState, task: Task, retried: readonly Task[]): Task[] {
   const failed = ancestorsOf(state, task).filter(({ status }) => status === 'failed');
@@ -46,16 +40,16 @@ interface FailedHook {
   readonly type: string;
   /** The task whose failure it follows. */
   readonly owner: TaskId;
-  /** The owner has been retried since that failure. One that has left memory may have been, so it counts too. */
+  /** The owner has been retried since that failure. */
   readonly isOutdated: boolean;
 }
 
 /** The failed hook that the task is, or is a descendant of. */
 function failedHookOf(state: FleetState, task: Task): FailedHook | null {
-  const { spec, status, submittedAt } = ancestorsOf(state, task).at(-1) ?? task;
+  const root = ancestorsOf(state, task).at(-1) ?? task;
+  const { spec, status } = root;
   if (spec.failure === undefined || status !== 'failed') return null;
-  const owner = state.tasks.head(spec.failure.id);
-  const isOutdated = owner?.status !== 'failed' || (owner.endedAt ?? Infinity) > submittedAt;
+  const isOutdated = isOutdatedHook(root, state.tasks.head(spec.failure.id));
   return { type: spec.type, owner: spec.failure.id, isOutdated };
 }
 
@@ -82,7 +76,7 @@ export function hookWarningsOf(
   const hook = failedHookOf(state, task);
   if (hook?.isOutdated === true)
     warnings.push(
-      `this retry continues the failure hook of task ${hook.owner}, which has been retried since or is no longer kept; the hook may undo work that has succeeded`,
+      `this retry continues the failure hook of task ${hook.owner}, which has been retried since; the hook may undo work that has succeeded`,
     );
   return warnings;
 }

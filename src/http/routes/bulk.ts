@@ -35,8 +35,7 @@ const changed = {
     skipped_hooks: {
       type: 'integer',
       minimum: 1,
-      description:
-        'those of them that are failure hooks whose task is retried too, was retried since or is no longer kept',
+      description: 'those of them that are failure hooks whose task is retried too, or was retried since',
     },
     actors: {
       type: 'integer',

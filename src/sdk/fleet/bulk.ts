@@ -35,7 +35,7 @@ export interface BulkResult {
   readonly skipped?: number;
   /** Number of actors that keep their state and calls, because the selection has a `status` and no `type`, `tag` or `group`. Absent if there are none. */
   readonly skippedActors?: number;
-  /** Number of failure hooks, with their descendants, that a retry leaves out because their task is retried too, was retried since or is no longer kept. Absent if there are none. */
+  /** Number of failure hooks, with their descendants, that a retry leaves out because their task is retried too, or was retried since. Absent if there are none. */
   readonly skippedHooks?: number;
   /** Only from a retry: what failure hooks may have undone, and which were left out. Absent if there are none. */
   readonly warnings?: readonly string[];
