@@ -47,6 +47,14 @@ export const failingAgents: readonly Mutant[] = [
   },
   {
     rule: 'tasks, failing agents',
+    breaks: 'a cleanup stays in its former queue too',
+    file: 'src/domain/placement/failing/avoidance.ts',
+    find: 'this.#options.queues.remove(task);',
+    replace: '',
+    tests: of(rules),
+  },
+  {
+    rule: 'tasks, failing agents',
     breaks: 'each retry may wait for the full time again',
     file: 'src/domain/placement/failing/lanes.ts',
     find: 'this.#leftMs.get(task.spec.id) ?? WAIT_MS_MAX',

@@ -3,10 +3,15 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDrain } from '../../../src/domain/members/decide-members.ts';
 import { TYPES_MAX } from '../../../src/domain/placement/failing/streaks.ts';
+import { beginCleanup, endsGracefully } from '../../../src/domain/tasks/cleanup.ts';
 import { endCancelled } from '../../../src/domain/tasks/end-task.ts';
 import { FailingFleet } from '../support/failing-fleet.ts';
 
 const agentsOf = (placed) => Object.values(placed);
+
+function allowCleanup(fleet, id) {
+  fleet.emit({ type: 'task.saved', id, attempt: fleet.task(id).attempt, cleanupMs: 1_000 });
+}
 
 /** `bad` has failed five tasks, and `good` is full. */
 function withStreak(given = {}, settings = {}) {
@@ -250,6 +255,17 @@ describe('an exclusion', () => {
   });
 });
 
+it('a pending task whose cleanup begins during a streak is assigned once', () => {
+  const fleet = new FailingFleet({ bad: 2, good: 2 });
+  const id = fleet.runOn('bad');
+  allowCleanup(fleet, id);
+  fleet.failed(id);
+  fleet.emit({ type: 'task.due', id });
+  beginCleanup(fleet, fleet.task(id), {});
+  expect(fleet.place()).toEqual({ [id]: 'good' });
+  expect(fleet.placement.size).toBe(0);
+});
+
 it('the leader remembers a bounded number of types', () => {
   const fleet = new FailingFleet({ bad: 1 });
   for (let i = 0; i < TYPES_MAX + 5; i += 1) fleet.failOn('bad', 1, { type: `t${i}`, maxRetries: 0 });
@@ -258,7 +274,7 @@ it('the leader remembers a bounded number of types', () => {
 
 it('in any history of failures, every task is placed in the end, and none is remembered', () => {
   const action = fc.tuple(
-    fc.constantFrom('submit', 'submit', 'fail', 'fail', 'finish', 'cancel', 'wait', 'sicken'),
+    fc.constantFrom('submit', 'submit', 'fail', 'fail', 'finish', 'cancel', 'clean', 'wait', 'sicken'),
     fc.nat(29),
   );
   let [waits, exclusions] = [0, 0];
@@ -272,11 +288,18 @@ it('in any history of failures, every task is placed in the end, and none is rem
         const pending = having('pending');
         if (kind === 'submit')
           fleet.submitAll([{ priority: 1 + (n % 2), options: { group: `tenant:${n % 3}` } }, {}]);
-        else if (kind === 'fail') for (const id of held) fleet.failed(id);
+        else if (kind === 'fail')
+          for (const id of held) {
+            if (n % 2 === 0) allowCleanup(fleet, id);
+            fleet.failed(id);
+          }
         else if (kind === 'finish')
           for (const id of [...fleet.member('abbcc'[n % 5]).held]) fleet.completed(id);
         else if (kind === 'cancel' && pending.length > 0) endCancelled(fleet, pending[n % pending.length]);
-        else if (kind === 'sicken') fleet.health.set('abc'[n % 3], n % 2);
+        else if (kind === 'clean') {
+          const task = pending.find((each) => endsGracefully(each) && each.durable.cleanup === undefined);
+          if (task !== undefined) beginCleanup(fleet, task, {});
+        } else if (kind === 'sicken') fleet.health.set('abc'[n % 3], n % 2);
         fleet.place(kind === 'wait' ? n * 20_000 : 1);
         if (memory.lanes.next !== undefined) waits += 1;
         if (fleet.isExcluded('a')) exclusions += 1;

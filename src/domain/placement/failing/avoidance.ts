@@ -107,8 +107,11 @@ export class Avoidance {
   adding(task: Task): void {
     const { streaks, lanes, deadlines } = this.memory;
     if (streaks.ofType(task.spec.type) === undefined) return;
-    if (task.durable?.cleanup !== undefined) lanes.enter(task.spec.id, CLEANUP_LANE);
-    else if (streaks.long.size > 0) deadlines.watch(this.#state, task, Math.max(this.#now, this.#state.at));
+    if (task.durable?.cleanup !== undefined) {
+      lanes.enter(task.spec.id, CLEANUP_LANE);
+      // If it was pending when its cleanup began, it is still queued in another lane.
+      this.#options.queues.remove(task);
+    } else if (streaks.long.size > 0) deadlines.watch(this.#state, task, Math.max(this.#now, this.#state.at));
   }
 
   /** Rules out the agents that no task of the queue may go to now. Undefined if there are none. */
