@@ -63,7 +63,7 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'a retried task runs beside its hook',
     file: 'src/domain/placement/placement.ts',
-    find: '!this.#hookWaits.holds(task)',
+    find: '!waitsForHook(this.#state, task.spec)',
     replace: 'true',
     tests: named('waits until the open hook %s'),
   },

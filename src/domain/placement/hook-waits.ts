@@ -14,11 +14,9 @@ export class HookWaits {
     this.#requeue = requeue;
   }
 
-  /** If this returns true, the caller must take the task out of its queue. */
-  holds({ spec }: Task): boolean {
-    if (!waitsForHook(this.#state, spec)) return false;
+  /** Call for a task that `waitsForHook`, and take it out of its queue. */
+  add({ spec }: Task): void {
     this.#waiting.add(spec.id);
-    return true;
   }
 
   /** Call after the event has been applied. */

@@ -61,10 +61,11 @@ export class Limiter {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
+    const { type } = event;
     this.#running?.observe(event);
-    if (event.type === 'limit.set' || event.type === 'limit.removed') this.#limitChanged(event.id);
-    else if (event.type === 'work.resumed') this.#wake(event.id);
-    else if (event.type === 'work.paused') this.#releasePaused(event.id);
+    if (type === 'limit.set' || type === 'limit.removed') this.#limitChanged(event.id);
+    else if (type === 'work.resumed') this.#wake(event.id);
+    else if (type === 'work.paused') this.#releasePaused(event.id);
   }
 
   /** Call for each task that becomes pending. */

@@ -37,17 +37,22 @@ export function maxPayloadFor(
   }
   const otherBytes =
     bytesInMessage.loneAssignment +
-    jsonBytes(options?.group) +
-    jsonBytes(options?.tags) +
-    jsonBytes(addedTags) +
-    jsonBytes(failure) +
-    carriedBytes(options) +
-    jsonBytes(options?.inputMarks) +
-    ESCAPED_BYTES_MAX *
-      ((target?.length ?? 0) + (options?.tracestate?.length ?? 0) + (options?.name?.length ?? 0));
+    (options === undefined ? 0 : optionsBytes(options)) +
+    ((addedTags ?? failure) === undefined ? 0 : jsonBytes(addedTags) + jsonBytes(failure)) +
+    ESCAPED_BYTES_MAX * (target?.length ?? 0);
   if (!isStub(payload) && UTF8_BYTES_MAX * payload.length + otherBytes <= RECEIVABLE_BYTES) return 0;
   const bytes = (isStub(payload) ? payload.bytes : utf8Length(payload)) + otherBytes;
   return bytes <= RECEIVABLE_BYTES ? 0 : Math.ceil(bytes / STEP_BYTES) * STEP_BYTES;
+}
+
+function optionsBytes(options: NonNullable<TaskSpec['options']>): number {
+  return (
+    jsonBytes(options.group) +
+    jsonBytes(options.tags) +
+    carriedBytes(options) +
+    jsonBytes(options.inputMarks) +
+    ESCAPED_BYTES_MAX * ((options.tracestate?.length ?? 0) + (options.name?.length ?? 0))
+  );
 }
 
 function jsonBytes(value: string | object | undefined): number {

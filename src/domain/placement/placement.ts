@@ -60,6 +60,7 @@ import { SeedSupport } from './seed-support.ts';
 import { ReplayShares } from './replay-shares.ts';
 import { Daemons, type DaemonActions } from './daemons/daemons.ts';
 import type { Scoped } from '../limits/scopes.ts';
+import { waitsForHook } from '../failure-hooks/announced-hooks.ts';
 
 export interface Placed {
   readonly id: TaskId;
@@ -91,7 +92,8 @@ export class Placement {
   readonly #waiting: Queues = new Queues(({ spec }) => this.avoidance.memory.lanes.of(spec.id));
   /** Tasks that have left their queues because of `isUnreadable`, so that those behind them go on. */
   readonly #unreadable = new Set<TaskId>();
-  readonly #hookWaits: HookWaits;
+  /** Null until a task has had to wait for its hook. */
+  #hookWaits: HookWaits | null = null;
   readonly #limiter: Limiter;
   readonly #replayShares: ReplayShares;
   readonly #classes: ClassIndex;
@@ -112,12 +114,14 @@ export class Placement {
   #isOthersTurn = false;
   /** Whether groups take turns in this pass. Without groups, age alone decides between queues. */
   #hasTurns = false;
+  /** While one of these is false, the observers of its feature have nothing to follow, and are not called. */
+  #hasMetDivergence: boolean;
+  #mayHaveDaemons: boolean;
 
   constructor(state: FleetState, options: PlacementOptions) {
     this.#state = state;
     this.#options = options;
     this.#classes = new ClassIndex(state, options);
-    this.#hookWaits = new HookWaits(state, (task) => this.#add(task));
     this.#limiter = new Limiter(state, this.#waiting);
     this.#replayShares = new ReplayShares(state);
     this.avoidance = new Avoidance(state, {
@@ -159,6 +163,8 @@ export class Placement {
       if (task.status === 'pending') this.#add(task);
       if (task.daemon !== undefined) this.daemons.update(task);
     }
+    this.#hasMetDivergence = state.diverged.size > 0;
+    this.#mayHaveDaemons = !this.daemons.isEmpty;
   }
 
   /** Number of queued tasks including stale ones, at most about twice the number pending. */
@@ -193,31 +199,43 @@ export class Placement {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
+    const { type } = event;
     this.#limiter.observe(event);
     this.avoidance.memory.observe(event);
-    this.offers.observe(event);
-    this.#replayShares.observe(event);
-    this.#hookWaits.observe(event);
-    this.daemons.observe(event);
+    this.#hasMetDivergence ||= this.#state.diverged.size > 0;
+    if (this.#hasMetDivergence) {
+      this.offers.observe(event);
+      this.#replayShares.observe(event);
+    }
+    this.#hookWaits?.observe(event);
+    // A daemon that had ended, or that awaited its approval, when the term began can come back without a submit.
+    this.#mayHaveDaemons ||=
+      type === 'task.submitted'
+        ? event.task.options?.daemon !== undefined
+        : type === 'task.retried' || type === 'task.approved';
+    if (this.#mayHaveDaemons) {
+      this.daemons.observe(event);
+      this.#mayHaveDaemons = !this.daemons.isEmpty;
+    }
     // The next event assigns it, so it enters no queue.
-    if (event.type === 'task.woken' && event.cause === 'offer') return;
-    if (event.type === 'task.cleanupStarted') this.#noteActor(this.#state.tasks.get(event.id));
-    if (event.type === 'task.saved' && event.freesSlot === true)
+    if (type === 'task.woken' && event.cause === 'offer') return;
+    if (type === 'task.cleanupStarted') this.#noteActor(this.#state.tasks.get(event.id));
+    if (type === 'task.saved' && event.freesSlot === true)
       this.#touchAgentOf(this.#state.tasks.get(event.id));
-    if (event.type === 'format.raised') for (const id of this.#state.members.keys()) this.touch(id);
-    if (event.type === 'task.assigned' && this.#tookSlot(event.agent)) return;
+    if (type === 'format.raised') for (const id of this.#state.members.keys()) this.touch(id);
+    if (type === 'task.assigned' && this.#tookSlot(event.agent)) return;
     if (
-      event.type === 'task.saved' ||
-      event.type === 'task.messaged' ||
-      event.type === 'task.lowered' ||
-      event.type === 'task.callDropped'
+      type === 'task.saved' ||
+      type === 'task.messaged' ||
+      type === 'task.lowered' ||
+      type === 'task.callDropped'
     ) {
       const task = this.#state.tasks.get(event.id);
-      if (task?.status === 'pending' && (event.type !== 'task.messaged' || changesRequirement(task, event)))
+      if (task?.status === 'pending' && (type !== 'task.messaged' || changesRequirement(task, event)))
         this.#look(task, true);
       return;
     }
-    if (event.type === 'segments.written')
+    if (type === 'segments.written')
       for (const { id, add } of event.tasks) {
         const task = this.#state.tasks.get(id);
         if (task?.status === 'pending' && add.some(({ kind }) => kind === 'core')) this.#look(task, true);
@@ -230,7 +248,7 @@ export class Placement {
     if (member === null) return;
     if (!this.#state.members.has(member)) this.#turns.delete(member);
     this.touch(member);
-    if (event.type === 'member.joined') this.#checkSurvivors(member);
+    if (type === 'member.joined') this.#checkSurvivors(member);
   }
 
   /** Call when the agent's load or eligibility may have changed. */
@@ -341,12 +359,12 @@ export class Placement {
           enter(queue);
           continue;
         }
-        if (postponed !== null && this.#replayShares.wouldExceed(agent, task)) {
+        if (this.#hasMetDivergence && postponed !== null && this.#replayShares.wouldExceed(agent, task)) {
           postponed.add(queue);
           continue;
         }
-        if (!this.#limiter.admitStart(queue, firstTask(bucket))) continue;
-        this.#assign(bucket, agent, assign);
+        if (!this.#limiter.admitStart(queue, task)) continue;
+        this.#assign(bucket, task, agent, assign);
         placed += 1;
       }
       enter(queue);
@@ -365,7 +383,8 @@ export class Placement {
   #setAsideIfBlocked(bucket: Bucket): boolean {
     const task = firstTask(bucket) as Task;
     if (this.#options.isUnreadable?.(task) === true) this.#unreadable.add(task.spec.id);
-    else if (!this.#hookWaits.holds(task)) return false;
+    else if (!waitsForHook(this.#state, task.spec)) return false;
+    else (this.#hookWaits ??= new HookWaits(this.#state, (each) => this.#add(each))).add(task);
     this.#limiter.release(task);
     this.#waiting.take(bucket, () => undefined);
     return true;
@@ -413,8 +432,7 @@ export class Placement {
     return { bucket, priority: bucket.level.priority, turn, ordinal: firstTask(bucket).ordinal };
   }
 
-  #assign(bucket: Bucket, agent: AgentId, assign: (placed: Placed) => void): void {
-    const task = firstTask(bucket) as Task;
+  #assign(bucket: Bucket, task: Task, agent: AgentId, assign: (placed: Placed) => void): void {
     this.avoidance.assigning(bucket.level.queue, agent);
     this.#turn += 1;
     this.#turns.set(agent, this.#turn);

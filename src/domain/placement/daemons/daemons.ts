@@ -84,12 +84,6 @@ export class Daemons {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
-    const { type } = event;
-    const mayAdd =
-      type === 'task.submitted'
-        ? event.task.options?.daemon !== undefined
-        : type === 'task.retried' || type === 'task.approved';
-    if (this.isEmpty && !mayAdd) return;
     const id = taskOf(event);
     const task = id === null ? undefined : this.#state.tasks.get(id);
     if (task?.daemon !== undefined) this.update(task);
