@@ -28,7 +28,6 @@ import { INLINE_RESULTS_BYTES_MAX } from '../base/workflow-bounds.ts';
 import { isUploaded, type JsonText, type RequestValue } from '../base/stored-value.ts';
 import { decideApproval, type ReportedApproval } from './decide-approval.ts';
 import { plainTaskText } from '../base/daemon.ts';
-import { without } from '../base/fields.ts';
 
 export type Report = { readonly id: TaskId; readonly attempt: number } & (
   | { readonly kind: 'started'; /** Time since the start. Default 0. */ readonly agoMs?: number }
@@ -201,9 +200,7 @@ function noteLateBranch(
 
 function suspend(context: DecisionContext, task: Task, report: ReportOf<'suspended'>): Refusal | null {
   const { id, attempt } = report;
-  const reported = report.changes ?? noChanges;
-  const { note } = reported;
-  const changes = without(reported, 'note');
+  const { note, ...changes } = report.changes ?? noChanges;
   const refusal = refusalOfChanges(context, task, changes);
   if (refusal !== null) return refusal;
   resumeIfEnded(context, task);

@@ -35,8 +35,7 @@ export function tailOf({ logs }: Pick<Task, 'logs'>, kind: LogKind): Tail {
 export function appendToLog(state: FleetState, task: Task, kind: LogKind, text: string): void {
   const before = logBytes(task);
   const tail = tailOf(task, kind);
-  // A spread would copy the items twice, and leave spare capacity.
-  const items = tail.items.concat([text]);
+  const items = [...tail.items, text];
   let bytes = tail.bytes + valueBytes(text);
   let lost = 0;
   const { tailBytes, tailItems } = logLimits[kind];

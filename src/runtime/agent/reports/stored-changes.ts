@@ -30,7 +30,6 @@ import { markedText, marksAfter } from '../../../wire/encoding/marked-text.ts';
 import { codecFor, sendable } from '../../../values/codec.ts';
 import { hasLoneSurrogate } from '../../../lib/cut-text.ts';
 import { hasOnlyValues } from '../../../domain/workflows/plain-steps.ts';
-import { without } from '../../../domain/base/fields.ts';
 
 /**
  * `marks` go into the stored text of the value. `isChecked`: the codec has made the value, which is plain data. That field is not
@@ -97,9 +96,9 @@ export function storedChanges(given: Changes, bytesMax = SAVED_VALUE_BYTES_MAX):
   if (given.values?.length === 1 && hasOnlyValues(given))
     return { values: given.values.map((each) => storedItem(each, bytesMax)) };
   if (given.answers !== undefined) {
-    const { answers } = given;
+    const { answers, ...rest } = given;
     // On Node 20, adding a field to a spread copy would give each report a hidden class of its own.
-    const stored = storedChanges(without(given, 'answers'), bytesMax);
+    const stored = storedChanges(rest, bytesMax);
     return { answers: answers.map((each) => storedAnswer(each, bytesMax)), ...stored };
   }
   if (isOnlyTransitions(given))
