@@ -279,6 +279,7 @@ export class FleetNode {
       profile: () => this.#profile,
       condition: this.condition,
       standing: () => this.#standing(),
+      ledgerAt: () => this.#ledgerAt(),
       ended: this.#ended,
       appends: () => this.elector?.leader?.committer.appendTimes.figures() ?? null,
       deaf: (max) => this.elector?.leader?.liveness.deaf(max) ?? [],
@@ -340,8 +341,12 @@ export class FleetNode {
       fault: this.#brokenBy ?? this.elector?.fault ?? null,
       sequence: this.elector?.replica.state.sequence ?? 0,
       replica: this.elector?.replica.state ?? null,
-      ledgerAt: this.elector?.ledgerTime.isAnchored === true ? this.elector.ledgerTime.now() : null,
+      ledgerAt: this.#ledgerAt(),
     };
+  }
+
+  #ledgerAt(): number | null {
+    return this.elector?.ledgerTime.isAnchored === true ? this.elector.ledgerTime.now() : null;
   }
 
   #resignAndEnd(problem: Problem | null): void {

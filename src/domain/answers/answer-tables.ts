@@ -84,7 +84,7 @@ export function addAnswer(
   insertAnswer(state.dueAnswers, answer);
   state.bytes.kept += recordBytes(answer);
   state.answersExpireAt ??= state.at + ANSWER_KEPT_MS;
-  holdValue(state, value, answerHolder(answer));
+  if (typeof value !== 'string') holdValue(state, value, answerHolder(answer));
 }
 
 /** The answer is no longer due. It stays if a repeat of its request can still ask for it. */
@@ -108,7 +108,7 @@ export function dropAnswer(state: FleetState, table: AnswerTable, ticket: string
   if (answer === undefined) return;
   deleteAnswer(table, answer);
   state.bytes.kept -= recordBytes(answer);
-  releaseValue(state, answer.value, answerHolder(answer));
+  if (typeof answer.value !== 'string') releaseValue(state, answer.value, answerHolder(answer));
 }
 
 function deleteAnswer(table: AnswerTable, answer: StoredAnswer): void {

@@ -109,6 +109,7 @@ function detailsOf(
 
 export function noteVisits(durable: WorkflowState, moves: readonly InstanceMove[]): void {
   for (const { from, to } of moves) {
+    if ((from ?? to) === undefined) continue;
     for (const path of from ?? []) visit(durable, path);
     for (const path of to ?? []) visit(durable, path);
   }

@@ -37,6 +37,8 @@ export interface WorkOptions extends AgentDependencies {
   readonly versions?: TypeVersions;
   readonly vote: PanelVoteHandler | null;
   readonly standing: () => Standing;
+  /** As in `standing`, without computing the rest: every step asks for it. */
+  readonly ledgerAt: () => Standing['ledgerAt'];
   /** `sequence` is an entry that the leader of `term` has committed. */
   readonly onTerm: (term: number, sequence?: number) => void;
   readonly onLoneCommit: ReportOutboxOptions['onLoneCommit'];
@@ -105,7 +107,7 @@ export class AssignedWork {
       changesBytesMax: settings.entryBytesMax / 3,
       savedBytesMax,
       drainedMs: () => options.clock.now() - this.#drainedAt,
-      ledgerNow: () => standing().ledgerAt,
+      ledgerNow: options.ledgerAt,
       output: this.#output,
       resultBytesMax: settings.payloadBytesMax,
       largeBytesMax: Math.max(settings.valueBytesMax, settings.payloadBytesMax),

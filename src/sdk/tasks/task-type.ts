@@ -313,11 +313,8 @@ export function defineTask<
         if (mustWarn) mustWarn = !warnOfDefaultApproval(type, context);
         const { startVersion = version, carried = nothingCarried } = task;
         const sent = exactly === null ? { json: task.payload } : packedPayloadOf(task.payload, context);
-        const taken = Object.assign({}, task, {
-          startVersion,
-          carried,
-          payload: await payloadFor(input, sent, context),
-        });
+        const parsed = await payloadFor(input, sent, context);
+        const taken = { ...task, startVersion, carried, payload: parsed };
         if (approval !== undefined) await requireApproval(approval, taken.payload, context);
         const warnings = warningsIn(context);
         define(context, forSteps);
