@@ -32,7 +32,7 @@ MINUTES ?= 5
 # ROUNDS is the number of turns of each contestant. Its default is 5 for `bench`, 1 for `bench-short`, 3 for `bench-backup`,
 # and 7 for `bench-python`.
 
-.PHONY: help help-all bench-backup bench-archive crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-previous test-python python-release test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short bench-million bench-memory bench-python bench-console pictures graph release-notes release-image
+.PHONY: help help-all bench-backup bench-archive crowds comebacks setup build up demo test-unit test check fix docs clean format lint types package api test-long test-previous test-python python-release test-release release-tests test-all test-times test-integration e2e scenarios-update simulate soak replay simulate-large simulate-restarts differential fuzz fuzz-wire schemathesis chaos fault-table mutants mutants-check model bench bench-short work-counts bench-million bench-memory bench-python bench-console pictures graph release-notes release-image
 
 list_targets = awk -v sections=$(1) 'BEGIN { FS = ":.*\#\# " } /^\#\#@ / { if (++seen > sections) exit; printf "\n%s\n", substr($$0, 5) } /^[a-z0-9-]+:.*\#\# / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
@@ -194,6 +194,9 @@ bench: build ## compare with other systems, and update bench/results.json and th
 bench-short: build ## check that every benchmark runs, without meaningful figures (minutes; ROWS, WITH, ROUNDS)
 	@$(call setup_rivals)
 	env -u NODE_EXTRA_CA_CERTS node --no-memory-reducer dist/bench/main.js --short $(bench_selection)
+
+work-counts: build ## print the function calls and allocated bytes of a task, a workflow, a call and a vote
+	@node test/costs/work-counts.mjs
 
 bench-million: build ## check that memory stays flat over five million tasks (minutes; TASKS)
 	node dist/bench/million.js
