@@ -30,7 +30,6 @@ function numberBytes(value: number): number {
   return Math.abs(value) < 32 ? 1 : 5;
 }
 
-/** UTF-8 size of a string with its length prefix. For a long string it is extrapolated from a sample. */
 function nameBytes(name: string): number {
   let bytes = bytesByName.get(name);
   if (bytes !== undefined) return bytes;
@@ -40,6 +39,7 @@ function nameBytes(name: string): number {
   return bytes;
 }
 
+/** UTF-8 size of a string with its length prefix. For a long string it is extrapolated from a sample. */
 function textBytes(text: string): number {
   return 2 + utf8Length(text, 1 + (text.length >> LOOKED_AT_BITS));
 }
