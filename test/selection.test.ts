@@ -7,8 +7,8 @@ import { sumOf } from '../src/lib/sum.ts';
 import { covers, filesOf, onRealServer, recordedTimes, releaseGroups, setOf, testSets } from './selection.ts';
 import { root, textOf } from './support/docs.ts';
 
-/** With the imports and the runner, the quick set fills two cores for about two minutes. */
-const cpuSecondsMax = { quick: 130, long: 1_900 };
+/** With the shared imports and the runner, the quick set fills two slow cores for at most two minutes. */
+const cpuSecondsMax = { quick: 125, long: 2_000 };
 
 const times = recordedTimes();
 const files = Object.fromEntries(testSets.map((set) => [set, filesOf(set)]));
@@ -36,6 +36,14 @@ test.each(Object.entries(cpuSecondsMax))('the %s files fit into their budget', (
 test.each(Object.entries(onRealServer))('a quick file tests %s on a real server', (_, file) => {
   expect(textOf(file)).toContain('withServer(');
   expect(setOf(file, { cpu: 100, wall: 100 })).toBe('quick');
+});
+
+test('each feature has a quick file', () => {
+  const features = `
+    elect vote panel placement failing-agents daemon workflow plain-actors rooms machines schedule limit source hook
+    /ai/ pages eslint metric http sign-in /cli console archive cold backup restore output version keys`;
+  const lacking = features.match(/\S+/g).filter((word) => !files.quick.some((file) => file.includes(word)));
+  expect(lacking, 'add a file to the samples in test/selection.ts').toEqual([]);
 });
 
 test('a file is long if it computes much or waits long', () => {

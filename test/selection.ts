@@ -148,7 +148,10 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
   },
 };
 
-/** In seconds. `cpu` includes the processes that the file starts. `wall` is stretched by the files that ran beside it. */
+/**
+ * In seconds. `cpu` includes the file's own imports, and the processes that it starts.
+ * `wall` is stretched by the files that ran beside it.
+ */
 export interface FileTime {
   readonly cpu: number;
   readonly wall: number;
@@ -157,7 +160,7 @@ export interface FileTime {
 export const TIMES_FILE = join(import.meta.dirname, 'times.tsv');
 
 /** The most that a quick file takes. */
-const QUICK: FileTime = { cpu: 1.1, wall: 4 };
+const QUICK: FileTime = { cpu: 0.8, wall: 4 };
 
 /** A file that tests each main feature on a real nats-server. `make test` runs these whatever they take. */
 export const onRealServer: Readonly<Record<string, string>> = {
@@ -171,6 +174,16 @@ export const onRealServer: Readonly<Record<string, string>> = {
 
 /** These check the whole source, so almost any change can fail them. `make test` runs them too. */
 const overviews = ['test/archive/addresses.test.ts', 'test/tidy.test.ts', 'test/unit/docs/costs.test.ts'];
+
+/** The cheapest files of features that would otherwise have no quick test. */
+const samples = [
+  'test/eslint/linters.test.ts',
+  'test/http/sign-in.test.ts',
+  'test/pages/recipes.test.ts',
+  'test/restores/nightly-backup.test.ts',
+  'test/simulation/plain-actors/rooms.test.ts',
+  'test/unit/placement/failing-agents.test.ts',
+];
 
 /** By path from the repository's root. */
 export function recordedTimes(): Map<string, FileTime> {
@@ -192,7 +205,8 @@ export function setOf(file: string, time: FileTime | undefined): TestSet {
   const isForRelease = ({ inCi, files }: ReleaseGroup): boolean =>
     file !== inCi && files.some((path) => covers(path, file));
   if (Object.values(releaseGroups).some(isForRelease)) return 'release';
-  if (time === undefined || [...Object.values(onRealServer), ...overviews].includes(file)) return 'quick';
+  if (time === undefined || [...Object.values(onRealServer), ...overviews, ...samples].includes(file))
+    return 'quick';
   return time.cpu > QUICK.cpu || time.wall > QUICK.wall ? 'long' : 'quick';
 }
 
