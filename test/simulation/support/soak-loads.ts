@@ -285,7 +285,8 @@ function subscriptions({ fleet, random, divisor }: Stage, all: number): Traffic 
 
 /**
  * On the fifth day of every 30, documents of this share of the stream are imported, and kept until the stream drops them. The import
- * overfills the stream on purpose, so a document counts as refused only after a day of hourly tries.
+ * breaks the stream's sizing rule on purpose, and goes only as fast as compaction frees space. So a document is tried each hour, and counts
+ * as refused after two weeks.
  */
 function imports({ fleet, random, streamBytes, sleep }: Stage, share: number): Traffic {
   const perDay = Math.ceil((share * streamBytes) / DOCUMENT_BYTES);
@@ -306,7 +307,7 @@ function imports({ fleet, random, streamBytes, sleep }: Stage, share: number): T
           await fleet.submit(task);
           return DOCUMENT_BYTES;
         } catch (error) {
-          if (!(error instanceof ConclaveError) || error.code !== 'LIMIT_REACHED' || hours === 24)
+          if (!(error instanceof ConclaveError) || error.code !== 'LIMIT_REACHED' || hours === 14 * 24)
             throw error;
           await sleep(3_600_000);
         }
