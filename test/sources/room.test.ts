@@ -49,6 +49,8 @@ test('a full fleet leaves the rest in the stream', async () => {
     site.publish(range(1, count));
     await site.reader({ route: ({ text }) => ({ task: { type: 'length', payload: text().padEnd(7_000) } }) });
     await site.until(() => site.warnings.length > 0);
+    // At first the source waits for its own backlog. It goes on to the limit once that has not shrunk for 30 s.
+    await site.pass(120_000);
     expect(site.reading().wait).toMatchObject({
       cause: 'full',
       text: expect.stringContaining(Object.keys(settings)[0]),
