@@ -7,7 +7,7 @@
 import type { Broker, StreamFault } from './domain/health/durability.ts';
 import type { ReplicaSet } from './domain/health/replicas.ts';
 import type { Problem } from './domain/base/errors.ts';
-import type { StreamFacts } from './domain/values/stream-room.ts';
+import type { StreamFacts } from './domain/values/stream-capacity.ts';
 
 export type TimerHandle = object | number;
 

@@ -16,15 +16,16 @@ const CUT_LENGTH_MIN = 32;
 export function recentTurns(messages: readonly ModelMessage[], length: number): ModelMessage[] {
   if (!(length >= 0)) throw invalidField('length', 'must be a number of characters');
   const kept: ModelMessage[] = [];
-  let room = length;
+  let capacity = length;
   for (const given of turnsIn(messages).reverse()) {
     if (given[0]?.role !== 'user') break;
     let turn = asJson(given.map((message) => withParts(message, withoutFile)));
     // Half of the space is left for the turns before it, if that is possible.
-    if (kept.length === 0 && lengthOf(turn) > room)
-      turn = fitted(turn, room / 2) ?? fitted(turn, room) ?? fitted(withoutTools(turn), room) ?? turn;
-    room -= lengthOf(turn);
-    if (room < 0) break;
+    if (kept.length === 0 && lengthOf(turn) > capacity)
+      turn =
+        fitted(turn, capacity / 2) ?? fitted(turn, capacity) ?? fitted(withoutTools(turn), capacity) ?? turn;
+    capacity -= lengthOf(turn);
+    if (capacity < 0) break;
     kept.unshift(...turn);
   }
   return kept;
@@ -73,10 +74,10 @@ export function noteForFile(filename = 'A file'): { type: 'text'; text: string }
   return { type: 'text', text: `[${filename} was attached here.]` };
 }
 
-function fitted(turn: readonly ModelMessage[], room: number): ModelMessage[] | null {
-  for (let length = Math.floor(room); length >= CUT_LENGTH_MIN; length = Math.floor(length / 2)) {
+function fitted(turn: readonly ModelMessage[], capacity: number): ModelMessage[] | null {
+  for (let length = Math.floor(capacity); length >= CUT_LENGTH_MIN; length = Math.floor(length / 2)) {
     const cut = turn.map((message) => shortened(message, length));
-    if (lengthOf(cut) <= room) return cut;
+    if (lengthOf(cut) <= capacity) return cut;
   }
   return null;
 }

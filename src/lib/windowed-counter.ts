@@ -30,7 +30,7 @@ export class WindowedCounter<Bucket> {
     const index = this.#indexOf(time);
     if (this.#last?.index === index && this.#last.key === key) return this.#last.bucket;
     this.advance(time);
-    if (index < this.#oldest || !this.hasRoomFor(key)) return this.#shape.empty();
+    if (index < this.#oldest || !this.hasCapacityFor(key)) return this.#shape.empty();
     const bucket = getOrMake(
       getOrMake(this.#keys, key, () => new Map()),
       index,
@@ -51,7 +51,7 @@ export class WindowedCounter<Bucket> {
     }
   }
 
-  hasRoomFor(key: string): boolean {
+  hasCapacityFor(key: string): boolean {
     return this.#keys.has(key) || this.#keys.size < (this.#shape.keysMax ?? Infinity);
   }
 

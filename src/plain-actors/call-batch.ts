@@ -89,7 +89,7 @@ export class CallBatch {
   }
 
   /** Whether no limit can refuse the batch with this call. */
-  hasRoomFor({ stateBytes, answerBytes, reminders, events }: TakenCall): boolean {
+  hasCapacityFor({ stateBytes, answerBytes, reminders, events }: TakenCall): boolean {
     return (
       reminders === undefined &&
       this.#bytes + stateBytes + answerBytes + bytesOfEvents(events) <= this.#bytesMax

@@ -243,12 +243,12 @@ class ActorAttempt {
   async #add(taken: TakenCall): Promise<void> {
     const { attempt, batch } = this.#parts;
     // A call with steps is already alone in the batch.
-    if (batch.hasRoomFor(taken) || this.#journal !== null) {
+    if (batch.hasCapacityFor(taken) || this.#journal !== null) {
       batch.add(taken);
       return;
     }
     await this.#storeBatch();
-    const mayBeRefused = !batch.hasRoomFor(taken);
+    const mayBeRefused = !batch.hasCapacityFor(taken);
     // The answer of the call that ends the actor must be in the same write as that end, whose refusal would fail the actor.
     if (this.#hasEnded && taken.answer !== undefined) attempt.check({ answers: [taken.answer] });
     batch.add(taken);

@@ -62,7 +62,7 @@ async function joinOrReplace(
     try {
       return await untraced(options.openTelemetry, () => join(options, takeover, isLocal));
     } catch (error) {
-      if (!(await takeover.makesRoom(error))) throw error;
+      if (!(await takeover.freesCapacity(error))) throw error;
     }
   }
 }

@@ -125,7 +125,7 @@ class Serialization implements KindWriter {
 
   #ofKind(kind: NamedKind, value: unknown): unknown {
     const [json, data] = kind.write(value, this);
-    if (kind.isDispensable && this.#repeating === 0 && !this.#hasRoomFor(data)) {
+    if (kind.isDispensable && this.#repeating === 0 && !this.#hasCapacityFor(data)) {
       this.#site.onConverted?.(value as object);
       return json;
     }
@@ -134,7 +134,7 @@ class Serialization implements KindWriter {
     return json;
   }
 
-  #hasRoomFor(data: unknown): boolean {
+  #hasCapacityFor(data: unknown): boolean {
     this.#dispensableLength += JSON.stringify([this.#path, data]).length;
     return this.#dispensableLength <= DISPENSABLE_LENGTH_MAX;
   }

@@ -7,10 +7,10 @@ const TYPE_LENGTH_MAX = 63;
 
 /** A long name is cut, and a digest keeps it distinct. */
 export function companionTypeOf(type: string, suffix: string): string {
-  const room = TYPE_LENGTH_MAX - suffix.length;
-  if (type.length <= room) return type + suffix;
+  const capacity = TYPE_LENGTH_MAX - suffix.length;
+  if (type.length <= capacity) return type + suffix;
   const digest = hash('sha256', type, 'hex').slice(0, 8);
-  return type.slice(0, room - digest.length) + digest + suffix;
+  return type.slice(0, capacity - digest.length) + digest + suffix;
 }
 
 /** The type of the tasks that keep a source's refused messages. */

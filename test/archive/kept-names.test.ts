@@ -1,7 +1,7 @@
 /** Other data and other runs do not take the names of ended runs. */
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { archiveRoom } from '../../src/domain/retention/archive-room.ts';
+import { archiveCapacity } from '../../src/domain/retention/archive-capacity.ts';
 import { defineWorkflow } from '../../src/index.ts';
 import { MINUTE, SECOND, STREAM_BYTES } from '../simulation/support/value-fleet.ts';
 import { archiveFleet, tight } from './support/fleet.ts';
@@ -23,9 +23,9 @@ test.each([
   [75, 0, 0, 0],
 ])(
   'beside %i percent of other data and %i of keys, runs have %i and further keys %i',
-  (others, keys, ...room) => {
+  (others, keys, ...capacity) => {
     const state = { liveValueBytes: others + keys + 3, archiveBytes: keys + 3, archivedRunBytes: 3 };
-    expect([archiveRoom(state, 100, 'run'), archiveRoom(state, 100, 'key')]).toEqual(room);
+    expect([archiveCapacity(state, 100, 'run'), archiveCapacity(state, 100, 'key')]).toEqual(capacity);
   },
 );
 

@@ -110,7 +110,7 @@ async function fill(disk: string): Promise<Undo> {
   const file = await open(path, 'w');
   for (const size of [16 * 1024 ** 2, 64 * 1024, 4096]) {
     const piece = Buffer.alloc(size);
-    while (await file.write(piece).then(({ bytesWritten }) => bytesWritten === size, isNoRoom));
+    while (await file.write(piece).then(({ bytesWritten }) => bytesWritten === size, isNoCapacity));
   }
   await file.close();
   return async () => {
@@ -119,7 +119,7 @@ async function fill(disk: string): Promise<Undo> {
   };
 }
 
-function isNoRoom(error: unknown): false {
+function isNoCapacity(error: unknown): false {
   if ((error as NodeJS.ErrnoException).code === 'ENOSPC') return false;
   throw error;
 }

@@ -13,8 +13,8 @@ export const actorLifetimes: readonly Mutant[] = [
     rule: stored,
     breaks: 'a client overtakes the delayed calls of an actor',
     file: 'src/domain/tasks/decide-send.ts',
-    find: 'delayed === undefined && hasRoomFor',
-    replace: 'hasRoomFor',
+    find: 'delayed === undefined && hasCapacityFor',
+    replace: 'hasCapacityFor',
     tests: busy('the sends of a method are delayed, and nothing overtakes them'),
   },
   {
@@ -37,7 +37,7 @@ export const actorLifetimes: readonly Mutant[] = [
     rule: stored,
     breaks: 'a call is refused for a wait that room has ended',
     file: 'src/domain/reports/sends.ts',
-    find: 'isMoving || lackOfRoom(state, task, [outgoing]) === null',
+    find: 'isMoving || lackOfCapacity(state, task, [outgoing]) === null',
     replace: 'false',
     tests: busy(
       'a method waits once the backlog is full too, and a wait that room has ended closes no cycle',

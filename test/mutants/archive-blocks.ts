@@ -5,7 +5,7 @@ const unit = (title: string): Tests => of('archive/directory', title);
 const storage = (title: string): Tests => of('archive/storage', title);
 const directory = 'src/runtime/archive/directory.ts';
 const reader = 'src/runtime/archive/reader.ts';
-const room = 'src/domain/retention/archive-room.ts';
+const capacity = 'src/domain/retention/archive-capacity.ts';
 const discarded = unit('follows a state that has discarded uncommitted entries');
 const collision = unit('compares a hit with the full address');
 const unreadable = storage('holds its own requests and the purge, and is named in the health');
@@ -91,28 +91,28 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'a key is evicted within its window',
-    file: room,
+    file: capacity,
     find: "if (block.kind !== 'run') continue;",
     replace: '',
     tests: quarter,
   },
   {
     breaks: 'the archive exceeds its quarter',
-    file: room,
+    file: capacity,
     find: 'streamShares.archive * streamBytes',
     replace: 'streamBytes',
     tests: quarter,
   },
   {
     breaks: 'a value is refused for archived runs',
-    file: 'src/domain/values/stream-room.ts',
+    file: 'src/domain/values/stream-capacity.ts',
     find: 'return liveValueBytes - archivedRunBytes;',
     replace: 'return liveValueBytes;',
     tests: storage('archived runs beyond a tenth go before a value is refused or an ended task is dropped'),
   },
   {
     breaks: 'an import evicts the whole archive',
-    file: room,
+    file: capacity,
     find: 'otherBytes, kept)',
     replace: 'otherBytes, 0)',
     tests: of('archive/kept-names', 'an import evicts no archived run, and those runs make no task go early'),

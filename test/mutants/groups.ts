@@ -65,7 +65,7 @@ export const groups: readonly Mutant[] = [
     rule: 'limits, rate',
     breaks: 'the leader does not wake when a window has room',
     file: 'src/runtime/leader/leader.ts',
-    find: 'this.committer.pokeAt(this.room.queue.nextAt(this.placement.roomAt));',
+    find: 'this.committer.pokeAt(this.capacityWatch.queue.nextAt(this.placement.roomAt));',
     replace: 'this.committer.pokeAt(null);',
     tests: of(
       'simulation/limits/limits',

@@ -45,14 +45,14 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     file: 'src/domain/sources/commits.ts',
     find: 'hasLimits ? fullBacklogOf(state, sends) : null',
     replace: 'null',
-    tests: of('sources/room', 'a full backlog makes the source wait, and names the recipient'),
+    tests: of('sources/capacity', 'a full backlog makes the source wait, and names the recipient'),
   },
   {
     breaks: 'a source exceeds tasksMax',
     file: 'src/domain/sources/commits.ts',
     find: 'added > 0 &&',
     replace: 'false &&',
-    tests: of('sources/room', 'a full fleet leaves the rest in the stream'),
+    tests: of('sources/capacity', 'a full fleet leaves the rest in the stream'),
   },
   {
     breaks: 'lost attempts fail a source',

@@ -91,8 +91,8 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'history gives way to idle tasks that only wait for a purge',
     file: 'src/runtime/leader/values/leader-values.ts',
-    find: '? this.#mover.idleBytes : 0',
-    replace: '? 0 : 0',
+    find: '? this.#mover.idleBytes',
+    replace: '? 0',
     tests: notices('beside many that wake, whose callers wait'),
   },
   {

@@ -42,7 +42,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'room in the stream is spread over all workflows',
-    file: 'src/domain/capacity/room-queue.ts',
+    file: 'src/domain/capacity/capacity-queue.ts',
     find: '[ending, stream, smallest]',
     replace: '[ending, smallest]',
     tests: of(
@@ -52,7 +52,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'smaller values take the room that an older workflow waits for',
-    file: 'src/domain/capacity/room-queue.ts',
+    file: 'src/domain/capacity/capacity-queue.ts',
     find: 'queue !== smallest || this.#mayOvertake(first.task)',
     replace: 'true',
     tests: of(

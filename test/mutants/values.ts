@@ -164,8 +164,8 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'one interrupted round of compaction uses up the room for all others',
     file: 'src/domain/values/compaction.ts',
-    find: 'room / 4',
-    replace: 'room',
+    find: 'capacity / 4',
+    replace: 'capacity',
     tests: of('unit/values/compaction', 'rounds of compaction whose leaders die leave room for another'),
   },
   {

@@ -174,8 +174,8 @@ export const waiting: readonly Mutant[] = [
     rule: 'waiting, capacity',
     breaks: 'a timer runs a task again whose results are held',
     file: 'src/domain/fleet/timers.ts',
-    find: 'roomWaitOf(task) === null ?',
-    replace: "roomWaitOf(task) !== 'bytes' ?",
+    find: 'capacityWaitOf(task) === null ?',
+    replace: "capacityWaitOf(task) !== 'bytes' ?",
     tests: of(
       'simulation/capacity/full-fleet',
       'is held for a month without a slot or another attempt, also across a change of leader',
@@ -225,7 +225,10 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/retention/stream-drops.ts',
     find: 'if (isSmall && smallExcess <= 0) continue;',
     replace: '',
-    tests: of('simulation/capacity/room-for-others', 'give way as small runs only until these hold a tenth'),
+    tests: of(
+      'simulation/capacity/capacity-for-others',
+      'give way as small runs only until these hold a tenth',
+    ),
   },
   {
     rule: 'waiting, capacity',
@@ -234,7 +237,7 @@ export const waiting: readonly Mutant[] = [
     find: 'bytes >= lowest',
     replace: 'bytes >= 0 * lowest',
     tests: of(
-      'simulation/capacity/room-for-others',
+      'simulation/capacity/capacity-for-others',
       'give way below 55 % to a value that is refused, but not to one that would be refused anyway',
     ),
   },
@@ -245,7 +248,7 @@ export const waiting: readonly Mutant[] = [
     find: 'lane.canRun && !this.#lanesOf(timers).has(lane.name)',
     replace: 'false',
     tests: of(
-      'simulation/capacity/room-for-others',
+      'simulation/capacity/capacity-for-others',
       "a group that is paused does not hold back another's timers",
     ),
   },

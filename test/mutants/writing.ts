@@ -422,8 +422,8 @@ export const writing: readonly Mutant[] = [
     breaksAlso: [7],
     breaks: 'while the connection is down, what is published is kept by the library and sent later',
     file: 'src/nats/bus/bus.ts',
-    find: 'if (!this.isOnline || !this.#outbound.hasRoom) return false;',
-    replace: 'if (!this.#outbound.hasRoom) return false;',
+    find: 'if (!this.isOnline || !this.#outbound.hasCapacity) return false;',
+    replace: 'if (!this.#outbound.hasCapacity) return false;',
     tests: of(
       'conformance/nats',
       'refuses to publish while offline, and never sends a refused message later',

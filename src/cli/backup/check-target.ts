@@ -202,10 +202,10 @@ function checkLimits(target: Target, account: Json, replicas: number): Finding[]
   // Without tiers, the limit counts every replica, but the server reports each reservation once.
   const share = limits.tier === null ? replicas : 1;
   const reservedByOthers = Math.max(0, limits.bytesReserved - sumOf(freed, reservedBy) / share);
-  const [reserved, room] = [total(wanted, reservedBy), Math.max(0, limits.bytesMax - reservedByOthers)];
-  if (reserved > room)
+  const [reserved, capacity] = [total(wanted, reservedBy), Math.max(0, limits.bytesMax - reservedByOthers)];
+  if (reserved > capacity)
     throw refusal(
-      `the streams reserve ${byteSize(reserved)} for each replica, and the account has capacity for ${byteSize(room)}: ${remedy}`,
+      `the streams reserve ${byteSize(reserved)} for each replica, and the account has capacity for ${byteSize(capacity)}: ${remedy}`,
     );
   // The usage that a cluster reports can be some seconds old.
   const used = limits.bytesUsed - total(freed, storedBy) + total(wanted, storedBy);
@@ -222,10 +222,10 @@ function checkLimits(target: Target, account: Json, replicas: number): Finding[]
 async function checkStore({ job, wanted, existing }: Target): Promise<Finding[]> {
   const reserved = sumOf(wanted, reservedBy);
   const added = reserved - sumOf(existing, reservedBy);
-  const hasRoom = await canReserve(job.access, subjectsOf(job.fleet).stream, Math.max(1, added));
-  if (hasRoom === null)
+  const hasCapacity = await canReserve(job.access, subjectsOf(job.fleet).stream, Math.max(1, added));
+  if (hasCapacity === null)
     return [{ unchecked: `the max_file_store of the servers: a replica reserves ${byteSize(reserved)}` }];
-  if (hasRoom || added <= 0) return [];
+  if (hasCapacity || added <= 0) return [];
   throw refusal(
     `the streams reserve ${byteSize(reserved)}, and the server has no capacity for that: raise its max_file_store`,
   );

@@ -15,7 +15,7 @@ import { emptyState } from '../../domain/fleet/empty-state.ts';
 import type { Restored } from '../../domain/fleet/snapshot.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
 import { bySequence, holdersOf, needsOfSegments, needsOfRecords } from '../../domain/values/needs.ts';
-import { mismatchOf } from '../../domain/values/stream-room.ts';
+import { mismatchOf } from '../../domain/values/stream-capacity.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { namesAndRest } from '../../lib/name-list.ts';

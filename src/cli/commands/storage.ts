@@ -16,10 +16,12 @@ export function addStorage(program: Command): void {
 
 async function show({ fleet, print }: Connected): Promise<void> {
   const view = await fleet.storage();
-  print(view, () => (view.types.length === 0 ? roomText(view) : [roomText(view), '', usageText(view)]));
+  print(view, () =>
+    view.types.length === 0 ? capacityText(view) : [capacityText(view), '', usageText(view)],
+  );
 }
 
-function roomText({ memory, stream }: StorageView): Printable {
+function capacityText({ memory, stream }: StorageView): Printable {
   const listed = (parts: Readonly<Record<string, number | null>>): string =>
     Object.entries(parts)
       .flatMap(([what, bytes]) => (bytes === null ? [] : `${byteSize(bytes)} ${what}`))

@@ -2,7 +2,7 @@
 import type { FleetState } from '../../domain/base/state.ts';
 import { mebibytes } from '../../domain/capacity/ledger-size.ts';
 import { damageRemedy } from '../../domain/values/damage-text.ts';
-import { lackOfRoom, neededBytesOf } from '../../domain/values/stream-room.ts';
+import { lackOfCapacity, neededBytesOf } from '../../domain/values/stream-capacity.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
 import { reasonOf } from '../../nats/errors.ts';
 import { numberAt, objectAt } from '../../nats/streams/jetstream-api.ts';
@@ -34,14 +34,14 @@ export async function checkValues(
     ];
   // A stream that cannot be used as it is configured has its own finding.
   if (misconfigurationOf('values', diagnostics)?.verdict === 'error') return [];
-  if (state.valueStream === null) return checkRoom(diagnostics);
+  if (state.valueStream === null) return checkSpareCapacity(diagnostics);
   if (damage !== undefined) return [error(check, damage.text, damage.remedy)];
   try {
     const { stream, problems } = await source.inspectValues(state, false, latestState);
     if (stream === null || problems.length > 0)
       return [error(check, problems.join('; '), damageRemedy(diagnostics.subjects.fleet, name))];
     const found = `holds ${mebibytes(stream.bytes)} of ${mebibytes(stream.bytesMax)}; tasks need ${mebibytes(neededBytesOf(state))}`;
-    if (lackOfRoom('payload', { ...stream, liveBytes: neededBytesOf(state), recordBytes: 0 }, 1) === null)
+    if (lackOfCapacity('payload', { ...stream, liveBytes: neededBytesOf(state), recordBytes: 0 }, 1) === null)
       return [ok(check, found)];
     return [
       warning(
@@ -62,7 +62,7 @@ export async function checkValues(
 }
 
 /** Nothing is wrong with a fleet that has no large values, so this is no warning. */
-function checkRoom({ account, streams, settings }: Diagnostics): Finding[] {
+function checkSpareCapacity({ account, streams, settings }: Diagnostics): Finding[] {
   if (account.kind !== 'answer' || streams.ledger.kind !== 'answer') return [];
   const replicas = numberAt(objectAt(streams.ledger.body, 'config'), 'num_replicas') ?? 1;
   if (limitsOf(account.body, replicas)?.streamsFree !== 0) return [];

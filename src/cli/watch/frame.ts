@@ -84,8 +84,8 @@ function headOf({ status, leader, at }: OverviewView, width: number): Printable[
         ? `${leader.id} leads, term ${status.term}, for ${duration(at - leader.since)}`
         : `no leader for ${duration(at - leader.since)}`;
   const left = compose`${colors.bold(status.fleet)}  ${tone(status.health)}${pauseNote(status)}`;
-  const room = width - columnsOf(left);
-  return who.length + 2 <= room ? [compose`${left}${who.padStart(room)}`] : [left, ...wrapped(who, width)];
+  const space = width - columnsOf(left);
+  return who.length + 2 <= space ? [compose`${left}${who.padStart(space)}`] : [left, ...wrapped(who, width)];
 }
 
 function reasonOf({ text, detail, since, glyph }: OverviewView['reasons'][number], at: number): string {

@@ -49,7 +49,7 @@ interface Props<Row> {
 /** Rows rendered above and below the visible range. */
 const MARGIN = 20;
 /** Limits the scrollable length to this multiple of the loaded rows, since all pages before a position must be loaded first. */
-const ROOM_MAX = 5;
+const SPACE_MAX = 5;
 
 export function LongList<Row>(props: Props<Row>) {
   const { name, columns, ticks, onTick, onSee } = props;
@@ -96,7 +96,7 @@ export function LongList<Row>(props: Props<Row>) {
   );
 
   // Reserve space for rows that are not loaded yet, so that the user can scroll to them.
-  const room = Math.min(total, ROOM_MAX * settled.length);
+  const space = Math.min(total, SPACE_MAX * settled.length);
   const from = Math.max(0, Math.min(settled.length, first - MARGIN));
   const drawn = settled.slice(from, last + MARGIN);
   return (
@@ -135,7 +135,7 @@ export function LongList<Row>(props: Props<Row>) {
               {...acts}
             />
           ))}
-          <Gap height={(Math.max(room, settled.length) - from - drawn.length) * height} />
+          <Gap height={(Math.max(space, settled.length) - from - drawn.length) * height} />
         </tbody>
       </table>
     </div>
@@ -175,8 +175,8 @@ function useCurrent<Row>(settled: readonly Settled<Row>[], scrollTo: (index: num
 function show(scroller: HTMLElement | null, top: number, height: number): void {
   if (scroller === null) return;
   const head = scroller.querySelector('thead')?.offsetHeight ?? 0;
-  const room = scroller.clientHeight - head - height;
-  scroller.scrollTop = Math.min(top, Math.max(scroller.scrollTop, top - room));
+  const space = scroller.clientHeight - head - height;
+  scroller.scrollTop = Math.min(top, Math.max(scroller.scrollTop, top - space));
 }
 
 function Head<Row>({

@@ -15,10 +15,10 @@ export function Squares({
 }) {
   if (total > SQUARES_MAX) {
     const bad = tone === 'bad' ? filled : 0;
-    return <Heap total={total} room={total - filled} bad={bad} rows={HEAP_ROWS} columns={HEAP_COLUMNS} />;
+    return <Heap total={total} capacity={total - filled} bad={bad} rows={HEAP_ROWS} columns={HEAP_COLUMNS} />;
   }
   const slots = Array.from({ length: total }, (_, index) => {
-    const state = isGone ? 'gone' : index < filled ? '' : 'room';
+    const state = isGone ? 'gone' : index < filled ? '' : 'capacity';
     return <i key={index} class={state} />;
   });
   const label = total === filled ? count(total) : `${count(filled)} of ${count(total)}`;
@@ -38,14 +38,14 @@ export const STEP = 4;
 
 /** The SVG patterns that fill heaps. Mount it once per page. */
 export function Textures() {
-  const kinds = ['task', 'room', 'bad', 'warn'] as const;
+  const kinds = ['task', 'capacity', 'bad', 'warn'] as const;
   return (
     <svg class="sprite" aria-hidden="true">
       {kinds.map((kind) => (
         <pattern key={kind} id={kind} width={STEP} height={STEP} patternUnits="userSpaceOnUse">
           <rect
             class={`p-${kind}`}
-            {...(kind === 'room'
+            {...(kind === 'capacity'
               ? { x: 0.5, y: 0.5, width: STEP - 2, height: STEP - 2 }
               : { width: STEP - 1, height: STEP - 1 })}
           />
@@ -55,17 +55,17 @@ export function Textures() {
   );
 }
 
-/** A block of squares, filled column by column: first tasks, then free slots (`room`), then `bad` ones. */
+/** A block of squares, filled column by column: first tasks, then free slots (`capacity`), then `bad` ones. */
 export function Heap({
   total,
-  room = 0,
+  capacity = 0,
   bad = 0,
   rows = 14,
   columns = 120,
   zoom = 1,
 }: {
   readonly total: number;
-  readonly room?: number;
+  readonly capacity?: number;
   readonly bad?: number;
   /** If the items exceed `rows` × `columns`, each square represents several. */
   readonly rows?: number;
@@ -78,10 +78,10 @@ export function Heap({
   const height = Math.min(rows, squares);
   const width = Math.ceil(squares / height);
   const badFrom = squares - Math.ceil(bad / scale);
-  const roomFrom = Math.min(badFrom, Math.ceil((total - bad - room) / scale));
+  const capacityFrom = Math.min(badFrom, Math.ceil((total - bad - capacity) / scale));
   const parts = [
-    ['task', 0, roomFrom],
-    ['room', roomFrom, badFrom],
+    ['task', 0, capacityFrom],
+    ['capacity', capacityFrom, badFrom],
     ['bad', badFrom, squares],
   ] as const;
   const size = { width: width * STEP, height: height * STEP };

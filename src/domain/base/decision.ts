@@ -47,11 +47,11 @@ export interface DecisionContext {
   /** The payload of a task that has only its stub, or null if it is lost. Undefined while it is being read; the leader then decides again. */
   readonly coldPayloadOf?: (id: TaskId) => JsonText | null | undefined;
   /** Default: nothing is archived. */
-  readonly archive?: ArchiveRoom;
+  readonly archive?: ArchiveCapacity;
   /** A temporary refusal if one of these records may be in the archive. The leader then recalls them for the repeat. Default: null. */
   readonly refusalOfArchived?: (lookups: () => readonly Lookup[]) => Refusal | null;
   /** Gives tasks turns at the reserve of a full fleet. Default: no task gets one. */
-  readonly roomQueue?: RoomKeeper;
+  readonly capacityQueue?: CapacityKeeper;
   /** Default: no source waits for its own backlog, and no drop of refused messages is logged. */
   readonly sources?: SourceKeeper;
   /** Default: no cycle of waits for capacity in mailboxes is seen. */
@@ -85,7 +85,7 @@ export interface SourceKeeper {
 }
 
 /** What the leader knows of the capacity that archiving makes in memory. */
-export interface ArchiveRoom {
+export interface ArchiveCapacity {
   /** Whether the fleet archives what exceeds memory. If not, the other members mean nothing. */
   readonly isUsable: boolean;
   /** The ended runs that are about to be archived if their capacity is needed. */
@@ -124,7 +124,7 @@ export interface MailboxWait {
   readonly attempt: number;
   /** The key of its first recipient's backlog. */
   readonly line: string;
-  hasRoom(): boolean;
+  hasCapacity(): boolean;
   /** The actors that must end their current call before it has capacity. */
   blockers(): readonly Task[];
 }
@@ -136,7 +136,7 @@ export interface MailboxWaitKeeper {
   delete(id: TaskId): void;
 }
 
-export interface RoomKeeper {
+export interface CapacityKeeper {
   /** Whether tasks wait for bytes, and have not been called yet. */
   readonly hasQueueForBytes?: boolean;
   /** Whether a task that lacks capacity may use the reserve. `startsTasks`: its changes add tasks. */
@@ -171,7 +171,7 @@ export function refusedLastingly(message: string): Refusal {
 export function stayingIn({
   state,
   archive,
-}: Pick<DecisionContext, 'state' | 'archive'>): ArchiveRoom['leaving'] {
+}: Pick<DecisionContext, 'state' | 'archive'>): ArchiveCapacity['leaving'] {
   const { tasks = 0, bytes = 0 } = archive?.isUsable === true ? archive.leaving : {};
   return { tasks: state.tasks.size - tasks, bytes: state.bytes.kept - bytes };
 }

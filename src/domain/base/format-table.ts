@@ -119,7 +119,7 @@ export const formatTable = [
       reminders: 'messages that wait for a time',
       otherTasks: 'a task that awaits or cancels one which is not its child',
       smallRuns: 'a small ended run that counts as compressed while it stays in memory',
-      roomForParts: "capacity for the SDK's own records beside a task's saved values",
+      capacityForParts: "capacity for the SDK's own records beside a task's saved values",
     },
   },
   {

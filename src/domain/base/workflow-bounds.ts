@@ -34,7 +34,7 @@ const bounds: WorkflowBounds = {
 
 /** What one task may save in this ledger format. */
 export function workflowBoundsIn(format: number): WorkflowBounds {
-  if (format >= formatFor.roomForParts) return bounds;
+  if (format >= formatFor.capacityForParts) return bounds;
   return format >= formatFor.longWorkflows ? format4Bounds : format3Bounds;
 }
 

@@ -64,7 +64,7 @@ export function isReserveLow(fleet: LimitedState): boolean {
 export function newWorkLimitOf(context: DecisionContext): string | null {
   const limit = context.refusalOfNew?.() ?? bytesLimitOf(context);
   // Capacity that becomes free goes to the tasks that wait for it.
-  return limit ?? (context.roomQueue?.hasQueueForBytes === true ? shortfallText(context, 'bytes') : null);
+  return limit ?? (context.capacityQueue?.hasQueueForBytes === true ? shortfallText(context, 'bytes') : null);
 }
 
 /** A message of up to this size that its task waits for is accepted however full the fleet is. */

@@ -2,7 +2,7 @@
 import { counted } from '../../lib/counted.ts';
 import { commandText, type WorkFinding } from '../base/work-problems.ts';
 import type { FleetState } from '../base/state.ts';
-import { orRaise, ROOM_FOR_KEYS } from './remedies.ts';
+import { orRaise, CAPACITY_FOR_KEYS } from './remedies.ts';
 import type { Settings } from '../settings/settings.ts';
 import { usedBytesOf, usedTasksOf } from './capacity.ts';
 
@@ -61,7 +61,7 @@ export function fullFleet(
     count: near.length,
     text: `the fleet is ${isFull ? 'full' : 'nearly full'}: it uses ${near.map(useText).join(' and ')}${waiters}`,
     remedy: orRaiseLimit(
-      `${isOfKeys ? `${ROOM_FOR_KEYS}; or ` : ''}${howToUseLess(fleet, setting)}`,
+      `${isOfKeys ? `${CAPACITY_FOR_KEYS}; or ` : ''}${howToUseLess(fleet, setting)}`,
       worst,
       ledgerBytesMax,
     ),

@@ -5,7 +5,7 @@
  * A fleet with an archive reaches them only if its keys cannot move there: see `key-archiving.ts`.
  */
 import { present } from '../../lib/assert.ts';
-import { orRaise, ROOM_FOR_KEYS, type LimitsInForce } from './remedies.ts';
+import { orRaise, CAPACITY_FOR_KEYS, type LimitsInForce } from './remedies.ts';
 import { fullDuration } from '../../lib/duration.ts';
 import { counted } from '../../lib/counted.ts';
 import { sumOf } from '../../lib/sum.ts';
@@ -141,7 +141,7 @@ export function shortLivedKeys(
     text: `the idempotency keys of messages to \`${worst.type}\` last only ${fullDuration(roughly(at - worst.endedAt))}${others}, because the fleet is short of keys; a later repeat is taken as a new message`,
     remedy:
       shortage === null || worst.streamBytes !== undefined
-        ? `${fewer}, or ${ROOM_FOR_KEYS}`
+        ? `${fewer}, or ${CAPACITY_FOR_KEYS}`
         : orRaise(fewer, shortage.setting, fleet),
   };
 }

@@ -2,7 +2,7 @@
 import { defaultSettings, type Settings } from '../settings/settings.ts';
 import { KEPT_BYTES_MAX, mebibytes, settingsWithin } from './ledger-size.ts';
 
-export const ROOM_FOR_KEYS =
+export const CAPACITY_FOR_KEYS =
   'enlarge the value stream with `nats stream edit`, so that the archive holds more keys';
 
 export interface LimitsInForce {

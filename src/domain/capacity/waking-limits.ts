@@ -30,7 +30,7 @@ export function wakingLimitOf(
 }
 
 /** Whether the cold tasks that have woken may be brought back now. Holding them helps only if idle tasks are what fills the memory. */
-export function hasRoomToRecall(fleet: LimitedState, backlog: IdleBacklog): boolean {
+export function hasCapacityToRecall(fleet: LimitedState, backlog: IdleBacklog): boolean {
   if (!isBehind(fleet, backlog, RECALLS_SHARE)) return true;
   return backlog.isStreamFull && reserveUseOf(fleet) < LAST_RECALLS_SHARE;
 }

@@ -7,7 +7,7 @@ import type { FleetState } from '../base/state.ts';
 import { requireFormat } from '../formats/format.ts';
 import { lacksAny } from '../values/apply-values.ts';
 import { holdersOf, isStillNeeded, needsOfSegments, needsOfRecords, ownerOf } from '../values/needs.ts';
-import { mismatchOf, type StreamFacts } from '../values/stream-room.ts';
+import { mismatchOf, type StreamFacts } from '../values/stream-capacity.ts';
 import type { Need, SequenceRange } from '../values/values-model.ts';
 import { batchesOf } from './departures.ts';
 

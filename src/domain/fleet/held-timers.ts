@@ -89,7 +89,7 @@ export class HeldTimers {
   /** Whether `release` has more to do. */
   get canRelease(): boolean {
     for (const timers of this.#types.values())
-      if (timers.held.size > 0 && (this.#hasRoom(timers) || this.#mayHaveFreeLane(timers))) return true;
+      if (timers.held.size > 0 && (this.#hasCapacity(timers) || this.#mayHaveFreeLane(timers))) return true;
     return false;
   }
 
@@ -125,7 +125,7 @@ export class HeldTimers {
   hold(id: TaskId): boolean {
     const task = this.#types.size > 0 ? this.#fleet.state.tasks.head(id) : undefined;
     const timers = task instanceof CompressedTask ? this.#types.get(typeOf(task)) : undefined;
-    if (!(task instanceof CompressedTask) || timers === undefined || this.#hasRoom(timers)) return false;
+    if (!(task instanceof CompressedTask) || timers === undefined || this.#hasCapacity(timers)) return false;
     timers.moveTo(timers.unsorted, task);
     return true;
   }
@@ -134,7 +134,7 @@ export class HeldTimers {
   release(): TaskId | null {
     for (const [type, timers] of this.#types) {
       if (timers.held.size === 0) continue;
-      const id = this.#hasRoom(timers) ? timers.first() : this.#firstInFreeLane(timers);
+      const id = this.#hasCapacity(timers) ? timers.first() : this.#firstInFreeLane(timers);
       if (id === undefined) continue;
       timers.remove(id);
       this.#forgetIfEmpty(type, timers);
@@ -147,7 +147,7 @@ export class HeldTimers {
     return this.#fleet.settings.keptBytesMax / BYTES_PER_WOKEN;
   }
 
-  #hasRoom({ woken }: TypeTimers): boolean {
+  #hasCapacity({ woken }: TypeTimers): boolean {
     return !isNearlyFull(this.#fleet) || woken.size < this.#wokenMax;
   }
 

@@ -20,13 +20,13 @@ import { RetentionWatch } from '../settings/retention.ts';
 import type { Settings } from '../settings/settings.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { endedQueues, type EndedQueue } from '../base/ended-tasks.ts';
-import type { ArchiveRoom } from '../base/decision.ts';
+import type { ArchiveCapacity } from '../base/decision.ts';
 import { given } from '../base/fields.ts';
 import { retentionOf } from '../retention/task-retention.ts';
 import { openRunsOf } from '../schedules/open-runs.ts';
 import { expiryOf } from '../tasks/expiry.ts';
 import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
-import { roomWaitOf } from '../capacity/room-wait.ts';
+import { capacityWaitOf } from '../capacity/capacity-wait.ts';
 import { isCompressible } from '../base/bytes.ts';
 import { CompressedTask } from '../base/task-store.ts';
 import { HeldTimers } from './held-timers.ts';
@@ -76,7 +76,7 @@ export class Timers {
     state: FleetState,
     settings: TimerSettings,
     isAwaited?: (id: TaskId) => boolean,
-    archive?: ArchiveRoom,
+    archive?: ArchiveCapacity,
   ) {
     const fleet = { state, settings, ...given({ isAwaited, archive }) };
     this.#state = state;
@@ -326,7 +326,7 @@ function dropTimerOf(state: FleetState, task: Task | undefined): Timer | null {
 function timerOf(task: Task, { at: now, format }: FleetState): Timer | null {
   const { id, runTimeoutMs } = task.spec;
   if ((task.status === 'scheduled' || task.status === 'suspended') && task.dueAt !== null)
-    return roomWaitOf(task) === null ? { kind: 'task.due', at: task.dueAt, id } : null;
+    return capacityWaitOf(task) === null ? { kind: 'task.due', at: task.dueAt, id } : null;
   if (task.daemon?.stopBy !== undefined)
     return { kind: 'task.timeout', at: task.daemon.stopBy, id, attempt: task.attempt };
   if (runTimeoutMs === null) return null;

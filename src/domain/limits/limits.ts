@@ -21,7 +21,12 @@ export function exceededLimitOf(state: Limited, task: Scoped): FleetLimit | unde
 }
 
 /** When the limit's window for the scope `counted` has capacity for `cost`: `now` if it has, and Infinity if it never will. */
-export function roomAtIn({ rate, windows }: FleetLimit, counted: string, now: number, cost: number): number {
+export function capacityAtIn(
+  { rate, windows }: FleetLimit,
+  counted: string,
+  now: number,
+  cost: number,
+): number {
   return rate === null ? now : fitsAt(windows.get(counted) ?? EMPTY_WINDOW, rate, now, cost);
 }
 

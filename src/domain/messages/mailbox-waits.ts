@@ -7,7 +7,7 @@ import type { DecisionContext, MailboxWait, MailboxWaitKeeper } from '../base/de
 import type { LedgerEvent } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
-import { RETRY_LATER, roomWaitOf } from '../capacity/room-wait.ts';
+import { RETRY_LATER, capacityWaitOf } from '../capacity/capacity-wait.ts';
 import { backlogKeyOf } from '../tasks/backlogs.ts';
 
 export class MailboxWaits implements MailboxWaitKeeper {
@@ -59,13 +59,13 @@ export class MailboxWaits implements MailboxWaitKeeper {
       this.#turns.set(key, Math.min(waiting, (this.#turns.get(key) ?? 0) + event.read.length));
   }
 
-  /** Ends the delay of the tasks that have capacity now. `room` returns how many more events fit into the open entry. */
-  call(context: DecisionContext, room: () => number): void {
+  /** Ends the delay of the tasks that have capacity now. `capacity` returns how many more events fit into the open entry. */
+  call(context: DecisionContext, capacity: () => number): void {
     for (const [key, allowed] of this.#turns) {
       let turns = allowed;
       for (const [id, wait] of this.#lines.get(key) ?? []) {
         if (!isDeferredBy(wait, this.#state.tasks.get(id))) continue;
-        if (turns === 0 || room() <= 0 || !wait.hasRoom()) break;
+        if (turns === 0 || capacity() <= 0 || !wait.hasCapacity()) break;
         context.emit({ type: 'task.due', id });
         turns -= 1;
       }
@@ -78,5 +78,5 @@ export class MailboxWaits implements MailboxWaitKeeper {
 /** Whether the attempt that was refused has given up its slot, and the task waits for nothing but its delay. */
 function isDeferredBy({ attempt }: MailboxWait, task: Task | undefined): boolean {
   if (task?.status !== 'scheduled' || task.attempt !== attempt) return false;
-  return currentAttempt(task)?.error?.code === RETRY_LATER && roomWaitOf(task) === null;
+  return currentAttempt(task)?.error?.code === RETRY_LATER && capacityWaitOf(task) === null;
 }

@@ -1,6 +1,6 @@
 /** Where a message that may be delayed can go now: into a mailbox, into its recipient's backlog, or nowhere. */
 import { HOLDER_WAIT_MS } from '../base/workflow-bounds.ts';
-import { hasRoomFor } from '../tasks/decide-send.ts';
+import { hasCapacityFor } from '../tasks/decide-send.ts';
 import { taskAt } from '../tasks/recipients.ts';
 import { lacksItsName } from '../workflows/names.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
@@ -26,7 +26,12 @@ export function routeOf(state: FleetState, message: DelayedMessage<DecidedValue>
     // A message that is larger than a mailbox would otherwise wait for ever.
     const fits =
       (task.durable?.sent ?? 0) === 0 ||
-      hasRoomFor({ task, type: message.messageType, count: 1, bytes: valueBytes(data) + valueBytes(start) });
+      hasCapacityFor({
+        task,
+        type: message.messageType,
+        count: 1,
+        bytes: valueBytes(data) + valueBytes(start),
+      });
     return { kind: fits ? 'store' : 'room', task };
   }
   if ('id' in to) return { kind: 'drop', cause: 'ended' };

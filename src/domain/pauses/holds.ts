@@ -3,7 +3,7 @@ import { duration } from '../../lib/duration.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { pauseOfTask } from './pauses.ts';
 import { ruleText, type FleetLimit } from '../limits/limits-model.ts';
-import { limitsOf, roomAtIn, startedIn } from '../limits/limits.ts';
+import { limitsOf, capacityAtIn, startedIn } from '../limits/limits.ts';
 import { RunningCounts } from '../limits/running-counts.ts';
 import { costOf, countedScopeOf, scopesOf } from '../limits/scopes.ts';
 
@@ -39,7 +39,7 @@ export function holdsOf(state: FleetState, task: Task, now: number, ahead: reado
       ({ spec }) => scopesOf(spec).includes(scope) && pauseOfTask(state, spec) === undefined,
     );
     const cost = Math.min(rate.starts, Math.max(costOf(task.spec), costOf((reserver ?? task).spec)));
-    const roomAt = roomAtIn(limit, scope, now, cost);
+    const roomAt = capacityAtIn(limit, scope, now, cost);
     if (roomAt > now)
       holds.push({
         name,

@@ -4,18 +4,18 @@ import type { RunningRole } from '../base/actor-tasks.ts';
 import type { AgentId } from '../base/ids.ts';
 import { canTake, isHeldBack, type Ability } from './ability.ts';
 import type { Requirement } from './pending-task.ts';
-import type { QuietRoom, Room } from './rooms.ts';
+import type { QuietCapacity, AgentCapacity } from './agent-capacity.ts';
 
 export interface AgentClass {
   readonly ability: Ability;
   /** No heartbeat of these agents has arrived, so `ability` has only what any agent can do. */
   readonly isUnheard: boolean;
   readonly fullRoles: readonly RunningRole[];
-  readonly rooms: KeyedHeap<Room>;
+  readonly capacities: KeyedHeap<AgentCapacity>;
   /** The same agents, ordered for tasks that must run alone. */
-  readonly quiet: KeyedHeap<QuietRoom>;
+  readonly quiet: KeyedHeap<QuietCapacity>;
   /** Agents whose position in `quiet` is stale. They are sorted lazily, because tasks that must run alone are rare. */
-  readonly unsorted: Map<AgentId, Room>;
+  readonly unsorted: Map<AgentId, AgentCapacity>;
 }
 
 export function takesNow({ ability, fullRoles, isUnheard }: AgentClass, requirement: Requirement): boolean {
@@ -25,33 +25,36 @@ export function takesNow({ ability, fullRoles, isUnheard }: AgentClass, requirem
 }
 
 /** The class's best agent or, for a task that names its agent, that one if it is in the class and has a free slot. */
-export function nextOf<T extends Room>(rooms: KeyedHeap<T>, { agent }: Requirement): T | undefined {
-  return agent === undefined ? rooms.peek() : rooms.get(agent);
+export function nextOf<T extends AgentCapacity>(
+  capacities: KeyedHeap<T>,
+  { agent }: Requirement,
+): T | undefined {
+  return agent === undefined ? capacities.peek() : capacities.get(agent);
 }
 
 /** How much an agent is to be avoided: 0 for not at all, and infinity if it is ruled out. */
 export type Penalty = (agent: AgentId) => number;
 
 /** The first of the agents with the lowest finite penalty. The cost grows with the number of agents that have a penalty. */
-export function leastPenalised<T extends Room>(
+export function leastPenalised<T extends AgentCapacity>(
   heaps: readonly KeyedHeap<T>[],
   penalty: Penalty,
   isBefore: (a: T, b: T) => boolean,
 ): T | undefined {
   let best: T | undefined;
   let lowest = Infinity;
-  const visit = (room: T): boolean => {
-    const own = penalty(room.key);
-    if (own < lowest || (own === lowest && best !== undefined && isBefore(room, best)))
-      [best, lowest] = [room, own];
+  const visit = (capacity: T): boolean => {
+    const own = penalty(capacity.key);
+    if (own < lowest || (own === lowest && best !== undefined && isBefore(capacity, best)))
+      [best, lowest] = [capacity, own];
     return own > 0;
   };
   for (const heap of heaps) heap.descend(visit);
   return best;
 }
 
-export function close({ rooms, quiet, unsorted }: AgentClass, id: AgentId): void {
-  rooms.remove(id);
+export function close({ capacities, quiet, unsorted }: AgentClass, id: AgentId): void {
+  capacities.remove(id);
   quiet.remove(id);
   unsorted.delete(id);
 }

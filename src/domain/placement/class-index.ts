@@ -12,7 +12,7 @@ import type { PlacementOptions } from './placement-options.ts';
 import { withPreferredVersion } from './preferred-versions.ts';
 import type { QueueNeeds } from './queues.ts';
 import { isForRetired } from './retirement.ts';
-import { isQuieter, isRoomier } from './rooms.ts';
+import { isQuieter, hasMoreCapacity } from './agent-capacity.ts';
 
 export class ClassIndex {
   readonly #state: FleetState;
@@ -60,7 +60,7 @@ export class ClassIndex {
   matching(wanted: QueueNeeds): readonly AgentClass[] {
     const queue = this.#currentNeeds(wanted);
     const able = this.#ableClasses(queue);
-    if (queue.requirement.continuesVersion !== true || !able.some(hasRetiredRoom)) return able;
+    if (queue.requirement.continuesVersion !== true || !able.some(hasRetiredCapacity)) return able;
     if (isForRetired(this.#state, queue.requirement, this.#abilities())) return able;
     return able.filter(({ ability }) => ability.isRetired !== true);
   }
@@ -109,7 +109,7 @@ export class ClassIndex {
         ability: { ...abilityOf(profile), maxPayload, features, versions, holding },
         isUnheard,
         fullRoles,
-        rooms: new KeyedHeap(isRoomier),
+        capacities: new KeyedHeap(hasMoreCapacity),
         quiet: new KeyedHeap(isQuieter),
         unsorted: new Map(),
       };
@@ -120,6 +120,6 @@ export class ClassIndex {
   }
 }
 
-function hasRetiredRoom({ ability, rooms }: AgentClass): boolean {
-  return ability.isRetired === true && rooms.peek() !== undefined;
+function hasRetiredCapacity({ ability, capacities }: AgentClass): boolean {
+  return ability.isRetired === true && capacities.peek() !== undefined;
 }

@@ -13,20 +13,24 @@ import { endFailed } from '../tasks/cleanup.ts';
 import { mayHaveNewSeeds } from '../step-keys/choice.ts';
 import { beginMove } from '../tasks/decide-daemons.ts';
 
-/** `room` returns how many more events fit in the open entry. `placement` must observe the events that `context` emits. */
-export function decidePlacement(context: DecisionContext, placement: Placement, room: () => number): void {
-  failOverpriced(context, placement, room);
+/** `capacity` returns how many more events fit in the open entry. `placement` must observe the events that `context` emits. */
+export function decidePlacement(
+  context: DecisionContext,
+  placement: Placement,
+  capacity: () => number,
+): void {
+  failOverpriced(context, placement, capacity);
   if (!placement.daemons.isEmpty)
     placement.moveDaemons(context.at, {
-      room,
+      capacity,
       move: (task, move) => beginMove(context, task, move),
       assign: (task, agent) => assign(context, placement, task, agent),
     });
   takeBackMisplaced(context, placement);
-  placePending(context, placement, room);
+  placePending(context, placement, capacity);
   // Placement may have left an agent idle, which suits a task that must run alone better than the one it is waiting for.
-  if (takeBackMisplaced(context, placement)) placePending(context, placement, room);
-  placement.offers.make(context.at, room, (task, agent) => {
+  if (takeBackMisplaced(context, placement)) placePending(context, placement, capacity);
+  placement.offers.make(context.at, capacity, (task, agent) => {
     if (expireIfDue(context, task)) return;
     context.emit({ type: 'task.woken', id: task.spec.id, cause: 'offer' });
     assign(context, placement, task, agent);
@@ -34,9 +38,9 @@ export function decidePlacement(context: DecisionContext, placement: Placement, 
 }
 
 /** The part of `decidePlacement` that changes no paused task. In a held fleet it assigns only sources. */
-export function placePending(context: DecisionContext, placement: Placement, room: () => number): void {
+export function placePending(context: DecisionContext, placement: Placement, capacity: () => number): void {
   placement.place(
-    room(),
+    capacity(),
     ({ id, agent }) => {
       // The task's timer may not have been handled yet.
       const task = context.state.tasks.get(id) as Task;
@@ -54,8 +58,8 @@ function assign(context: DecisionContext, { seedSupport }: Placement, task: Task
   context.emit(versions === null ? event : { ...event, ...versions });
 }
 
-function failOverpriced(context: DecisionContext, placement: Placement, room: () => number): void {
-  while (room() > 0) {
+function failOverpriced(context: DecisionContext, placement: Placement, capacity: () => number): void {
+  while (capacity() > 0) {
     const task = placement.takeOverpriced();
     if (task === undefined) return;
     failIfOverpriced(context, task);

@@ -17,7 +17,7 @@ import { requirementOf } from './pending-task.ts';
 import { featuresRemedy, featuresText } from '../formats/agent-features.ts';
 import { expiryOf } from '../tasks/expiry.ts';
 import { idleEndOf } from '../tasks/idle-actors.ts';
-import { RETRY_LATER, roomWaitOf, waitsForStream } from '../capacity/room-wait.ts';
+import { RETRY_LATER, capacityWaitOf, waitsForStream } from '../capacity/capacity-wait.ts';
 import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
 import { counted } from '../../lib/counted.ts';
 import type { WorkflowState } from '../workflows/workflow-state.ts';
@@ -188,7 +188,7 @@ function scheduledText({ task, until, now }: Facts): string {
   const last = currentAttempt(task);
   if (last === undefined) return `is delayed; it is due ${inTime}`;
   const { attempt, error } = last;
-  const wait = roomWaitOf(task);
+  const wait = capacityWaitOf(task);
   if (wait !== null) {
     const what = waitsForStream(task) ? 'what it has to store' : 'the results of its steps';
     const held = wait === 'held' ? `; ${last.agent} holds ${what}` : '';

@@ -65,7 +65,7 @@ import { goesFirst, requirementOf, signatureOf } from './pending-task.ts';
 import { holdsOf } from '../pauses/holds.ts';
 import { groupOf } from '../limits/scopes.ts';
 import { awaitedVote } from './blockers.ts';
-import { roomWaitOf } from '../capacity/room-wait.ts';
+import { capacityWaitOf } from '../capacity/capacity-wait.ts';
 import { fullRolesOf, runningRoleOf } from '../base/actor-tasks.ts';
 import type { FailingAgent } from './failing/failing-agent.ts';
 import { failingObstacles } from './failing/obstacles.ts';
@@ -112,7 +112,7 @@ export function explain(state: FleetState, task: Task, sight: LiveFacts): Explan
     status: task.status,
     until:
       (task.status === 'awaiting_approval' ? ballots?.deadlineAt : null) ??
-      ((task.status === 'scheduled' && roomWaitOf(task) === null) || task.status === 'suspended'
+      ((task.status === 'scheduled' && capacityWaitOf(task) === null) || task.status === 'suspended'
         ? task.dueAt
         : (limits[0]?.roomAt ?? null)),
     ...(limits.length === 0 ? {} : { limits }),

@@ -5,7 +5,7 @@
  * as it appears, and the task would never start. Tasks of higher priority ignore a reservation.
  */
 import { KeyedHeap } from '../../lib/heap.ts';
-import { exceededLimitOf, limitsOf, roomAtIn } from '../limits/limits.ts';
+import { exceededLimitOf, limitsOf, capacityAtIn } from '../limits/limits.ts';
 import { RunningCounts } from '../limits/running-counts.ts';
 import {
   costOf,
@@ -42,7 +42,7 @@ export class Limiter {
   readonly #reservations = new Map<string, Reservation>();
   readonly #wakeups = new KeyedHeap<Wakeup>((a, b) => a.at < b.at);
   /** When the earliest queue that a window held in this pass has capacity. */
-  #queueRoomAt = Infinity;
+  #queueCapacityAt = Infinity;
   /** Pending tasks that may cost more than a limit allows. */
   readonly #overpriced: Task[] = [];
   #now = 0;
@@ -55,7 +55,7 @@ export class Limiter {
 
   /** Ledger time at which a window next has capacity for a task that it holds, or null. */
   get roomAt(): number | null {
-    const at = Math.min(this.#queueRoomAt, this.#wakeups.peek()?.at ?? Infinity);
+    const at = Math.min(this.#queueCapacityAt, this.#wakeups.peek()?.at ?? Infinity);
     return at === Infinity ? null : at;
   }
 
@@ -92,7 +92,7 @@ export class Limiter {
   /** Starts a pass of placement at this ledger time. */
   begin(now: number): void {
     this.#now = now;
-    this.#queueRoomAt = Infinity;
+    this.#queueCapacityAt = Infinity;
     for (let next = this.#wakeups.peek(); next !== undefined && next.at <= now; next = this.#wakeups.peek()) {
       this.#wakeups.remove(next.key);
       this.#queues.wake(next.key);
@@ -113,7 +113,7 @@ export class Limiter {
     const { pauses } = this.#state;
     const isPaused = pauses.size > 0 && (pauses.has(name) || pauses.has(kindScope));
     const isStopped = isPaused || this.#isFull(name, name) || this.#isFull(kindScope, name);
-    const at = isStopped ? Infinity : this.#groupRoomAt(name, kindScope, firstTask(bucket));
+    const at = isStopped ? Infinity : this.#groupCapacityAt(name, kindScope, firstTask(bucket));
     if (at <= this.#now) return true;
     this.#queues.park(bucket);
     if (at < (this.#wakeups.get(name)?.at ?? Infinity)) this.#wakeups.set({ key: name, at });
@@ -126,7 +126,7 @@ export class Limiter {
     let at = this.#now;
     for (const scope of scopesOfQueue(queue))
       at = Math.max(at, this.#reserve(scope, task, this.#fitsAt(scope, scope, costOf(task.spec))));
-    if (at > this.#now) this.#queueRoomAt = Math.min(this.#queueRoomAt, at);
+    if (at > this.#now) this.#queueCapacityAt = Math.min(this.#queueCapacityAt, at);
     return at <= this.#now;
   }
 
@@ -170,10 +170,10 @@ export class Limiter {
 
   #fitsAt(scope: string, counted: string, cost: number): number {
     const limit = this.#state.limits.get(scope);
-    return limit === undefined ? this.#now : roomAtIn(limit, counted, this.#now, cost);
+    return limit === undefined ? this.#now : capacityAtIn(limit, counted, this.#now, cost);
   }
 
-  #groupRoomAt(name: string, kindScope: string, task: PendingTask): number {
+  #groupCapacityAt(name: string, kindScope: string, task: PendingTask): number {
     const cost = costOf(task.spec);
     return this.#reserve(
       name,

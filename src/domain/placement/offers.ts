@@ -29,7 +29,7 @@ const REST_MS = { min: 250, perTask: 0.1 };
 /** What offers need of placement. */
 export interface OfferHost {
   /** The agent's class, if it has a free slot and takes new tasks. */
-  readonly classWithRoom: (agent: AgentId) => AgentClass | undefined;
+  readonly classWithCapacity: (agent: AgentId) => AgentClass | undefined;
   /** Whether no pause and no limit holds such a task now. */
   readonly admits: (task: Scoped) => boolean;
   /** Whether the task's data can be read now. */
@@ -98,15 +98,15 @@ export class Offers {
       for (const { cursors } of this.#types.values()) cursors.delete(member);
   }
 
-  /** Call after placement. `offer` must emit the assignment or end the task. `room` returns how many more events fit in the open entry. */
-  make(now: number, room: () => number, offer: Offer): void {
+  /** Call after placement. `offer` must emit the assignment or end the task. `capacity` returns how many more events fit in the open entry. */
+  make(now: number, capacity: () => number, offer: Offer): void {
     this.nextAt = null;
     this.#looks = LOOKS_MAX;
     for (const [type, ofType] of this.#types) {
       this.#addCursors(type, ofType);
       for (const agent of Array.from(ofType.cursors.keys())) {
         const member = this.#state.members.get(agent) as Member;
-        while (room() > 0) {
+        while (capacity() > 0) {
           const task = this.#next(ofType, member, now);
           if (task === null) break;
           offer(task, agent);
@@ -117,7 +117,7 @@ export class Offers {
 
   #addCursors(type: string, { cursors }: OfType): void {
     for (const member of this.#state.members.values()) {
-      const agentClass = cursors.has(member.id) ? undefined : this.#host.classWithRoom(member.id);
+      const agentClass = cursors.has(member.id) ? undefined : this.#host.classWithCapacity(member.id);
       if (agentClass !== undefined && handlesType(member, type))
         cursors.set(member.id, { agentClass, rest: null, wantedAt: 0, restsUntil: 0, isDeclining: false });
     }
@@ -126,7 +126,7 @@ export class Offers {
   /** The next task to offer to this member now, or null. */
   #next({ entries, cursors }: OfType, member: Member, now: number): Task | null {
     const cursor = cursors.get(member.id) as Cursor;
-    const agentClass = this.#host.classWithRoom(member.id);
+    const agentClass = this.#host.classWithCapacity(member.id);
     // A replay that stalls keeps its slot for a while, and work that comes meanwhile must find one.
     if (
       agentClass === undefined ||

@@ -27,7 +27,14 @@ import { Heap } from '../../lib/heap.ts';
 import { keepsStatus, memberOf, taskOf, type LedgerEvent } from '../base/events.ts';
 import { pauseOf, requirementOf, signatureOf } from './pending-task.ts';
 import type { AgentId, TaskId } from '../base/ids.ts';
-import { busySince, isQuieter, isRoomier, quietRoomOf, type QuietRoom, type Room } from './rooms.ts';
+import {
+  busySince,
+  isQuieter,
+  hasMoreCapacity,
+  quietCapacityOf,
+  type QuietCapacity,
+  type AgentCapacity,
+} from './agent-capacity.ts';
 import { patienceOf, waitingAloneOn } from '../tasks/running-alone.ts';
 import {
   currentAttempt,
@@ -109,7 +116,7 @@ export class Placement {
   /** Reserved agents that are still running other tasks. */
   readonly #emptied = new Set<AgentId>();
   /** The free slots of reserved agents, which only daemons may use. */
-  readonly #daemonRooms = new Map<AgentId, Room>();
+  readonly #daemonCapacities = new Map<AgentId, AgentCapacity>();
   /** Set when a task that ran alone has ended, so that ordinary tasks go first. */
   #isOthersTurn = false;
   /** Whether groups take turns in this pass. Without groups, age alone decides between queues. */
@@ -128,11 +135,14 @@ export class Placement {
       ...options,
       queues: this.#waiting,
       isAble: (id, wanted) => this.#classes.isAble(id, wanted),
-      isFree: (id, queue) => this.#classes.matching(queue).some(({ rooms }) => rooms.get(id) !== undefined),
+      isFree: (id, queue) =>
+        this.#classes.matching(queue).some(({ capacities }) => capacities.get(id) !== undefined),
       best: (queue, penalty) => {
-        const room = this.#best(queue, penalty);
+        const capacity = this.#best(queue, penalty);
         // A task that must run alone would be moved from a busy agent to any idle one.
-        return queue.isAlone && (room as QuietRoom | undefined)?.used !== 0 ? undefined : room?.key;
+        return queue.isAlone && (capacity as QuietCapacity | undefined)?.used !== 0
+          ? undefined
+          : capacity?.key;
       },
       requeue: (task) => this.#look(task, true),
     });
@@ -142,10 +152,10 @@ export class Placement {
       (requirementOf(task).isCold !== true || options.canRecall?.() !== false) &&
       options.isUnreadable?.(task) !== true;
     this.offers = new Offers(state, {
-      classWithRoom: (id) => {
+      classWithCapacity: (id) => {
         this.#refresh();
         const agentClass = this.#classes.of(id);
-        return agentClass?.rooms.get(id) === undefined ? undefined : agentClass;
+        return agentClass?.capacities.get(id) === undefined ? undefined : agentClass;
       },
       admits,
       isReadable,
@@ -154,7 +164,7 @@ export class Placement {
       avoidance: this.avoidance,
       isOpen: (member) => this.#isOpen(member),
       isAble: (id, needs) => this.#classes.isAble(id, needs),
-      roomFor: (id, needs) => this.#roomFor(id, needs),
+      capacityFor: (id, needs) => this.#capacityFor(id, needs),
       couldStart: (task) => admits(task.spec) && isReadable(task),
       onReserved: (id) => this.touch(id),
     });
@@ -342,8 +352,8 @@ export class Placement {
       if (head === undefined) break;
       const { bucket } = head;
       const { queue } = bucket.level;
-      const room = this.#best(queue);
-      if (room === undefined || !this.#limiter.hasPlace(queue)) continue;
+      const capacity = this.#best(queue);
+      if (capacity === undefined || !this.#limiter.hasPlace(queue)) continue;
       // Its group may have ended its turn in another queue since it was sorted.
       const isCurrent = !this.#hasTurns || (nextBucket(queue) === bucket && bucket.turn === head.turn);
       if (isCurrent && !this.#setAsideIfBlocked(bucket) && this.#limiter.admitGroup(bucket)) {
@@ -351,8 +361,8 @@ export class Placement {
         const preferred =
           task.daemon !== undefined
             ? this.daemons.agentFor(queue)
-            : (this.#siblingsAgent(queue, task) ?? this.#cachingAgent(queue, task, room));
-        const agent = this.avoidance.choose(queue, task, preferred ?? room.key);
+            : (this.#siblingsAgent(queue, task) ?? this.#cachingAgent(queue, task, capacity));
+        const agent = this.avoidance.choose(queue, task, preferred ?? capacity.key);
         if (agent === undefined) {
           this.#moveToWait(bucket, task);
           hasNewWaits = true;
@@ -400,17 +410,17 @@ export class Placement {
     if (queue.requirement.role === undefined || spec.parent === undefined) return undefined;
     const sibling = this.#latestActors.get(spec.parent.id);
     const agent = sibling && currentAttempt(sibling)?.agent;
-    const hasRoom = agent !== undefined && this.#classes.of(agent)?.rooms.get(agent) !== undefined;
-    return hasRoom && this.#couldRunOn(agent, queue) ? agent : undefined;
+    const hasCapacity = agent !== undefined && this.#classes.of(agent)?.capacities.get(agent) !== undefined;
+    return hasCapacity && this.#couldRunOn(agent, queue) ? agent : undefined;
   }
 
   /** The agent that has kept the task's saved values, if it can take the task, and the best one is neither much less busy nor of a newer version. */
-  #cachingAgent(queue: Queue, task: Task, best: Room): AgentId | undefined {
+  #cachingAgent(queue: Queue, task: Task, best: AgentCapacity): AgentId | undefined {
     const last = task.durable === undefined ? undefined : currentAttempt(task);
     if (last?.end !== 'suspended' || queue.isAlone || queue.requirement.agent !== undefined) return undefined;
     const agentClass = this.#classes.of(last.agent);
-    const room = agentClass?.rooms.get(last.agent);
-    if (agentClass === undefined || room === undefined || room.load > best.load + EXTRA_LOAD_MAX)
+    const capacity = agentClass?.capacities.get(last.agent);
+    if (agentClass === undefined || capacity === undefined || capacity.load > best.load + EXTRA_LOAD_MAX)
       return undefined;
     const { features = [], versions } = agentClass.ability;
     const isResident =
@@ -458,11 +468,11 @@ export class Placement {
   }
 
   /** Only for a daemon. */
-  #roomFor(id: AgentId, needs: QueueNeeds): Room | undefined {
+  #capacityFor(id: AgentId, needs: QueueNeeds): AgentCapacity | undefined {
     this.#refresh();
     const agentClass = this.#classes.of(id);
     return agentClass && this.#classes.matching(needs).includes(agentClass)
-      ? (agentClass.rooms.get(id) ?? this.#daemonRooms.get(id))
+      ? (agentClass.capacities.get(id) ?? this.#daemonCapacities.get(id))
       : undefined;
   }
 
@@ -521,41 +531,41 @@ export class Placement {
     return waitedMs > patienceOf(task) && other.busySince > busySince(this.#state, member);
   }
 
-  #best(queue: Queue, penalty = this.avoidance.barsOf(queue)): Room | undefined {
+  #best(queue: Queue, penalty = this.avoidance.barsOf(queue)): AgentCapacity | undefined {
     if (queue.isAlone) return this.#bestAlone(queue, penalty);
     const best = this.#bestUnreserved(queue, penalty);
     const { features, agent } = queue.requirement;
-    if (best !== undefined || this.#daemonRooms.size === 0 || features?.includes('daemons') !== true)
+    if (best !== undefined || this.#daemonCapacities.size === 0 || features?.includes('daemons') !== true)
       return best;
-    return [...this.#daemonRooms.values()].find(
+    return [...this.#daemonCapacities.values()].find(
       ({ key }) =>
-        (agent ?? key) === key && penalty?.(key) !== Infinity && this.#roomFor(key, queue) !== undefined,
+        (agent ?? key) === key && penalty?.(key) !== Infinity && this.#capacityFor(key, queue) !== undefined,
     );
   }
 
-  #bestUnreserved(queue: Queue, penalty: Penalty | undefined): Room | undefined {
+  #bestUnreserved(queue: Queue, penalty: Penalty | undefined): AgentCapacity | undefined {
     if (penalty !== undefined)
       return leastPenalised(
-        this.#classes.matching(queue).map(({ rooms }) => rooms),
+        this.#classes.matching(queue).map(({ capacities }) => capacities),
         penalty,
-        isRoomier,
+        hasMoreCapacity,
       );
-    let best: Room | undefined;
+    let best: AgentCapacity | undefined;
     for (const each of this.#classes.matching(queue)) {
-      const room = nextOf(each.rooms, queue.requirement);
-      if (room !== undefined && (best === undefined || isRoomier(room, best))) best = room;
+      const capacity = nextOf(each.capacities, queue.requirement);
+      if (capacity !== undefined && (best === undefined || hasMoreCapacity(capacity, best))) best = capacity;
     }
     return best;
   }
 
-  #bestAlone(queue: Queue, penalty: Penalty | undefined): Room | undefined {
-    const room = this.#quietest(queue, penalty);
-    if (room === undefined || room.hasOneSlot) return room;
+  #bestAlone(queue: Queue, penalty: Penalty | undefined): AgentCapacity | undefined {
+    const capacity = this.#quietest(queue, penalty);
+    if (capacity === undefined || capacity.hasOneSlot) return capacity;
     const mayBeIsolated = this.#apart.size < Math.max(1, this.#wide.size >> 1);
-    return mayBeIsolated && (room.used === 0 || this.#emptied.size === 0) ? room : undefined;
+    return mayBeIsolated && (capacity.used === 0 || this.#emptied.size === 0) ? capacity : undefined;
   }
 
-  #quietest(wanted: QueueNeeds, penalty = this.avoidance.barsOf(wanted)): QuietRoom | undefined {
+  #quietest(wanted: QueueNeeds, penalty = this.avoidance.barsOf(wanted)): QuietCapacity | undefined {
     const classes = this.#classes.matching(wanted);
     for (const each of classes) this.#sortQuiet(each);
     if (penalty !== undefined)
@@ -564,18 +574,18 @@ export class Placement {
         penalty,
         isQuieter,
       );
-    let best: QuietRoom | undefined;
+    let best: QuietCapacity | undefined;
     for (const each of classes) {
-      const room = nextOf(each.quiet, wanted.requirement);
-      if (room !== undefined && (best === undefined || isQuieter(room, best))) best = room;
+      const capacity = nextOf(each.quiet, wanted.requirement);
+      if (capacity !== undefined && (best === undefined || isQuieter(capacity, best))) best = capacity;
     }
     return best;
   }
 
   #sortQuiet({ quiet, unsorted }: AgentClass): void {
-    for (const [id, room] of unsorted) {
+    for (const [id, capacity] of unsorted) {
       const member = this.#state.members.get(id);
-      if (member !== undefined) quiet.set(quietRoomOf(this.#state, member, room));
+      if (member !== undefined) quiet.set(quietCapacityOf(this.#state, member, capacity));
     }
     unsorted.clear();
   }
@@ -585,7 +595,7 @@ export class Placement {
     const member = this.#state.members.get(id);
     const agentClass = this.#classes.of(id);
     if (member?.apart !== null || agentClass === undefined || fullRolesOf(member).length > 0) return false;
-    this.#refreshRoom(member, agentClass);
+    this.#refreshCapacity(member, agentClass);
     return true;
   }
 
@@ -599,12 +609,12 @@ export class Placement {
     const member = this.#state.members.get(id);
     const now = this.#classes.update(id, member);
     this.#refreshIsolation(id, member);
-    this.#daemonRooms.delete(id);
+    this.#daemonCapacities.delete(id);
     this.seedSupport.update(id, member, this.#options.featuresOf);
-    if (member !== undefined && now !== undefined) this.#refreshRoom(member, now);
+    if (member !== undefined && now !== undefined) this.#refreshCapacity(member, now);
   }
 
-  #refreshRoom(member: Member, now: AgentClass): void {
+  #refreshCapacity(member: Member, now: AgentClass): void {
     const { id } = member;
     const used = usedSlots(member) + Number(this.daemons.reserved === id);
     if (used >= member.profile.slots || !this.#isOpen(member)) {
@@ -612,14 +622,14 @@ export class Placement {
       return;
     }
     const load = Math.max(this.#options.loadOf(id), used / member.profile.slots);
-    const room = { key: id, load, turn: this.#turns.get(id) ?? 0 };
+    const capacity = { key: id, load, turn: this.#turns.get(id) ?? 0 };
     if (member.apart !== null) {
       close(now, id);
-      this.#daemonRooms.set(id, room);
+      this.#daemonCapacities.set(id, capacity);
       return;
     }
-    now.rooms.set(room);
-    now.unsorted.set(id, room);
+    now.capacities.set(capacity);
+    now.unsorted.set(id, capacity);
   }
 
   #refreshIsolation(id: AgentId, member: Member | undefined): void {

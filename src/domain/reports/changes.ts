@@ -388,7 +388,7 @@ function refusalOfValues(
     );
   if (refusalIn(context.state.format) === null) return null;
   const needed =
-    refusalIn(formatFor.longWorkflows) === null ? formatFor.longWorkflows : formatFor.roomForParts;
+    refusalIn(formatFor.longWorkflows) === null ? formatFor.longWorkflows : formatFor.capacityForParts;
   return refusalIn(reachableFormat(context)) ?? requireFormat(context, needed, 'a long workflow');
 }
 
@@ -439,9 +439,9 @@ function refusalOfStarts(
   hasLimits: boolean,
 ): Refusal | null {
   if (starts === undefined) return null;
-  const room = UNREAD_STARTS_MAX - starts.length;
+  const capacity = UNREAD_STARTS_MAX - starts.length;
   // Each start of a wide fan-out is a report of its own, so the mailbox is searched only if it may be too long.
-  if (durable.mailbox.size > room && unreadStartsOf(durable, read) > room)
+  if (durable.mailbox.size > capacity && unreadStartsOf(durable, read) > capacity)
     return refused(
       'TOO_LARGE',
       `a task starts at most ${UNREAD_STARTS_MAX} tasks before it reads their ids; start them in batches`,
@@ -523,6 +523,6 @@ function refusalOfGrowth(
   for (const { value } of changes.answers ?? []) growth += valueBytes(value);
   if (changes.endsCall === true) growth -= callBytesOf(task);
   if (growth <= 0 && tasks + votes.length + sends.length === 0) return null;
-  if (context.roomQueue?.admits(task, lack, tasks > 0, context.at) === true) return null;
+  if (context.capacityQueue?.admits(task, lack, tasks > 0, context.at) === true) return null;
   return refused('LIMIT_REACHED', shortfallText(context, lack));
 }

@@ -21,7 +21,7 @@ import type { WakeCondition } from '../workflows/workflows-model.ts';
 import { endCancelled, endCompleted } from '../tasks/end-task.ts';
 import { storableWake } from '../tasks/idle-actors.ts';
 import { endCleanup } from '../tasks/cleanup.ts';
-import { holdsResults } from '../capacity/room-wait.ts';
+import { holdsResults } from '../capacity/capacity-wait.ts';
 import { successorSpec } from '../versions/task-versions.ts';
 import { refusalOfUpload, storeValue, uploadWanted } from '../values/decide-values.ts';
 import { INLINE_RESULTS_BYTES_MAX } from '../base/workflow-bounds.ts';
@@ -156,7 +156,7 @@ function recordHeld(
   }
   if (report.kind === 'failed' && report.retryLater?.isHeld === true) {
     const { upload } = report.retryLater;
-    if (upload !== undefined) context.roomQueue?.awaitStream?.(task, upload.bytes, context.at);
+    if (upload !== undefined) context.capacityQueue?.awaitStream?.(task, upload.bytes, context.at);
     return 'recorded';
   }
   if (requireFormat(context, formatFor.heldUploads, 'a held outcome') !== null) return 'stale';

@@ -6,7 +6,7 @@ import { formatFor } from '../base/format-table.ts';
 import type { TaskError } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
 import { ownPauseNames, pauseUntil } from '../pauses/timed-pauses.ts';
-import { RETRY_LATER, roomWaitNames, streamWaitNames } from '../capacity/room-wait.ts';
+import { RETRY_LATER, capacityWaitNames, streamWaitNames } from '../capacity/capacity-wait.ts';
 
 /** A task keeps 100 attempts and may be deferred in all of them, so their errors are short. */
 const MESSAGE_LENGTH_MAX = 255;
@@ -50,7 +50,7 @@ export function defer(
   const { id } = task.spec;
   const retryAt = context.at + delayMs;
   const message = truncated(error.message, MESSAGE_LENGTH_MAX);
-  const name = error.code === 'LIMIT_REACHED' ? roomWaitNameFor(context, task, deferral) : undefined;
+  const name = error.code === 'LIMIT_REACHED' ? capacityWaitNameFor(context, task, deferral) : undefined;
   context.emit({
     type: 'task.attemptFailed',
     id,
@@ -61,13 +61,13 @@ export function defer(
     lingers: false,
     isDeferred: true,
   });
-  if (upload !== undefined) context.roomQueue?.awaitStream?.(task, upload.bytes, context.at);
+  if (upload !== undefined) context.capacityQueue?.awaitStream?.(task, upload.bytes, context.at);
   if (pause !== undefined) pauseUntil(context, pause, retryAt, `task ${id}: ${message}`);
   return null;
 }
 
 /** What the task waits for instead of a time, if the fleet had no capacity for its changes. */
-function roomWaitNameFor(
+function capacityWaitNameFor(
   context: DecisionContext,
   task: Task,
   { isHeld, upload }: Deferral,
@@ -75,7 +75,7 @@ function roomWaitNameFor(
   if (upload !== undefined && requireFormat(context, formatFor.heldUploads, 'a held upload') === null)
     return streamWaitNames[upload.isResult ? 'result' : 'changes'];
   if (isHeld === true && requireFormat(context, formatFor.heldResults, 'a held result') === null)
-    return roomWaitNames.held;
-  const lack = context.roomQueue?.refusedFor(task.spec.id);
-  return lack && roomWaitNames[lack];
+    return capacityWaitNames.held;
+  const lack = context.capacityQueue?.refusedFor(task.spec.id);
+  return lack && capacityWaitNames[lack];
 }

@@ -34,11 +34,11 @@ export function refusalOfMessages(
   const found = deliveriesOf(state, sends);
   if (found.kind === 'refused') return found;
   const refusal = refusalOfReminders(state, found.value) ?? refusalOfCycles(state, sender, sends);
-  const lack = refusal === null && hasLimits ? lackOfRoom(state, sender, sends) : null;
-  return lack === null ? refusal : waitForRoom(context, sender, sends, lack);
+  const lack = refusal === null && hasLimits ? lackOfCapacity(state, sender, sends) : null;
+  return lack === null ? refusal : waitForCapacity(context, sender, sends, lack);
 }
 
-function waitForRoom(
+function waitForCapacity(
   { state, mailboxWaits }: DecisionContext,
   sender: Task,
   sends: readonly AddressedMessage[],
@@ -49,7 +49,7 @@ function waitForRoom(
   const wait: MailboxWait = {
     attempt: sender.attempt,
     line: backlogKeyOf(state, present(sends[0], 'message of task ', id).to),
-    hasRoom: () => lackOfRoom(state, sender, sends) === null,
+    hasCapacity: () => lackOfCapacity(state, sender, sends) === null,
     // The call that waits may be dropped.
     blockers: () => (sender.durable?.call === call ? recipientsBlocking(state, sender, sends) : []),
   };
@@ -67,7 +67,7 @@ function waitForRoom(
 }
 
 /** Why the sender must wait, or null. */
-function lackOfRoom(state: FleetState, sender: Task, sends: readonly AddressedMessage[]): string | null {
+function lackOfCapacity(state: FleetState, sender: Task, sends: readonly AddressedMessage[]): string | null {
   const messages = sends.filter((each) => !isReminder(each));
   if (messages.every((each) => mayBeDelayed(state, sender, each))) return fullBacklogOf(state, messages);
   // One of them must go into its mailbox now, and must not overtake any other.
@@ -90,6 +90,6 @@ function recipientsBlocking(state: FleetState, task: Task, sends: readonly Addre
     if (recipient === undefined || !isInCall(recipient) || isEnded(recipient)) return [];
     const next = backlogAt(state, outgoing.to)?.messages[0];
     const isMoving = next !== undefined && routeOf(state, next, state.at).kind !== 'room';
-    return isMoving || lackOfRoom(state, task, [outgoing]) === null ? [] : recipient;
+    return isMoving || lackOfCapacity(state, task, [outgoing]) === null ? [] : recipient;
   });
 }

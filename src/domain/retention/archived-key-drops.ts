@@ -9,9 +9,9 @@ import { areKeysUrgent, bytesOfBlocks } from '../capacity/key-archiving.ts';
 import { isStillNeeded, messageOf } from '../keys/key-lifetimes.ts';
 import { keyRecipientOf } from '../keys/key-recipients.ts';
 import type { Settings } from '../settings/settings.ts';
-import { streamShares } from '../values/stream-room.ts';
+import { streamShares } from '../values/stream-capacity.ts';
 import { peekLatestOf } from '../workflows/chains.ts';
-import { archiveRoom } from './archive-room.ts';
+import { archiveCapacity } from './archive-capacity.ts';
 
 /** Shares of the archive: what lasting keys may take, and what they leave free while memory has keys that must move. */
 const LASTING_SHARE = 0.5;
@@ -41,7 +41,7 @@ export function keyBlockDueAt(block: Block, reviewedAt: number): number {
 /** The bytes that keys lack in the archive, however many runs it evicts. Not positive if it has space. */
 export function lackedArchiveBytes(state: FleetState, settings: Settings, streamBytes: number): number {
   const free = areKeysUrgent(state, settings) ? FREE_SHARE * streamShares.archive * streamBytes : 0;
-  return free - archiveRoom(state, streamBytes, 'key');
+  return free - archiveCapacity(state, streamBytes, 'key');
 }
 
 /** The bytes that lasting keys must leave to runs. However small the stream is, they keep as many as memory could hold. */

@@ -69,7 +69,10 @@ export function decideOwnDrop(context: DecisionContext, id: TaskId): void {
 }
 
 /** Whether `tasks` new tasks from a client would be refused for lack of capacity. */
-export function lacksRoomFor(fleet: LimitedState & Pick<DecisionContext, 'archive'>, tasks: number): boolean {
+export function lacksCapacityFor(
+  fleet: LimitedState & Pick<DecisionContext, 'archive'>,
+  tasks: number,
+): boolean {
   const [staying, { keptBytesMax, tasksMax }] = [stayingIn(fleet), fleet.settings];
   return staying.bytes >= keptBytesMax || staying.tasks + tasks > tasksMax;
 }
@@ -79,7 +82,7 @@ export function lacksRoomFor(fleet: LimitedState & Pick<DecisionContext, 'archiv
  * results, and failed runs last. At most one batch, and nothing if the new tasks would be refused anyway. It stops at runs that can
  * be archived, so the new tasks wait for that.
  */
-export function decideDropForRoom(context: DecisionContext, tasks: number): void {
+export function decideDropForCapacity(context: DecisionContext, tasks: number): void {
   const { state, settings } = context;
   if (usedBytesOf(state) >= settings.keptBytesMax || usedTasksOf(state) + tasks > settings.tasksMax) return;
   const staying = stayingIn(context);

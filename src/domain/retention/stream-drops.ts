@@ -19,7 +19,7 @@ import type { FleetState } from '../base/state.ts';
 import { CompressedTask } from '../base/task-store.ts';
 import { DROP_BATCH_MAX } from '../settings/retention.ts';
 import { streamBytesOf } from '../values/segments.ts';
-import { neededBytesOf, streamShares } from '../values/stream-room.ts';
+import { neededBytesOf, streamShares } from '../values/stream-capacity.ts';
 import { dropTasks, JUST_ENDED_MS } from './decide-drops.ts';
 import { removesTasks } from '../archive/moved-tasks.ts';
 import { keptSuccessorOf } from '../workflows/chains.ts';

@@ -115,12 +115,12 @@ export function isFullOfResults(state: FleetState, settings: TaskRetentionSettin
 /** Runs and plain tasks share a limit that is the same for both, as it is if only that of tasks was given. */
 function countMaxOf(state: FleetState, settings: TaskRetentionSettings, queue: EndedQueue): number {
   const { tasksMax, endedTasksMax, endedRunsMax, failedTasksMax, failedRunsMax } = settings;
-  const extraRoom = Math.max(0, Math.floor((tasksMax - endedTasksMax - slackOf(endedTasksMax)) / 2));
+  const extraCapacity = Math.max(0, Math.floor((tasksMax - endedTasksMax - slackOf(endedTasksMax)) / 2));
   // Failed tasks fit beside `endedTasksMax` into half of what that leaves of `tasksMax`, and then take up to half of its places.
-  const failedMax = Math.min(failedTasksMax, extraRoom + Math.floor(endedTasksMax / 2));
+  const failedMax = Math.min(failedTasksMax, extraCapacity + Math.floor(endedTasksMax / 2));
   const failedRuns = failedRunsMax === failedTasksMax ? state.failedRuns.size : 0;
   const endedMax =
-    endedTasksMax - Math.max(0, Math.min(state.failed.size + failedRuns, failedMax) - extraRoom);
+    endedTasksMax - Math.max(0, Math.min(state.failed.size + failedRuns, failedMax) - extraCapacity);
   switch (queue) {
     case 'ended':
       return shareOf(endedMax, endedRunsMax === endedTasksMax ? state.runs.size : 0);

@@ -97,10 +97,10 @@ export function refusalOfIntake(
   sends: readonly AddressedMessage[],
 ): Refusal | null {
   if (sends.length + (starts?.length ?? 0) === 0) return null;
-  const { state, settings, roomQueue } = context;
+  const { state, settings, capacityQueue } = context;
   const own = context.sources?.refusalOfBacklog(context, source) ?? null;
   if (own !== null) return own;
-  if (freeBytesOf(context) <= 0 || roomQueue?.hasQueueForBytes === true)
+  if (freeBytesOf(context) <= 0 || capacityQueue?.hasQueueForBytes === true)
     return refused(
       'LIMIT_REACHED',
       `open tasks fill the fleet's ${byteSize(settings.keptBytesMax)} (keptBytesMax), and some must end first`,

@@ -13,7 +13,7 @@ import { isDiverged } from '../workflows/workflow-state.ts';
 import { endAtOnce, isActive } from './end-task.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
 import type { Cleanup, CleanupCause } from '../workflows/lifetime-model.ts';
-import { roomWaitOf } from '../capacity/room-wait.ts';
+import { capacityWaitOf } from '../capacity/capacity-wait.ts';
 
 type Failure = Omit<EventOf<'task.failed'>, 'type' | 'id'>;
 
@@ -34,7 +34,7 @@ export function beginCleanup(context: DecisionContext, task: Task, cause: Cleanu
   const { id } = task.spec;
   context.emit({ type: 'task.cleanupStarted', id, ...cause });
   // The cleanup must know of the steps that have run, so held results are stored first.
-  if (task.status === 'scheduled' && roomWaitOf(task) !== 'held') context.emit({ type: 'task.due', id });
+  if (task.status === 'scheduled' && capacityWaitOf(task) !== 'held') context.emit({ type: 'task.due', id });
 }
 
 /**

@@ -11,7 +11,7 @@ import type { Task } from '../base/state.ts';
 import { isLargeValue, isStub, type JsonText, type LedgerValue } from '../base/stored-value.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import type { DueHooks } from '../failure-hooks/failure-hooks-model.ts';
-import { lacksRoomFor } from '../retention/decide-drops.ts';
+import { lacksCapacityFor } from '../retention/decide-drops.ts';
 import { canSeed, seedOf } from '../step-keys/seeds.ts';
 import { createTask } from './create-task.ts';
 import { internalTaskDefaults, type TaskRequest } from './task-spec.ts';
@@ -25,14 +25,14 @@ export const UNREAD_PAYLOADS_MAX = 100;
 /** Characters of the message of an error that does not fit beside its payload. */
 const SHORT_MESSAGE_LENGTH = 200;
 
-/** `room` returns how many more events fit into the open entry. */
-export function decideFailureHooks(context: DecisionContext, room: () => number): void {
+/** `capacity` returns how many more events fit into the open entry. */
+export function decideFailureHooks(context: DecisionContext, capacity: () => number): void {
   const { dueHooks, tasks } = context.state;
   let unread = 0;
   // A large payload opens another entry, which has capacity again. This keeps the decision to about the size of one.
   let bytesLeft = context.settings.entryBytesMax;
   for (const due of dueHooks.values()) {
-    if (room() <= 0 || bytesLeft <= 0 || unread === UNREAD_PAYLOADS_MAX || !admitsHook(context)) return;
+    if (capacity() <= 0 || bytesLeft <= 0 || unread === UNREAD_PAYLOADS_MAX || !admitsHook(context)) return;
     const task = present(tasks.get(due.id), 'task ', due.id);
     const payload = payloadOf(context, task);
     if (payload === undefined) {
@@ -49,7 +49,7 @@ export function decideFailureHooks(context: DecisionContext, room: () => number)
 
 function admitsHook(context: DecisionContext): boolean {
   const { openHooks } = context.state;
-  if (!lacksRoomFor(context, 1) && (context.refusalOfNew?.() ?? null) === null) return true;
+  if (!lacksCapacityFor(context, 1) && (context.refusalOfNew?.() ?? null) === null) return true;
   if (openHooks.size >= OPEN_HOOKS_MAX) return false;
   return sumOf([...openHooks.values()], ({ hooks }) => hooks.length) < OPEN_HOOKS_MAX;
 }

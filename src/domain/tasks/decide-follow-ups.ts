@@ -21,18 +21,18 @@ export function hasFollowUps({ orphans, waking, dueHooks }: FleetState): boolean
   return orphans.size + waking.size + dueHooks.size > 0;
 }
 
-/** `room` returns how many more events fit into the open entry. Both sets may grow during the iteration, which then visits the additions. */
-export function decideFollowUps(context: DecisionContext, room: () => number): void {
+/** `capacity` returns how many more events fit into the open entry. Both sets may grow during the iteration, which then visits the additions. */
+export function decideFollowUps(context: DecisionContext, capacity: () => number): void {
   const { orphans, waking, tasks } = context.state;
   for (const id of orphans) {
-    if (room() <= 0) return;
+    if (capacity() <= 0) return;
     cancelOrphan(context, id);
   }
   for (const id of waking) {
-    if (room() <= 0) return;
+    if (capacity() <= 0) return;
     context.emit({ type: 'task.woken', id, cause: causeOf(present(tasks.get(id), 'task ', id)) });
   }
-  decideFailureHooks(context, room);
+  decideFailureHooks(context, capacity);
 }
 
 export function cancelOrphan(context: DecisionContext, id: TaskId | ProposalId): void {

@@ -154,7 +154,7 @@ function refusalOfNewMessages(
   const starts = found.value.filter(({ task }) => task === null).length;
   const limit =
     (starts === 0 ? context.refusalOfNew?.() : newWorkLimitOf(context)) ??
-    roomLimitOf(context, found.value) ??
+    capacityLimitOf(context, found.value) ??
     (request === null
       ? keyLimitOf(context, { isIdempotency: true }, keyed - 1)
       : keyLimitOf(context, request, keyed)) ??
@@ -268,7 +268,7 @@ function mayDrainSoon({ state, at }: DecisionContext, { task, count, bytes }: De
 }
 
 /** Why a full fleet cannot take a delivery, or null. A task awaits it if it has read all others, or if it wakes the task. */
-function roomLimitOf(context: DecisionContext, deliveries: readonly Delivery[]): string | null {
+function capacityLimitOf(context: DecisionContext, deliveries: readonly Delivery[]): string | null {
   for (const { task, type, bytes, reminders } of deliveries) {
     const { sent = 0, wake = null } = task?.durable ?? {};
     const limit =
@@ -285,7 +285,7 @@ function roomLimitOf(context: DecisionContext, deliveries: readonly Delivery[]):
 /** Why a mailbox cannot take its delivery, or null. */
 export function mailboxLimitOf(deliveries: readonly Delivery[]): string | null {
   for (const { task, type, count, bytes, delayed } of deliveries) {
-    if (count === 0 || (delayed === undefined && hasRoomFor({ task, type, count, bytes }))) continue;
+    if (count === 0 || (delayed === undefined && hasCapacityFor({ task, type, count, bytes }))) continue;
     const { sent = 0, sentBytes = 0 } = task?.durable ?? {};
     const who = task === null ? 'the new task' : `task ${task.spec.id}`;
     const more = delayed === undefined ? '' : ` and ${delayed} delayed ones`;
@@ -295,7 +295,7 @@ export function mailboxLimitOf(deliveries: readonly Delivery[]): string | null {
 }
 
 /** A message that the task waits for may exceed the limit, since nothing else would make the task read the others. */
-export function hasRoomFor({ task, type, count, bytes }: Delivery): boolean {
+export function hasCapacityFor({ task, type, count, bytes }: Delivery): boolean {
   const { sent = 0, sentBytes = 0 } = task?.durable ?? {};
   const fits = (share: number): boolean =>
     sent + count <= share * UNREAD_MAX && sentBytes + bytes <= share * UNREAD_BYTES_MAX;

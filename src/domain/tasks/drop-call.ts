@@ -12,7 +12,7 @@ import type { EventOf } from '../base/events.ts';
 import { formatFor } from '../base/format-table.ts';
 import { savedCountOf, type FleetState, type Task } from '../base/state.ts';
 import { kindOf } from '../base/task-kind.ts';
-import { roomWaitOf } from '../capacity/room-wait.ts';
+import { capacityWaitOf } from '../capacity/capacity-wait.ts';
 import { requireFormat } from '../formats/format.ts';
 import { settleSkipped } from '../workflows/apply-requests.ts';
 import { changeWorkflow, endCall } from '../workflows/apply-workflow.ts';
@@ -83,7 +83,7 @@ export function decideDrop(
     ...(stops && { stopped: attempt }),
   });
   // An agent that holds results for a full fleet may store them for as long as the task is scheduled.
-  if (status === 'scheduled' && attempt > 0 && (isFirst || (isInAttempt && roomWaitOf(task) === 'held')))
+  if (status === 'scheduled' && attempt > 0 && (isFirst || (isInAttempt && capacityWaitOf(task) === 'held')))
     context.emit({ type: 'task.due', id });
   if (
     isFirst &&

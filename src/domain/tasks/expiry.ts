@@ -8,7 +8,7 @@ import { fullDuration } from '../../lib/duration.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import { errorText } from '../base/error-text.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
-import { isResultHeld } from '../capacity/room-wait.ts';
+import { isResultHeld } from '../capacity/capacity-wait.ts';
 import { latestStartOf } from './late-starts.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
 import { beginCleanup, endCleanupIfDue, endsGracefully } from './cleanup.ts';

@@ -5,7 +5,7 @@
 import { sumOf } from '../../lib/sum.ts';
 import type { FleetState } from '../base/state.ts';
 import type { Reference } from '../base/stored-value.ts';
-import { liveRecords, streamFill, type LiveRecord, type StreamFacts } from './stream-room.ts';
+import { liveRecords, streamFill, type LiveRecord, type StreamFacts } from './stream-capacity.ts';
 import type { Pack } from './values-model.ts';
 
 /** A block or an index record of the archive. */
@@ -75,13 +75,13 @@ export function planCompaction(state: FleetState, input: CompactionInput): Compa
         garbage > GARBAGE_SHARE_MIN * input.facts.bytesMax ? stretches : beforeLivePack(stretches),
       );
   let goal = Math.max(wanted ?? 0, Math.min(input.erase ?? 0, input.last));
-  let room = roomForCopies(input, unreleased);
+  let capacity = capacityForCopies(input, unreleased);
   const copies: LiveMessage[] = [];
   for (const { end, source } of stretches) {
     if (end > goal) break;
     if (source === undefined) continue;
-    room -= copiedBytesOf(source);
-    if (room < 0 || copies.length === COPIES_MAX) goal = end - 1;
+    capacity -= copiedBytesOf(source);
+    if (capacity < 0 || copies.length === COPIES_MAX) goal = end - 1;
     else copies.push(source);
   }
   return goal > (state.valueStream?.released ?? Infinity) ? { upTo: goal, copies } : null;
@@ -132,7 +132,7 @@ function isPressed(
   return garbage > Math.max(GARBAGE_SHARE_MIN * bytesMax, Math.min(spare / 2, Math.max(latest, earliest)));
 }
 
-function roomForCopies({ facts, churn, recordBytes }: CompactionInput, unreleased: number): number {
+function capacityForCopies({ facts, churn, recordBytes }: CompactionInput, unreleased: number): number {
   const { bytes, bytesMax } = facts;
   const forWriters = Math.max(WRITERS_SHARE_MIN * bytesMax, MARGIN * churn);
   const progress = Math.max(recordBytes, PROGRESS_SHARE * (streamFill.compaction * bytesMax - unreleased));
@@ -145,8 +145,8 @@ export function roundBytesOf(
   { bytes, bytesMax }: Pick<StreamFacts, 'bytes' | 'bytesMax'>,
   recordBytes: number,
 ): number {
-  const room = streamFill.compaction * bytesMax - bytes;
-  return Math.min(room, Math.max(recordBytes, room / 4));
+  const capacity = streamFill.compaction * bytesMax - bytes;
+  return Math.min(capacity, Math.max(recordBytes, capacity / 4));
 }
 
 function layoutOf(state: FleetState, { facts, sizes, last }: CompactionInput): Layout {

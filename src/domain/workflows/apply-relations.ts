@@ -164,22 +164,25 @@ function endOfChild(
   const end = { kind: 'child', id, status: status as EndStatus } as const;
   const { bytes } = workflowBoundsIn(format);
   // A task that is full can still learn of results as small as `null`.
-  const totalRoom = Math.max(SHORT_ERROR_LENGTH, bytes - taskBytesOf(parent));
-  const room = Math.min(totalRoom, Math.max(SHORT_ERROR_LENGTH, IN_MEMORY_BYTES_MAX - parent.endBytes));
-  const hasRoomFor = (value: StoredValue | NoValue, moreBytes = 0): boolean =>
+  const totalCapacity = Math.max(SHORT_ERROR_LENGTH, bytes - taskBytesOf(parent));
+  const capacity = Math.min(
+    totalCapacity,
+    Math.max(SHORT_ERROR_LENGTH, IN_MEMORY_BYTES_MAX - parent.endBytes),
+  );
+  const hasCapacityFor = (value: StoredValue | NoValue, moreBytes = 0): boolean =>
     isLargeValue(value)
-      ? value.bytes + moreBytes <= totalRoom
-      : valueBytes(value satisfies JsonText | Stub | NoValue) + moreBytes <= room;
+      ? value.bytes + moreBytes <= totalCapacity
+      : valueBytes(value satisfies JsonText | Stub | NoValue) + moreBytes <= capacity;
   if (error !== null) {
     const thrown =
       runningRoleOf(spec) === undefined ? asResult(reported, parent) : durable?.saved.get(ACTOR_ERROR)?.value;
-    const fits = thrown !== undefined && hasRoomFor(thrown, valueBytes(error));
-    return { ...end, error: errorWithin(error, room), ...(fits && { result: thrown }) };
+    const fits = thrown !== undefined && hasCapacityFor(thrown, valueBytes(error));
+    return { ...end, error: errorWithin(error, capacity), ...(fits && { result: thrown }) };
   }
   if (status !== 'completed') return end;
-  if (hasRoomFor(result)) return { ...end, result };
+  if (hasCapacityFor(result)) return { ...end, result };
   const limit =
-    fullBytes(result) > totalRoom
+    fullBytes(result) > totalCapacity
       ? `${bytes} bytes`
       : `${IN_MEMORY_BYTES_MAX} bytes outside the value stream`;
   const message = `the result of task ${id} would take its parent past ${limit}; ${LARGE_VALUE_HINT}`;
@@ -191,10 +194,10 @@ function asResult(thrown: string | undefined, { endBytes }: WorkflowState): Json
   return thrown === undefined || endBytes > INLINE_RESULTS_BYTES_MAX ? undefined : JSON.stringify(thrown);
 }
 
-function errorWithin({ message, name, code, causes }: TaskError, room: number): TaskError {
+function errorWithin({ message, name, code, causes }: TaskError, capacity: number): TaskError {
   const kind = { ...(name === undefined ? {} : { name }), ...(code === undefined ? {} : { code }) };
   const whole = { message, ...kind, ...(causes === undefined ? {} : { causes }) };
-  return valueBytes(whole) <= room ? whole : { message: truncated(message, SHORT_ERROR_LENGTH), ...kind };
+  return valueBytes(whole) <= capacity ? whole : { message: truncated(message, SHORT_ERROR_LENGTH), ...kind };
 }
 
 /** The name has passed from a task that has ended. The unread messages that were sent with `orStart` go with it. */

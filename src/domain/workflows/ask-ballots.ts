@@ -14,10 +14,10 @@ const BALLOTS_BYTES_MAX = 16_384;
 /** Length of a reason that does not fit whole. */
 const SHORT_REASON_LENGTH = 80;
 
-/** People come first, and then the other voters, each in the order in which they voted. `room` is in bytes. */
-export function ballotsWithin({ peopleBallots, ballots }: Proposal, room: number): StoredBallot[] {
+/** People come first, and then the other voters, each in the order in which they voted. `capacity` is in bytes. */
+export function ballotsWithin({ peopleBallots, ballots }: Proposal, capacity: number): StoredBallot[] {
   const all = [...listed(peopleBallots, true), ...listed(ballots, false)].slice(0, BALLOTS_MAX);
-  const bytesMax = Math.min(room, BALLOTS_BYTES_MAX);
+  const bytesMax = Math.min(capacity, BALLOTS_BYTES_MAX);
   let bytes = valueBytes(all);
   for (let i = all.length - 1; i >= 0 && bytes > bytesMax; i -= 1) {
     const whole = all[i] as StoredBallot;

@@ -32,7 +32,7 @@ export const waitNotes = {
   sleep: (name: string) => `sleeps at ${escaped(name)}`,
   retry: (name: string) => `waits to try step ${escaped(name)} again`,
   vote: (name: string) => `waits for the vote ${escaped(name)}`,
-  roomForVote: (name: string) => `waits for room to open the vote ${escaped(name)}`,
+  capacityForVote: (name: string) => `waits for room to open the vote ${escaped(name)}`,
   message: (name: string, types: 'any' | readonly string[]) =>
     `waits at ${escaped(name)} for a message${types === 'any' ? '' : ` of type ${escaped(types.join(' or '))}`}`,
   answer: (name: string) => `waits at ${escaped(name)} for an answer`,

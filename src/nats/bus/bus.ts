@@ -127,7 +127,7 @@ export class NatsBus implements Bus {
   /** Replies go to the subject `reply`, if it is given. */
   publish(message: Outgoing, reply?: string): boolean {
     assertSubject(message.subject);
-    if (!this.isOnline || !this.#outbound.hasRoom) return false;
+    if (!this.isOnline || !this.#outbound.hasCapacity) return false;
     try {
       publish(this.#nc, message, reply);
     } catch (error) {
@@ -150,7 +150,7 @@ export class NatsBus implements Bus {
     isEnough?: (outcome: RequestOutcome) => boolean,
   ): () => void {
     assertSubject(message.subject);
-    if (!this.isOnline || !this.#outbound.hasRoom || this.#mux.waiting >= requestsMax) {
+    if (!this.isOnline || !this.#outbound.hasCapacity || this.#mux.waiting >= requestsMax) {
       return this.#refuse(done);
     }
     try {
@@ -165,7 +165,7 @@ export class NatsBus implements Bus {
 
   findSubscriber(question: PresenceQuestion, done: (presence: SubscriberPresence) => void): () => void {
     const unknown = (): void => done('unknown');
-    if (!this.isOnline || !this.#outbound.hasRoom) return this.#refuse(unknown);
+    if (!this.isOnline || !this.#outbound.hasCapacity) return this.#refuse(unknown);
     try {
       return this.#presence.ask(question, done) ?? this.#refuse(unknown);
     } catch (error) {
@@ -297,7 +297,7 @@ class OutboundGauge {
     this.#probe = probe;
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#sentBytes - this.#provenBytes < unprovenBytesMax;
   }
 

@@ -539,8 +539,10 @@ class Agent:
     def _forget_outputs(self) -> None:
         while self._ended_outputs:
             key, (output, until) = next(iter(self._ended_outputs.items()))
-            has_room = len(self._ended_outputs) <= _ENDED_OUTPUTS_MAX and self._ended_bytes <= _ENDED_OUTPUT_BYTES_MAX
-            if has_room and until > time.monotonic():
+            has_capacity = (
+                len(self._ended_outputs) <= _ENDED_OUTPUTS_MAX and self._ended_bytes <= _ENDED_OUTPUT_BYTES_MAX
+            )
+            if has_capacity and until > time.monotonic():
                 return
             self._ended_bytes -= output.size
             del self._ended_outputs[key]

@@ -68,8 +68,8 @@ def _ignores_case(mapping: Mapping[Any, Any]) -> bool:
     return any(key.swapcase() not in keys and key.swapcase() in mapping for key in keys)
 
 
-def tagged(value: Any, room: int, depth: int = 0, trimming: Trimming | None = None) -> Any:
-    """Raises `ValueError` for what cannot be stored. `room` is in characters; the caller checks the final length."""
+def tagged(value: Any, capacity: int, depth: int = 0, trimming: Trimming | None = None) -> Any:
+    """Raises `ValueError` for what cannot be stored. `capacity` is in characters; the caller checks the length."""
     cls = type(value)
     if value is None or cls in (bool, int, float, str):
         return value
@@ -89,25 +89,25 @@ def tagged(value: Any, room: int, depth: int = 0, trimming: Trimming | None = No
         return ["bytes" if isinstance(value, bytes) else "bytearray", base64.b64encode(trimming.cut(value)).decode()]
     if depth < _DEPTH_MAX:
         if is_numpy_scalar(cls):
-            return tagged(value.item(), room, depth + 1)
+            return tagged(value.item(), capacity, depth + 1)
         is_mapping = cls is dict or (trimming and isinstance(value, Mapping) and not is_response(value))
-        if (is_mapping or cls in _COLLECTIONS) and len(value) < room:
+        if (is_mapping or cls in _COLLECTIONS) and len(value) < capacity:
             name, items = cls.__name__, list(value.items() if is_mapping else value)
             if trimming:
                 items = trimming.filtered(items)
             if is_mapping:
                 name, items = "caseless" if _ignores_case(value) else "dict", [each for pair in items for each in pair]
-            return [name, *(tagged(each, room // len(value), depth + 1, trimming) for each in items)]
+            return [name, *(tagged(each, capacity // len(value), depth + 1, trimming) for each in items)]
     if is_response(value):
-        return ["response", stored_response(value, room * 3 // 4)]
+        return ["response", stored_response(value, capacity * 3 // 4)]
     raise ValueError(f"a {cls.__name__} cannot be stored")
 
 
-def tagged_attribute(name: str, value: Any, room: int) -> Any:
+def tagged_attribute(name: str, value: Any, capacity: int) -> Any:
     """The errors of aiohttp and urllib have the response's headers as an attribute of their own."""
     if name in ("headers", "hdrs") and not isinstance(value, dict) and hasattr(value, "items"):
-        return ["headers", stored_headers(value, room * 3 // 4)]
-    return tagged(value, room)
+        return ["headers", stored_headers(value, capacity * 3 // 4)]
+    return tagged(value, capacity)
 
 
 def untagged(stored: Any) -> Any:

@@ -20,24 +20,24 @@ class Extra:
     stored: Any = None
     is_whole: bool = False
 
-    def tag(self, room: int, bytes_max: int) -> int:
-        """Returns how many characters it then takes, which exceed `room` if it cannot be stored."""
+    def tag(self, capacity: int, bytes_max: int) -> int:
+        """Returns how many characters it then takes, which exceed `capacity` if it cannot be stored."""
         trimming = Trimming(bytes_max)
         try:
-            self.stored = tagged(self.value, room, trimming=trimming)
+            self.stored = tagged(self.value, capacity, trimming=trimming)
             self.is_whole = not trimming.has_trimmed
             return len(json.dumps({"extended": {self.name: self.stored}}))
         except Exception:
             # A mapping runs code of the application.
-            return room + 1
+            return capacity + 1
 
 
-def fitting(extras: list[Extra], room: int) -> list[Extra]:
+def fitting(extras: list[Extra], capacity: int) -> list[Extra]:
     """Keeps as many as possible, and then cuts all alike, so that a long `stdout` does not displace `stderr`."""
-    sizes = {each: each.tag(room, _CUTS[-1]) for each in extras}
-    left = room
+    sizes = {each: each.tag(capacity, _CUTS[-1]) for each in extras}
+    left = capacity
     chosen = [each for each in sorted(extras, key=sizes.__getitem__) if (left := left - sizes[each]) >= 0]
     for bytes_max in _CUTS:
-        if sum(each.tag(room, bytes_max) for each in chosen) <= room:
+        if sum(each.tag(capacity, bytes_max) for each in chosen) <= capacity:
             return chosen
     return []

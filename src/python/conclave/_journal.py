@@ -239,9 +239,9 @@ class Journal:
                 else:
                     each.start(self)
         if work.postponed:
-            room = max(0, _OPEN_CHILDREN_MAX - len(mailbox.open) - len(mailbox.ends))
+            capacity = max(0, _OPEN_CHILDREN_MAX - len(mailbox.open) - len(mailbox.ends))
             keyed = (each for each in work.postponed if isinstance(each, Keyed))
-            for each in list(itertools.islice(itertools.filterfalse(self.cancellation.concerns, keyed), room)):
+            for each in list(itertools.islice(itertools.filterfalse(self.cancellation.concerns, keyed), capacity)):
                 del work.postponed[each]
                 each.start(self)
 

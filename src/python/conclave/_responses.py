@@ -86,16 +86,16 @@ def is_response(value: object) -> bool:
     return "headers" in names and ("status_code" in names or (is_named and "status" in names))
 
 
-def stored_response(response: Any, room: int) -> dict[str, Any]:
+def stored_response(response: Any, capacity: int) -> dict[str, Any]:
     status = {name: value for name in _STATUS_NAMES if isinstance(value := getattr(response, name, None), int | str)}
-    return status | {"isTrue": bool(response), "headers": stored_headers(response.headers, room)}
+    return status | {"isTrue": bool(response), "headers": stored_headers(response.headers, capacity)}
 
 
-def stored_headers(headers: Any, room: int) -> dict[str, str]:
+def stored_headers(headers: Any, capacity: int) -> dict[str, str]:
     """The longest are left out if there is no space for all."""
     pairs = [(str(name), str(value)[:TEXT_LENGTH_MAX]) for name, value in headers.items()]
     kept: dict[str, str] = {}
     for name, value in sorted(pairs, key=lambda pair: len(pair[1])):
-        if not CONFIDENTIAL.search(name) and (room := room - len(name) - len(value) - 8) >= 0:
+        if not CONFIDENTIAL.search(name) and (capacity := capacity - len(name) - len(value) - 8) >= 0:
             kept.setdefault(name, value)
     return kept

@@ -111,7 +111,7 @@ class _Marker:
     """Makes the marks of one error and its causes, which share their space."""
 
     def __init__(self) -> None:
-        self._room = _MARKS_LENGTH_MAX if are_marks_stored.get() else 0
+        self._capacity = _MARKS_LENGTH_MAX if are_marks_stored.get() else 0
         self._extras: list[Extra] = []
         #: The stored members of each such group, its further members, and their depth.
         self.long_groups: list[tuple[list[Json], Sequence[BaseException], int]] = []
@@ -122,13 +122,13 @@ class _Marker:
         """`kept` is what plain JSON has made of `fields`, and `holder` is where the marks will go."""
         marks: Json = {}
         lost = []
-        if self._room > 0 and isinstance(error, ValidationError):
+        if self._capacity > 0 and isinstance(error, ValidationError):
             # The text of an input, or of a validator's error, is made by the application's code.
             with contextlib.suppress(Exception):
-                marks["validation"] = stored_validation(error, self._room)
-                self._room -= len(json.dumps(marks))
+                marks["validation"] = stored_validation(error, self._capacity)
+                self._capacity -= len(json.dumps(marks))
                 lost += ["errors"] if len(marks["validation"]["lines"]) < error.error_count() else []
-        elif self._room > 0 and isinstance(type(error).__new__, types.FunctionType):
+        elif self._capacity > 0 and isinstance(type(error).__new__, types.FunctionType):
             marks["hasOwnNew"] = True
         for name, value in fields.items():
             if name.startswith(("__", "$")) or (
@@ -153,12 +153,12 @@ class _Marker:
             return
         # Nothing that is added may keep the error from a parent. Escaping can double the length of marks.
         spare = (THROWN_BYTES_MAX - len(encode(outermost))) // 2
-        self._room = min(self._room, spare) if are_marks_extended.get() else 0
+        self._capacity = min(self._capacity, spare) if are_marks_extended.get() else 0
         # A member that is a long group itself is appended to this list.
         for members, further, depth in self.long_groups:
             if not all(self._add_member(members, each, depth) for each in further):
                 self.lost.append("exceptions")
-        for extra in fitting(self._extras, self._room) if self._room > 0 else ():
+        for extra in fitting(self._extras, self._capacity) if self._capacity > 0 else ():
             marks = json.loads(extra.holder.get("marks", "{}"))
             marks.setdefault("extended", {})[extra.name] = extra.stored
             extra.holder["marks"] = json.dumps(marks, separators=(",", ":"))
@@ -169,10 +169,10 @@ class _Marker:
         """Returns whether there was space for it."""
         own = _Marker()
         member = _stored(error, depth, own)
-        if (length := len(encode(member))) > self._room:
+        if (length := len(encode(member))) > self._capacity:
             return False
         members.append(member)
-        self._room -= length
+        self._capacity -= length
         self._extras += own._extras
         self.long_groups += own.long_groups
         return True
@@ -180,9 +180,9 @@ class _Marker:
     def _attribute(self, name: str, value: object) -> Json | None:
         # Also a property of the application's that raises.
         with contextlib.suppress(Exception):
-            found = {name: tagged_attribute(name, value, self._room)}
-            if (length := len(json.dumps(found))) <= self._room:
-                self._room -= length
+            found = {name: tagged_attribute(name, value, self._capacity)}
+            if (length := len(json.dumps(found))) <= self._capacity:
+                self._capacity -= length
                 return found
         return None
 

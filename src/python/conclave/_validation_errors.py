@@ -14,7 +14,7 @@ from ._values import Json
 _PART_LENGTH_MAX = 1024
 
 
-def stored_validation(error: ValidationError, room: int) -> Json:
+def stored_validation(error: ValidationError, capacity: int) -> Json:
     """As many errors as fit into this many characters. Their inputs get only the space that is left."""
     errors = error.errors(include_url=False)
     lines: list[Json] = []
@@ -22,14 +22,14 @@ def stored_validation(error: ValidationError, room: int) -> Json:
         line: Json = {"type": each["type"], "loc": each["loc"], "msg": each["msg"][:TEXT_LENGTH_MAX]}
         if "ctx" in each:
             line["ctx"] = {name: _part(value) for name, value in each["ctx"].items()}
-        if (room := room - len(json.dumps(line))) < 0:
+        if (capacity := capacity - len(json.dumps(line))) < 0:
             break
         lines.append(line)
     # Only its text shows whether the model has `hide_input_in_errors`.
     is_hidden = "input_value=" not in str(error)
     for line, each in zip(() if is_hidden else lines, errors, strict=False):
         given = _part(each["input"])
-        if not _has_credentials([*each["loc"], given]) and (room := room - len(json.dumps(given)) - 10) >= 0:
+        if not _has_credentials([*each["loc"], given]) and (capacity := capacity - len(json.dumps(given)) - 10) >= 0:
             line["input"] = given
     return {"title": error.title[:255], "lines": lines, "isHidden": is_hidden}
 

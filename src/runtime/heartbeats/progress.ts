@@ -35,17 +35,17 @@ export function listed(
   running: Iterable<{ readonly id: string; readonly attempt: number; readonly progress: Progress | null }>,
   now: number,
 ): RunningAttemptReport[] {
-  const room = { bytes: PROGRESS_BYTES_MAX };
+  const capacity = { bytes: PROGRESS_BYTES_MAX };
   const shares = Array.from(running, ({ id, attempt, progress }) => {
     const reported = progress === null ? null : { share: progress.share, agoMs: agoOf(progress, now) };
-    const isThere = reported !== null && takes(room, { progress: reported });
+    const isThere = reported !== null && takes(capacity, { progress: reported });
     return {
       heartbeat: isThere ? { id, attempt, progress: reported } : { id, attempt },
       note: progress?.note ?? null,
     };
   });
   return shares.map(({ heartbeat, note }) => {
-    if (note === null || !('progress' in heartbeat) || !takes(room, { note })) return heartbeat;
+    if (note === null || !('progress' in heartbeat) || !takes(capacity, { note })) return heartbeat;
     return { ...heartbeat, progress: { ...heartbeat.progress, note } };
   });
 }
@@ -54,10 +54,10 @@ function agoOf({ at }: Progress, now: number): number {
   return Math.max(0, Math.round(now - at));
 }
 
-function takes(room: { bytes: number }, reported: object): boolean {
+function takes(capacity: { bytes: number }, reported: object): boolean {
   const bytes = encode(reported, 'json').length;
-  if (bytes > room.bytes) return false;
-  room.bytes -= bytes;
+  if (bytes > capacity.bytes) return false;
+  capacity.bytes -= bytes;
   return true;
 }
 

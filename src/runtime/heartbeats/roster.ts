@@ -188,7 +188,7 @@ export class Roster {
     if (latest !== undefined && latest.incarnation !== received.incarnation) this.#displaced.set(id, latest);
     this.#heartbeats.delete(id);
     this.#longestMs = null;
-    if (this.#heartbeats.size >= HEARTBEATS_MAX) this.#makeRoom();
+    if (this.#heartbeats.size >= HEARTBEATS_MAX) this.#freeCapacity();
     if (this.#heartbeats.size >= HEARTBEATS_MAX) return;
     this.#heardAt = this.#options.clock.now();
     // `assign` would treat an unknown field `__proto__` as the prototype.
@@ -199,7 +199,7 @@ export class Roster {
     for (const listen of this.#listeners) listen(heartbeat);
   }
 
-  #makeRoom(): void {
+  #freeCapacity(): void {
     const now = this.#options.clock.now();
     for (const { id, heardAt, intervalMs } of this.#heartbeats.values()) {
       if (now - heardAt <= FORGOTTEN_INTERVALS * intervalMs) return;

@@ -62,7 +62,7 @@ export class Committer {
   }
 
   /** Number of events that still fit into the open entry. */
-  get room(): number {
+  get capacity(): number {
     const { inputBytes = 0, events = [] } = this.#openEntry() ?? {};
     const { entryBytesMax, entryEventsMax } = this.#options.settings;
     const eventsMax = Math.min(entryEventsMax, Math.floor((entryBytesMax - inputBytes) / bytesInEntry.event));

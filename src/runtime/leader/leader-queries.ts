@@ -8,7 +8,7 @@ import type { LeaderOptions } from './options.ts';
 import type { WorkHealth } from './work-health/work-health.ts';
 import type { Capacity } from '../../domain/capacity/fullness.ts';
 import type { SegmentReader } from '../values/segment-reader.ts';
-import type { StreamRoom } from '../../domain/values/stream-room.ts';
+import type { StreamCapacity } from '../../domain/values/stream-capacity.ts';
 import type { ArchiveReader } from '../archive/reader.ts';
 import { ownArchive } from '../reads/archive/own-archive.ts';
 
@@ -16,12 +16,12 @@ interface QueriedLeader {
   readonly options: LeaderOptions;
   readonly state: FleetState;
   readonly fault: string | null;
-  readonly room: { readonly capacity: Capacity };
+  readonly capacityWatch: { readonly capacity: Capacity };
   readonly liveness: Liveness;
   readonly placement: Placement;
   readonly workHealth: WorkHealth;
   readonly values: {
-    readonly keeper: { readonly segments: SegmentReader; readonly room: StreamRoom | null };
+    readonly keeper: { readonly segments: SegmentReader; readonly capacity: StreamCapacity | null };
     readonly archive: { readonly reader: ArchiveReader };
     obstacleTo(task: Task): string | null;
   };
@@ -45,8 +45,8 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     fault: () => ledgerFaultText(leader.fault),
     problems: () => leader.workHealth.check(),
     failingAgents: () => leader.placement.avoidance.failingAgents(),
-    capacity: () => leader.room.capacity,
-    streamRoom: () => leader.values.keeper.room,
+    capacity: () => leader.capacityWatch.capacity,
+    streamCapacity: () => leader.values.keeper.capacity,
     broker: () => ledger.broker,
   });
 }

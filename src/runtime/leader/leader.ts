@@ -44,7 +44,7 @@ import { ServerClockWatch } from './watches/server-clock.ts';
 import { dropText, type DroppedMessage } from '../../domain/messages/messages-model.ts';
 import { decideFollowUps, hasFollowUps } from '../../domain/tasks/decide-follow-ups.ts';
 import { decideRestore } from '../../domain/fleet/decide-restore.ts';
-import { LeaderRoom } from './watches/room.ts';
+import { CapacityWatch } from './watches/capacity-watch.ts';
 import { LeaderValues } from './values/leader-values.ts';
 import { seedingOf } from './seeding.ts';
 import { Gate } from './gate/gate.ts';
@@ -62,7 +62,7 @@ export class Leader {
   readonly gate: Gate;
   readonly retention: LeaderRetention;
   readonly archiver: Archiver;
-  readonly room: LeaderRoom;
+  readonly capacityWatch: CapacityWatch;
   readonly waits: ClientWaits;
   readonly workHealth: WorkHealth;
   readonly values: LeaderValues = new LeaderValues(this);
@@ -98,7 +98,7 @@ export class Leader {
     this.requestQueue = new RequestQueue(this);
     this.archiver = new Archiver(this, () => this.#alarm.set());
     this.gate = new Gate(this);
-    this.room = new LeaderRoom(this);
+    this.capacityWatch = new CapacityWatch(this);
     this.#mailboxWaits = new MailboxWaits(this.state);
     this.directives = new Directives({
       ...options,
@@ -208,7 +208,7 @@ export class Leader {
       isAwaited: this.waits.isAwaited,
       coldPayloadOf: this.values.payloads.take,
       archive: this.archiver,
-      roomQueue: this.room.queue,
+      capacityQueue: this.capacityWatch.queue,
       sources: this.#sources,
       mailboxWaits: this.#mailboxWaits,
       onceNames: this.workHealth.onceNames,
@@ -334,7 +334,7 @@ export class Leader {
     this.#alarm.observe(event);
     this.queries.touch(event);
     this.retention.observe(event);
-    this.room.queue.observe(event);
+    this.capacityWatch.queue.observe(event);
     this.#mailboxWaits.observe(event);
     this.workHealth.observe(event);
     this.waits.applied(event);
@@ -355,7 +355,7 @@ export class Leader {
   #committed(entry: Entry, sequence: number): void {
     for (const event of entry.events) {
       this.dispatch.observe(event, sequence);
-      this.room.committed(event);
+      this.capacityWatch.committed(event);
       if (event.type === 'member.joined') this.directives.joined(event.id);
       if (event.type === 'format.raised')
         this.options.log.info({ format: event.format, sequence }, 'ledger format raised');
@@ -393,18 +393,18 @@ export class Leader {
       this.values.trimLogs(context);
       this.retention.trimKeys();
       if (hasFollowUps(this.state))
-        this.gate.check.ofOwn(() => decideFollowUps(context, () => this.committer.room));
+        this.gate.check.ofOwn(() => decideFollowUps(context, () => this.committer.capacity));
       this.#sources.review(context);
       if (this.retention.isFull) return;
       if (this.state.hold !== null) {
-        placePending(this.context(), this.placement, () => this.committer.room);
+        placePending(this.context(), this.placement, () => this.committer.capacity);
         return;
       }
-      this.room.call();
-      this.#mailboxWaits.call(context, () => this.committer.room);
-      decidePlacement(this.context(), this.placement, () => this.committer.room);
+      this.capacityWatch.call();
+      this.#mailboxWaits.call(context, () => this.committer.capacity);
+      decidePlacement(this.context(), this.placement, () => this.committer.capacity);
       this.#ownStarts.record();
-      this.committer.pokeAt(this.room.queue.nextAt(this.placement.roomAt));
+      this.committer.pokeAt(this.capacityWatch.queue.nextAt(this.placement.roomAt));
     });
   }
 
@@ -413,7 +413,7 @@ export class Leader {
       for (;;) {
         const timer = this.#alarm.takeDue();
         if (timer === null) break;
-        if (timer.kind === 'feature' && this.state.schedules.has(timer.id)) this.retention.makeRoom(1);
+        if (timer.kind === 'feature' && this.state.schedules.has(timer.id)) this.retention.freeCapacity(1);
         this.committer.admit(0);
         this.gate.check.ofOwn(() => decideTimer(this.context(), timer));
       }

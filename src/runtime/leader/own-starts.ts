@@ -10,7 +10,7 @@ import type { LeaderOptions } from './options.ts';
 export interface StartingLeader {
   readonly options: Pick<LeaderOptions, 'author'>;
   readonly state: FleetState;
-  readonly committer: Pick<Committer, 'emit' | 'room'>;
+  readonly committer: Pick<Committer, 'emit' | 'capacity'>;
   readonly values: { readonly recalls: { readonly isRecalling: (id: TaskId) => boolean } };
 }
 
@@ -37,7 +37,7 @@ export class OwnStarts {
     const { state, committer, options, values } = this.#leader;
     for (const { id, sequence } of this.#assigned.splice(0)) {
       const task = state.tasks.get(id);
-      if (task?.status !== 'assigned' || sequence !== state.sequence || committer.room === 0) continue;
+      if (task?.status !== 'assigned' || sequence !== state.sequence || committer.capacity === 0) continue;
       if (currentAttempt(task)?.incarnation !== options.author.incarnation) continue;
       if (mayStartWithAssignment(state, task) && !values.recalls.isRecalling(id))
         committer.emit({ type: 'task.started', id, attempt: task.attempt });

@@ -13,7 +13,7 @@ const HELD_MAX = 24;
 /** Fraction of the ledger's byte limit above which it is purged regardless of the age of its entries. */
 const LEDGER_SHARE = 0.5;
 /** Fraction of the snapshot store that snapshots may fill before old ones are dropped. Its limit equals the ledger's. */
-const ROOM_SHARE = 0.5;
+const CAPACITY_SHARE = 0.5;
 /** Snapshots to reserve space for: the newest two, and one being saved. */
 const NEEDED = 3;
 
@@ -22,10 +22,10 @@ export function heldForPast(
   older: readonly StoredSnapshot[],
   of: Pick<Bounds, 'first' | 'bytesMax'> & { readonly newestBytes: number },
 ): readonly StoredSnapshot[] {
-  const room = of.bytesMax * ROOM_SHARE - NEEDED * of.newestBytes;
+  const capacity = of.bytesMax * CAPACITY_SHARE - NEEDED * of.newestBytes;
   // A snapshot is useless once the entry that follows it has been purged.
   let held = older.filter(({ sequence }) => sequence + 1 >= of.first);
-  while (held.length > HELD_MAX || bytesOf(held) > room) {
+  while (held.length > HELD_MAX || bytesOf(held) > capacity) {
     const spare = leastMissed(held);
     if (spare === undefined) break;
     held = held.filter((each) => each !== spare);

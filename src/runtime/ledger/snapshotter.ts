@@ -124,7 +124,7 @@ export class Snapshotter {
     const snapshots = yield* listOf(connection.snapshots);
     this.#noteNewest(snapshots);
     if (!this.#isUrged && !this.#schedule.isDue()) return;
-    if (this.#failures > 0 && snapshots.length > KEPT) yield* this.#makeRoom(connection, snapshots);
+    if (this.#failures > 0 && snapshots.length > KEPT) yield* this.#freeCapacity(connection, snapshots);
     for (let taken = 1; ; taken += 1) {
       const genesis = yield* this.#take(connection);
       if (genesis === null) return;
@@ -159,7 +159,7 @@ export class Snapshotter {
   }
 
   /** After a failed pass, drops the snapshots kept for historical reads, in case the store is full. */
-  *#makeRoom(connection: LedgerConnection, snapshots: readonly StoredSnapshot[]): Coroutine<void> {
+  *#freeCapacity(connection: LedgerConnection, snapshots: readonly StoredSnapshot[]): Coroutine<void> {
     const { genesis } = this.#options.replica.state;
     const { useless } = yield* this.#sort(connection, { genesis, snapshots, held: [] });
     yield* this.#stored.drop(connection.snapshots, useless);

@@ -169,7 +169,7 @@ export class Inspector {
 
   #say({ chart, of, record }: Shown, event: string | null, snapshot: unknown): void {
     const { bus, clock, subjects, id, incarnation } = this.#options;
-    if (!this.#hasRoom()) return;
+    if (!this.#hasCapacity()) return;
     const skipped = this.#skipped;
     this.#skipped = 0;
     const value = regionsOf(snapshot).main;
@@ -185,7 +185,7 @@ export class Inspector {
   }
 
   /** Counts one snapshot against the per-second limit, and returns whether it may be sent. */
-  #hasRoom(): boolean {
+  #hasCapacity(): boolean {
     const second = this.#sent.at(this.#options.clock.now());
     second.snapshots += 1;
     if (second.snapshots <= SNAPSHOTS_MAX) return true;

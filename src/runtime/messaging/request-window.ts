@@ -27,7 +27,7 @@ export class RequestWindow<T> {
     return this.flights.length === 0;
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.isEmpty || (this.#isOpen && this.flights.length < FLIGHTS_MAX && this.#bytes < BYTES_MAX);
   }
 

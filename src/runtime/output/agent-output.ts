@@ -185,11 +185,11 @@ export class AgentOutput {
     if (buffer.unpublishedBytes >= MESSAGE_BYTES_MAX) this.#publish(buffer);
     else if (!this.#flush.isSet) this.#flush.set(0, () => this.#publishAll());
     this.#bytes -= buffer.trim(ATTEMPT_BYTES_MAX);
-    if (this.#bytes > AGENT_BYTES_MAX) this.#makeRoom();
+    if (this.#bytes > AGENT_BYTES_MAX) this.#freeCapacity();
   }
 
   /** Evicts ended attempts, oldest first, and then cuts the running ones to an equal share. */
-  #makeRoom(): void {
+  #freeCapacity(): void {
     this.#publishAll();
     while (this.#bytes > AGENT_BYTES_MAX && this.#ended.size > 0) this.#expireOldest();
     if (this.#bytes <= AGENT_BYTES_MAX) return;

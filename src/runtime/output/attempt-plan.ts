@@ -2,7 +2,7 @@
 import { endStatuses, isOneOf } from '../../domain/base/statuses.ts';
 import { OUTPUT_RECORDS_MAX } from '../../domain/output/records.ts';
 import type { TaskView } from '../../wire/views/views.ts';
-import { isHeldName } from '../../domain/capacity/room-wait.ts';
+import { isHeldName } from '../../domain/capacity/capacity-wait.ts';
 import type { StoredAttempt } from './stored-pieces.ts';
 import type { OutputPosition } from './pieces.ts';
 

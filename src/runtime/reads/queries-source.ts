@@ -10,7 +10,7 @@ import type { ReceivedHeartbeat } from '../heartbeats/roster.ts';
 import type { OverviewSources } from './overview/overview.ts';
 import type { Capacity } from '../../domain/capacity/fullness.ts';
 import type { SegmentReader } from '../values/segment-reader.ts';
-import type { StreamRoom } from '../../domain/values/stream-room.ts';
+import type { StreamCapacity } from '../../domain/values/stream-capacity.ts';
 import type { RunArchive } from '../values/kept-tasks.ts';
 
 export interface QueriesSource {
@@ -38,7 +38,7 @@ export interface QueriesSource {
   /** How full the fleet is, according to the leader. Default: not known. */
   readonly capacity?: () => Capacity | undefined;
   /** The space in the value stream, according to the leader. Default: not known. */
-  readonly streamRoom?: () => StreamRoom | null;
+  readonly streamCapacity?: () => StreamCapacity | null;
   /** Recent news for the overview, from a process that follows the ledger continuously. */
   readonly told?: () => Pick<OverviewSources, 'news' | 'heard'>;
   /** The retention in force, which only the leader knows. */

@@ -132,7 +132,7 @@ export class ReadReplica {
       problems: () => this.#leaderHeartbeat()?.problems ?? [],
       failingAgents: () => this.#leaderHeartbeat()?.failingAgents ?? [],
       capacity: () => this.#leaderHeartbeat()?.capacity,
-      streamRoom: () => this.#leaderHeartbeat()?.streamRoom ?? null,
+      streamCapacity: () => this.#leaderHeartbeat()?.streamRoom ?? null,
       told: () => ({ news: this.#news.stories(), heard: this.#heard }),
     });
   }

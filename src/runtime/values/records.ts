@@ -1,5 +1,5 @@
 /** Checks records of the value stream against their digests, and finds who needs them. For the leader, and for `conclave verify`. */
-import { mismatchOf, type StreamFacts } from '../../domain/values/stream-room.ts';
+import { mismatchOf, type StreamFacts } from '../../domain/values/stream-capacity.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import type { Reference } from '../../domain/base/stored-value.ts';
 import { bySequence, holdersOf, needsOfSegments, needsOfRecords } from '../../domain/values/needs.ts';

@@ -43,7 +43,7 @@ export class Takeover {
    * If the error says that an earlier agent of this process holds the id, makes that agent leave and returns true: the join should
    * be retried. Throws `REPLACED` if a later agent holds the id.
    */
-  async makesRoom(error: unknown): Promise<boolean> {
+  async freesCapacity(error: unknown): Promise<boolean> {
     if (!isIdTaken(error)) return false;
     // The refusal names the incarnation that holds the id (docs/reference/errors.md).
     const holder = [...this.#locals.running].find(({ incarnation }) => error.message.includes(incarnation));

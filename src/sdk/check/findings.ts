@@ -39,9 +39,9 @@ export class ReplayFindings {
   }
 
   add(type: string, example: Example, found: ReplayFinding): void {
-    const hasRoom = this.#groups.size < GROUPS_MAX || this.#groups.has(keyOf(type, found));
+    const hasCapacity = this.#groups.size < GROUPS_MAX || this.#groups.has(keyOf(type, found));
     const finding =
-      hasRoom || found.reason === null
+      hasCapacity || found.reason === null
         ? { ...found, reason: found.reason && truncated(found.reason, REASON_LENGTH_MAX) }
         : { ...found, expected: null, instead: null, reason: 'at other places' };
     const group = getOrMake(this.#groups, keyOf(type, finding), () => ({

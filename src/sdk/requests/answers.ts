@@ -34,12 +34,12 @@ export class Answers {
 
   /**
    * Resolves with the answer, its value parsed. Throws `NOT_FOUND` if it is no longer kept, or the signal's reason. A large answer is
-   * read only when `makeRoom` has resolved.
+   * read only when `freeCapacity` has resolved.
    */
   async until(
     { ticket, earlyAnswer }: Pick<StoredRequest, 'ticket'> & Partial<StoredRequest>,
     signal?: AbortSignal,
-    makeRoom?: (bytes: number) => Promise<void>,
+    freeCapacity?: (bytes: number) => Promise<void>,
   ): Promise<AnswerView & { readonly marks?: string }> {
     const answer =
       (earlyAnswer && (await untilAborted(earlyAnswer.result, signal, () => earlyAnswer.close()))) ??
@@ -50,7 +50,7 @@ export class Answers {
         'the leader has stored the request, and refuses the wait for its answer',
       );
     const { id, status, value, large } = answer;
-    if (large !== undefined) await makeRoom?.(large.bytes);
+    if (large !== undefined) await freeCapacity?.(large.bytes);
     const text = large === undefined ? value : await this.#read(ticket, large, signal);
     if (status !== 'failed' && this.#delivered.length < UNCONFIRMED_MAX) this.#delivered.push(ticket);
     return { id, status, value: receivedValue(text), ...given({ marks: marksAfter(text) }) };

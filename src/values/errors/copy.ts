@@ -53,15 +53,15 @@ class Copy {
   readonly #isResult: boolean;
   readonly #holders = new Set<unknown>();
   /** Hidden fields, getters and class instances have space of their own, so that they never displace a plain field. */
-  readonly #extraRoom = { left: EXTRA_LENGTH_MAX };
-  #room = { left: LENGTH_MAX };
+  readonly #extraCapacity = { left: EXTRA_LENGTH_MAX };
+  #capacity = { left: LENGTH_MAX };
 
   constructor(isResult: boolean) {
     this.#isResult = isResult;
   }
 
   of(value: unknown, path: FieldPath): unknown {
-    if ((this.#room.left -= VALUE_LENGTH) < 0) return undefined;
+    if ((this.#capacity.left -= VALUE_LENGTH) < 0) return undefined;
     if (typeof value === 'string') return this.#text(value, TEXT_LENGTH_MAX);
     if (typeof value === 'boolean' || value === null || Number.isFinite(value)) return value;
     if (typeof value === 'number' || typeof value === 'bigint')
@@ -81,7 +81,7 @@ class Copy {
 
   #text(text: string, lengthMax: number): string {
     const kept = firstCharacters(text, lengthMax);
-    this.#room.left -= kept.length;
+    this.#capacity.left -= kept.length;
     return wellFormed(kept);
   }
 
@@ -98,7 +98,7 @@ class Copy {
   #object(value: object, path: FieldPath): unknown {
     if (Array.isArray(value))
       return value
-        .slice(0, Math.max(0, this.#room.left) / VALUE_LENGTH)
+        .slice(0, Math.max(0, this.#capacity.left) / VALUE_LENGTH)
         .map((each, i) => this.of(each, [...path, i]) ?? null);
     if (value instanceof Date) return this.#ofKind(kindInError(value, 'Date'), value, path);
     if (isError(value) || zodTraitsOf(value) !== null) return this.#error(value, path);
@@ -185,7 +185,7 @@ class Copy {
     const isZod = zodTraitsOf(error) !== null;
     const fields: [string, unknown][] = [];
     for (const key of keys) {
-      if (copied.includes(key) || confidential.test(key) || key.length >= this.#extraRoom.left) continue;
+      if (copied.includes(key) || confidential.test(key) || key.length >= this.#extraCapacity.left) continue;
       const [value, at] = [fieldOf(error, key), [...path, key]];
       const copy = this.#extra(() =>
         isZod && zodMethods.includes(key) ? this.#resultOf(value as () => unknown, at) : this.of(value, at),
@@ -200,8 +200,9 @@ class Copy {
   #fields(value: object, keys: readonly string[], path: FieldPath): object {
     const fields: [string, unknown][] = [];
     for (const key of keys) {
-      if (key.length >= this.#room.left) continue;
-      if (this.#room === this.#extraRoom && confidential.test(key) && !isInResultOfZod(path)) continue;
+      if (key.length >= this.#capacity.left) continue;
+      if (this.#capacity === this.#extraCapacity && confidential.test(key) && !isInResultOfZod(path))
+        continue;
       const copy = this.of(fieldOf(value, key), [...path, key]);
       if (copy !== undefined) fields.push([this.#text(key, TEXT_LENGTH_MAX), copy]);
     }
@@ -217,12 +218,12 @@ class Copy {
   }
 
   #extra(copy: () => unknown): unknown {
-    const before = this.#room;
-    this.#room = this.#extraRoom;
+    const before = this.#capacity;
+    this.#capacity = this.#extraCapacity;
     try {
       return copy();
     } finally {
-      this.#room = before;
+      this.#capacity = before;
     }
   }
 
@@ -233,8 +234,8 @@ class Copy {
 
   /** Marks may overdraw the space a little, so that the value which used it up still gets its own. */
   #mark(kind: FieldMark[0], path: FieldPath): void {
-    this.#extraRoom.left -= VALUE_LENGTH + path.join().length;
-    if (this.#extraRoom.left > -TEXT_LENGTH_MAX)
+    this.#extraCapacity.left -= VALUE_LENGTH + path.join().length;
+    if (this.#extraCapacity.left > -TEXT_LENGTH_MAX)
       this.marks.push([kind, ...path.map((key) => (typeof key === 'string' ? wellFormed(key) : key))]);
   }
 }

@@ -244,12 +244,12 @@ describe('a result that cannot be stored yet', () => {
     ]);
     const [fillers, [order, ping, writer]] = [tasks.slice(0, 80), tasks.slice(80)];
     await pass(HOUR + MINUTE);
-    const makeRoom = () => Promise.all(fillers.map((task) => task.cancel()));
-    return { ...staged, ...counter, order: order!, ping: ping!, writer: writer!, makeRoom };
+    const freeCapacity = () => Promise.all(fillers.map((task) => task.cancel()));
+    return { ...staged, ...counter, order: order!, ping: ping!, writer: writer!, freeCapacity };
   }
 
   test('is held for a month without a slot or another attempt, also across a change of leader', async () => {
-    const { fleet, pass, order, ping, makeRoom, runs, joinFleet, hostOf } = await holding();
+    const { fleet, pass, order, ping, freeCapacity, runs, joinFleet, hostOf } = await holding();
     expect(await ping.result()).toBe('pong');
     await joinFleet({ id: 'standby', settings });
     hostOf('leader').crash();
@@ -257,43 +257,43 @@ describe('a result that cannot be stored yet', () => {
     await pass(30 * DAY);
     expect(await fleet.task(order.id)).toMatchObject({ status: 'scheduled', attempt: 1 });
     expect((await fleet.explain(order.id)).text).toMatch(/waits for room.*ada holds the results/);
-    await makeRoom();
+    await freeCapacity();
     expect(await order.result()).toBe(2);
     expect([...runs.values()]).toEqual([1, 1]);
   });
 
   test('keeps the output of its step', async () => {
-    const { writer, makeRoom, pass } = await holding();
+    const { writer, freeCapacity, pass } = await holding();
     const live = read(writer);
     await pass(5_000);
-    await makeRoom();
+    await freeCapacity();
     expect(await writer.outcome()).toMatchObject({ status: 'completed', attempt: 2 });
     for (const pieces of [await live, await read(writer)])
       expect(remaining(pieces)).toMatchObject([{ attempt: 1, value: 'token' }]);
   });
 
   test('is computed again if its agent has gone', async () => {
-    const { order, makeRoom, runs, hostOf, worker } = await holding();
+    const { order, freeCapacity, runs, hostOf, worker } = await holding();
     hostOf('ada').crash();
     await worker('bob');
-    await makeRoom();
+    await freeCapacity();
     expect(await order.result()).toBe(2);
     expect([...runs.values()]).toEqual([2, 2]);
   });
 
   test('is computed again in ledger format 3, once there is room', async () => {
-    const { order, makeRoom, runs, pass } = await holding({ settings: { ...settings, formatMax: 3 } });
+    const { order, freeCapacity, runs, pass } = await holding({ settings: { ...settings, formatMax: 3 } });
     await pass(DAY);
-    await makeRoom();
+    await freeCapacity();
     expect(await order.result()).toBe(2);
     expect([...runs.values()]).toEqual([2, 2]);
   });
 
   test('does not keep its task from being cancelled', async () => {
-    const { fleet, order, makeRoom, pass } = await holding();
+    const { fleet, order, freeCapacity, pass } = await holding();
     await order.cancel();
     expect((await order.outcome()).status).toBe('cancelled');
-    await makeRoom();
+    await freeCapacity();
     await pass(MINUTE);
     expect(await fleet.status()).toMatchObject({ health: 'healthy', capacity: { waiting: 0 } });
   });

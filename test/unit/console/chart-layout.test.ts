@@ -31,7 +31,7 @@ async function faultsOf(diagram: Diagram): Promise<string[]> {
   const { boxes, lines, ...size } = await layOut(diagram, {
     engine: (graph) => engine.layout(graph),
     measure: (text) => 6.5 * text.length,
-    room: { width: 880, height: 620 },
+    space: { width: 880, height: 620 },
   });
   const faults: string[] = [];
   const places = new Map<string, Rectangle>([

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Limit, Status, Task } from '../../../src/console/api/shapes.ts';
 import { healthText } from '../../../src/console/parts/health-text.ts';
-import { roomOf } from '../../../src/console/views/schedules/limit-text.ts';
+import { capacityTextOf } from '../../../src/console/views/schedules/limit-text.ts';
 import { heldText } from '../../../src/console/views/tasks/standing.ts';
 
 const pausesOf = (...names: string[]): Status['pauses'] =>
@@ -59,5 +59,5 @@ it.each([
   [{ starts: 5, started: 5, room_at: 500 }, 'has room'],
 ])('describes the room of %j', (fields, text) => {
   const limit = limitOf('*', fields);
-  expect(roomOf(limit, limit, 1_000)).toBe(text);
+  expect(capacityTextOf(limit, limit, 1_000)).toBe(text);
 });

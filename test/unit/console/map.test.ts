@@ -102,9 +102,9 @@ describe('agents as a texture', () => {
       rows: 2,
       blocks: [
         { of: 'task', x: 0, y: 1, width: 8, height: 1 },
-        { of: 'room', x: 8, y: 1, width: 2, height: 1 },
+        { of: 'capacity', x: 8, y: 1, width: 2, height: 1 },
         { of: 'task', x: 0, y: 0, width: 3, height: 1 },
-        { of: 'room', x: 3, y: 0, width: 7, height: 1 },
+        { of: 'capacity', x: 3, y: 0, width: 7, height: 1 },
         { of: 'bad', x: 11, y: 0, width: 2, height: 2 },
       ],
     });

@@ -9,7 +9,7 @@ import {
   type Decision,
 } from '../../../src/console/views/votes/ballot.ts';
 import { emptyDraft, requestOf } from '../../../src/console/views/votes/draft.ts';
-import { barsOf, hasRoom } from '../../../src/console/views/votes/shares.ts';
+import { barsOf, hasSpace } from '../../../src/console/views/votes/shares.ts';
 import { subjectOf } from '../../../src/console/views/votes/subject.ts';
 
 const letters: Readonly<Record<string, Decision>> = { a: 'approve', r: 'reject', '-': 'abstain' };
@@ -119,12 +119,12 @@ describe('the bar of a vote', () => {
     const [bar] = barsOf(voteOf('aar..'));
     expect(bar?.segments.map(({ text }) => text)).toEqual(['2 approve', '1 reject', '2 not voted']);
     expect(bar).toMatchObject({ needed: 0.6, needs: 'quorum 60 %' });
-    expect(bar !== undefined && hasRoom(bar)).toBe(true);
+    expect(bar !== undefined && hasSpace(bar)).toBe(true);
   });
 
   it('moves its labels below when a segment is too narrow', () => {
     const [bar] = barsOf(voteOf('aaaaaaaaar..'));
-    expect(bar !== undefined && hasRoom(bar)).toBe(false);
+    expect(bar !== undefined && hasSpace(bar)).toBe(false);
   });
 });
 

@@ -60,7 +60,7 @@ const step = fc.oneof(
   },
   {
     weight: 6,
-    arbitrary: fc.record({ kind: kind('place'), room: fc.constantFrom(1, 2, Infinity, Infinity) }),
+    arbitrary: fc.record({ kind: kind('place'), capacity: fc.constantFrom(1, 2, Infinity, Infinity) }),
   },
   {
     weight: 7,
@@ -145,7 +145,7 @@ test('placement with groups and limits matches the reference, and exceeds no lim
         } else if (action.kind !== 'place') act(fleet, action);
         else {
           reference.begin(fleet.at);
-          if (fleet.place(action.room).length === action.room) continue;
+          if (fleet.place(action.capacity).length === action.capacity) continue;
           expect(reference.choose()).toBeUndefined();
           const { roomAt } = fleet.placement;
           if (roomAt !== null) seen.held += 1;

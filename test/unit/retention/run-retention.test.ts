@@ -5,7 +5,7 @@ import { usedBytesOf } from '../../../src/domain/capacity/capacity.ts';
 import { violations } from '../../../src/domain/checks/invariants.ts';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
 import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
-import { decideDropForRoom, lacksRoomFor } from '../../../src/domain/retention/decide-drops.ts';
+import { decideDropForCapacity, lacksCapacityFor } from '../../../src/domain/retention/decide-drops.ts';
 import { isFullOfResults } from '../../../src/domain/retention/task-retention.ts';
 import { settingsFrom, type Settings } from '../../../src/domain/settings/settings.ts';
 import { passed, watched } from '../support/drops.ts';
@@ -113,8 +113,8 @@ test.each(['run', 'failed run'] as const)(
     const { fleet, end } = fleetWith(small, { hasStream: true });
     end(kind, 25, page);
     while (usedBytesOf(fleet.state) < small.keptBytesMax) {
-      decideDropForRoom(fleet, 1);
-      expect(lacksRoomFor(fleet, 1)).toBe(false);
+      decideDropForCapacity(fleet, 1);
+      expect(lacksCapacityFor(fleet, 1)).toBe(false);
       fleet.submitAll([{ payload: page }]);
     }
     expect(fleet.state.counts.tasks.pending).toBe(60);
@@ -126,7 +126,7 @@ test('at tasksMax, failed runs give way last', () => {
   const failed = end('failed run', 5);
   end('run', 5);
   end('plain', 5);
-  decideDropForRoom(fleet, 37);
+  decideDropForCapacity(fleet, 37);
   expect([...fleet.state.tasks.keys()]).toEqual(failed.slice(-3));
 });
 
@@ -135,6 +135,6 @@ test('nothing is dropped for work that is refused anyway', () => {
   end('run', 5);
   fleet.submitAll([{}, {}]);
   fleet.wait(60_000);
-  decideDropForRoom(fleet, 39);
+  decideDropForCapacity(fleet, 39);
   expect(fleet.state.runs.size).toBe(5);
 });

@@ -36,15 +36,15 @@ export class LimitedFleet extends Harness {
     return this.submitAll(Array.from({ length: times }, () => task));
   }
 
-  /** Returns the tasks that were assigned. `room` is the number of events that fit. */
-  place(room = Infinity): TaskId[] {
+  /** Returns the tasks that were assigned. `capacity` is the number of events that fit. */
+  place(capacity = Infinity): TaskId[] {
     const assigned: TaskId[] = [];
     const { afterEvent } = this;
     this.afterEvent = (event) => {
       if (event.type === 'task.assigned') assigned.push(event.id);
       afterEvent(event);
     };
-    decidePlacement(this, this.placement, () => room - assigned.length);
+    decidePlacement(this, this.placement, () => capacity - assigned.length);
     this.afterEvent = afterEvent;
     return assigned;
   }

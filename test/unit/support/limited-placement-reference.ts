@@ -2,7 +2,7 @@
  * A slow reference for placement with groups and limits. For every choice it sorts all pending tasks and recounts every limit.
  * It has no queues, parks nothing and needs no wake-up. All agents are assumed alive, and no task runs alone.
  */
-import { roomAtIn } from '../../../src/domain/limits/limits.ts';
+import { capacityAtIn } from '../../../src/domain/limits/limits.ts';
 import type { LedgerEvent } from '../../../src/domain/base/events.ts';
 import { partsOfKey, type FleetState, type Member, type Task } from '../../../src/domain/base/state.ts';
 
@@ -137,7 +137,7 @@ export class LimitedPlacementReference {
 
   #fitsAt(scope: string, counted: string, cost: number): number {
     const limit = this.#state.limits.get(scope);
-    return limit === undefined ? this.#now : roomAtIn(limit, counted, this.#now, cost);
+    return limit === undefined ? this.#now : capacityAtIn(limit, counted, this.#now, cost);
   }
 
   #reservation(scope: string) {

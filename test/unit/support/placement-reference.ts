@@ -57,7 +57,7 @@ export class PlacementTwin {
     const task = this.#state.tasks.get(member?.apart ?? ('' as TaskId));
     if (member === undefined || task?.status !== 'assigned') return null;
     if (!this.#isOpen(member) || !isCapable(member, task)) return task;
-    const [other] = this.#withRoomFor(task).sort((a, b) => this.#compareQuiet(a, b));
+    const [other] = this.#withCapacityFor(task).sort((a, b) => this.#compareQuiet(a, b));
     if (other === undefined) return null;
     if (used(other) === 0) return task;
     const waitedMs = this.#state.at - this.#startOf(task.spec.id);
@@ -94,7 +94,7 @@ export class PlacementTwin {
 
   /** The best first. */
   #takersOf(task: Task): Member[] {
-    const able = this.#withRoomFor(task);
+    const able = this.#withCapacityFor(task);
     const byFailures = (a: Member, b: Member): number => failuresOn(a, task) - failuresOn(b, task);
     if (!mustRunAlone(task)) return able.sort((a, b) => byFailures(a, b) || this.#compare(a, b));
     const open = this.#wide().filter((member) => this.#isOpen(member));
@@ -110,7 +110,7 @@ export class PlacementTwin {
     return takers.includes(leastFailed) && used(leastFailed) === 0 ? [leastFailed] : takers;
   }
 
-  #withRoomFor(task: Task): Member[] {
+  #withCapacityFor(task: Task): Member[] {
     return [...this.#state.members.values()].filter(
       (member) =>
         isCapable(member, task) &&

@@ -211,14 +211,14 @@ export class SoftState {
 }
 
 /** Places up to five tasks, as a new leader would. */
-export function placeSome(fleet: Harness, soft: PlacementOptions, room = 5): void {
+export function placeSome(fleet: Harness, soft: PlacementOptions, capacity = 5): void {
   const placement = new Placement(fleet.state, soft);
   const emit = (event: LedgerEvent): void => {
     fleet.emit(event);
     placement.observe(event);
   };
   const context = Object.create(fleet, { emit: { value: emit } }) as DecisionContext;
-  decidePlacement(context, placement, () => room);
+  decidePlacement(context, placement, () => capacity);
 }
 
 /** Applies the step if it is applicable. The caller handles `place`. */

@@ -7,7 +7,7 @@ import {
   roundBytesOf,
   type CompactionInput,
 } from '../../../src/domain/values/compaction.ts';
-import { lackOfRoom } from '../../../src/domain/values/stream-room.ts';
+import { lackOfCapacity } from '../../../src/domain/values/stream-capacity.ts';
 import { StreamUsage } from '../../../src/runtime/leader/values/stream-usage.ts';
 import { sumOf } from '../../../src/lib/sum.ts';
 
@@ -106,7 +106,7 @@ describe('a steady load beside long-lived data that lies in one run', () => {
         stream.released = next.upTo;
       }
       releases.push(stream.released);
-      if (lackOfRoom('payload', { ...facts(), liveBytes, recordBytes: RECORD }, size) !== null)
+      if (lackOfCapacity('payload', { ...facts(), liveBytes, recordBytes: RECORD }, size) !== null)
         totals.refused += 1;
       else {
         write(size, false);

@@ -14,7 +14,7 @@ import {
 } from '../../../src/domain/values/decide-values.ts';
 import type { UploadedValue } from '../../../src/domain/base/stored-value.ts';
 import { uploadedBytes } from '../../../src/domain/values/references.ts';
-import { liveRecords } from '../../../src/domain/values/stream-room.ts';
+import { liveRecords } from '../../../src/domain/values/stream-capacity.ts';
 import { encode } from '../../../src/wire/encoding/codec.ts';
 
 function uploadAt(sequences: readonly number[], hash = `value-${sequences[0]}`): UploadedValue {

@@ -12,7 +12,7 @@ const writer = fc.constantFrom(
   waitNotes.retry,
   waitNotes.vote,
   waitNotes.answer,
-  waitNotes.roomForVote,
+  waitNotes.capacityForVote,
   (name) => waitNotes.message(name, 'any'),
   (name) => waitNotes.message(name, [name, name]),
   (name) => waitNotes.children(name, [{ type: 'a' }]),

@@ -210,10 +210,10 @@ export function placed(
     shown.push({ ...note, x });
   }
   return shown.map((note, index) => {
-    const room = (shown[index + 1]?.x ?? width) - note.x;
+    const space = (shown[index + 1]?.x ?? width) - note.x;
     const parts = [clockWithMs(note.at), ...note.detail.split('; ')].filter((part) => part !== '');
     const whole = parts.join(', ');
-    while (parts.length > 1 && widthOf(parts.join(', '), SMALL) > room) parts.pop();
+    while (parts.length > 1 && widthOf(parts.join(', '), SMALL) > space) parts.pop();
     return { ...note, below: parts.join(', '), whole: `${note.text}: ${whole}` };
   });
 }

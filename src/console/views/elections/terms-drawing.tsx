@@ -100,7 +100,7 @@ function Drawing({ terms, span, chosen, vacantSince, lens, width, hasNotes, ...o
         <Band
           key={termSpan.term}
           of={termSpan}
-          room={roomBehind(termSpan, termSpans, placeOf, width)}
+          space={spaceBehind(termSpan, termSpans, placeOf, width)}
           placeOf={placeOf}
           y={TOP + 4 + Math.min(rows - 1, leaders.indexOf(termSpan.leader)) * ROW}
         />
@@ -138,7 +138,7 @@ function marksIn(width: number, most: number): number {
 type PlaceOf = (at: number) => number;
 
 /** Free pixels after a term, until the same agent leads again. */
-function roomBehind(
+function spaceBehind(
   { leader, to }: TermSpan,
   termSpans: readonly TermSpan[],
   placeOf: PlaceOf,
@@ -150,12 +150,12 @@ function roomBehind(
 
 interface BandProps {
   readonly of: TermSpan;
-  readonly room: number;
+  readonly space: number;
   readonly placeOf: PlaceOf;
   readonly y: number;
 }
 
-function Band({ of, room, placeOf, y }: BandProps) {
+function Band({ of, space, placeOf, y }: BandProps) {
   const { term, from, to, isNow } = of;
   const x = placeOf(from);
   const width = Math.max(2, placeOf(to) - x);
@@ -169,7 +169,7 @@ function Band({ of, room, placeOf, y }: BandProps) {
         </text>
       ) : (
         // The band is too narrow for its label, so put the label after it.
-        room > WORDS && (
+        space > WORDS && (
           <text x={x + width + 8} y={y + 16}>
             term {term}
           </text>

@@ -98,7 +98,7 @@ function MembersHead({ fleet }: { readonly fleet: Overview }) {
   return (
     <Head title="Agents">
       <span>
-        <i class="key room" />
+        <i class="key capacity" />
         slots
       </span>
       {fleet.status.has_leader ? fleet.votes.length > 0 && <span>vote</span> : <span>score</span>}

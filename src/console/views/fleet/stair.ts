@@ -16,7 +16,7 @@ export interface Grain {
 }
 
 export interface Block {
-  readonly of: 'task' | 'room' | 'warn' | 'bad';
+  readonly of: 'task' | 'capacity' | 'warn' | 'bad';
   /** In squares, from the left and from the top. */
   readonly x: number;
   readonly y: number;
@@ -52,7 +52,7 @@ export function stairOf({ filled, sizes, suspect, dead }: Kind, grain: Grain): S
     const used = Math.min(size, squaresOf(filled, row, grain));
     const at = { y: rows - 1 - row, height: 1 };
     if (used > 0) blocks.push({ of: 'task', x: 0, width: used, ...at });
-    if (size > used) blocks.push({ of: 'room', x: used, width: size - used, ...at });
+    if (size > used) blocks.push({ of: 'capacity', x: used, width: size - used, ...at });
     columns = Math.max(columns, size);
   }
   for (const [of, slots] of [

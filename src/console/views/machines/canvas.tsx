@@ -33,10 +33,10 @@ const READABLE = 0.8;
 export function Canvas({ name, diagram, noun, selected, hrefOf, ...marks }: Props) {
   const [frame, size] = useSize<HTMLDivElement>();
   const viewport = useRef<HTMLDivElement>(null);
-  const room = { width: size.width - 2 * MARGIN, height: size.height - 2 * MARGIN };
+  const space = { width: size.width - 2 * MARGIN, height: size.height - 2 * MARGIN };
   const folds = useFolds(diagram, selected, marks);
-  const { layout, problem } = useLayout(folds.shown, room);
-  const whole = layout === null ? 1 : Math.min(FIT_MAX, fitOf(layout, room));
+  const { layout, problem } = useLayout(folds.shown, space);
+  const whole = layout === null ? 1 : Math.min(FIT_MAX, fitOf(layout, space));
   const zoom = useZoom(viewport, { whole, initial: whole < FIT_MIN ? READABLE : whole });
   const [pointed, setPointed] = useState<string | null>(null);
   const [isExpanded, setExpanded] = useState(false);

@@ -40,16 +40,19 @@ async function measurer(): Promise<Measure> {
 }
 
 /** The layout is null until the first is ready, and then stays until the next is. A diagram is laid out once, for the space that it first had, so nothing jumps later. */
-export function useLayout(diagram: Diagram, room: Extent): { layout: Layout | null; problem: string | null } {
+export function useLayout(
+  diagram: Diagram,
+  space: Extent,
+): { layout: Layout | null; problem: string | null } {
   const [outcome, setOutcome] = useState<{ diagram: Diagram; problem: string | null } | null>(null);
-  const hasRoom = room.width > 0 && room.height > 0;
+  const hasSpace = space.width > 0 && space.height > 0;
   useEffect(() => {
-    if (!hasRoom || layouts.has(diagram)) return undefined;
+    if (!hasSpace || layouts.has(diagram)) return undefined;
     let isShown = true;
     const run = async (): Promise<void> => {
       let problem: string | null = null;
       try {
-        layouts.set(diagram, await layOut(diagram, { engine, measure: await measurer(), room }));
+        layouts.set(diagram, await layOut(diagram, { engine, measure: await measurer(), space }));
       } catch (error) {
         problem = `This chart cannot be drawn. ${error instanceof Error ? error.message : ''}`;
       }
@@ -59,7 +62,7 @@ export function useLayout(diagram: Diagram, room: Extent): { layout: Layout | nu
     return () => {
       isShown = false;
     };
-  }, [diagram, hasRoom]);
+  }, [diagram, hasSpace]);
   const layout = useLast(layouts.get(diagram) ?? null);
   const problem = outcome?.diagram === diagram ? outcome.problem : null;
   return { layout: problem === null ? layout : null, problem };

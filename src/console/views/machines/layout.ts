@@ -33,7 +33,7 @@ export interface LayoutTools {
   readonly engine: (graph: ElkNode) => Promise<ElkNode>;
   readonly measure: Measure;
   /** The space in which the diagram is shown. */
-  readonly room: Extent;
+  readonly space: Extent;
 }
 
 type Job = LayoutTools & { readonly diagram: Diagram };
@@ -44,7 +44,7 @@ const WRAP_FACTORS = [0.6, 1, 1.4, 2];
 type Direction = 'DOWN' | 'RIGHT';
 
 export async function layOut(diagram: Diagram, tools: LayoutTools): Promise<Layout> {
-  return bestFit(await contentsOf(diagram.root, { ...tools, diagram }), tools.room);
+  return bestFit(await contentsOf(diagram.root, { ...tools, diagram }), tools.space);
 }
 
 /** Alternative layouts of the children of a node that no arrow enters or leaves. */
@@ -57,7 +57,7 @@ async function contentsOf(parent: DiagramNode, job: Job): Promise<Layout[]> {
   if (isTiled) return tiled(parent.children, job);
   const inner = new Map<string, Layout>();
   for (const unit of units) {
-    const content = bestFit(await contentsOf(unit, job), job.room);
+    const content = bestFit(await contentsOf(unit, job), job.space);
     inner.set(unit.id, framed(unit, content, job.measure));
   }
   const directions = ['DOWN', 'RIGHT'] as const;
@@ -66,7 +66,7 @@ async function contentsOf(parent: DiagramNode, job: Job): Promise<Layout[]> {
   );
   // ELK cannot wrap a graph whose arrows cross the borders of states.
   const isFlat = parent.children.every(({ id, children }) => children.length === 0 || inner.has(id));
-  const isLong = plain.every((each) => fitOf(each, job.room) < UNWRAPPED_FIT_MIN);
+  const isLong = plain.every((each) => fitOf(each, job.space) < UNWRAPPED_FIT_MIN);
   if (!job.diagram.isUsers || !isFlat || !isLong) return plain;
   const wrapped = await Promise.all(
     WRAP_FACTORS.map((wrap) =>
@@ -113,7 +113,7 @@ async function tiled(regions: readonly DiagramNode[], job: Job): Promise<Layout[
       return contents.map((content) => ({ node, content, ...frameOf(node, content, job.measure) }));
     }),
   );
-  return tilings(choices, job.room).map(({ width, height, cells }) => {
+  return tilings(choices, job.space).map(({ width, height, cells }) => {
     const parts = cells.map(({ item, ...cell }) =>
       moved(framed(item.node, item.content, job.measure, cell), cell),
     );
@@ -180,7 +180,7 @@ const spacing = {
   'elk.layered.spacing.edgeEdgeBetweenLayers': '8',
 };
 
-async function layered(parent: DiagramNode, level: Level, { engine, measure, room }: Job): Promise<Layout> {
+async function layered(parent: DiagramNode, level: Level, { engine, measure, space }: Job): Promise<Layout> {
   const { arrows, inner, direction, wrap } = level;
   const nodes: DiagramNode[] = [];
   const elkNodeOf = (node: DiagramNode): ElkNode => {
@@ -212,7 +212,7 @@ async function layered(parent: DiagramNode, level: Level, { engine, measure, roo
       : {
           'elk.layered.wrapping.strategy': 'MULTI_EDGE',
           'elk.layered.wrapping.correctionFactor': String(wrap),
-          'elk.aspectRatio': String(room.width / room.height),
+          'elk.aspectRatio': String(space.width / space.height),
         }),
     'elk.json.edgeCoords': 'ROOT',
     'elk.json.shapeCoords': 'ROOT',

@@ -92,8 +92,8 @@ function wrapped(text: string, measure: Measure): string[] {
   const lines: string[] = [];
   for (const word of text.split(' ').map(shortened)) {
     const last = lines.at(-1);
-    const hasRoom = last !== undefined && measure(last, 'small') + measure(word, 'small') / 2 <= wanted;
-    if (hasRoom) lines[lines.length - 1] = `${last} ${word}`;
+    const hasSpace = last !== undefined && measure(last, 'small') + measure(word, 'small') / 2 <= wanted;
+    if (hasSpace) lines[lines.length - 1] = `${last} ${word}`;
     else lines.push(word);
   }
   return lines;

@@ -11,24 +11,24 @@ const GAP = 8;
 const MIXED_MAX = 6;
 
 /** The scale at which something fills the space. */
-export function fitOf({ width, height }: Extent, room: Extent): number {
-  return Math.min(room.width / Math.max(1, width), room.height / Math.max(1, height));
+export function fitOf({ width, height }: Extent, space: Extent): number {
+  return Math.min(space.width / Math.max(1, width), space.height / Math.max(1, height));
 }
 
 /** The alternative that can be shown largest; among similar ones, the most compact. There must be one. */
-export function bestFit<Each extends Extent>(alternatives: readonly Each[], room: Extent): Each {
-  const scoreOf = (each: Each): number => fitOf(each, room) / (1 + each.width * each.height) ** 0.15;
+export function bestFit<Each extends Extent>(alternatives: readonly Each[], space: Extent): Each {
+  const scoreOf = (each: Each): number => fitOf(each, space) / (1 + each.width * each.height) ** 0.15;
   return alternatives.reduce((best, each) => (scoreOf(each) > scoreOf(best) ? each : best));
 }
 
 /** The best arrangement in rows, and the best in columns. `choices`: the alternative sizes of each region. */
 export function tilings<Item extends Extent>(
   choices: readonly (readonly Item[])[],
-  room: Extent,
+  space: Extent,
 ): Tiling<Item>[] {
   const combinations =
     choices.length > MIXED_MAX
-      ? [choices.map((each) => bestFit(each, room))]
+      ? [choices.map((each) => bestFit(each, space))]
       : choices.reduce<Item[][]>(
           (all, each) => all.flatMap((some) => each.map((one) => [...some, one])),
           [[]],
@@ -37,7 +37,7 @@ export function tilings<Item extends Extent>(
   return [true, false].map((isRows) =>
     bestFit(
       groupings.map((groups) => stacked(groups, isRows)),
-      room,
+      space,
     ),
   );
 }

@@ -100,8 +100,8 @@ export function labelsOn(axis: Axis, width: number, now: number): AxisLabel[] {
   }
   for (const stretch of axis.filter(({ isFolded }) => !isFolded)) {
     add(stretch.left, clock(stretch.from, now), false);
-    const room = Math.floor(((stretch.right - stretch.left) * width) / TICK);
-    if (room > 1) for (const { at, text } of ticksOf(stretch, room)) add(placeOn(axis, at), text, false);
+    const space = Math.floor(((stretch.right - stretch.left) * width) / TICK);
+    if (space > 1) for (const { at, text } of ticksOf(stretch, space)) add(placeOn(axis, at), text, false);
   }
   return labels.sort((a, b) => a.place - b.place);
 }

@@ -9,7 +9,7 @@ import { count } from '../../parts/wording.ts';
 import { useFetched } from '../../state/fetched.ts';
 import { hrefOf, NEW_PAUSE, route } from '../../state/route.ts';
 import { overview, shownAt, time } from '../../state/shown.ts';
-import { groupsText, roomOf, ruleOf, type LimitUse } from './limit-text.ts';
+import { groupsText, capacityTextOf, ruleOf, type LimitUse } from './limit-text.ts';
 
 export function LimitList() {
   const { data, problem } = useFetched<Limits>('limits');
@@ -92,7 +92,7 @@ function LimitRow({
       }
       action={!isPaused && <PauseButton name={use.name} isPaused={false} />}
     >
-      {groups === null ? roomOf(limit, use, shownAt.value) : groupsText(groups)}
+      {groups === null ? capacityTextOf(limit, use, shownAt.value) : groupsText(groups)}
     </Gate>
   );
 }

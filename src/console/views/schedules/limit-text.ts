@@ -14,14 +14,14 @@ export function ruleOf({ running, starts, per_ms: perMs }: Limit): string {
 }
 
 /** The backlog, and how much capacity there is or when there will be some. `now` is ledger time. */
-export function roomOf({ running, starts }: Limit, use: LimitUse, now: number): string {
+export function capacityTextOf({ running, starts }: Limit, use: LimitUse, now: number): string {
   const backlog = use.waiting === 0 ? '' : `${count(use.waiting)} waiting; `;
   if (use.room_at !== null && use.room_at > now) return `${backlog}room at ${clock(use.room_at, now)}`;
   if (use.active >= (running ?? Infinity)) return `${backlog}room when a task ends`;
   // The window has moved since the response.
   if (use.room_at !== null) return `${backlog}has room`;
-  const room = Math.min((running ?? Infinity) - use.active, (starts ?? Infinity) - use.started);
-  return `${backlog}room for ${count(room)}`;
+  const capacity = Math.min((running ?? Infinity) - use.active, (starts ?? Infinity) - use.started);
+  return `${backlog}room for ${count(capacity)}`;
 }
 
 export function groupsText({ total, full }: NonNullable<Limit['groups']>): string {

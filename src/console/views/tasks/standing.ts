@@ -198,7 +198,7 @@ export function heldText(task: Task, { pauses, limits, now }: Restrictions): str
     .filter((use) => use.is_full)
     .sort((a, b) => (b.room_at ?? 0) - (a.room_at ?? 0));
   if (full === undefined) return null;
-  const room = full.room_at === null ? 'when a task ends' : `in ${duration(full.room_at - now, true)}`;
+  const capacity = full.room_at === null ? 'when a task ends' : `in ${duration(full.room_at - now, true)}`;
   const next = full.waiting > 1 ? `the next of ${count(full.waiting)} starts` : 'room';
-  return `${full.name === '*' ? 'the fleet' : full.name} is at its limit; ${next} ${room}`;
+  return `${full.name === '*' ? 'the fleet' : full.name} is at its limit; ${next} ${capacity}`;
 }

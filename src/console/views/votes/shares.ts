@@ -100,14 +100,14 @@ function segmentsOf(shares: readonly Share[]): readonly Segment[] {
 }
 
 /** Whether every segment is wide enough for its label. */
-export function hasRoom({ segments }: Bar): boolean {
+export function hasSpace({ segments }: Bar): boolean {
   const all = sumOf(segments, ({ weight }) => weight);
   return segments
     .slice(0, -1)
-    .every(({ weight, text }) => weight / all >= Math.max(ROOM, text.length * ROOM_PER_CHARACTER));
+    .every(({ weight, text }) => weight / all >= Math.max(SHARE_MIN, text.length * SHARE_PER_CHARACTER));
 }
 
 /** Minimum share of the bar that fits `1 reject` on a phone. */
-const ROOM = 0.14;
+const SHARE_MIN = 0.14;
 /** A choice can make a label of any length. */
-const ROOM_PER_CHARACTER = 0.0175;
+const SHARE_PER_CHARACTER = 0.0175;

@@ -1,6 +1,6 @@
 /** The tally as a bar. Its width is the electorate, and the vertical line marks the threshold. */
 import type { Proposal } from '../../api/shapes.ts';
-import { barsOf, hasRoom, type Bar } from './shares.ts';
+import { barsOf, hasSpace, type Bar } from './shares.ts';
 
 export function SmallTally({ proposal }: { readonly proposal: Proposal }) {
   const [bar] = barsOf(proposal);
@@ -13,7 +13,7 @@ export function SmallTally({ proposal }: { readonly proposal: Proposal }) {
 
 export function BigTally({ bar }: { readonly bar: Bar }) {
   const { needed, needs, segments } = bar;
-  const isBelow = !hasRoom(bar);
+  const isBelow = !hasSpace(bar);
   return (
     <>
       <div class={`tally big ${isBelow ? 'bare' : ''}`} role="img" aria-label={`${labelOf(bar)}; ${needs}`}>

@@ -10,7 +10,7 @@ import { currentAttempt, type FleetState, type Member, type Task } from '../../b
 import type { Avoidance } from '../failing/avoidance.ts';
 import { noteProbe } from '../failing/streaks.ts';
 import type { QueueNeeds } from '../queues.ts';
-import { isRoomier, type Room } from '../rooms.ts';
+import { hasMoreCapacity, type AgentCapacity } from '../agent-capacity.ts';
 import { nextMove, weightOf, type MoveRules } from './balance.ts';
 import { DaemonIndex, needsOf } from './daemon-index.ts';
 import { MoveOutcomes } from './move-outcomes.ts';
@@ -31,7 +31,7 @@ interface DaemonsOptions {
   /** Whether the agent could take such tasks if it had a free slot. */
   readonly isAble: (agent: AgentId, needs: QueueNeeds) => boolean;
   /** Undefined unless it can take one now. */
-  readonly roomFor: (agent: AgentId, needs: QueueNeeds) => Room | undefined;
+  readonly capacityFor: (agent: AgentId, needs: QueueNeeds) => AgentCapacity | undefined;
   /** False if a pause, a limit or the value stream would delay the task's next attempt. */
   readonly couldStart: (task: Task) => boolean;
   readonly onReserved: (agent: AgentId) => void;
@@ -40,7 +40,7 @@ interface DaemonsOptions {
 /** Each must emit its event before it returns. */
 export interface DaemonActions {
   /** How many more events fit. */
-  readonly room: () => number;
+  readonly capacity: () => number;
   readonly move: (task: Task, move: DaemonMove) => void;
   readonly assign: (task: Task, agent: AgentId) => void;
 }
@@ -109,28 +109,33 @@ export class Daemons {
   agentFor(needs: QueueNeeds): AgentId | undefined {
     const { type, agent } = needs.requirement;
     if (agent !== undefined) return undefined;
-    const { roomFor, avoidance } = this.#options;
+    const { capacityFor, avoidance } = this.#options;
     const counts = this.#index.types.get(type)?.counts;
-    let best: Room | undefined;
+    let best: AgentCapacity | undefined;
     let lightest = Infinity;
     for (const member of this.#state.members.values()) {
       const weight = weightOf((counts?.get(member.id) ?? 0) + 1, member);
-      const room =
-        weight > lightest || avoidance.isExcluded(member.id, type) ? undefined : roomFor(member.id, needs);
-      if (room !== undefined && (best === undefined || weight < lightest || isRoomier(room, best)))
-        [best, lightest] = [room, weight];
+      const capacity =
+        weight > lightest || avoidance.isExcluded(member.id, type)
+          ? undefined
+          : capacityFor(member.id, needs);
+      if (
+        capacity !== undefined &&
+        (best === undefined || weight < lightest || hasMoreCapacity(capacity, best))
+      )
+        [best, lightest] = [capacity, weight];
     }
     return best?.key;
   }
 
   /** Call before other tasks are placed, which could otherwise take the moving daemon's slot or its place in a limit. */
   move(now: number, actions: DaemonActions): void {
-    if (actions.room() === 0) return;
+    if (actions.capacity() === 0) return;
     if (this.#moving?.status === 'pending') this.#assignReserved(this.#moving, actions);
-    if (now < Math.min(this.#reviewAt, this.#nextAt) && !this.#hasAwaitedRoom()) return;
+    if (now < Math.min(this.#reviewAt, this.#nextAt) && !this.#hasAwaitedCapacity()) return;
     const members = [...this.#state.members.values()];
     for (const member of members) this.#vacate(member, actions);
-    if (actions.room() === 0) return;
+    if (actions.capacity() === 0) return;
     const pairs = members.length * sumOf([...this.#index.types.values()], ({ movable }) => movable.size);
     this.#reviewAt = now + Math.max(REVIEW_MS, REVIEW_MS_PER_PAIR * pairs);
     this.#nextAt = Math.min(...members.map(readyAt).filter((at) => at > now));
@@ -142,19 +147,19 @@ export class Daemons {
 
   /** If the reserved agent can no longer take the daemon, it is placed like any other. */
   #assignReserved(task: Task, { assign }: DaemonActions): void {
-    const { roomFor, couldStart } = this.#options;
+    const { capacityFor, couldStart } = this.#options;
     const agent = this.#reserved;
     this.#reserve(undefined);
-    if (agent !== undefined && roomFor(agent, needsOf(task)) !== undefined && couldStart(task))
+    if (agent !== undefined && capacityFor(agent, needsOf(task)) !== undefined && couldStart(task))
       assign(task, agent);
     else this.#endMove();
   }
 
-  #vacate({ id, status, profile, held, daemons }: Member, { room, move }: DaemonActions): void {
+  #vacate({ id, status, profile, held, daemons }: Member, { capacity, move }: DaemonActions): void {
     if (daemons === undefined || (status !== 'draining' && profile.retired !== true)) return;
     for (const each of held) {
       const task = this.#state.tasks.get(each);
-      if (task?.daemon === undefined || task.daemon.stopBy !== undefined || room() === 0) continue;
+      if (task?.daemon === undefined || task.daemon.stopBy !== undefined || capacity() === 0) continue;
       if (status === 'draining') move(task, { cause: 'drain' });
       // A retired agent would get back a daemon that is pinned to it, or that needs its version.
       else if (!this.#options.isAble(id, needsOf(task))) move(task, { cause: 'retirement' });
@@ -196,18 +201,19 @@ export class Daemons {
 
   /** An agent with a streak of failures gets a working daemon only as a probe, and an excluded one never. */
   #mayReceive({ id }: Member, needs: QueueNeeds, now: number): boolean {
-    const { avoidance, isAble, roomFor } = this.#options;
+    const { avoidance, isAble, capacityFor } = this.#options;
     const { type } = needs.requirement;
     if (!isAble(id, needs) || avoidance.isExcluded(id, type)) return false;
     if (this.#outcomes.bars(id, type)) return false;
     if ((avoidance.memory.streaks.longOf(id, type)?.probeAt ?? now) > now) return false;
-    if (roomFor(id, needs) !== undefined) return true;
+    if (capacityFor(id, needs) !== undefined) return true;
     this.#awaited.set(id, needs);
     return false;
   }
 
-  #hasAwaitedRoom(): boolean {
-    for (const [id, needs] of this.#awaited) if (this.#options.roomFor(id, needs) !== undefined) return true;
+  #hasAwaitedCapacity(): boolean {
+    for (const [id, needs] of this.#awaited)
+      if (this.#options.capacityFor(id, needs) !== undefined) return true;
     return false;
   }
 

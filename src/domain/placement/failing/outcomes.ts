@@ -7,7 +7,7 @@
 import type { EventOf } from '../../base/events.ts';
 import type { TaskId } from '../../base/ids.ts';
 import type { Attempt, Task } from '../../base/state.ts';
-import { RETRY_LATER } from '../../capacity/room-wait.ts';
+import { RETRY_LATER } from '../../capacity/capacity-wait.ts';
 import { isUnknownState } from '../../versions/task-versions.ts';
 import { recordKinds } from '../../workflows/step-kinds.ts';
 import { hasRunStably } from '../../base/daemon.ts';

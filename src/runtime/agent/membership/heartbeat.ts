@@ -14,7 +14,7 @@ import { agentFeatures } from '../../../domain/formats/agent-features.ts';
 import type { ReplicatedTasks } from '../payloads/replicated-payloads.ts';
 import type { Holding } from '../../../domain/capacity/holding.ts';
 import type { Capacity } from '../../../domain/capacity/fullness.ts';
-import type { StreamRoom } from '../../../domain/values/stream-room.ts';
+import type { StreamCapacity } from '../../../domain/values/stream-capacity.ts';
 
 /** The health and load that an agent reports. */
 export interface Condition {
@@ -54,7 +54,7 @@ export interface HeartbeatSource extends AgentDependencies {
   readonly failingAgents?: () => readonly FailingAgent[];
   /** How full the fleet is, or null if this process is not the leader. */
   readonly capacity: () => Capacity | null;
-  readonly streamRoom?: () => StreamRoom | null;
+  readonly streamCapacity?: () => StreamCapacity | null;
   /** Why a due snapshot could not be saved, or null. */
   readonly snapshotError: () => string | null;
   readonly term: () => number;
@@ -86,7 +86,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const problems = source.problems();
   const failingAgents = source.failingAgents?.().slice(0, FAILING_LISTED_MAX) ?? [];
   const capacity = source.capacity();
-  const streamRoom = source.streamRoom?.() ?? null;
+  const streamCapacity = source.streamCapacity?.() ?? null;
   const snapshotError = source.snapshotError();
   return {
     incarnation,
@@ -121,7 +121,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ...(snapshotError === null ? {} : { snapshotError: firstCharacters(snapshotError, FAULT_CHARS_MAX) }),
     ...(problems.length === 0 ? {} : { problems: [...problems] }),
     ...(failingAgents.length === 0 ? {} : { failingAgents }),
-    ...(streamRoom === null ? {} : { streamRoom }),
+    ...(streamCapacity === null ? {} : { streamRoom: streamCapacity }),
     ...(capacity === null ? {} : { capacity: { ...capacity, limits: [...capacity.limits] } }),
     ...(deaf.length === 0 ? {} : { deaf: [...deaf] }),
     ...(appends === null ? {} : { appends: { ...appends, buckets: [...appends.buckets] } }),

@@ -60,7 +60,7 @@ export class ReportQueue {
   /** Whether `take` may return a batch. If not, ask again after the next report or the end of a request. */
   get isReady(): boolean {
     if (this.#window.isEmpty) return this.#waiting.length + this.#failed.length > 0;
-    return this.#waiting.length > 0 && this.#window.hasRoom && this.#clock.now() >= this.#overlapsAt;
+    return this.#waiting.length > 0 && this.#window.hasCapacity && this.#clock.now() >= this.#overlapsAt;
   }
 
   has(isMeant: (report: AgentReport) => boolean): boolean {

@@ -7,7 +7,7 @@ import { Abandoned, answerTo, type Coroutine } from '../../../coroutine.ts';
 import { describeBlock } from '../../../domain/archive/blocks.ts';
 import { isEager, mayArchive } from '../../../domain/archive/mode.ts';
 import type { ArchiveRow } from '../../../domain/archive/rows.ts';
-import type { ArchiveRoom } from '../../../domain/base/decision.ts';
+import type { ArchiveCapacity } from '../../../domain/base/decision.ts';
 import type { Problem } from '../../../domain/base/errors.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
@@ -35,7 +35,7 @@ const DESCRIPTOR_BYTES = 400;
 
 const nothing: Excess = { tasks: 0, bytes: 0 };
 
-export class Archiver implements ArchiveRoom {
+export class Archiver implements ArchiveCapacity {
   readonly #leader: ArchivingLeader;
   readonly #onUnusable: () => void;
   readonly #runs: RunSource;
@@ -82,8 +82,8 @@ export class Archiver implements ArchiveRoom {
   }
 
   /** Call when a request lacks space for this many tasks. */
-  wantRoom(tasks: number): void {
-    this.#runs.wantRoom(tasks);
+  wantCapacity(tasks: number): void {
+    this.#runs.wantCapacity(tasks);
     this.schedule();
   }
 

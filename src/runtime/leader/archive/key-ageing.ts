@@ -49,8 +49,8 @@ export class KeyAgeing {
     const { state, options, values } = this.#leader;
     if (state.archivedKeys === 0 || state.hold !== null) return;
     const { facts } = values.keeper;
-    const lacksRoom = facts !== null && lackedArchiveBytes(state, options.settings, facts.bytesMax) > 0;
-    if (lacksRoom || state.blocksCreated > this.#seenBlocks) this.#timer.scheduleAt(0);
+    const lacksCapacity = facts !== null && lackedArchiveBytes(state, options.settings, facts.bytesMax) > 0;
+    if (lacksCapacity || state.blocksCreated > this.#seenBlocks) this.#timer.scheduleAt(0);
   }
 
   #mayDrop({ kind }: Block): boolean {

@@ -89,7 +89,7 @@ export class RunSource implements RowSource {
     return hasMore ? null : this.#unfitInTurn();
   }
 
-  wantRoom(tasks: number): void {
+  wantCapacity(tasks: number): void {
     this.#wanted = Math.max(this.#wanted, tasks);
   }
 

@@ -349,7 +349,7 @@ export class Dispatch {
 
   #send(id: AgentId): void {
     const box = this.#boxes.get(id);
-    if (box === undefined || !box.window.hasRoom || this.#isStopped) return;
+    if (box === undefined || !box.window.hasCapacity || this.#isStopped) return;
     const { state, featuresOf } = this.#options;
     const member = state.members.get(id);
     if (member === undefined || !isPresent(member)) return;

@@ -5,7 +5,7 @@
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import { interrupt, lose } from '../../../domain/tasks/decide-attempts.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
-import { holdsResults } from '../../../domain/capacity/room-wait.ts';
+import { holdsResults } from '../../../domain/capacity/capacity-wait.ts';
 import { mayBeUndelivered } from '../../../domain/placement/own-starts.ts';
 import { isResumable } from '../../../domain/tasks/late-results.ts';
 import {

@@ -358,7 +358,7 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
   }
   const request = proposalRequest(body);
   const name = nameOf(body, message.data, () => leader.options.random.id(), leader.state.format);
-  leader.retention.makeRoom(0);
+  leader.retention.freeCapacity(0);
   leader.requestQueue.decide(message, {
     bytes: bytesOfProposals([request], leader.state),
     decide: (context) => decidePropose(context, request, withFormat1ProposalKey(context, name, body)),

@@ -74,7 +74,7 @@ function answer(leader: Leader, asked: readonly Asked[], waitMs: number | null, 
   const look = (): (OutcomeView | null)[] => {
     const views: (OutcomeView | null)[] = [];
     let unreadable: Problem | null = null;
-    let room = requestQueue.limitFor(message).answerBytesMax;
+    let capacity = requestQueue.limitFor(message).answerBytesMax;
     for (const { id, task } of shown) {
       // The task may have continued while a result was being read.
       const latest = task === undefined ? undefined : (latestOf(state, id) ?? task);
@@ -86,8 +86,8 @@ function answer(leader: Leader, asked: readonly Asked[], waitMs: number | null, 
         continue;
       }
       views.push(whole === undefined ? null : Object.assign(outcomeView(whole, format), { id }));
-      if (latest !== undefined && 'result' in latest) room -= bytesToRead(latest.result);
-      if (room < 0) break;
+      if (latest !== undefined && 'result' in latest) capacity -= bytesToRead(latest.result);
+      if (capacity < 0) break;
     }
     if (unreadable !== null && views.length === 0) throw errorOf(unreadable);
     return views;

@@ -75,7 +75,7 @@ function changeSchedule(
 
 export function runSchedule(leader: Leader, body: RunScheduleMessage, message: Incoming): void {
   const request = nameOf(body, message.data, () => leader.options.random.id());
-  leader.retention.makeRoom(1);
+  leader.retention.freeCapacity(1);
   leader.requestQueue.decide<unknown>(message, {
     decide: (context) => {
       const repeat = repeatOf(context, request);

@@ -83,7 +83,7 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
   const starts = messages.filter(
     ({ start }) => start !== null && holderOf(leader.state, start) === undefined,
   );
-  if (starts.length > 0) leader.retention.makeRoom(starts.length);
+  if (starts.length > 0) leader.retention.freeCapacity(starts.length);
   const current = (): AddressedMessage[] =>
     messages.map((each, i) => withCurrentKey(leader.state, each, sent[i]?.idempotencyKey, message));
   leader.requestQueue.decide<readonly MessageReceipt[]>(message, {

@@ -41,7 +41,7 @@ export function submit(leader: Leader, _: unknown, message: Incoming): void {
     leader.requestQueue.refuse(message, tooLarge);
     return;
   }
-  leader.retention.makeRoom(tasks.length);
+  leader.retention.freeCapacity(tasks.length);
   let leftOut: string | undefined;
   leader.requestQueue.decide(message, {
     addresses: () => [...lookupsOfRequest(request), ...lookupsOfTasks(tasks)],

@@ -2,8 +2,8 @@
 import type { Block } from '../../../domain/archive/archive-model.ts';
 import { indexRecordOf } from '../../../domain/archive/index-records.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
-import { archiveRoom, decideEvictions } from '../../../domain/retention/archive-room.ts';
-import { roomOf } from '../../../domain/values/stream-room.ts';
+import { archiveCapacity, decideEvictions } from '../../../domain/retention/archive-capacity.ts';
+import { capacityForUse } from '../../../domain/values/stream-capacity.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { Abandoned, type Coroutine } from '../../../coroutine.ts';
 import { encodeMsgpack } from '../../../wire/encoding/msgpack.ts';
@@ -94,7 +94,8 @@ export class ArchiveIndexer {
     const [{ load }, data] = [keeper, encodeMsgpack(items)];
     if (
       load === null ||
-      data.length > Math.min(archiveRoom(state, load.bytesMax, 'run'), roomOf('segments', load).fill)
+      data.length >
+        Math.min(archiveCapacity(state, load.bytesMax, 'run'), capacityForUse('segments', load).fill)
     )
       throw new Abandoned('the value stream has no space for an index record');
     yield* keeper.writes.store({

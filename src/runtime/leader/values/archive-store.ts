@@ -3,9 +3,9 @@ import type { ArchiveRow } from '../../../domain/archive/rows.ts';
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { Reference } from '../../../domain/base/stored-value.ts';
-import { archiveRoom, decideEvictions } from '../../../domain/retention/archive-room.ts';
+import { archiveCapacity, decideEvictions } from '../../../domain/retention/archive-capacity.ts';
 import { roundBytesOf } from '../../../domain/values/compaction.ts';
-import { roomOf } from '../../../domain/values/stream-room.ts';
+import { capacityForUse } from '../../../domain/values/stream-capacity.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { Abandoned, inLanes, type Coroutine } from '../../../coroutine.ts';
 import { encodeBlock, encodeRow } from '../../../wire/encoding/block.ts';
@@ -62,12 +62,14 @@ export class ArchiveStore {
 
   /** Whether a new block has no space, even if all archived runs were evicted. Garbage does not count, since compaction removes it in time. */
   get isFull(): boolean {
-    return this.#roomFor('run') < this.#refusedBytes;
+    return this.#capacityFor('run') < this.#refusedBytes;
   }
 
   /** Whether the only space left is the part that runs keep. */
   get takesOnlyRuns(): boolean {
-    return this.#roomFor('key') < this.#refusedKeyBytes && this.#refusedKeyBytes <= this.#roomFor('run');
+    return (
+      this.#capacityFor('key') < this.#refusedKeyBytes && this.#refusedKeyBytes <= this.#capacityFor('run')
+    );
   }
 
   /** Whether the row is small enough for a block. */
@@ -98,10 +100,13 @@ export class ArchiveStore {
     const isStored = yield* keeper.writes.store({
       write: (writer, stream) => {
         // Submits wait for blocks, so the garbage of payloads and segments must leave space for them.
-        const room = isRewrite
+        const capacity = isRewrite
           ? { share: Infinity, fill: roundBytesOf(stream, keeper.recordBytes) }
-          : { share: archiveRoom(state, stream.bytesMax, kind), fill: roomOf('result', stream).fill };
-        return this.#writeBlocks(writer, this.#within(kind, room, this.#encode(groups, isRewrite)));
+          : {
+              share: archiveCapacity(state, stream.bytesMax, kind),
+              fill: capacityForUse('result', stream).fill,
+            };
+        return this.#writeBlocks(writer, this.#within(kind, capacity, this.#encode(groups, isRewrite)));
       },
       refer: (context, blocks, { bytesMax }) => {
         decide(context, blocks);
@@ -111,9 +116,9 @@ export class ArchiveStore {
     if (!isStored) throw new Abandoned('the value stream has lost messages');
   }
 
-  #roomFor(kind: ArchiveRow['kind']): number {
+  #capacityFor(kind: ArchiveRow['kind']): number {
     const { facts } = this.#keeper;
-    return facts === null ? Infinity : archiveRoom(this.#leader.state, facts.bytesMax, kind);
+    return facts === null ? Infinity : archiveCapacity(this.#leader.state, facts.bytesMax, kind);
   }
 
   get #blockBytesMax(): number {

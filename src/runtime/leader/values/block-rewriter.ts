@@ -10,7 +10,7 @@ import { keptKey } from '../../../domain/archive/archived-keys.ts';
 import { describeBlock, isLiveRow } from '../../../domain/archive/blocks.ts';
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
-import { roomOf } from '../../../domain/values/stream-room.ts';
+import { capacityForUse } from '../../../domain/values/stream-capacity.ts';
 import type { LiveRow } from '../../archive/reader.ts';
 import type { ArchiveStore, WrittenBlock } from './archive-store.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
@@ -36,7 +36,7 @@ export class BlockRewriter {
       ({ rows, liveRows, record }) => 2 * liveRows <= rows && !keeper.damage.has(record),
     );
     for (const { id, record } of due.slice(0, BLOCKS_MAX)) {
-      if (keeper.load === null || roomOf('segments', keeper.load).fill < record.length) return;
+      if (keeper.load === null || capacityForUse('segments', keeper.load).fill < record.length) return;
       yield* this.rewrite(id);
     }
   }

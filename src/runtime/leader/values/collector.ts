@@ -1,7 +1,7 @@
 /** Keeps the value stream small: drops kept data under pressure, indexes the archive, compacts, and purges what was released before the grace. */
 import type { ArchiveMove } from '../../../domain/archive/archive-model.ts';
 import { decideArchiveMoves } from '../../../domain/archive/moves.ts';
-import { decideEvictions } from '../../../domain/retention/archive-room.ts';
+import { decideEvictions } from '../../../domain/retention/archive-capacity.ts';
 import { valuesToErase } from '../../../domain/retention/erasure-feature.ts';
 import {
   decideMoves,
@@ -16,7 +16,7 @@ import {
   type ArchiveRecord,
   type Compaction,
 } from '../../../domain/values/compaction.ts';
-import { streamShares } from '../../../domain/values/stream-room.ts';
+import { streamShares } from '../../../domain/values/stream-capacity.ts';
 import type { Move } from '../../../domain/values/values-model.ts';
 import { Abandoned, attempt, type Coroutine } from '../../../coroutine.ts';
 import type { BackgroundLoop } from './background-loop.ts';

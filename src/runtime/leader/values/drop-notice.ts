@@ -6,7 +6,7 @@
  * The notice is soft state, so a new leader gives it again before it drops anything.
  */
 import type { LeaderCause } from '../../../domain/health/reasons.ts';
-import { roomOf, streamShares } from '../../../domain/values/stream-room.ts';
+import { capacityForUse, streamShares } from '../../../domain/values/stream-capacity.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
 import type { Uploads } from './uploads.ts';
 
@@ -41,7 +41,7 @@ export class DropNotice {
     const [{ load }, known] = [this.#keeper, this.#notice];
     const now = this.#leader.options.clock.now();
     if (load === null) this.#notice = null;
-    else if (load.liveBytes > streamShares.notice * load.bytesMax || this.#uploads.isRoomWanted)
+    else if (load.liveBytes > streamShares.notice * load.bytesMax || this.#uploads.isCapacityWanted)
       this.#notice = { since: known?.since ?? now, shortAt: now, bytesMax: load.bytesMax };
     else if (known !== null && (now >= known.shortAt + NOTICE_MS || load.bytesMax > known.bytesMax))
       this.#notice = null;
@@ -53,7 +53,7 @@ export class DropNotice {
     this.update();
     const { load } = this.#keeper;
     if (this.#notice === null || load === null) return false;
-    const isRefusing = hasRefused || roomOf('payload', load).live <= 0;
+    const isRefusing = hasRefused || capacityForUse('payload', load).live <= 0;
     const { since } = this.#notice;
     const { clock, roster, author } = this.#leader.options;
     const own = roster.get(author.id);

@@ -3,7 +3,7 @@ import type { Coroutine } from '../../../coroutine.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { StreamDrops, type StreamPressure } from '../../../domain/retention/stream-drops.ts';
 import { DROP_BATCH_MAX } from '../../../domain/settings/retention.ts';
-import { neededBytesOf, streamShares } from '../../../domain/values/stream-room.ts';
+import { neededBytesOf, streamShares } from '../../../domain/values/stream-capacity.ts';
 import type { DropNotice } from './drop-notice.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
 

@@ -15,7 +15,7 @@ import {
 } from '../../../domain/base/stored-value.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { decideMerge, editedStateOf } from '../../../domain/cold/merged-edits.ts';
-import { roomOf } from '../../../domain/values/stream-room.ts';
+import { capacityForUse } from '../../../domain/values/stream-capacity.ts';
 import { Abandoned, type Coroutine } from '../../../coroutine.ts';
 import type { BackgroundLoop } from './background-loop.ts';
 import { placeOfValue } from './places.ts';
@@ -60,7 +60,7 @@ export class EditMerger {
     if (leader.state.format >= formatFor.largeEdits) keeper.run(this.#survey(), () => undefined);
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return !this.#isAbove(REFUSED_SHARE);
   }
 
@@ -132,7 +132,7 @@ export class EditMerger {
       this.#forget(id);
       return null;
     }
-    const { live, fill } = roomOf('payload', stream);
+    const { live, fill } = capacityForUse('payload', stream);
     if (stored.bytes > Math.min(live, fill)) throw new Abandoned();
     const text = yield* this.#textOf(stored);
     if (text === null) return null;

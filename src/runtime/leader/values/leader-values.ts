@@ -13,10 +13,10 @@ import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import { isLargeValue, type LargeValue, type UploadedValue } from '../../../domain/base/stored-value.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
-import { hasRoomToRecall } from '../../../domain/capacity/waking-limits.ts';
+import { hasCapacityToRecall } from '../../../domain/capacity/waking-limits.ts';
 import { requirementOf } from '../../../domain/placement/pending-task.ts';
-import { roomOf } from '../../../domain/values/stream-room.ts';
-import { freesStream } from '../../../domain/capacity/room-wait.ts';
+import { capacityForUse } from '../../../domain/values/stream-capacity.ts';
+import { freesStream } from '../../../domain/capacity/capacity-wait.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import { takeBack } from '../../../domain/tasks/decide-attempts.ts';
 import { firstEntry } from '../../../lib/first-entry.ts';
@@ -96,7 +96,7 @@ export class LeaderValues {
   recaller: Recaller | null = null;
   /** What placement and dispatch ask about tasks that need the stream. */
   readonly recalls = {
-    canRecall: (): boolean => this.recaller?.canRecall !== false && this.#hasRoomToRecall,
+    canRecall: (): boolean => this.recaller?.canRecall !== false && this.#hasCapacityToRecall,
     isUnreadable: (task: Task): boolean => this.keeper.damage.obstacleTo(task) !== null,
     isRecalling: (id: TaskId): boolean => this.recaller?.isRecalling(id) === true,
     baseTextsOf: (id: TaskId): BaseTexts => this.bases.of(id),
@@ -129,19 +129,22 @@ export class LeaderValues {
     const { load } = this.keeper;
     return {
       bytes: this.#mover?.idleBytes ?? 0,
-      isStreamFull: load !== null && roomOf('segments', load).live <= 0,
+      isStreamFull: load !== null && capacityForUse('segments', load).live <= 0,
     };
   }
 
-  get #hasRoomToRecall(): boolean {
+  get #hasCapacityToRecall(): boolean {
     const { state, options } = this.#leader;
-    return hasRoomToRecall({ state, settings: options.settings }, this.idleBacklog);
+    return hasCapacityToRecall({ state, settings: options.settings }, this.idleBacklog);
   }
 
   /** Whether a result of this size fits beside what cannot be evicted. */
-  willHaveRoomForResult(bytes: number): boolean {
+  willHaveCapacityForResult(bytes: number): boolean {
     const { load } = this.keeper;
-    return load !== null && bytes <= roomOf('result', load).live + this.#drops.droppableBytes(load.bytesMax);
+    return (
+      load !== null &&
+      bytes <= capacityForUse('result', load).live + this.#drops.droppableBytes(load.bytesMax)
+    );
   }
 
   /** Whether to take an edit of a large state. Otherwise its agent uploads the whole text, which also replaces a base that is lost. */
@@ -149,7 +152,7 @@ export class LeaderValues {
     const { state } = this.#leader;
     return (
       state.format >= formatFor.largeEdits &&
-      this.#merger?.hasRoom === true &&
+      this.#merger?.hasCapacity === true &&
       placeOfValue(state, before).records.length > 0 &&
       after.bytes <= this.uploads.valueBytesMax
     );
@@ -178,8 +181,10 @@ export class LeaderValues {
     if (this.#mover === null) return 0;
     if (!this.#mover.isStuck) return Infinity;
     const { load } = this.keeper;
-    const room = load && roomOf('segments', load);
-    return room !== null && room.live > 0 && this.keeper.writeFault === null ? this.#mover.idleBytes : 0;
+    const capacity = load && capacityForUse('segments', load);
+    return capacity !== null && capacity.live > 0 && this.keeper.writeFault === null
+      ? this.#mover.idleBytes
+      : 0;
   }
 
   /** Call after each commit. */
@@ -248,7 +253,7 @@ export class LeaderValues {
     const damage = this.keeper.damage.obstacleTo(task);
     if (damage !== null || requirementOf(task).isCold !== true) return damage;
     if (this.recaller?.canRecall === false) return 'the value stream cannot be used';
-    return this.#hasRoomToRecall
+    return this.#hasCapacityToRecall
       ? null
       : 'memory has no room for it until idle tasks have moved to the value stream';
   }

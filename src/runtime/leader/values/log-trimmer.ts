@@ -13,7 +13,7 @@ import { idOf } from '../../../domain/fleet/task-table.ts';
 import { logKinds } from '../../../domain/values/logs.ts';
 import { segmentBytes, segmentsOf } from '../../../domain/values/segments.ts';
 import { removesTasks } from '../../../domain/archive/moved-tasks.ts';
-import { neededBytesOf } from '../../../domain/values/stream-room.ts';
+import { neededBytesOf } from '../../../domain/values/stream-capacity.ts';
 
 /** The share of `keptBytesMax` up to which tails may fill the fleet while they cannot move. It is below that of a degraded fleet. */
 const STUCK_SHARE = 0.85;

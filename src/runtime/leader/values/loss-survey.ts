@@ -7,7 +7,7 @@ import type { Findings } from '../../../domain/cold/losses.ts';
 import { lacksAny, lowestLive } from '../../../domain/values/apply-values.ts';
 import { bySequence, needsOfSegments, needsOfRecords } from '../../../domain/values/needs.ts';
 import type { Need } from '../../../domain/values/values-model.ts';
-import { mismatchOf, type StreamFacts } from '../../../domain/values/stream-room.ts';
+import { mismatchOf, type StreamFacts } from '../../../domain/values/stream-capacity.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { OpenOutcome } from '../../../ports.ts';
 import { Abandoned, answerTo, attempt, inLanes, type Coroutine } from '../../../coroutine.ts';

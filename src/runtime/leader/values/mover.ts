@@ -8,7 +8,7 @@ import {
   type Plan,
   type WrittenPlan,
 } from '../../../domain/cold/departures.ts';
-import { roomOf } from '../../../domain/values/stream-room.ts';
+import { capacityForUse } from '../../../domain/values/stream-capacity.ts';
 import { Abandoned, inLanes, type Coroutine } from '../../../coroutine.ts';
 import type { BackgroundLoop } from './background-loop.ts';
 import { Candidates, type Leaver } from './candidates.ts';
@@ -101,9 +101,9 @@ export class Mover {
   *#writeBatch(writer: RecordWriter, stream: UsableStream, taken: Leaver[]): Coroutine<WrittenPlan[]> {
     const [keeper, candidates] = [this.#keeper, this.#candidates];
     const { state, options } = this.#leader;
-    const { live, fill } = roomOf('segments', stream);
-    const room = Math.min(live, fill);
-    if (room <= 0) throw new Abandoned();
+    const { live, fill } = capacityForUse('segments', stream);
+    const capacity = Math.min(live, fill);
+    if (capacity <= 0) throw new Abandoned();
     const packs = new PackWriter(keeper.recordBytes);
     const written: WrittenPlan[] = [];
     const planOf = this.#planOf.bind(this);
@@ -117,7 +117,7 @@ export class Mover {
         const isFirst = !seen.has(candidate.id);
         seen.add(candidate.id);
         if (isFirst) yield planned;
-        if (taken.length >= BATCH_TASKS_MAX || packs.bytes >= Math.min(BATCH_BYTES, room)) return;
+        if (taken.length >= BATCH_TASKS_MAX || packs.bytes >= Math.min(BATCH_BYTES, capacity)) return;
       }
     }
     yield* inLanes(plans(), LANES, function* ([task, wanted]) {

@@ -12,7 +12,7 @@ import {
 import { editedStateOf } from '../../../domain/cold/merged-edits.ts';
 import { lengthOf } from '../../../domain/values/apply-values.ts';
 import { editedLength } from '../../../lib/text-edit.ts';
-import { roomWaitOf } from '../../../domain/capacity/room-wait.ts';
+import { capacityWaitOf } from '../../../domain/capacity/capacity-wait.ts';
 import { noSchedule } from '../../../domain/schedules/decide-schedules.ts';
 import { isResumable } from '../../../domain/tasks/late-results.ts';
 import { noTask } from '../../../domain/tasks/missing-task.ts';
@@ -110,7 +110,7 @@ export function isCurrent(
   const attempt = currentAttempt(task);
   if (attempt?.attempt !== named.attempt || attempt.agent !== agent) return false;
   if (attempt.incarnation !== named.incarnation) return false;
-  if (attempt.end === null || roomWaitOf(task) === 'held') return true;
+  if (attempt.end === null || capacityWaitOf(task) === 'held') return true;
   return isResumable(state, attempt, { id: task.spec.id, attempt: named.attempt });
 }
 

@@ -9,7 +9,7 @@
 import { Abandoned, type Coroutine } from '../../../coroutine.ts';
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import type { Reference } from '../../../domain/base/stored-value.ts';
-import type { StreamFacts, StreamLoad } from '../../../domain/values/stream-room.ts';
+import type { StreamFacts, StreamLoad } from '../../../domain/values/stream-capacity.ts';
 import { digestOf } from '../../../wire/encoding/digest.ts';
 
 /** Both methods throw `Abandoned` if the stream cannot be used, or the lease has ended. */

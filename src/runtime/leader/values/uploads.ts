@@ -5,7 +5,12 @@
 import { invalid, problem, type Problem } from '../../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { PREVIEW_LENGTH } from '../../../domain/values/references.ts';
-import { lackOfRoom, roomOf, streamShares, type StreamWriter } from '../../../domain/values/stream-room.ts';
+import {
+  lackOfCapacity,
+  capacityForUse,
+  streamShares,
+  type StreamWriter,
+} from '../../../domain/values/stream-capacity.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Incoming, Unavailable } from '../../../ports.ts';
@@ -90,7 +95,7 @@ export class Uploads {
   }
 
   /** Whether `takeWanted` has anything to return. */
-  get isRoomWanted(): boolean {
+  get isCapacityWanted(): boolean {
     return this.#wanted.size > 0;
   }
 
@@ -186,7 +191,7 @@ export class Uploads {
     )
       return busy;
     if (this.#uploads.size >= UPLOADS_MAX) this.forgetExpired();
-    const refusal = held === null ? this.#refusalOfRoom(from, bytes) : null;
+    const refusal = held === null ? this.#refusalOfCapacity(from, bytes) : null;
     if (refusal !== null || facts === null || this.#uploads.size >= UPLOADS_MAX) return refusal ?? busy;
     this.#uploads.set(key, {
       role: from.role,
@@ -208,11 +213,11 @@ export class Uploads {
   }
 
   /** Whether agents could upload this many bytes now. If the stream's size is unknown, only an upload can tell. */
-  hasRoomForResult(bytes: number, isEnding: boolean): boolean {
+  hasCapacityForResult(bytes: number, isEnding: boolean): boolean {
     return this.#refusalOfFull(writerOf({ role: 'agent', isEnding }), bytes) === null;
   }
 
-  #refusalOfRoom(from: Uploader, bytes: number): Problem | null {
+  #refusalOfCapacity(from: Uploader, bytes: number): Problem | null {
     const { role } = from;
     const { facts } = this.#keeper;
     const peers = this.#current().filter((each) => each.value === null && each.role === role);
@@ -239,7 +244,7 @@ export class Uploads {
   }
 
   #refusalOfFull(writer: StreamWriter, bytes: number): Problem | null {
-    const why = this.#lackOfRoom(writer, bytes);
+    const why = this.#lackOfCapacity(writer, bytes);
     if (why === null) return null;
     this.#keeper.foundFull(why);
     return problem('LIMIT_REACHED', `the value stream ${why}`);
@@ -249,7 +254,7 @@ export class Uploads {
    * The uploads that the ledger does not know yet count as if it did. But nothing is dropped for an unfinished one, which may never
    * arrive. A finished one counts, since its request may be waiting for the refused value.
    */
-  #lackOfRoom(writer: StreamWriter, bytes: number): string | null {
+  #lackOfCapacity(writer: StreamWriter, bytes: number): string | null {
     const { load } = this.#keeper;
     if (load === null) return null;
     const unrecorded = this.#current().filter(({ isRecorded }) => !isRecorded);
@@ -258,9 +263,9 @@ export class Uploads {
       liveBytes: load.liveBytes + sumOf(unrecorded, (each) => each.bytes),
     };
     const finished = sumOf(unrecorded, (each) => each.value?.bytes ?? 0);
-    const excess = bytes + finished - roomOf(writer, load).live;
+    const excess = bytes + finished - capacityForUse(writer, load).live;
     if (excess > 0 && this.#wanted.size < UNFINISHED_MAX) this.#wanted.add(load.liveBytes - excess);
-    return lackOfRoom(writer, { ...load, ...promised }, bytes);
+    return lackOfCapacity(writer, { ...load, ...promised }, bytes);
   }
 
   #add(upload: Upload, { bytes, offset = 0, data = '' }: UploadMessage, message: Incoming): void {

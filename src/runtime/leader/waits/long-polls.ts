@@ -46,7 +46,7 @@ export class LongPolls {
    */
   forOutcomes(message: Incoming, ids: readonly TaskId[], waitMs: number): void {
     const { clock, outcomes, requestQueue, awaited } = this.#options;
-    if (!outcomes.hasRoomFor(ids.length)) {
+    if (!outcomes.hasCapacityFor(ids.length)) {
       requestQueue.refuse(message, tooManyWait);
       return;
     }

@@ -49,7 +49,7 @@ export class OutcomeWaits {
     this.#onLargeResult = onLargeResult;
   }
 
-  hasRoomFor(count: number): boolean {
+  hasCapacityFor(count: number): boolean {
     return this.#count + count <= WAITS_MAX;
   }
 
@@ -61,7 +61,7 @@ export class OutcomeWaits {
   open(asked: TaskId, waiter: Waiter): Subscription {
     const task = this.#kept.latest(asked);
     if (task === undefined) throw new ConclaveError('NOT_FOUND', noTask(asked, this.#state));
-    if (!isEnded(task) && !this.hasRoomFor(1)) throw errorOf(tooManyWait);
+    if (!isEnded(task) && !this.hasCapacityFor(1)) throw errorOf(tooManyWait);
     const wait: OutcomeWait = { asked, id: task.spec.id, waiter, close: () => this.#close(wait) };
     this.#count += 1;
     this.#file(wait);

@@ -1,5 +1,5 @@
 /** Wakes the leader when the state's next timer is due in ledger time. `decideTimer` decides what a due timer does. */
-import type { ArchiveRoom } from '../../../domain/base/decision.ts';
+import type { ArchiveCapacity } from '../../../domain/base/decision.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { Timers, type Timer } from '../../../domain/fleet/timers.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
@@ -12,7 +12,7 @@ export interface AlarmOptions extends Pick<LeaderOptions, 'clock' | 'settings' |
   /** Ledger time of the open entry. Timers due by then can be decided in that entry. */
   readonly openAt: () => number;
   readonly isAwaited: (id: TaskId) => boolean;
-  readonly archive: ArchiveRoom;
+  readonly archive: ArchiveCapacity;
   /** Called when a timer may be due. */
   readonly onRing: () => void;
 }

@@ -1,7 +1,7 @@
 /** The leader's part of retention: which results clients wait for, and how results and old keys are evicted for new work. */
 import { tasksRemovedBy } from '../../../domain/archive/moved-tasks.ts';
-import type { ArchiveRoom } from '../../../domain/base/decision.ts';
-import { decideDropForRoom, lacksRoomFor } from '../../../domain/retention/decide-drops.ts';
+import type { ArchiveCapacity } from '../../../domain/base/decision.ts';
+import { decideDropForCapacity, lacksCapacityFor } from '../../../domain/retention/decide-drops.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { BLOCKED_PAUSE_MS } from '../../../domain/settings/retention.ts';
 import { isFullOfResults } from '../../../domain/retention/task-retention.ts';
@@ -14,13 +14,13 @@ type RetainingLeader = Pick<
   WatchingLeader,
   'options' | 'state' | 'committer' | 'context' | 'whileLeading'
 > & {
-  readonly archiver: ArchiveRoom & { wantRoom(tasks: number): void };
+  readonly archiver: ArchiveCapacity & { wantCapacity(tasks: number): void };
 };
 
 export class LeaderRetention {
   readonly awaited: AwaitedResults;
   readonly #leader: RetainingLeader;
-  /** Monotonic time at which `makeRoom` last found nothing to drop. */
+  /** Monotonic time at which `freeCapacity` last found nothing to drop. */
   #blockedAt = -Infinity;
   /** The same for `trimKeys`. */
   #keysBlockedAt = -Infinity;
@@ -72,17 +72,17 @@ export class LeaderRetention {
   }
 
   /** Call before deciding on new work that adds up to `tasks` tasks. Drops results rather than have it refused. */
-  makeRoom(tasks: number): void {
+  freeCapacity(tasks: number): void {
     const leader = this.#leader;
     const { clock, settings } = leader.options;
     const fleet = { state: leader.state, settings, archive: leader.archiver };
-    while (lacksRoomFor(fleet, tasks) && clock.now() >= this.#blockedAt + BLOCKED_PAUSE_MS) {
+    while (lacksCapacityFor(fleet, tasks) && clock.now() >= this.#blockedAt + BLOCKED_PAUSE_MS) {
       const before = leader.state.tasks.size;
-      leader.whileLeading('retention', () => decideDropForRoom(leader.context(), tasks));
+      leader.whileLeading('retention', () => decideDropForCapacity(leader.context(), tasks));
       if (leader.state.tasks.size < before) continue;
       this.#blockedAt = clock.now();
       break;
     }
-    if (lacksRoomFor(fleet, tasks)) leader.archiver.wantRoom(tasks);
+    if (lacksCapacityFor(fleet, tasks)) leader.archiver.wantCapacity(tasks);
   }
 }

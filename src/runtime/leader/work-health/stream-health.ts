@@ -3,7 +3,7 @@ import { byteSize } from '../../../lib/byte-size.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { commandText, type WorkFinding } from '../../../domain/base/work-problems.ts';
-import { streamShares, type StreamLoad } from '../../../domain/values/stream-room.ts';
+import { streamShares, type StreamLoad } from '../../../domain/values/stream-capacity.ts';
 import { announcedHolding } from '../../heartbeats/announcements.ts';
 import type { LeaderOptions } from '../options.ts';
 import type { DropNotice } from '../values/drop-notice.ts';
@@ -14,7 +14,7 @@ import { withStreamWaits } from './stream-waits.ts';
 export interface StreamLeader {
   readonly options: LeaderOptions;
   readonly state: FleetState;
-  readonly room: { readonly queue: { readonly streamSize: number } };
+  readonly capacityWatch: { readonly queue: { readonly streamSize: number } };
   readonly values: {
     readonly keeper: StreamKeeper;
     readonly notice: DropNotice;
@@ -45,10 +45,10 @@ export class StreamHealth {
 
   /** If there are two findings, only the second names the tasks. */
   check(): StreamFindings {
-    const { options, state, room, values } = this.#leader;
+    const { options, state, capacityWatch, values } = this.#leader;
     const { fleet, valueStream: stream } = options.subjects;
     const { problem, fullness, load } = values.keeper;
-    const waits = { fleet, stream, state, waiting: room.queue.streamSize };
+    const waits = { fleet, stream, state, waiting: capacityWatch.queue.streamSize };
     const full = problem === null && fullness !== null ? this.#finding(fullness, 'write less to it') : null;
     const blocked = withStreamWaits(problem ?? full, {
       ...waits,

@@ -198,7 +198,7 @@ export class WorkHealth {
 }
 
 interface CheckedLeader extends StreamLeader {
-  readonly room: StreamLeader['room'] & { readonly capacity: Capacity };
+  readonly capacityWatch: StreamLeader['capacityWatch'] & { readonly capacity: Capacity };
   readonly inspectedStreams: InspectedStreams;
   readonly placement: Pick<Placement, 'queueHeads' | 'avoidance' | 'daemons'>;
   readonly liveness: { readonly stateOf: WorkHealthOptions['memberState'] };
@@ -209,7 +209,7 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
     ...leader.options,
     fleet: leader.options.subjects.fleet,
     state: leader.state,
-    capacity: () => leader.room.capacity,
+    capacity: () => leader.capacityWatch.capacity,
     ledgerBytesMax: leader.options.ledger.broker?.bytesMax,
     inspected: () => leader.inspectedStreams,
     archive: () => ({

@@ -65,7 +65,7 @@ export class Flows {
     const to = this.isByKind && member !== undefined ? kindOf(member.profile).name : agent;
     const pair = `${spec.type} ${to}`;
     this.#pairs.advance(at);
-    const second = this.#pairs.hasRoomFor(pair) ? this.#pairs.at(at, pair) : this.#others.at(at);
+    const second = this.#pairs.hasCapacityFor(pair) ? this.#pairs.at(at, pair) : this.#others.at(at);
     second.assigned += 1;
   }
 }

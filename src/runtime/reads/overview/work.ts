@@ -178,11 +178,11 @@ function reasonFor(
     };
   const [hold] = holdsOf(shop.state, oldest, shop.at);
   if (hold !== undefined) return { state: 'waits', why: `${hold.scope} ${verb('is', 'was')} at its limit` };
-  return { state: 'waits', why: roomText(requirement, shop) };
+  return { state: 'waits', why: capacityText(requirement, shop) };
 }
 
 /** Why capable agents are not taking the task. */
-function roomText(requirement: Requirement, { able, verb }: Workshop): string {
+function capacityText(requirement: Requirement, { able, verb }: Workshop): string {
   if (requirement.agent !== undefined) return `${verb('waits', 'waited')} for agent ${requirement.agent}`;
   const capable = able.filter(({ ability }) => canTake(ability, requirement));
   const present = sumOf(capable, (each) => each.present);

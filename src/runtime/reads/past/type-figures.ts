@@ -55,7 +55,7 @@ export class TypeFigures {
     { from, stepMs, steps }: Record<'from' | 'stepMs' | 'steps', number>,
     state: FleetState,
   ): Omit<TypeHistory, 'deployments'> | null {
-    if (!this.#minutes.hasRoomFor(type)) return null;
+    if (!this.#minutes.hasCapacityFor(type)) return null;
     const zeros = (): number[] => Array.from({ length: steps }, () => 0);
     const sums = { completed: zeros(), failed: zeros(), calls: zeros(), rejected: zeros() };
     for (const minute of this.#minutes.buckets(from, type)) {

@@ -15,7 +15,7 @@ export interface ReadyTasks {
 }
 
 /** What the limits have left in one scope. */
-interface Room {
+interface LimitCapacity {
   places: number;
   cost: number;
 }
@@ -53,14 +53,14 @@ function admitted(
 
 /** Returns a function that says whether one more task of a type could start, and takes the capacity that it needs. */
 function admission(state: FleetState, running: RunningCounts, now: number): (task: Task) => boolean {
-  const rooms = new Map<string, Room>();
+  const capacities = new Map<string, LimitCapacity>();
   /** By group and capabilities. Null for tasks that are paused. */
-  const needs = new Map<string, readonly Room[] | null>();
-  const needsOf = ({ spec }: Task): Room[] | null => {
+  const needs = new Map<string, readonly LimitCapacity[] | null>();
+  const needsOf = ({ spec }: Task): LimitCapacity[] | null => {
     if (pauseOfTask(state, spec) !== undefined) return null;
     return limitsOf(state, spec).map((limit) => {
       const scope = countedScopeOf(limit.name, spec);
-      return getOrMake(rooms, `${limit.name} ${scope}`, () => ({
+      return getOrMake(capacities, `${limit.name} ${scope}`, () => ({
         places: (limit.running ?? Infinity) - running.in(scope),
         cost: (limit.rate?.starts ?? Infinity) - startedIn(limit, scope, now),
       }));
@@ -73,10 +73,11 @@ function admission(state: FleetState, running: RunningCounts, now: number): (tas
       spec.requiredCapabilities.length === 0 ? group : [group, ...spec.requiredCapabilities].join(' ');
     const needed = getOrMake(needs, key, () => needsOf(task));
     const cost = costOf(spec);
-    if (needed === null || needed.some((room) => room.places < 1 || room.cost < cost)) return false;
-    for (const room of needed) {
-      room.places -= 1;
-      room.cost -= cost;
+    if (needed === null || needed.some((capacity) => capacity.places < 1 || capacity.cost < cost))
+      return false;
+    for (const capacity of needed) {
+      capacity.places -= 1;
+      capacity.cost -= cost;
     }
     return true;
   };

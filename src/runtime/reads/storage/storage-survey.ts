@@ -18,7 +18,7 @@ import type { QueriesSource } from '../queries-source.ts';
 import { noBytes, totalOf, usageOf, type BytesByKind, type TaskUsage } from './task-usage.ts';
 
 type Sizes = StorageView['other'];
-type Source = Pick<QueriesSource, 'state' | 'capacity' | 'streamRoom'>;
+type Source = Pick<QueriesSource, 'state' | 'capacity' | 'streamCapacity'>;
 /** The bytes by which the lists of types and tasks are ordered and cut. */
 type Ranking = 'all' | 'stream';
 type Measured = Map<number, WeakMap<CompressedTask, TaskUsage>>;
@@ -78,11 +78,11 @@ export class StorageSurvey {
 
   *#slices(): Generator<undefined, StorageView> {
     const state = this.#source.state();
-    const room = roomIn(this.#source);
+    const capacity = capacityIn(this.#source);
     const pass = new Pass(state, this.#measured, this.#ranking);
     while (!pass.visitSome()) yield;
     this.#measured = pass.measured;
-    return { ...room, ...breakdownOf(pass.types, room, this.#ranking), largest: pass.largest.rows() };
+    return { ...capacity, ...breakdownOf(pass.types, capacity, this.#ranking), largest: pass.largest.rows() };
   }
 }
 
@@ -218,13 +218,13 @@ function sizesOf({ memory, stream }: Stored): Sizes & Pick<StorageView, 'kinds'>
   };
 }
 
-type Room = Pick<StorageView, 'memory' | 'stream'>;
+type StorageCapacity = Pick<StorageView, 'memory' | 'stream'>;
 
 function breakdownOf(
   types: ReadonlyMap<string, Sum>,
-  { memory, stream }: Room,
+  { memory, stream }: StorageCapacity,
   ranking: Ranking,
-): Omit<StorageView, keyof Room | 'largest'> {
+): Omit<StorageView, keyof StorageCapacity | 'largest'> {
   const all = new Sum();
   for (const sum of types.values()) all.add(sum.memory, sum.stream);
   const { kinds, memoryBytes, streamBytes } = sizesOf(all);
@@ -241,7 +241,7 @@ function breakdownOf(
   };
 }
 
-function roomIn(source: Source): Room {
+function capacityIn(source: Source): StorageCapacity {
   const state = source.state();
   const usedBytes = Math.ceil(usedBytesOf(state));
   const maxBytes = source.capacity?.()?.limits.find(({ setting }) => setting === 'keptBytesMax')?.max ?? null;
@@ -252,7 +252,7 @@ function roomIn(source: Source): Room {
     freeBytes: maxBytes === null ? null : Math.max(0, maxBytes - usedBytes),
   };
   if (state.valueStream === null) return { memory, stream: null };
-  const told = source.streamRoom?.();
+  const told = source.streamCapacity?.();
   const stream = {
     liveBytes: state.liveValueBytes,
     ...(state.archiveBytes > 0 && { archiveBytes: state.archiveBytes }),

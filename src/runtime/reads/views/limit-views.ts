@@ -1,6 +1,6 @@
 /** The views of limits. Their cost grows with running tasks and active groups, not with the backlog. */
 import type { FleetLimit } from '../../../domain/limits/limits-model.ts';
-import { roomAtIn, startedIn } from '../../../domain/limits/limits.ts';
+import { capacityAtIn, startedIn } from '../../../domain/limits/limits.ts';
 import { RunningCounts } from '../../../domain/limits/running-counts.ts';
 import { costOf, EVERYTHING, isGroupScope, isKindScope, kindScopeOf } from '../../../domain/limits/scopes.ts';
 import type { Task } from '../../../domain/base/state.ts';
@@ -59,7 +59,7 @@ export class LimitViews {
     const { waiting, oldest } = this.#backlogOf(name);
     const active = this.#running.in(name);
     const cost = Math.min(oldest === undefined ? 1 : costOf(oldest.spec), limit.rate?.starts ?? 1);
-    const fitsAt = roomAtIn(limit, name, this.#now, cost);
+    const fitsAt = capacityAtIn(limit, name, this.#now, cost);
     const roomAt = fitsAt > this.#now ? fitsAt : null;
     const isFull = roomAt !== null || active >= (limit.running ?? Infinity);
     return { name, active, started: startedIn(limit, name, this.#now), waiting, isFull, roomAt };

@@ -64,11 +64,11 @@ export function storedOutputPage(
   if (first === undefined) return { attempts: [], isCut: true };
   const attempts = new Map<number, { readonly chunks: string[]; record?: ClosingRecord }>();
   const since = task.storedOutput?.since ?? 1;
-  let [room, next] = [Math.min(lengthMax, PAGE_LENGTH_MAX), first.index];
+  let [capacity, next] = [Math.min(lengthMax, PAGE_LENGTH_MAX), first.index];
   for (let item: Numbered | undefined = first; item !== undefined; item = items.at((next += 1))) {
-    room -= ('text' in item ? item.text.length : 0) + (attempts.has(item.attempt) ? 0 : RECORD_LENGTH);
+    capacity -= ('text' in item ? item.text.length : 0) + (attempts.has(item.attempt) ? 0 : RECORD_LENGTH);
     // A page ends before a hole, so that the next one reports it.
-    if (item !== first && (room < 0 || (first.attempt < since && item.attempt >= since))) break;
+    if (item !== first && (capacity < 0 || (first.attempt < since && item.attempt >= since))) break;
     const listed = attempts.get(item.attempt) ?? { chunks: [] };
     attempts.set(item.attempt, listed);
     if ('text' in item) listed.chunks.push(item.text);

@@ -89,7 +89,7 @@ export class StepNames {
   }
 
   /** Whether the task is so far from its limit that it can afford records which only improve a replay. */
-  get hasSpareRoom(): boolean {
+  get hasSpareCapacity(): boolean {
     return this.#count < this.#countMax * SPARE_SHARE;
   }
 
@@ -163,7 +163,7 @@ export class StepNames {
   reserveSpare(part: string): boolean {
     const { parts } = this.#bounds;
     if (this.#saved.has(part)) return true;
-    if (parts === 0) return this.hasSpareRoom && this.#take(part);
+    if (parts === 0) return this.hasSpareCapacity && this.#take(part);
     return this.#records.parts + this.#addedParts.add(part).size <= parts;
   }
 

@@ -64,15 +64,15 @@ async function run(described: Ask, operation: Operation): Promise<End> {
   const { journal } = described;
   const { mailbox } = journal;
   const { name, saved } = operation;
-  const hasRoom = (): boolean => mailbox.open.size < OPEN_CHILDREN_MAX;
+  const hasCapacity = (): boolean => mailbox.open.size < OPEN_CHILDREN_MAX;
   const isMissing = !mailbox.votes.has(name) && !mailbox.open.has(name);
   const moved = isMissing ? refusalOfMovedVote(journal, name, described.question) : null;
   if (moved !== null) return journal.fail(moved, operation);
-  while (isMissing && !hasRoom())
+  while (isMissing && !hasCapacity())
     await journal.park(operation, {
-      note: waitNotes.roomForVote(name),
+      note: waitNotes.capacityForVote(name),
       keys: () => [],
-      arrivedAt: () => (hasRoom() ? 0 : null),
+      arrivedAt: () => (hasCapacity() ? 0 : null),
     });
   if (isMissing && journal.cancelledAt(operation) === null) open(described, operation);
   const arrivedAt = (): number | null => mailbox.votes.get(name)?.at ?? null;

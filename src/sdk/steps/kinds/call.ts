@@ -117,8 +117,8 @@ async function run(call: Call, operation: Operation, allChildren: () => Promise<
     const children =
       all === null ? await childrenOf(call, due, record.submitted) : due.map((i) => all[i] as Child);
     // Another call may have taken the capacity while the schemas were awaited.
-    const room = OPEN_CHILDREN_MAX - journal.mailbox.open.size;
-    if (operation.isOpen) submit(call, operation, record, { children: children.slice(0, room), due });
+    const capacity = OPEN_CHILDREN_MAX - journal.mailbox.open.size;
+    if (operation.isOpen) submit(call, operation, record, { children: children.slice(0, capacity), due });
     await journal.park(operation, waitOf(call, operation, record));
     const ends = endsOf(call, record);
     if (record.outcomes.length + ends.length === record.count) return finished(call, operation, record, ends);
@@ -164,8 +164,8 @@ function dueOf(call: Call, record: CallRecord): number[] {
   const missing = indexes(record.outcomes.length, record.submitted).filter(
     (i) => !children.has(keyOf(call, i)) && !open.has(keyOf(call, i)),
   );
-  const room = Math.max(0, OPEN_CHILDREN_MAX - open.size - missing.length);
-  return [...missing, ...indexes(record.submitted, Math.min(record.count, record.submitted + room))];
+  const capacity = Math.max(0, OPEN_CHILDREN_MAX - open.size - missing.length);
+  return [...missing, ...indexes(record.submitted, Math.min(record.count, record.submitted + capacity))];
 }
 
 /** Splits the children into changes that each fit into one report. */

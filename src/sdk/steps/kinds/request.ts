@@ -173,14 +173,14 @@ async function sent(
   };
   const changes = await changesOf(fields);
   await journal.requireFormat(format, `${kind} ${key}`);
-  const hasRoom = (): boolean => open.size < OPEN_CHILDREN_MAX;
+  const hasCapacity = (): boolean => open.size < OPEN_CHILDREN_MAX;
   const { until = Infinity } = waiting;
-  while (!hasRoom()) {
+  while (!hasCapacity()) {
     await journal.park(operation, {
       note: note(key),
       until,
       keys: () => [],
-      arrivedAt: () => (hasRoom() ? 0 : null),
+      arrivedAt: () => (hasCapacity() ? 0 : null),
       beginning: { value: { ...waiting, isUnsent: true } },
     });
     if (until <= journal.attempt.now()) return timedOut(key, question);

@@ -58,7 +58,7 @@ export function neededBytesOf({ liveValueBytes, archivedRunBytes }: FleetState):
 }
 
 /** The bytes that a writer may add: before the live bytes have their share, and before the stream is full. */
-export function roomOf(
+export function capacityForUse(
   writer: StreamWriter,
   load: StreamLoad,
 ): { readonly live: number; readonly fill: number } {
@@ -70,15 +70,15 @@ export function roomOf(
 }
 
 /** What only the leader knows of the stream's space. */
-export interface StreamRoom {
+export interface StreamCapacity {
   readonly garbageBytes: number;
   readonly maxBytes: number;
   /** For payloads, which are refused first. */
   readonly freeBytes: number;
 }
 
-export function streamRoomOf(load: StreamLoad, archivedRunBytes = 0): StreamRoom {
-  const { live, fill } = roomOf('payload', load);
+export function streamCapacityOf(load: StreamLoad, archivedRunBytes = 0): StreamCapacity {
+  const { live, fill } = capacityForUse('payload', load);
   // A heartbeat with any other number would be invalid.
   const count = (bytes: number): number => Math.floor(Math.min(Math.max(0, bytes), Number.MAX_SAFE_INTEGER));
   return {
@@ -89,8 +89,8 @@ export function streamRoomOf(load: StreamLoad, archivedRunBytes = 0): StreamRoom
 }
 
 /** Why the writer cannot add this many bytes, as a phrase that follows "the value stream", or null. */
-export function lackOfRoom(writer: StreamWriter, load: StreamLoad, bytes: number): string | null {
-  const { live, fill } = roomOf(writer, load);
+export function lackOfCapacity(writer: StreamWriter, load: StreamLoad, bytes: number): string | null {
+  const { live, fill } = capacityForUse(writer, load);
   if (bytes > live) return `is full: tasks need ${load.liveBytes} of its ${load.bytesMax} bytes`;
   if (bytes <= fill) return null;
   return `is full: it holds ${load.bytes} of ${load.bytesMax} bytes, of which tasks need ${load.liveBytes}, because it is written faster than garbage is removed after valueGraceMs`;

@@ -7,7 +7,7 @@
 import { KeyedHeap } from '../../lib/heap.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../base/workflow-bounds.ts';
-import type { DecisionContext, RoomKeeper, Shortfall } from '../base/decision.ts';
+import type { DecisionContext, CapacityKeeper, Shortfall } from '../base/decision.ts';
 import { memberOf, taskOf, type LedgerEvent } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, isEnded, presentMember, type Attempt, type Task } from '../base/state.ts';
@@ -20,7 +20,7 @@ import {
   type LimitedState,
 } from './capacity.ts';
 import { hasChildTasks, Reserve, rootOf } from './reserve.ts';
-import { freesStream, isResultHeld, roomWaitOf, waitsForStream } from './room-wait.ts';
+import { freesStream, isResultHeld, capacityWaitOf, waitsForStream } from './capacity-wait.ts';
 
 /** Tasks that have been called and have not used their capacity yet. More would only be refused again. */
 const CALLED_MAX = 16;
@@ -41,19 +41,19 @@ interface Place {
 /** Asks the attempt's agent to offer the results that it holds. */
 export type OfferRequest = Pick<Attempt, 'agent' | 'incarnation' | 'attempt'> & { readonly id: TaskId };
 
-interface StreamRoom {
+interface StreamCapacity {
   /** Whether the value stream has space for this many bytes. `isEnding`: they are results for which `freesStream` holds. */
   has(bytes: number, isEnding: boolean): boolean;
   /** Whether it will have once ended tasks have been evicted and the garbage is removed, although no open task ends. */
   willHave(bytes: number): boolean;
 }
 
-const unlimited: StreamRoom = { has: () => true, willHave: () => true };
+const unlimited: StreamCapacity = { has: () => true, willHave: () => true };
 
-export class RoomQueue implements RoomKeeper {
+export class CapacityQueue implements CapacityKeeper {
   readonly #fleet: LimitedState;
   readonly #reserve: Reserve;
-  readonly #streamRoom: StreamRoom;
+  readonly #streamCapacity: StreamCapacity;
   readonly #queues = {
     bytes: new KeyedHeap<Place>(goesFirst),
     tasks: new KeyedHeap<Place>(goesFirst),
@@ -72,9 +72,9 @@ export class RoomQueue implements RoomKeeper {
   readonly #waiting = new Set<TaskId>();
   #nextAt = Infinity;
 
-  constructor(fleet: LimitedState, streamRoom = unlimited) {
+  constructor(fleet: LimitedState, streamCapacity = unlimited) {
     this.#fleet = fleet;
-    this.#streamRoom = streamRoom;
+    this.#streamCapacity = streamCapacity;
     this.#reserve = new Reserve(fleet);
     for (const task of fleet.state.tasks.uncompressed()) {
       if (waitsForStream(task) && this.#offerRequestOf(task) !== null) this.#uploads.set(task.spec.id, 0);
@@ -126,7 +126,7 @@ export class RoomQueue implements RoomKeeper {
 
   awaitStream(task: Task, bytes: number, at: number): void {
     const { id } = task.spec;
-    if (roomWaitOf(task) !== 'held') return;
+    if (capacityWaitOf(task) !== 'held') return;
     if (this.#called.delete(id)) this.#streamLookAt = at + STREAM_LOOK_MS;
     this.#dequeue(id);
     this.#uploads.set(id, bytes);
@@ -147,7 +147,7 @@ export class RoomQueue implements RoomKeeper {
     if (event.type === 'task.attemptFailed') {
       this.#called.delete(id);
       this.#enqueue(task);
-    } else if (roomWaitOf(task) === null) {
+    } else if (capacityWaitOf(task) === null) {
       this.#dequeue(id);
       if (!isRunning || event.type === 'task.saved') this.#called.delete(id);
     }
@@ -186,7 +186,7 @@ export class RoomQueue implements RoomKeeper {
       const first = queue.peek();
       if (first === undefined) continue;
       const bytes = sumOf([first.key, ...called], (id) => this.#uploads.get(id) ?? 0);
-      if (!this.#streamRoom.has(bytes, queue === ending)) continue;
+      if (!this.#streamCapacity.has(bytes, queue === ending)) continue;
       if (queue !== smallest || this.#mayOvertake(first.task)) return first.task;
     }
     this.#streamLookAt = at + STREAM_LOOK_MS;
@@ -200,7 +200,7 @@ export class RoomQueue implements RoomKeeper {
   #mayOvertake(task: Task): boolean {
     const oldest = this.#queues.stream.peek();
     if (oldest === undefined || (isResultHeld(task) && task.spec.parent === undefined)) return true;
-    return !this.#streamRoom.willHave(this.#uploads.get(oldest.key) ?? 0);
+    return !this.#streamCapacity.willHave(this.#uploads.get(oldest.key) ?? 0);
   }
 
   /** A value that has gone with its agent needs no capacity, and its task must run again. */
@@ -259,14 +259,14 @@ export class RoomQueue implements RoomKeeper {
   /** Null if nothing is held, or the process that held it has gone. */
   #offerRequestOf(task: Task): OfferRequest | null {
     const last = currentAttempt(task);
-    if (last === undefined || roomWaitOf(task) !== 'held') return null;
+    if (last === undefined || capacityWaitOf(task) !== 'held') return null;
     const { agent, incarnation, attempt } = last;
     const member = presentMember(this.#fleet.state, { id: agent, incarnation });
     return member === undefined ? null : { id: task.spec.id, attempt, agent, incarnation };
   }
 
   #enqueue(task: Task): void {
-    const wait = roomWaitOf(task);
+    const wait = capacityWaitOf(task);
     if (wait === null) return;
     const { id, parent } = task.spec;
     const { ordinal } = rootOf(this.#fleet.state, task);

@@ -1,35 +1,35 @@
-/** Orders agents for placement. A `Room` describes an agent that has a free slot. */
+/** Orders agents for placement. An `AgentCapacity` describes an agent that has a free slot. */
 import type { AgentId } from '../base/ids.ts';
 import { currentAttempt, slotsBesideDaemons, type FleetState, type Member } from '../base/state.ts';
 
-export interface Room {
+export interface AgentCapacity {
   readonly key: AgentId;
   readonly load: number;
   /** The turn of its last assignment. Among equal loads, the agent that has waited longest is next. */
   readonly turn: number;
 }
 
-/** A `Room` with the fields needed to place a task that must run alone. */
-export interface QuietRoom extends Room {
+/** An `AgentCapacity` with the fields needed to place a task that must run alone. */
+export interface QuietCapacity extends AgentCapacity {
   /** On a single-slot agent, every task runs alone. */
   readonly hasOneSlot: boolean;
   readonly used: number;
   readonly busySince: number;
 }
 
-export function isRoomier(a: Room, b: Room): boolean {
+export function hasMoreCapacity(a: AgentCapacity, b: AgentCapacity): boolean {
   if (a.load !== b.load) return a.load < b.load;
   return a.turn === b.turn ? a.key < b.key : a.turn < b.turn;
 }
 
 /** Idle agents first, then those likely to be idle soonest: work that has run long is likely to keep running. */
-export function isQuieter(a: QuietRoom, b: QuietRoom): boolean {
+export function isQuieter(a: QuietCapacity, b: QuietCapacity): boolean {
   if (a.used === 0 || b.used === 0) {
     if (a.used !== b.used) return a.used === 0;
-    return a.hasOneSlot === b.hasOneSlot ? isRoomier(a, b) : a.hasOneSlot;
+    return a.hasOneSlot === b.hasOneSlot ? hasMoreCapacity(a, b) : a.hasOneSlot;
   }
   if (a.busySince !== b.busySince) return a.busySince > b.busySince;
-  return a.used === b.used ? isRoomier(a, b) : a.used < b.used;
+  return a.used === b.used ? hasMoreCapacity(a, b) : a.used < b.used;
 }
 
 /** Ledger time of the member's oldest current assignment other than a daemon, or 0 if it has none or a handler has outlived its attempt. */
@@ -42,7 +42,7 @@ export function busySince({ tasks }: FleetState, member: Member): number {
   return 0;
 }
 
-export function quietRoomOf(state: FleetState, member: Member, room: Room): QuietRoom {
+export function quietCapacityOf(state: FleetState, member: Member, capacity: AgentCapacity): QuietCapacity {
   const hasOneSlot = member.profile.slots === 1;
-  return { ...room, hasOneSlot, used: slotsBesideDaemons(member), busySince: busySince(state, member) };
+  return { ...capacity, hasOneSlot, used: slotsBesideDaemons(member), busySince: busySince(state, member) };
 }

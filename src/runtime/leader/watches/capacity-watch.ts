@@ -1,7 +1,7 @@
 /** The leader's part of waiting for capacity: it calls the tasks of the capacity queue, and tells agents what to do with the results they hold. */
 import { capacityOf, type Capacity } from '../../../domain/capacity/fullness.ts';
-import { RoomQueue, type OfferRequest } from '../../../domain/capacity/room-queue.ts';
-import { lastRoomWaitOf } from '../../../domain/capacity/room-wait.ts';
+import { CapacityQueue, type OfferRequest } from '../../../domain/capacity/capacity-queue.ts';
+import { lastCapacityWaitOf } from '../../../domain/capacity/capacity-wait.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { currentAttempt } from '../../../domain/base/state.ts';
 import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
@@ -13,24 +13,24 @@ import type { Uploads } from '../values/uploads.ts';
 type CallingLeader = Reconciler & {
   readonly options: LeaderOptions;
   readonly values: {
-    readonly uploads: Pick<Uploads, 'hasRoomForResult'>;
-    willHaveRoomForResult(bytes: number): boolean;
+    readonly uploads: Pick<Uploads, 'hasCapacityForResult'>;
+    willHaveCapacityForResult(bytes: number): boolean;
   };
 };
 
 const headers = { 'Content-Type': contentTypes.json };
 
-export class LeaderRoom {
-  readonly queue: RoomQueue;
+export class CapacityWatch {
+  readonly queue: CapacityQueue;
   readonly #leader: CallingLeader;
 
   constructor(leader: CallingLeader) {
     this.#leader = leader;
-    this.queue = new RoomQueue(
+    this.queue = new CapacityQueue(
       { state: leader.state, settings: leader.options.settings },
       {
-        has: (bytes, isEnding) => leader.values.uploads.hasRoomForResult(bytes, isEnding),
-        willHave: (bytes) => leader.values.willHaveRoomForResult(bytes),
+        has: (bytes, isEnding) => leader.values.uploads.hasCapacityForResult(bytes, isEnding),
+        willHave: (bytes) => leader.values.willHaveCapacityForResult(bytes),
       },
     );
   }
@@ -53,7 +53,7 @@ export class LeaderRoom {
   committed(event: LedgerEvent): void {
     if (event.type !== 'task.cancelled' && event.type !== 'task.failed') return;
     const task = this.#leader.state.tasks.get(event.id);
-    const last = task !== undefined && lastRoomWaitOf(task) === 'held' ? currentAttempt(task) : undefined;
+    const last = task !== undefined && lastCapacityWaitOf(task) === 'held' ? currentAttempt(task) : undefined;
     if (last !== undefined)
       this.#leader.dispatch.abort(last.agent, { id: event.id, attempt: last.attempt }, 'its task has ended');
   }

@@ -2,7 +2,7 @@
 import type { Block } from '../archive/archive-model.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { FleetState } from '../base/state.ts';
-import { neededBytesOf, streamShares } from '../values/stream-room.ts';
+import { neededBytesOf, streamShares } from '../values/stream-capacity.ts';
 import { noteEviction } from './reach.ts';
 
 /** Blocks that one event evicts, and the size of each in an entry. */
@@ -20,7 +20,7 @@ function spaceBeside(otherBytes: number, streamBytes: number): number {
  * The bytes of this kind that can be added to the archive if older runs are evicted for them. For runs, keys count as other data, or the
  * keys of long-lived actors could take the whole part that the archive keeps.
  */
-export function archiveRoom(state: FleetState, streamBytes: number, kind: Block['kind']): number {
+export function archiveCapacity(state: FleetState, streamBytes: number, kind: Block['kind']): number {
   const [needed, keysAndIndex] = [neededBytesOf(state), state.archiveBytes - state.archivedRunBytes];
   const space =
     kind === 'run'
@@ -32,7 +32,8 @@ export function archiveRoom(state: FleetState, streamBytes: number, kind: Block[
 /** Evicts the oldest blocks of runs, until the others fit into their share. */
 export function decideEvictions(context: DecisionContext, streamBytes: number): void {
   const { state } = context;
-  const excess = (): number => state.archivedRunBytes - Math.max(0, archiveRoom(state, streamBytes, 'run'));
+  const excess = (): number =>
+    state.archivedRunBytes - Math.max(0, archiveCapacity(state, streamBytes, 'run'));
   while (excess() > 0) {
     const evicted = oldestRuns(state, excess());
     noteEviction(context, evicted, 'valueStreamBytesMax');

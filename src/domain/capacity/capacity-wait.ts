@@ -7,16 +7,16 @@ import type { Shortfall } from '../base/decision.ts';
 import { largeValuesOf } from '../values/task-values.ts';
 
 /** `held`: the attempt's agent holds commits or an outcome, which are to be stored before the task continues. Format 4. */
-export type RoomWait = Shortfall | 'held';
+export type CapacityWait = Shortfall | 'held';
 
 /** The error code of an attempt that was deferred. */
 export const RETRY_LATER = 'RETRY_LATER';
 
-export const roomWaitNames = {
+export const capacityWaitNames = {
   bytes: 'NoRoom',
   tasks: 'NoRoomForTasks',
   held: 'ResultHeld',
-} as const satisfies Record<RoomWait, string>;
+} as const satisfies Record<CapacityWait, string>;
 
 /**
  * Further names of the wait `held`, for an attempt whose large value the value stream could not take. `result`: its handler has
@@ -24,8 +24,8 @@ export const roomWaitNames = {
  */
 export const streamWaitNames = { changes: 'NoRoomInStream', result: 'NoRoomForResult' } as const;
 
-const waitsByName = new Map<string | undefined, RoomWait>([
-  ...Object.entries(roomWaitNames).map(([wait, name]) => [name, wait as RoomWait] as const),
+const waitsByName = new Map<string | undefined, CapacityWait>([
+  ...Object.entries(capacityWaitNames).map(([wait, name]) => [name, wait as CapacityWait] as const),
   ...Object.values(streamWaitNames).map((name) => [name, 'held'] as const),
 ]);
 
@@ -36,17 +36,17 @@ export function isHeldName(name: string | undefined): boolean {
 
 /** Whether the task waits for the results that this attempt's agent holds. The agent reports `returned` when it holds no more. */
 export function holdsResults(task: Task, { attempt }: { readonly attempt: number }): boolean {
-  return task.attempt === attempt && roomWaitOf(task) === 'held';
+  return task.attempt === attempt && capacityWaitOf(task) === 'held';
 }
 
 /** Whether the task began to wait because the value stream had no space. */
 export function waitsForStream(task: Task): boolean {
-  return roomWaitOf(task) === 'held' && currentAttempt(task)?.error?.name !== roomWaitNames.held;
+  return capacityWaitOf(task) === 'held' && currentAttempt(task)?.error?.name !== capacityWaitNames.held;
 }
 
 /** Whether the task's handler has returned, and only its result waits for capacity. */
 export function isResultHeld(task: Task): boolean {
-  return roomWaitOf(task) === 'held' && currentAttempt(task)?.error?.name === streamWaitNames.result;
+  return capacityWaitOf(task) === 'held' && currentAttempt(task)?.error?.name === streamWaitNames.result;
 }
 
 /** Whether storing the task's held result would end a task that has large values in the stream. It may use the share `ending`. */
@@ -54,12 +54,12 @@ export function freesStream(task: Task): boolean {
   return isResultHeld(task) && largeValuesOf(task).length > 0;
 }
 
-export function roomWaitOf(task: Task): RoomWait | null {
-  return task.status === 'scheduled' ? lastRoomWaitOf(task) : null;
+export function capacityWaitOf(task: Task): CapacityWait | null {
+  return task.status === 'scheduled' ? lastCapacityWaitOf(task) : null;
 }
 
 /** What the task waited for after its latest attempt, even if it no longer does. */
-export function lastRoomWaitOf(task: Task): RoomWait | null {
+export function lastCapacityWaitOf(task: Task): CapacityWait | null {
   const error = currentAttempt(task)?.error;
   return error?.code === RETRY_LATER ? (waitsByName.get(error.name) ?? null) : null;
 }
