@@ -220,6 +220,13 @@ def test_long_bytes_are_cut_between_characters_and_displace_nothing(warned):
     assert [each.split()[0] for each in warned()] == ["CalledProcessError.output"]
 
 
+def test_json_bytes_are_kept_whole_or_not_at_all(warned):
+    fitting, excessive = (json.dumps({"trace": "x" * length}).encode() for length in (9_000, 90_000))
+    got = again(having(body=fitting, dump=excessive, log=b"[error] " * 10_000))
+    assert (got.body, hasattr(got, "dump"), got.log[:8]) == (fitting, False, b"[error] ")
+    assert len(warned()) == 2
+
+
 def test_only_bytes_and_mappings_without_a_plain_form_are_filtered():
     sent = types.MappingProxyType({"user": {"id": 1, b"Password": "private"}, "api_key": "private"})
     got = again(having(sent=sent, raw=[(b"cookie", b"private"), (b"a", b"b")], secret=b"private", config=sent))

@@ -5,6 +5,7 @@ either a scalar, or a list of its kind and its data. No module is imported to re
 
 import base64
 import enum
+import json
 import sys
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -41,11 +42,13 @@ class Trimming:
 
     def cut(self, value: bytes | bytearray) -> bytes | bytearray:
         end = self.bytes_max
-        if len(value) > end:
-            self.has_trimmed = True
-            # Text in UTF-8 must still be decodable, so the cut moves to the start of a character.
-            while end > self.bytes_max - 3 and value[end] & 0xC0 == 0x80:
-                end -= 1
+        # A handler that finds a JSON document parses it, which would fail for a part of it.
+        if len(value) <= end or _is_json_document(value):
+            return value
+        self.has_trimmed = True
+        # Text in UTF-8 must still be decodable, so the cut moves to the start of a character.
+        while end > self.bytes_max - 3 and value[end] & 0xC0 == 0x80:
+            end -= 1
         return value[:end]
 
     def filtered(self, items: Any) -> list[Any]:
@@ -53,6 +56,13 @@ class Trimming:
         kept = [each for each in items if not _is_confidential_pair(each)]
         self.has_trimmed |= len(kept) < len(items)
         return kept
+
+
+def _is_json_document(value: bytes | bytearray) -> bool:
+    try:
+        return value.lstrip().startswith((b"{", b"[")) and json.loads(value) is not None
+    except (ValueError, RecursionError):
+        return False
 
 
 def _is_confidential_pair(item: object) -> bool:
