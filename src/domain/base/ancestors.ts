@@ -1,4 +1,5 @@
 /** The tasks above a child, which may be waiting for it. */
+import { expiryTimeOf } from './expiry-time.ts';
 import type { FleetState, Task } from './state.ts';
 
 /** Nearest first, and for reading only. */
@@ -11,8 +12,6 @@ export function ancestorsOf({ tasks }: FleetState, task: Task): Task[] {
 
 /** The first ledger time after `after` at which the `expiresMs` of the task or an ancestor runs out, whatever its status, or infinity. */
 export function nextExpiryInLineage(state: FleetState, task: Task, after: number): number {
-  const times = [task, ...ancestorsOf(state, task)].map(
-    ({ spec, retriedAt, submittedAt }) => (retriedAt ?? submittedAt) + (spec.options?.expiresMs ?? Infinity),
-  );
+  const times = [task, ...ancestorsOf(state, task)].map(expiryTimeOf);
   return Math.min(...times.filter((at) => at > after));
 }

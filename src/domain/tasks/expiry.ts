@@ -7,6 +7,7 @@ import { isDiverged } from '../workflows/workflow-state.ts';
 import { fullDuration } from '../../lib/duration.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import { errorText } from '../base/error-text.ts';
+import { expiryTimeOf } from '../base/expiry-time.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { isResultHeld } from '../capacity/capacity-wait.ts';
 import { latestStartOf } from './late-starts.ts';
@@ -31,7 +32,7 @@ export function expiryOf(state: FleetState, task: Task): number | null {
 /** Like `expiryOf`, without the bound of a schedule. */
 export function ownExpiryOf(task: Task): number | null {
   if (kindOf(task) === 'actor') return idleEndOf(task);
-  const { spec, submittedAt, retriedAt, durable } = task;
+  const { spec, durable } = task;
   const expiresMs = spec.options?.expiresMs;
   if (expiresMs === undefined || durable?.cleanup !== undefined) return null;
   // The work is done if only its result waits for capacity, so the task is treated as one whose attempt still runs.
@@ -42,7 +43,7 @@ export function ownExpiryOf(task: Task): number | null {
     status === 'suspended' ||
     status === 'awaiting_approval';
   const canCleanUp = durable?.cleanupMs !== undefined && (status === 'assigned' || status === 'running');
-  return isWaiting || canCleanUp ? (retriedAt ?? submittedAt) + expiresMs : null;
+  return isWaiting || canCleanUp ? expiryTimeOf(task) : null;
 }
 
 /** Acts on the task's expiry, or on the deadline of its cleanup, if that has come. Says whether the task has ended. */
