@@ -435,6 +435,19 @@ describe('balance', () => {
     },
   );
 
+  test('a broken agent interrupts too few daemons for a streak ever more rarely', async () => {
+    const { submit, pass, join, starts, spread, agentOf } = await scene('a');
+    await submit(2);
+    await join('bad', { tasks: [watch.handle(offline)] });
+    for (let i = 0; i < 24; i += 1) await pass(300_000);
+    // Each has started once, and again after the moves at 0, 10 and 50 minutes.
+    expect([spread(), starts.length]).toEqual([{ a: 2 }, 8]);
+    await agentOf('bad').leave();
+    await join('bad');
+    await pass(60_000);
+    expect(spread()).toEqual({ a: 1, bad: 1 });
+  });
+
   test('a daemon that keeps failing displaces no working one', async () => {
     const { submit, pass, events } = await scene('ab', {
       body: ({ task, signal, sim }) =>
@@ -444,6 +457,15 @@ describe('balance', () => {
     await pass(60_000);
     expect(events('task.moving')).toEqual([]);
   });
+});
+
+test('the time for which a daemon ran does not count as waiting', async () => {
+  const { submit, pass, fleet, agentOf } = await scene('a');
+  await submit(1);
+  await pass(3_600_000);
+  await agentOf('a').leave();
+  await pass(2_000);
+  expect((await fleet.status()).tasks.oldestWaitingMs).toBeCloseTo(2_000, -3);
 });
 
 test('a daemon that is down for a minute needs attention, with its cause, and a running one never does', async () => {

@@ -2,6 +2,7 @@
  * The part of placement that concerns daemons: where one starts, which must leave their agents, and which moves for balance. A move
  * is in the state, so a new leader continues that of its predecessor.
  */
+import { doubledMs } from '../../../lib/backoff.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { hasRunStably, STABLE_MS, type DaemonMove } from '../../base/daemon.ts';
 import { memberOf, taskOf, type LedgerEvent } from '../../base/events.ts';
@@ -19,6 +20,7 @@ import { MoveOutcomes } from './move-outcomes.ts';
 const UPTIME_MS_MIN = 30_000;
 /** For this long, a daemon is not moved back to a process on which it could not run. */
 const AVOIDED_MS = 600_000;
+const AVOIDED_MS_MAX = 8 * 3_600_000;
 /** The balance also depends on limits, streaks and free slots, so it is reviewed periodically. Heartbeats cause the passes. */
 const REVIEW_MS = 1_000;
 /** A review may compare each requirement with each agent. Where there are very many such pairs, it is less frequent. */
@@ -233,12 +235,21 @@ function readyAt({ joinedAt }: Member): number {
   return joinedAt + UPTIME_MS_MIN;
 }
 
+/**
+ * Fewer than five daemons make no streak, so a broken agent would interrupt them for ever. Each further move that has failed there
+ * therefore quadruples the time. Retries do not count, since an outage of the daemon's own device causes many of them on every agent.
+ */
 function hasLatelyFailedOn({ attempts }: Task, { incarnation }: Member, now: number): boolean {
-  return attempts.some(
-    (each) =>
-      each.incarnation === incarnation &&
-      each.end === 'failed' &&
-      !hasRunStably(each) &&
-      now - each.assignedAt < AVOIDED_MS,
-  );
+  let [failedAt, failedMoves, wasWorkingElsewhere] = [-Infinity, 0, false];
+  for (const each of attempts) {
+    const isThere = each.incarnation === incarnation;
+    if (isThere && hasRunStably(each)) failedMoves = 0;
+    else if (isThere && each.end === 'failed') {
+      failedAt = each.assignedAt;
+      if (wasWorkingElsewhere) failedMoves += 1;
+    }
+    wasWorkingElsewhere = !isThere && each.end !== 'failed';
+  }
+  const doublings = 2 * Math.max(0, failedMoves - 1);
+  return now - failedAt < doubledMs({ doublings, baseMs: AVOIDED_MS, maxMs: AVOIDED_MS_MAX });
 }

@@ -32,6 +32,6 @@ export function stalledDaemons(
     subject: id,
     count,
     text: `daemon \`${options?.name ?? id}\` of \`${type}\` has been down for ${duration(longestMs)}${others}: it ${text}`,
-    remedy: `remove that cause, and wait for the next attempt or submit the daemon anew with \`replaces\`; cancel it if it is not needed; ${commandText(fleet, `explain ${id}`)} has the details`,
+    remedy: `remove that cause, and wait for the next attempt or submit the daemon anew with \`replaces\`, which discards its saved values; cancel it if it is not needed; ${commandText(fleet, `explain ${id}`)} has the details`,
   };
 }

@@ -182,5 +182,5 @@ function freeAgentFor(task: Task, groups: readonly AgentGroup[]): Member | null 
 function readySince(task: Task): number {
   const { spec, attempts } = task;
   const ran = attempts.findLast(({ end }) => end !== null && end !== 'returned');
-  return Math.max(waitingSince(task), spec.notBefore ?? 0, ran?.endedAt ?? 0, task.daemon?.downSince ?? 0);
+  return Math.max(waitingSince(task), spec.notBefore ?? 0, ran?.endedAt ?? 0);
 }
