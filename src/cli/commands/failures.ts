@@ -57,7 +57,8 @@ function failuresText(view: FailuresView, choice: object, fleet: string): Printa
     ]);
   if (second !== undefined && calls[0] !== undefined && largest !== undefined)
     commands.push(['actors of the first calls', suggest('failures', calls[0])]);
-  if (largest !== undefined)
+  // A retry would bypass the vote, so the leader refuses it.
+  if (largest !== undefined && largest.example.error?.code !== 'NOT_APPROVED')
     commands.push([second === undefined ? 'retry them' : 'retry the first', suggest('retry', largest)]);
   const example = second === undefined ? [[colors.bold('example'), exampleText(first)]] : [];
   const advice = commands.length === 0 ? [] : [factsOf(commands, Infinity)];

@@ -5,7 +5,7 @@ import { taskAt } from '../tasks/recipients.ts';
 import { lacksItsName } from '../workflows/names.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
-import { wasNotApproved } from '../tasks/retry-advice.ts';
+import { wasNotApproved } from '../base/not-approved.ts';
 import type { DecidedValue } from '../base/stored-value.ts';
 import type { DelayedMessage, DropCause } from './messages-model.ts';
 

@@ -6,6 +6,7 @@ import { lacksItsName } from '../workflows/names.ts';
 import { CHILD_FAILED, type Blame, type Discards } from '../base/events.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { recordKinds, waitOf } from '../workflows/step-kinds.ts';
+import { wasNotApproved } from '../base/not-approved.ts';
 
 /** What to know before a failed task is retried. `allows` says which retries are accepted: `restart` is `from`, `fresh` or `only`. */
 export interface RetryAdvice {
@@ -150,12 +151,4 @@ export function warningsOf(state: FleetState, task: Task, stuck: readonly string
     ...warnings,
     `${count} cannot be retried with task ${task.spec.id}, so it may fail again: ${first}`,
   ];
-}
-
-/** For a failed task. One that needs approval and expired before it ran may have expired during its vote. */
-export function wasNotApproved({ attempt, error, spec, typeApproval }: Task): boolean {
-  if (typeApproval !== undefined) return !typeApproval.isGranted;
-  return (
-    attempt === 0 && spec.proposal !== null && (error?.code === 'NOT_APPROVED' || error?.code === 'EXPIRED')
-  );
 }

@@ -5,6 +5,7 @@ import { isStopping } from './workflow-state.ts';
 import type { NameRecord } from './workflows-model.ts';
 import { kindOf } from '../base/task-kind.ts';
 import { noteMissed } from '../base/missed-lookups.ts';
+import { wasNotApproved } from '../base/not-approved.ts';
 
 type Named = Pick<TaskSpec, 'type' | 'options'>;
 type NameState = Pick<FleetState, 'names' | 'tasks'>;
@@ -77,5 +78,6 @@ export function failedHolderText(task: Task, name: string | undefined): string {
     const actor = name === undefined ? `actor ${spec.id}` : actorLabel(spec.type, name, spec.id);
     return `${actor} has failed and keeps its state: fix the cause in its error and retry it, or drop only the failed call with \`conclave retry ${spec.id} --skip\``;
   }
-  return `task ${spec.id} has failed and keeps its name: retry it, or submit a task with that name and replaces`;
+  const retry = wasNotApproved(task) ? '' : 'retry it, or ';
+  return `task ${spec.id} has failed and keeps its name: ${retry}submit a task with that name and replaces`;
 }
