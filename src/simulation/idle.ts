@@ -43,14 +43,15 @@ export class FleetIdlePolicy implements IdlePolicy {
   }
 
   quietMs(): number {
-    if (!this.hasLongWaits) return QUIET_PLAIN_MS;
+    const seatings = [...this.fleets].flatMap((fleet) => this.#leaderOf(fleet)?.dispatch.seating ?? []);
+    // The leader's patience with a silent voter runs in monotonic time.
+    if (!this.hasLongWaits || seatings.some(({ awaitsVoter }) => awaitsVoter)) return QUIET_PLAIN_MS;
     const world = this.#world;
     const isCalm =
       Object.values(world.faults).every((rate) => rate === 0) &&
       world.hosts.every((host) => !host.isAlive || (host.isReachable && !host.isPaused));
     if (!isCalm || ![...this.fleets].every((fleet) => this.#isSettled(fleet))) return QUIET_FAULTY_MS;
-    if ([...this.fleets].some((fleet) => this.#leaderOf(fleet)?.dispatch.hasOpenSeats === true))
-      return QUIET_SEATING_MS;
+    if (seatings.some(({ hasOpenSeats }) => hasOpenSeats)) return QUIET_SEATING_MS;
     const agents = [...this.fleets].flatMap((fleet) => this.#running(fleet));
     return agents.some(({ node }) => node?.worker.attempts.count !== 0) ? QUIET_RUNNING_MS : QUIET_MS;
   }

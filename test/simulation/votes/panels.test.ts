@@ -128,6 +128,24 @@ describe('seats', () => {
     expect([signals.length, signals[1 - first].aborted]).toEqual([2, true]);
   });
 
+  test('in a long vote, a silent seat goes to the next replica after five minutes', async () => {
+    const times = [];
+    const vote = () => (times.push(site.world.now) < 3 ? never() : yes());
+    const site = await siteOf({ dns: yes, 'edr-1': vote, 'edr-2': vote, 'edr-3': vote });
+    expect((await site.run('verdict', { ...asked, timeoutMs: 86_400_000 })).status).toBe('approved');
+    expect(times.map((at) => Math.round((at - times[0]) / 60_000))).toEqual([0, 5, 10]);
+  });
+
+  test('nobody is told to retry a task that was not approved', async () => {
+    const { fleet } = await siteOf({ dns: () => 'reject' });
+    const task = { type: 'isolate', name: 'db-1', approval: { panel: ['dns'] } };
+    await expect((await fleet.submit(task)).result()).rejects.toThrow();
+    await expect(fleet.submit(task)).rejects.toMatchObject({
+      code: 'CONFLICT',
+      message: expect.stringMatching(/name: submit .* replaces/),
+    });
+  });
+
   test('a silent seat does not go to an agent that has another', async () => {
     const { fleet } = await siteOf({ 'dns-edr': yes, edr: never });
     expect((await fleet.propose(asked)).status).toBe('expired');

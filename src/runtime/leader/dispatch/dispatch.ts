@@ -76,8 +76,8 @@ export class Dispatch {
     }
   }
 
-  get hasOpenSeats(): boolean {
-    return this.#seating.hasOpenSeats;
+  get seating(): Pick<Seating, 'hasOpenSeats' | 'awaitsVoter'> {
+    return this.#seating;
   }
 
   /** A committed event. Call `flush` after the last one of an entry. */

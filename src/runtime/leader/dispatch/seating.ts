@@ -16,6 +16,8 @@ import type { ComposeOptions } from './work-message.ts';
 const REVIEW_MS = 1_000;
 /** The longest delay after an error. A request without an answer is repeated after this time too, which a busy voter ignores. */
 const ASK_AGAIN_MS = 15_000;
+/** A vote may last a day for its people's sake. A voter that hangs must not hold its seat for half of that. */
+const PATIENCE_MS_MAX = 300_000;
 
 interface SeatingOptions extends Pick<ComposeOptions, 'state' | 'featuresOf' | 'maxPayloadOf'> {
   readonly clock: Clock;
@@ -52,6 +54,18 @@ export class Seating {
 
   get hasOpenSeats(): boolean {
     return this.#panels.size > 0;
+  }
+
+  /** Whether a voter has been asked so lately that the review which finds it too slow may be yet to come. */
+  get awaitsVoter(): boolean {
+    const { state, clock } = this.#options;
+    const since = clock.now() - PATIENCE_MS_MAX - 2 * REVIEW_MS;
+    return [...this.#panels.values()]
+      .flat()
+      .some(
+        ({ id, seat, holder, heldSince }) =>
+          holder !== null && heldSince > since && state.proposals.get(id)?.ballots.has(seat) === false,
+      );
   }
 
   /** Call when the opening of the proposal is committed, or a term starts. */
@@ -111,7 +125,7 @@ export class Seating {
       }
       for (const seat of seats) this.#checkHolder(seat);
       const due = seats.filter(({ holder, dueAt }) => holder === null && dueAt <= clock.now());
-      const patienceMs = (proposal.spec.deadlineAt - proposal.openedAt) / 2;
+      const patienceMs = Math.min((proposal.spec.deadlineAt - proposal.openedAt) / 2, PATIENCE_MS_MAX);
       const overdue = seats.filter(
         ({ holder, heldSince }) => holder !== null && clock.now() - heldSince >= patienceMs,
       );
