@@ -7,13 +7,13 @@ import type { PageFilter } from '../options/page.ts';
 /** Approval by named people. Each casts their own ballot, and agents cannot outvote them. */
 export interface PeopleInput {
   /**
-   * Names of up to 256 people who must approve, like `alice@example.com`. Agents then vote only if `agents` is true. Default
-   * none.
+   * Names of up to 256 people who must approve, like `alice@example.com`. Agents then vote only with `agents: true` or in a
+   * `panel`. Default none.
    */
   readonly people?: readonly string[] | undefined;
   /** How many of the `people` must approve. A single rejection ends the vote. Default: all. */
   readonly approvals?: number | undefined;
-  /** Whether the agents must approve in addition to the `people`. Default false if people are named. */
+  /** Whether the agents must approve in addition to the `people`. Default false if people are named. With a `panel`, only its seats vote. */
   readonly agents?: boolean | undefined;
 }
 
