@@ -100,7 +100,11 @@ test('without the rights to ask, a restore succeeds and names the streams that a
 
 test('a stream whose messages were all purged is proven too', async () => {
   const { backup, three, restore } = await setUp(role, { purgesValues: true });
-  expect(await restore()).toMatchObject({ exitCode: 0, stdout: expect.not.stringContaining('unproven') });
+  const { stderr, ...ended } = await restore();
+  expect(ended, `the restore said: ${stderr}`).toMatchObject({
+    exitCode: 0,
+    stdout: expect.not.stringContaining('unproven'),
+  });
   await expectOnEveryServer(three, backup);
 });
 
