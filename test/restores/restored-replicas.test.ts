@@ -16,13 +16,14 @@ import { answerOf, conclave, startConclave } from '../support/command.ts';
 import { login, startThreeNodes } from '../support/configured-servers.ts';
 import { root, textOf } from '../support/docs.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
+import { delayRoutes } from './support/slow-routes.ts';
 
 const role = textOf('infra/nats/permissions/storage-admin.conf')
   .replaceAll('<fleet>', 'default')
   .replaceAll('<name>', 'sam');
 
 /** A backup, and a cluster whose user `sam` has these permissions. */
-async function setUp(permissions, { purgesValues = false } = {}) {
+async function setUp(permissions, { purgesValues = false, routeDelayMsOf = null } = {}) {
   const [source, dir, configs] = [await newServer(), newFolder(), newFolder()];
   const [agent, streams] = [
     await startAgent(source, { settings: { valueGraceMs: 1_000 } }),
@@ -42,6 +43,7 @@ async function setUp(permissions, { purgesValues = false } = {}) {
     join(configs, 'server.conf'),
     textOf('infra/nats/server.conf').replace('users: [', () => sam),
   );
+  if (routeDelayMsOf !== null) await delayRoutes(join(configs, 'three-nodes'), routeDelayMsOf);
   const three = await startThreeNodes(join(configs, 'three-nodes'));
   cleanUp(() => three.stop());
   const env = {
@@ -106,6 +108,20 @@ test('a stream whose messages were all purged is proven too', async () => {
     stdout: expect.not.stringContaining('unproven'),
   });
   await expectOnEveryServer(three, backup);
+});
+
+test('a restore waits until its server knows of the subscription that takes the chunks on another server', async () => {
+  let delayed = 0;
+  const routeDelayMsOf = (text) => {
+    if (!/^RS\+ .*\$JS\.SNAPSHOT\.RESTORE\./m.test(text)) return 0;
+    delayed += 1;
+    return 300;
+  };
+  const { backup, three, restore } = await setUp(role, { routeDelayMsOf });
+  const { exitCode, stderr } = await restore('--replicas', '1', '--ledger-tag', 'node:b');
+  expect(exitCode, `the restore said: ${stderr}`).toBe(0);
+  expect(delayed).toBeGreaterThan(0);
+  await expectOnEveryServer({ servers: [three.named('b')] }, backup);
 });
 
 test('a check counts the servers that run and match the placement', async () => {

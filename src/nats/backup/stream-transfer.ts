@@ -1,6 +1,7 @@
 /** Moves a stream's dump between a server and a file, with JetStream's requests for snapshots and restores. */
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createInbox } from 'nats';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { byteSize } from '../../lib/byte-size.ts';
@@ -25,6 +26,8 @@ const WINDOW_BYTES = 2 * 1024 ** 2;
 const SILENCE_MS = 60_000;
 /** A server before 2.15 unpacks the dump only after its last chunk. */
 const UNPACK_MS = 3_600_000;
+/** A server abandons a restore whose first chunk has not come within five seconds. */
+const firstChunk = { patienceMs: 5_000, pauseMs: 25 } as const;
 /** The status of the empty message that ends a dump. It has none if the dump fits in one chunk. */
 const endStatus = { none: 0, complete: 204, tooSlow: 408 } as const;
 
@@ -127,6 +130,7 @@ export async function uploadStream(access: StreamAccess, upload: Upload): Promis
   /** For each chunk in flight, oldest first, the function that waits for its acknowledgement. */
   const pending: (() => Promise<void>)[] = [];
   const sendAll = async (): Promise<void> => {
+    let sendChunk = sendFirstChunk;
     for await (const chunk of chunksOf(
       upload.path,
       mayBeDense,
@@ -134,7 +138,8 @@ export async function uploadStream(access: StreamAccess, upload: Upload): Promis
     )) {
       while (!window.isOpen(performance.now())) await pending.shift()?.();
       const acknowledged = window.sent(chunk);
-      const answered = send(access, { subject, data: chunk.data, timeoutMs: SILENCE_MS });
+      const answered = sendChunk(access, { subject, data: chunk.data, timeoutMs: SILENCE_MS });
+      sendChunk = send;
       pending.push(async () => {
         const outcome = await answered;
         // The acknowledgement of a chunk is empty.
@@ -152,6 +157,20 @@ export async function uploadStream(access: StreamAccess, upload: Upload): Promis
     throw new ConclaveError('LEDGER_BROKEN', `the archive of stream ${stream} ${error.message}`);
   });
   return 'created';
+}
+
+/**
+ * In a cluster, the reply that names the subject takes the system account's route, and can overtake the subscription to that subject, which
+ * takes another. A chunk without responders has reached nobody, and the window holds the second chunk back until the first is acknowledged,
+ * so a resend can neither repeat nor reorder any bytes.
+ */
+async function sendFirstChunk(access: StreamAccess, request: BusRequest): Promise<RequestOutcome> {
+  const endsAt = performance.now() + firstChunk.patienceMs;
+  for (;;) {
+    const outcome = await send(access, request);
+    if (outcome.kind !== 'noResponders' || performance.now() >= endsAt) return outcome;
+    await sleep(firstChunk.pauseMs);
+  }
 }
 
 function send({ bus }: StreamAccess, request: BusRequest): Promise<RequestOutcome> {
