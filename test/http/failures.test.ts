@@ -67,3 +67,21 @@ test('every surface gives the same groups and counts, and a retry takes exactly 
   expect((await call(`${root}/failures`)).body).toMatchObject({ total: 2 });
   expect((await call(`${root}/types`)).body).toMatchObject({ types: [{ failed: 2 }] });
 });
+
+test('the command suggests no retry of tasks that a vote has stopped, unlike those whose handler used the same code', async () => {
+  const refund = () => {
+    throw Object.assign(new Error('the bank said no'), { code: 'NOT_APPROVED' });
+  };
+  const site = await start({ agents: [{ id: 'a', tasks: { wipe: () => 1, refund }, vote: () => 'reject' }] });
+  const handles = await site.agents[0].fleet.submitMany([
+    { type: 'wipe', approval: {} },
+    { type: 'refund', maxRetries: 0 },
+  ]);
+  await Promise.all(handles.map((each) => each.outcome()));
+  const printed = async (type) =>
+    (await conclave(['failures', '--type', type, '--servers', site.servers, '--fleet', site.fleet])).stdout;
+  const [stopped, thrown] = await Promise.all([printed('wipe'), printed('refund')]);
+  expect(stopped).toContain('NOT_APPROVED');
+  expect(stopped).not.toContain('conclave retry');
+  expect(thrown).toContain('conclave retry');
+});

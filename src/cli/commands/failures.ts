@@ -57,13 +57,20 @@ function failuresText(view: FailuresView, choice: object, fleet: string): Printa
     ]);
   if (second !== undefined && calls[0] !== undefined && largest !== undefined)
     commands.push(['actors of the first calls', suggest('failures', calls[0])]);
-  // A retry would bypass the vote, so the leader refuses it.
-  if (largest !== undefined && largest.example.error?.code !== 'NOT_APPROVED')
+  if (largest !== undefined && !wasVotedDown(largest))
     commands.push([second === undefined ? 'retry them' : 'retry the first', suggest('retry', largest)]);
   const example = second === undefined ? [[colors.bold('example'), exampleText(first)]] : [];
   const advice = commands.length === 0 ? [] : [factsOf(commands, Infinity)];
   const actors = second === undefined ? actorsText(first) : [];
   return paragraphs([...tables, ...example, ...actors, [summaryOf(view), ...advice]]);
+}
+
+/**
+ * A retry would bypass the vote, so the leader refuses it. A group of expired tasks may also have some that were approved, whatever its
+ * example, and a bulk retry takes only those.
+ */
+function wasVotedDown({ example }: FailureGroup): boolean {
+  return example.attempt === 0 && example.error?.code === 'NOT_APPROVED';
 }
 
 const callTitles = ['cause', 'calls', 'not awaited', 'type', 'method', 'first', 'last', 'root cause'];
