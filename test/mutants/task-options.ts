@@ -75,7 +75,7 @@ export const taskOptions: readonly Mutant[] = [
   {
     rule: 'tasks, expiry',
     breaks: 'a task that expired during its vote can be retried',
-    file: 'src/domain/tasks/retry-advice.ts',
+    file: 'src/domain/base/not-approved.ts',
     find: " || error?.code === 'EXPIRED'",
     replace: '',
     tests: of(file, 'a manual retry starts the time again, but never bypasses a vote'),

@@ -16,7 +16,7 @@ export const typeApprovals: readonly Mutant[] = [
   {
     rule: 'approvals',
     breaks: 'a rejected task can be retried',
-    file: 'src/domain/tasks/retry-advice.ts',
+    file: 'src/domain/base/not-approved.ts',
     find: 'return !typeApproval.isGranted;',
     replace: 'return false;',
     tests: of('simulation/votes/type-approval', 'fails after a no, and no retry runs it'),
