@@ -1,6 +1,6 @@
 /** The benchmark's observer of a fleet's traffic, while snapshots are written and read beside it. */
 import { execFileSync } from 'node:child_process';
-import { connect } from 'nats';
+import { AckPolicy, connect } from 'nats';
 import { expect, test } from 'vitest';
 import { trafficOf } from '../../bench/contestants/traffic.ts';
 import { newServer } from '../support/backups.ts';
@@ -29,7 +29,8 @@ async function observe(disturb) {
     await manager.streams.add({ name, subjects: [subject] });
     const inbox = `_INBOX_agent.shop.ada.${name}`;
     const deliveries = nc.subscribe(inbox)[Symbol.asyncIterator]();
-    await manager.consumers.add(name, { deliver_subject: inbox, ack_policy: 'none' });
+    const consumer = { deliver_subject: inbox, ack_policy: AckPolicy.None };
+    await manager.consumers.add(name, consumer);
     return async (bytes) => {
       nc.publish(subject, new Uint8Array(bytes));
       await deliveries.next();

@@ -23,7 +23,7 @@ const role = textOf('infra/nats/permissions/storage-admin.conf')
   .replaceAll('<name>', 'sam');
 
 /** A backup, and a cluster whose user `sam` has these permissions. */
-async function setUp(permissions, { purgesValues = false, routeDelayMsOf = null } = {}) {
+async function setUp(permissions, { purgesValues = false, routeDelayMsOf } = {}) {
   const [source, dir, configs] = [await newServer(), newFolder(), newFolder()];
   const [agent, streams] = [
     await startAgent(source, { settings: { valueGraceMs: 1_000 } }),
@@ -43,7 +43,7 @@ async function setUp(permissions, { purgesValues = false, routeDelayMsOf = null 
     join(configs, 'server.conf'),
     textOf('infra/nats/server.conf').replace('users: [', () => sam),
   );
-  if (routeDelayMsOf !== null) await delayRoutes(join(configs, 'three-nodes'), routeDelayMsOf);
+  if (routeDelayMsOf !== undefined) await delayRoutes(join(configs, 'three-nodes'), routeDelayMsOf);
   const three = await startThreeNodes(join(configs, 'three-nodes'));
   cleanUp(() => three.stop());
   const env = {
