@@ -1,10 +1,10 @@
 /** Plots the results: for each measure, a bar for Conclave, the rival and the limit, and a mark at the target. */
 import type { Finding } from '../measures/finding.ts';
 
-const WIDTH = 960;
+const WIDTH = 1_400;
 /** Margins for the labels left of the bars and the values right of them. */
-const LEFT = 400;
-const RIGHT = 150;
+const LEFT = 560;
+const RIGHT = 430;
 const BAR = 11;
 const GAP = 14;
 const TOP = 34;
@@ -32,22 +32,22 @@ export function plotOf(findings: readonly Finding[]): string {
 
 /** Each row is scaled so that its longest bar has the same length. */
 function rowOf({ result, goal, spread }: Finding, top: number): { picture: string; height: number } {
-  const rival = result.rival_name?.split(' ')[0] ?? '';
   const bars = [
     { name: 'ours', value: result.ours, label: result.unit },
-    { name: 'rival', value: result.rival, label: rival },
+    { name: 'rival', value: result.rival, label: result.rival_name ?? '' },
     { name: 'limit', value: result.limit, label: '' },
   ] as const;
   const { least, most } = spread.ours;
   const longest = Math.max(most, goal ?? 0, ...bars.map(({ value }) => value ?? 0));
-  const widthOf = (value: number): number => Math.round((value / longest) * (WIDTH - LEFT - RIGHT));
+  const widthOf = (value: number): number =>
+    longest === 0 ? 0 : Math.round((value / longest) * (WIDTH - LEFT - RIGHT));
   const parts = [text(result.measure, { x: LEFT - 10, y: top + BAR - 2, 'text-anchor': 'end' })];
   let y = top;
   for (const { name, value, label } of bars) {
     if (value === null) continue;
     parts.push(element('rect', { x: LEFT, y, width: widthOf(value), height: BAR - 1, fill: colours[name] }));
-    const end = widthOf(name === 'ours' ? most : value);
-    parts.push(text(`${value.toLocaleString('en')} ${label}`, { x: LEFT + end + 6, y: y + BAR - 2 }));
+    // The values have a column of their own, so that no target's mark crosses them.
+    parts.push(text(`${value.toLocaleString('en')} ${label}`, { x: WIDTH - RIGHT + 10, y: y + BAR - 2 }));
     y += BAR;
   }
   // From the worst turn to the best one.

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { inTurns, quantile } from '../../../bench/measures/figures.ts';
 import { findingOf, type Target } from '../../../bench/measures/finding.ts';
 import { ceilingsOf, outputOf, pageOf, summaryOf, withSection } from '../../../bench/report/page.ts';
+import { plotOf } from '../../../bench/report/plot.ts';
 import { sharesOf } from '../../../bench/report/profile.ts';
 import { rows, summaryRows } from '../../../bench/rows.ts';
 import { contestants, selectionOf } from '../../../bench/selection.ts';
@@ -168,4 +169,13 @@ it('attributes the busy time of a CPU profile to its functions', () => {
     { name: 'pack', share: 0.75 },
     { name: 'send', share: 0.25 },
   ]);
+});
+
+it("plots a rival's whole name, and a row of zeros", () => {
+  const plot = plotOf([
+    findingOf({ ...measured, rival: { ...rival, name: 'Conclave 0.7.0' } }),
+    findingOf({ ...measured, ours: [0] }),
+  ]);
+  expect(plot).toContain('>100 Conclave 0.7.0<');
+  expect(plot).not.toContain('NaN');
 });
