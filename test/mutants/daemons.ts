@@ -7,7 +7,7 @@ export const daemons: readonly Mutant[] = [
   {
     rule: 'daemons',
     breaks: 'an agent that ends daemons gets one after another',
-    file: 'src/domain/placement/daemons/move-outcomes.ts',
+    file: 'src/domain/placement/choice/daemons/move-outcomes.ts',
     find: 'failures >= FAILURES_MAX',
     replace: 'false',
     tests: of(
@@ -91,7 +91,7 @@ export const daemons: readonly Mutant[] = [
   {
     rule: 'daemons',
     breaks: 'a daemon moves to an agent that has just joined',
-    file: 'src/domain/placement/daemons/daemons.ts',
+    file: 'src/domain/placement/choice/daemons/daemons.ts',
     find: 'joinedAt + UPTIME_MS_MIN',
     replace: 'joinedAt',
     tests: of(tests, 'new agents get their shares after 30 s, by the fewest moves, one at a time'),
@@ -107,7 +107,7 @@ export const daemons: readonly Mutant[] = [
   {
     rule: 'daemons',
     breaks: 'a daemon moves to an excluded agent',
-    file: 'src/domain/placement/daemons/daemons.ts',
+    file: 'src/domain/placement/choice/daemons/daemons.ts',
     find: ' || avoidance.isExcluded(id, type)',
     replace: '',
     tests: of(tests, 'a broken agent is excluded, and then gets no working daemon'),
@@ -115,7 +115,7 @@ export const daemons: readonly Mutant[] = [
   {
     rule: 'daemons',
     breaks: 'a paused daemon moves',
-    file: 'src/domain/placement/daemons/daemons.ts',
+    file: 'src/domain/placement/choice/daemons/daemons.ts',
     find: 'couldStart(task) && !has',
     replace: '!has',
     tests: of(tests, 'no daemon moves while a pause would delay it'),

@@ -45,7 +45,7 @@ export const deployments: readonly Mutant[] = [
   {
     rule: 'deployments, retirement',
     breaks: "a retired agent begins a client's task",
-    file: 'src/domain/placement/pending-task.ts',
+    file: 'src/domain/placement/eligibility/requirement.ts',
     find: 'return hasBegun ||',
     replace: 'return true ||',
     tests: of('deployments/retired'),
@@ -53,7 +53,7 @@ export const deployments: readonly Mutant[] = [
   {
     rule: 'deployments, retirement',
     breaks: 'a retired agent takes a task whose version another agent has',
-    file: 'src/domain/placement/retirement.ts',
+    file: 'src/domain/placement/eligibility/retirement.ts',
     find: ' && !hasOther',
     replace: '',
     tests: of('deployments/retired'),
@@ -69,7 +69,7 @@ export const deployments: readonly Mutant[] = [
   {
     rule: 'deployments, slots',
     breaks: 'the replays of a diverged type take every slot',
-    file: 'src/domain/placement/replay-shares.ts',
+    file: 'src/domain/placement/order/replay-shares.ts',
     find: 'slots >> 1',
     replace: 'slots',
     tests: of('deployments/replay-shares'),

@@ -5,7 +5,7 @@ export const divergence: readonly Mutant[] = [
   {
     rule: 'divergence, offers',
     breaks: 'a process that has declined is offered the task again at once',
-    file: 'src/domain/placement/offers.ts',
+    file: 'src/domain/placement/order/offers.ts',
     find: 'divergence.offerAt > now && hasDeclined(divergence, member)',
     replace: 'divergence.offerAt > now && !hasDeclined(divergence, member)',
     tests: of('simulation/versions/divergence'),
@@ -21,7 +21,7 @@ export const divergence: readonly Mutant[] = [
   {
     rule: 'divergence, offers',
     breaks: 'pauses and limits do not hold an offer',
-    file: 'src/domain/placement/offers.ts',
+    file: 'src/domain/placement/order/offers.ts',
     find: 'this.#host.admits(entry.scoped)',
     replace: 'entry.isWaiting',
     tests: of('simulation/versions/divergence'),
@@ -29,7 +29,7 @@ export const divergence: readonly Mutant[] = [
   {
     rule: 'divergence, offers',
     breaks: 'processes that keep declining are not paced',
-    file: 'src/domain/placement/offers.ts',
+    file: 'src/domain/placement/order/offers.ts',
     find: 'answering.isDeclining = true',
     replace: 'answering.isDeclining = false',
     tests: of('simulation/versions/divergence'),

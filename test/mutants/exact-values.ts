@@ -24,7 +24,7 @@ export const exactValues: readonly Mutant[] = [
   {
     rule: 'exact values',
     breaks: 'an agent that ignores marks gets a task that has them',
-    file: 'src/domain/placement/pending-task.ts',
+    file: 'src/domain/placement/eligibility/requirement.ts',
     find: "if (needsExactValues(task)) features.push('exactValues');",
     replace: '',
     tests: of(
@@ -89,7 +89,7 @@ export const exactValues: readonly Mutant[] = [
   {
     rule: 'type marks',
     breaks: 'a worker of 0.7.0 replays a workflow that has acted on those of format 8',
-    file: 'src/domain/placement/pending-task.ts',
+    file: 'src/domain/placement/eligibility/requirement.ts',
     find: "features.push('extendedMarks')",
     replace: 'void 0',
     tests: of('values/type-marks', 'only a workflow that has acted on marks needs an agent that reads them'),
@@ -97,7 +97,7 @@ export const exactValues: readonly Mutant[] = [
   {
     rule: 'type marks',
     breaks: 'an agent that ignores them replays a workflow that has acted on them',
-    file: 'src/domain/placement/pending-task.ts',
+    file: 'src/domain/placement/eligibility/requirement.ts',
     find: "features.push('typeMarks')",
     replace: 'void 0',
     tests: of('values/type-marks', 'only a workflow that has acted on marks needs an agent that reads them'),

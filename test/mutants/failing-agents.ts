@@ -8,7 +8,7 @@ export const failingAgents: readonly Mutant[] = [
   {
     rule: 'tasks, failing agents',
     breaks: 'a retry returns to the agent that has failed it',
-    file: 'src/domain/placement/failing/avoidance.ts',
+    file: 'src/domain/placement/choice/failing/avoidance.ts',
     find: 'if (penalty(usual) === 0) return usual;',
     replace: 'if (penalty(usual) < Infinity) return usual;',
     tests: of(rules, 'goes to a free agent that has not failed it, even a busier one'),
@@ -16,7 +16,7 @@ export const failingAgents: readonly Mutant[] = [
   {
     rule: 'tasks, failing agents',
     breaks: 'retries wait in a shared outage',
-    file: 'src/domain/placement/failing/avoidance.ts',
+    file: 'src/domain/placement/choice/failing/avoidance.ts',
     find: 'hasUnexcluded, hasSound: false }',
     replace: 'hasUnexcluded, hasSound: true }',
     tests: of(rules, 'nothing waits in a shared outage, and after it a probe comes at once'),
@@ -24,7 +24,7 @@ export const failingAgents: readonly Mutant[] = [
   {
     rule: 'tasks, failing agents',
     breaks: 'a probe takes the oldest retry',
-    file: 'src/domain/placement/failing/avoidance.ts',
+    file: 'src/domain/placement/choice/failing/avoidance.ts',
     find: ' && !this.#options.queues.hasLowerLane(queue)',
     replace: '',
     tests: of(rules, 'the least-tried retry is a probe every 30 s, and its success ends the wait'),
@@ -32,7 +32,7 @@ export const failingAgents: readonly Mutant[] = [
   {
     rule: 'tasks, failing agents',
     breaks: 'a task waits for an agent that cannot take it',
-    file: 'src/domain/placement/failing/avoidance.ts',
+    file: 'src/domain/placement/choice/failing/avoidance.ts',
     find: ' || !this.#options.isAble(member.id, wanted)',
     replace: '',
     tests: of(rules, 'leaves the agent other types, and the work that no other can take'),
@@ -40,7 +40,7 @@ export const failingAgents: readonly Mutant[] = [
   {
     rule: 'tasks, failing agents',
     breaks: 'a cleanup waits for a sound agent',
-    file: 'src/domain/placement/failing/avoidance.ts',
+    file: 'src/domain/placement/choice/failing/avoidance.ts',
     find: ' || queue.lane === CLEANUP_LANE',
     replace: '',
     tests: of(fleets, 'a cleanup waits for no sound agent'),
@@ -48,7 +48,7 @@ export const failingAgents: readonly Mutant[] = [
   {
     rule: 'tasks, failing agents',
     breaks: 'a cleanup stays in its former queue too',
-    file: 'src/domain/placement/failing/avoidance.ts',
+    file: 'src/domain/placement/choice/failing/avoidance.ts',
     find: 'this.#options.queues.remove(task);',
     replace: '',
     tests: of(rules),
@@ -56,7 +56,7 @@ export const failingAgents: readonly Mutant[] = [
   {
     rule: 'tasks, failing agents',
     breaks: 'each retry may wait for the full time again',
-    file: 'src/domain/placement/failing/lanes.ts',
+    file: 'src/domain/placement/choice/failing/lanes.ts',
     find: 'this.#leftMs.get(task.spec.id) ?? WAIT_MS_MAX',
     replace: 'WAIT_MS_MAX',
     tests: of(rules),
@@ -64,7 +64,7 @@ export const failingAgents: readonly Mutant[] = [
   {
     rule: 'tasks, failing agents',
     breaks: 'a failure from before the end of an outage excludes an agent',
-    file: 'src/domain/placement/failing/streaks.ts',
+    file: 'src/domain/placement/choice/failing/streaks.ts',
     find: 'if (attempt.assignedAt >= (',
     replace: 'if (at >= (',
     tests: of(rules, 'takes three successes elsewhere, and a failure that began after them'),
@@ -72,7 +72,7 @@ export const failingAgents: readonly Mutant[] = [
   {
     rule: 'tasks, failing agents',
     breaks: 'a restarted agent stays excluded',
-    file: 'src/domain/placement/failing/streaks.ts',
+    file: 'src/domain/placement/choice/failing/streaks.ts',
     find: 'streak.incarnation !== kept',
     replace: 'kept === undefined',
     tests: of(
@@ -83,7 +83,7 @@ export const failingAgents: readonly Mutant[] = [
   {
     rule: 'tasks, failing agents',
     breaks: 'a pause that retryAfter asks for counts as a failure',
-    file: 'src/domain/placement/failing/outcomes.ts',
+    file: 'src/domain/placement/choice/failing/outcomes.ts',
     find: 'isAsked ? null :',
     replace: 'false ? null :',
     tests: of(fleets),

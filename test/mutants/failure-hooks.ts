@@ -55,7 +55,7 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'a hook goes to an agent that has not announced it',
-    file: 'src/domain/placement/ability.ts',
+    file: 'src/domain/placement/eligibility/ability.ts',
     find: 'if (isHook === true)',
     replace: 'if (false)',
     tests: named('neither * nor a plain handler of that name gets it'),
@@ -121,7 +121,7 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: "a hook goes to a lower version than its payload's",
-    file: 'src/domain/placement/pending-task.ts',
+    file: 'src/domain/placement/eligibility/requirement.ts',
     find: '...(preferredVersion > version && { preferredVersion }),',
     replace: '',
     tests: of('hooks/versions', "if the agent with the payload's version %s, version %i gets the hook"),

@@ -10,7 +10,7 @@ export const groups: readonly Mutant[] = [
   {
     rule: 'limits, running',
     breaks: 'one task more than the limit runs',
-    file: 'src/domain/placement/limiter.ts',
+    file: 'src/domain/placement/order/limiter.ts',
     find: '?? 0) >= running;',
     replace: '?? 0) > running;',
     tests: of('unit/limits/limits', 'on a group does not replace the limit on its kind'),
@@ -75,7 +75,7 @@ export const groups: readonly Mutant[] = [
   {
     rule: 'limits, rate',
     breaks: 'cheap tasks starve a costly one',
-    file: 'src/domain/placement/limiter.ts',
+    file: 'src/domain/placement/order/limiter.ts',
     find: 'fitsAt < Infinity && costOf(task.spec) > 1',
     replace: 'fitsAt < 0',
     tests: of('unit/limits/limits', 'does not let cheap tasks starve a costly one'),
@@ -83,7 +83,7 @@ export const groups: readonly Mutant[] = [
   {
     rule: 'limits, fairness',
     breaks: 'a group keeps its turn after it is served',
-    file: 'src/domain/placement/queues.ts',
+    file: 'src/domain/placement/order/queues.ts',
     find: '    bucket.turn = this.#turn;\n',
     replace: '',
     tests: of('unit/limits/limits', 'with 1,000 tasks against 1, and ungrouped tasks share one turn'),

@@ -88,7 +88,7 @@ export const stepKeys: readonly Mutant[] = [
   {
     rule,
     breaks: 'a begun task goes to an agent that ignores its seed',
-    file: 'src/domain/placement/pending-task.ts',
+    file: 'src/domain/placement/eligibility/requirement.ts',
     find: "features.push('causalKeys')",
     replace: 'features.push()',
     tests: keys('work that has begun with a seed keeps it, and does not go to that agent'),
@@ -104,7 +104,7 @@ export const stepKeys: readonly Mutant[] = [
   {
     rule,
     breaks: 'an agent that has not been heard gets a seed',
-    file: 'src/domain/placement/agent-class.ts',
+    file: 'src/domain/placement/eligibility/agent-class.ts',
     find: 'isUnheard &&',
     replace: 'false &&',
     tests: keys('a task with a seed waits for the first heartbeat of its agent'),

@@ -56,7 +56,7 @@ export const stepOptions: readonly Mutant[] = [
   {
     rule: 'workflows, step option atMostOnce',
     breaks: 'an agent that does not know the option gets the task',
-    file: 'src/domain/placement/pending-task.ts',
+    file: 'src/domain/placement/eligibility/requirement.ts',
     find: "features.push('atMostOnce')",
     replace: 'void 0',
     tests: of('steps/at-most-once', 'an actor needs an agent that knows the option until its call has ended'),

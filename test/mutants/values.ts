@@ -147,7 +147,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'an agent that cannot read large values gets a task with a large message',
-    file: 'src/domain/placement/pending-task.ts',
+    file: 'src/domain/placement/eligibility/requirement.ts',
     find: "features.push('largeValues')",
     replace: 'features.push()',
     tests: workflows(

@@ -200,7 +200,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, capacity',
     breaks: 'an agent at its bound turns away the tasks that free the stream',
-    file: 'src/domain/placement/ability.ts',
+    file: 'src/domain/placement/eligibility/ability.ts',
     find: 'holding.isFull || !hasStreamData',
     replace: 'true',
     tests: of(

@@ -8,7 +8,7 @@
  */
 import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { charts } from '../../actors/table.ts';
-import { abilityOf, canTake } from '../../src/domain/placement/ability.ts';
+import { abilityOf, canTake } from '../../src/domain/placement/eligibility/ability.ts';
 import { apply, beginEntry, type Author } from '../../src/domain/fleet/apply.ts';
 import {
   decideDeath,
@@ -37,7 +37,7 @@ import { settingsFrom } from '../../src/domain/settings/settings.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { usedSlots, type Member, type Task } from '../../src/domain/base/state.ts';
 import { Timers } from '../../src/domain/fleet/timers.ts';
-import { goesFirst, requirementOf } from '../../src/domain/placement/pending-task.ts';
+import { goesFirst, requirementOf } from '../../src/domain/placement/eligibility/requirement.ts';
 import { decideLimit, type LimitSpec } from '../../src/domain/limits/decide-limits.ts';
 import { holdsOf } from '../../src/domain/pauses/holds.ts';
 import { decidePause } from '../../src/domain/fleet/decide-pauses.ts';

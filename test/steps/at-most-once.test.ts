@@ -4,7 +4,7 @@ import { charts } from '../../actors/table.ts';
 import { workflowBoundsIn } from '../../src/domain/base/workflow-bounds.ts';
 import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
-import { requirementOf } from '../../src/domain/placement/pending-task.ts';
+import { requirementOf } from '../../src/domain/placement/eligibility/requirement.ts';
 import { Interrupted, RetryLater } from '../../src/index.ts';
 import { CommitQueue } from '../../src/runtime/agent/workflows/commit-queue.ts';
 import { fakeContext } from '../../src/simulation/index.ts';

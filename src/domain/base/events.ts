@@ -53,7 +53,7 @@ export interface Profile {
   readonly sources?: readonly AnnouncedSource[];
   /** How long it may be silent before it is declared dead. It is stored, because a silent agent cannot tell a new leader. Format 7. */
   readonly maxSilenceMs?: number;
-  /** It gets only the tasks that need its code: see `placement/retirement.ts`. Format 7. */
+  /** It gets only the tasks that need its code: see `placement/eligibility/retirement.ts`. Format 7. */
   readonly retired?: true;
 }
 

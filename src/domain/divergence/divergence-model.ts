@@ -1,6 +1,6 @@
 /**
  * A task has diverged if the code of an agent could not follow its records. It is then `suspended`, and waits for other code. No message
- * and no timer of its own wakes it: only an offer does (`placement/offers.ts`), which is an ordinary attempt.
+ * and no timer of its own wakes it: only an offer does (`placement/order/offers.ts`), which is an ordinary attempt.
  *
  * The details are in `WorkflowState.divergence`, so they move and are compressed with the task. This index lists the tasks, so that
  * neither a new leader nor the fleet's health has to look at all of them.

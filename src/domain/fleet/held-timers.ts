@@ -17,8 +17,8 @@ import { CompressedTask } from '../base/task-store.ts';
 import { isNearlyFull, type LimitedState } from '../capacity/capacity.ts';
 import { groupOf } from '../limits/scopes.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
-import { canTake, presentAbilities, type Ability } from '../placement/ability.ts';
-import { requirementOf, signatureOf } from '../placement/pending-task.ts';
+import { canTake, presentAbilities, type Ability } from '../placement/eligibility/ability.ts';
+import { requirementOf, signatureOf } from '../placement/eligibility/requirement.ts';
 import { typeOf } from './task-table.ts';
 
 /** One woken task of a type may wait for each this many bytes of `keptBytesMax`. As many lanes may have one. */

@@ -2,10 +2,10 @@
 import { withFleetOption } from '../../lib/suggestions.ts';
 import type { InTense } from '../../lib/tense.ts';
 import { featuresText } from '../formats/agent-features.ts';
-import { type Lack, tooLargeText } from '../placement/ability.ts';
-import type { Requirement } from '../placement/pending-task.ts';
+import { type Lack, tooLargeText } from '../placement/eligibility/ability.ts';
+import type { Requirement } from '../placement/eligibility/requirement.ts';
 import { versionLackText, versionRemedy } from '../versions/version-text.ts';
-import { retiredRemedy } from '../placement/retirement.ts';
+import { retiredRemedy } from '../placement/eligibility/retirement.ts';
 
 /** A requirement of pending tasks that no present member can meet. */
 export interface Unmet {

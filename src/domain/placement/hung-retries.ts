@@ -2,7 +2,7 @@
  * Ends a task whose retry can never start. A handler that ignores its time limit keeps its slot, so a task that hangs can use up
  * every slot, or every place of a `running` limit, before it uses up its retries (format 3).
  */
-import { abilityOf, canTake } from './ability.ts';
+import { abilityOf, canTake } from './eligibility/ability.ts';
 import { limitsOf } from '../limits/limits.ts';
 import { lingeringTasksOf } from '../limits/lingering.ts';
 import { countedScopeOf, scopesOf } from '../limits/scopes.ts';
@@ -10,7 +10,7 @@ import type { DecisionContext } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import { duration } from '../../lib/duration.ts';
 import { currentAttempt, isPresent, type FleetState, type Task } from '../base/state.ts';
-import { requirementOf } from './pending-task.ts';
+import { requirementOf } from './eligibility/requirement.ts';
 import { endFailed } from '../tasks/cleanup.ts';
 
 /** How long after a timeout a retry waits for timed-out handlers to return, and how often that is checked afterwards. */

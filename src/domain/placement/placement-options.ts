@@ -4,7 +4,7 @@ import type { Task } from '../base/state.ts';
 import type { HoldingOf } from '../capacity/holding.ts';
 import type { FeaturesOf } from '../formats/agent-features.ts';
 import type { VersionsOf } from '../versions/versions.ts';
-import type { MaxPayloadOf } from './message-size.ts';
+import type { MaxPayloadOf } from './eligibility/message-size.ts';
 
 export interface PlacementOptions {
   /** The load that the agent reported, 0–1, or 0 if unknown. */

@@ -19,22 +19,22 @@
  * This is the leader's index over the state, rebuilt when a term starts. `placement-reference.ts` in the tests is the slow reference
  * implementation.
  */
-import { canTake } from './ability.ts';
-import { ClassIndex } from './class-index.ts';
-import { HookWaits } from './hook-waits.ts';
+import { canTake } from './eligibility/ability.ts';
+import { ClassIndex } from './eligibility/class-index.ts';
+import { HookWaits } from './order/hook-waits.ts';
 import { versionIn } from '../versions/versions.ts';
 import { Heap } from '../../lib/heap.ts';
 import { keepsStatus, memberOf, taskOf, type LedgerEvent } from '../base/events.ts';
-import { pauseOf, requirementOf, signatureOf } from './pending-task.ts';
+import { pauseOf, requirementOf, signatureOf } from './eligibility/requirement.ts';
 import type { AgentId, TaskId } from '../base/ids.ts';
 import {
   busySince,
   isQuieter,
-  hasMoreCapacity,
-  quietCapacityOf,
-  type QuietCapacity,
-  type AgentCapacity,
-} from './agent-capacity.ts';
+  isLessLoaded,
+  asQuietAgent,
+  type QuietAgent,
+  type FreeAgent,
+} from './choice/free-agent.ts';
 import { patienceOf, waitingAloneOn } from '../tasks/running-alone.ts';
 import {
   currentAttempt,
@@ -45,8 +45,8 @@ import {
   type Member,
   type Task,
 } from '../base/state.ts';
-import { Limiter } from './limiter.ts';
-import { Offers } from './offers.ts';
+import { Limiter } from './order/limiter.ts';
+import { Offers } from './order/offers.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
 import {
   firstTask,
@@ -56,16 +56,16 @@ import {
   type Bucket,
   type Queue,
   type QueueNeeds,
-} from './queues.ts';
+} from './order/queues.ts';
 import { isCachedAfter, isResidentAfter } from '../workflows/cached-values.ts';
 import type { PlacementOptions } from './placement-options.ts';
-import { changesRequirement, endsWait } from './queue-changes.ts';
+import { changesRequirement, endsWait } from './order/queue-changes.ts';
 import { fullRolesOf, runningRoleOf } from '../base/actor-tasks.ts';
-import { close, leastPenalised, nextOf, type AgentClass, type Penalty } from './agent-class.ts';
-import { Avoidance } from './failing/avoidance.ts';
+import { close, leastPenalised, nextOf, type AgentClass, type Penalty } from './eligibility/agent-class.ts';
+import { Avoidance } from './choice/failing/avoidance.ts';
 import { SeedSupport } from './seed-support.ts';
-import { ReplayShares } from './replay-shares.ts';
-import { Daemons, type DaemonActions } from './daemons/daemons.ts';
+import { ReplayShares } from './order/replay-shares.ts';
+import { Daemons, type DaemonActions } from './choice/daemons/daemons.ts';
 import type { Scoped } from '../limits/scopes.ts';
 import { waitsForHook } from '../failure-hooks/announced-hooks.ts';
 
@@ -116,7 +116,7 @@ export class Placement {
   /** Reserved agents that are still running other tasks. */
   readonly #emptied = new Set<AgentId>();
   /** The free slots of reserved agents, which only daemons may use. */
-  readonly #daemonCapacities = new Map<AgentId, AgentCapacity>();
+  readonly #daemonCapacities = new Map<AgentId, FreeAgent>();
   /** Set when a task that ran alone has ended, so that ordinary tasks go first. */
   #isOthersTurn = false;
   /** Whether groups take turns in this pass. Without groups, age alone decides between queues. */
@@ -140,9 +140,7 @@ export class Placement {
       best: (queue, penalty) => {
         const capacity = this.#best(queue, penalty);
         // A task that must run alone would be moved from a busy agent to any idle one.
-        return queue.isAlone && (capacity as QuietCapacity | undefined)?.used !== 0
-          ? undefined
-          : capacity?.key;
+        return queue.isAlone && (capacity as QuietAgent | undefined)?.used !== 0 ? undefined : capacity?.key;
       },
       requeue: (task) => this.#look(task, true),
     });
@@ -415,7 +413,7 @@ export class Placement {
   }
 
   /** The agent that has kept the task's saved values, if it can take the task, and the best one is neither much less busy nor of a newer version. */
-  #cachingAgent(queue: Queue, task: Task, best: AgentCapacity): AgentId | undefined {
+  #cachingAgent(queue: Queue, task: Task, best: FreeAgent): AgentId | undefined {
     const last = task.durable === undefined ? undefined : currentAttempt(task);
     if (last?.end !== 'suspended' || queue.isAlone || queue.requirement.agent !== undefined) return undefined;
     const agentClass = this.#classes.of(last.agent);
@@ -468,7 +466,7 @@ export class Placement {
   }
 
   /** Only for a daemon. */
-  #capacityFor(id: AgentId, needs: QueueNeeds): AgentCapacity | undefined {
+  #capacityFor(id: AgentId, needs: QueueNeeds): FreeAgent | undefined {
     this.#refresh();
     const agentClass = this.#classes.of(id);
     return agentClass && this.#classes.matching(needs).includes(agentClass)
@@ -531,7 +529,7 @@ export class Placement {
     return waitedMs > patienceOf(task) && other.busySince > busySince(this.#state, member);
   }
 
-  #best(queue: Queue, penalty = this.avoidance.barsOf(queue)): AgentCapacity | undefined {
+  #best(queue: Queue, penalty = this.avoidance.barsOf(queue)): FreeAgent | undefined {
     if (queue.isAlone) return this.#bestAlone(queue, penalty);
     const best = this.#bestUnreserved(queue, penalty);
     const { features, agent } = queue.requirement;
@@ -543,29 +541,29 @@ export class Placement {
     );
   }
 
-  #bestUnreserved(queue: Queue, penalty: Penalty | undefined): AgentCapacity | undefined {
+  #bestUnreserved(queue: Queue, penalty: Penalty | undefined): FreeAgent | undefined {
     if (penalty !== undefined)
       return leastPenalised(
         this.#classes.matching(queue).map(({ capacities }) => capacities),
         penalty,
-        hasMoreCapacity,
+        isLessLoaded,
       );
-    let best: AgentCapacity | undefined;
+    let best: FreeAgent | undefined;
     for (const each of this.#classes.matching(queue)) {
       const capacity = nextOf(each.capacities, queue.requirement);
-      if (capacity !== undefined && (best === undefined || hasMoreCapacity(capacity, best))) best = capacity;
+      if (capacity !== undefined && (best === undefined || isLessLoaded(capacity, best))) best = capacity;
     }
     return best;
   }
 
-  #bestAlone(queue: Queue, penalty: Penalty | undefined): AgentCapacity | undefined {
+  #bestAlone(queue: Queue, penalty: Penalty | undefined): FreeAgent | undefined {
     const capacity = this.#quietest(queue, penalty);
     if (capacity === undefined || capacity.hasOneSlot) return capacity;
     const mayBeIsolated = this.#apart.size < Math.max(1, this.#wide.size >> 1);
     return mayBeIsolated && (capacity.used === 0 || this.#emptied.size === 0) ? capacity : undefined;
   }
 
-  #quietest(wanted: QueueNeeds, penalty = this.avoidance.barsOf(wanted)): QuietCapacity | undefined {
+  #quietest(wanted: QueueNeeds, penalty = this.avoidance.barsOf(wanted)): QuietAgent | undefined {
     const classes = this.#classes.matching(wanted);
     for (const each of classes) this.#sortQuiet(each);
     if (penalty !== undefined)
@@ -574,7 +572,7 @@ export class Placement {
         penalty,
         isQuieter,
       );
-    let best: QuietCapacity | undefined;
+    let best: QuietAgent | undefined;
     for (const each of classes) {
       const capacity = nextOf(each.quiet, wanted.requirement);
       if (capacity !== undefined && (best === undefined || isQuieter(capacity, best))) best = capacity;
@@ -585,7 +583,7 @@ export class Placement {
   #sortQuiet({ quiet, unsorted }: AgentClass): void {
     for (const [id, capacity] of unsorted) {
       const member = this.#state.members.get(id);
-      if (member !== undefined) quiet.set(quietCapacityOf(this.#state, member, capacity));
+      if (member !== undefined) quiet.set(asQuietAgent(this.#state, member, capacity));
     }
     unsorted.clear();
   }

@@ -1,6 +1,6 @@
 /** Decisions on agents' reports about their attempts. */
 import { decideDivergence, isRefusalOfOlderAgent, type DivergenceReport } from './decide-divergence.ts';
-import { leaveToOtherCode } from '../placement/other-code.ts';
+import { leaveToOtherCode } from '../placement/eligibility/other-code.ts';
 import { takeBackForVersion } from '../versions/decide-versions.ts';
 import { assertNever, present } from '../../lib/assert.ts';
 import type { DecisionContext, Refusal } from '../base/decision.ts';

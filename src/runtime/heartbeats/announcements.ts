@@ -1,7 +1,7 @@
 /** Reads what members announce in their heartbeats about the work that they can take. */
 import type { HoldingOf } from '../../domain/capacity/holding.ts';
 import type { FeaturesOf } from '../../domain/formats/agent-features.ts';
-import type { MaxPayloadOf } from '../../domain/placement/message-size.ts';
+import type { MaxPayloadOf } from '../../domain/placement/eligibility/message-size.ts';
 import type { VersionsOf } from '../../domain/versions/versions.ts';
 import { announcedMaxPayload } from './max-payload.ts';
 import type { Roster } from './roster.ts';

@@ -1,6 +1,6 @@
 /** Reads the `max_payload` that members announce in their heartbeats. */
 import type { AgentId } from '../../domain/base/ids.ts';
-import type { MaxPayloadOf } from '../../domain/placement/message-size.ts';
+import type { MaxPayloadOf } from '../../domain/placement/eligibility/message-size.ts';
 import type { DirectivesMessage } from '../../wire/messages/heartbeats.ts';
 import type { ReceivedHeartbeat } from './roster.ts';
 

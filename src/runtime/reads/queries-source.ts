@@ -1,7 +1,7 @@
 /** What a process provides to its `Queries`: the state, and what it knows beyond the ledger. */
 import type { Broker } from '../../domain/health/durability.ts';
 import type { WorkProblem } from '../../domain/base/work-problems.ts';
-import type { FailingAgent } from '../../domain/placement/failing/failing-agent.ts';
+import type { FailingAgent } from '../../domain/placement/choice/failing/failing-agent.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../domain/base/state.ts';
 import type { TaskRetentionSettings } from '../../domain/retention/task-retention.ts';

@@ -10,7 +10,7 @@ import type { HealthCause, HealthFacts } from '../../domain/health/reasons.ts';
 import type { AgentId, ProposalId } from '../../domain/base/ids.ts';
 import { noTask } from '../../domain/tasks/missing-task.ts';
 import type { FleetState, Member, Proposal } from '../../domain/base/state.ts';
-import type { FailingAgent } from '../../domain/placement/failing/failing-agent.ts';
+import type { FailingAgent } from '../../domain/placement/choice/failing/failing-agent.ts';
 import type { WorkProblem } from '../../domain/base/work-problems.ts';
 import type { ExplanationView } from '../../wire/views/explanation.ts';
 import type { TermView } from '../../wire/views/history.ts';

@@ -7,7 +7,10 @@ import { HELD_TYPES_MAX } from '../../domain/capacity/holding.ts';
 import { FORMAT_BASE } from '../../domain/base/format-table.ts';
 import { ALLOWED_SILENCE_MS_MAX } from '../../domain/members/failure-detector.ts';
 import { HEARTBEAT_MS_MAX } from '../../domain/settings/pace.ts';
-import { FAILING_ERROR_MAX, FAILING_LISTED_MAX } from '../../domain/placement/failing/failing-agent.ts';
+import {
+  FAILING_ERROR_MAX,
+  FAILING_LISTED_MAX,
+} from '../../domain/placement/choice/failing/failing-agent.ts';
 import { PROBLEM_TEXT_MAX, PROBLEMS_MAX } from '../../domain/base/work-problems.ts';
 import { Closed } from '../views/views.ts';
 import {

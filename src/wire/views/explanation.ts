@@ -1,4 +1,4 @@
-/** The schema of a task's explanation, shared by NATS, HTTP and the command. Filled by `src/domain/placement/explain.ts`. */
+/** The schema of a task's explanation, shared by NATS, HTTP and the command. Filled by `src/domain/placement/explain/explain.ts`. */
 import { Type } from '../validation/schema.ts';
 import { memberStates, taskStatuses } from '../../domain/base/statuses.ts';
 import {

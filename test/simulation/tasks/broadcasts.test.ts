@@ -1,6 +1,6 @@
 /** `submitToEach` while agents are away. */
 import { expect, test } from 'vitest';
-import { leftOutText } from '../../../src/domain/placement/each-agent.ts';
+import { leftOutText } from '../../../src/domain/placement/eligibility/each-agent.ts';
 import { defineTask } from '../../../src/index.ts';
 import { silentLog } from '../../../src/runtime/messaging/log.ts';
 import { simulateFleet } from '../../../src/simulation/index.ts';

@@ -1,6 +1,6 @@
 /** Tasks that cannot follow their code: how they wait, who is offered them, and how they end. */
 import { describe, expect, test } from 'vitest';
-import { PACED_OFFERS_PER_S } from '../../../src/domain/placement/offers.ts';
+import { PACED_OFFERS_PER_S } from '../../../src/domain/placement/order/offers.ts';
 import { ConclaveError, defineActor, defineTask } from '../../../src/index.ts';
 import { markDivergence } from '../../../src/runtime/agent/attempts/divergence.ts';
 import { deployedFleet } from '../support/deployed-fleet.ts';

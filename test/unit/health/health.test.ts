@@ -1,6 +1,6 @@
 /** How a fleet does: each clause of the rule and both sides of each bound. */
 import { describe, expect, test } from 'vitest';
-import { abilityOf, lackOf } from '../../../src/domain/placement/ability.ts';
+import { abilityOf, lackOf } from '../../../src/domain/placement/eligibility/ability.ts';
 import { fleetHealth } from '../../../src/domain/health/health.ts';
 import type { HealthFacts } from '../../../src/domain/health/reasons.ts';
 import type { Unmet } from '../../../src/domain/health/unmet.ts';

@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideDrain, decideLeave } from '../../../src/domain/members/decide-members.ts';
-import { explain, type LiveFacts } from '../../../src/domain/placement/explain.ts';
-import type { Explanation } from '../../../src/domain/placement/explanation.ts';
+import { explain, type LiveFacts } from '../../../src/domain/placement/explain/explain.ts';
+import type { Explanation } from '../../../src/domain/placement/explain/explanation.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import { Placement } from '../../../src/domain/placement/placement.ts';
 import type { FleetState, Member, MemberStatus, Task } from '../../../src/domain/base/state.ts';

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDrain } from '../../../src/domain/members/decide-members.ts';
-import { TYPES_MAX } from '../../../src/domain/placement/failing/streaks.ts';
+import { TYPES_MAX } from '../../../src/domain/placement/choice/failing/streaks.ts';
 import { beginCleanup, endsGracefully } from '../../../src/domain/tasks/cleanup.ts';
 import { endCancelled } from '../../../src/domain/tasks/end-task.ts';
 import { FailingFleet } from '../support/failing-fleet.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { maxPayloadFor } from '../../../src/domain/placement/message-size.ts';
+import { maxPayloadFor } from '../../../src/domain/placement/eligibility/message-size.ts';
 
 test.each(['a', 'é', '語', '😀'])(
   'a payload of %s needs its size in UTF-8, and a margin of a few KB',

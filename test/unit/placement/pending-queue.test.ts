@@ -3,8 +3,12 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { TaskSpec } from '../../../src/domain/base/events.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
-import { firstTask, nextBucket, Queues } from '../../../src/domain/placement/queues.ts';
-import { goesFirst, signatureOf, type PendingTask } from '../../../src/domain/placement/pending-task.ts';
+import { firstTask, nextBucket, Queues } from '../../../src/domain/placement/order/queues.ts';
+import {
+  goesFirst,
+  signatureOf,
+  type PendingTask,
+} from '../../../src/domain/placement/eligibility/requirement.ts';
 
 const waiting = (ordinal: number, given: Partial<TaskSpec> = {}, status = 'pending') => ({
   spec: {

@@ -6,7 +6,7 @@ import { decideRetry } from '../../../src/domain/tasks/decide-retry.ts';
 import { decideCancel } from '../../../src/domain/tasks/decide-tasks.ts';
 import { decideTimer } from '../../../src/domain/fleet/decide-time.ts';
 import type { AgentId, TaskId } from '../../../src/domain/base/ids.ts';
-import { explain } from '../../../src/domain/placement/explain.ts';
+import { explain } from '../../../src/domain/placement/explain/explain.ts';
 import { Placement } from '../../../src/domain/placement/placement.ts';
 import { mustRunAlone, waitingAloneOn } from '../../../src/domain/tasks/running-alone.ts';
 import { isEnded, type Task } from '../../../src/domain/base/state.ts';

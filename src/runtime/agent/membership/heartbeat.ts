@@ -5,7 +5,10 @@ import type { Profile } from '../../../domain/base/events.ts';
 import { supportedFormat } from '../../../domain/formats/format.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
-import { FAILING_LISTED_MAX, type FailingAgent } from '../../../domain/placement/failing/failing-agent.ts';
+import {
+  FAILING_LISTED_MAX,
+  type FailingAgent,
+} from '../../../domain/placement/choice/failing/failing-agent.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { VOTING_LISTED_MAX, type Heartbeat } from '../../../wire/messages/heartbeats.ts';
 import type { AppendFigures } from '../../ledger/append-times.ts';

@@ -3,7 +3,7 @@ import { runningRoleOf } from '../../../domain/base/actor-tasks.ts';
 import { bytesToRead } from '../../../domain/base/stored-value.ts';
 import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { bytesInMessage } from '../../../domain/base/sizes.ts';
-import { RECEIVABLE_BYTES } from '../../../domain/placement/message-size.ts';
+import { RECEIVABLE_BYTES } from '../../../domain/placement/eligibility/message-size.ts';
 import { attemptKey, type FleetState, type Task } from '../../../domain/base/state.ts';
 import type { VoteRequest, WorkMessage } from '../../../wire/messages/work.ts';
 import { featuresFor } from '../../../domain/formats/agent-features.ts';

@@ -10,7 +10,7 @@ import {
   maxPayloadFor,
   RECEIVABLE_BYTES,
   type MaxPayloadOf,
-} from '../../../domain/placement/message-size.ts';
+} from '../../../domain/placement/eligibility/message-size.ts';
 import { mayBeUndelivered } from '../../../domain/placement/own-starts.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import { waitingAloneOn } from '../../../domain/tasks/running-alone.ts';

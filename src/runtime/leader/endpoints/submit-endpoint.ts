@@ -8,7 +8,7 @@ import {
   leftOutText,
   qualifiedAgents,
   type LeftOutAgent,
-} from '../../../domain/placement/each-agent.ts';
+} from '../../../domain/placement/eligibility/each-agent.ts';
 import type { Incoming } from '../../../ports.ts';
 import { withoutDelayDigests } from '../requests/delay-digests.ts';
 import type { Leader } from '../leader.ts';

@@ -14,7 +14,7 @@ import { formatFor } from '../../../domain/base/format-table.ts';
 import { isLargeValue, type LargeValue, type UploadedValue } from '../../../domain/base/stored-value.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import { hasCapacityToRecall } from '../../../domain/capacity/waking-limits.ts';
-import { requirementOf } from '../../../domain/placement/pending-task.ts';
+import { requirementOf } from '../../../domain/placement/eligibility/requirement.ts';
 import { capacityForUse } from '../../../domain/values/stream-capacity.ts';
 import { freesStream } from '../../../domain/capacity/capacity-wait.ts';
 import type { Task } from '../../../domain/base/state.ts';

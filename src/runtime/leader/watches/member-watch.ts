@@ -7,7 +7,7 @@ import { versionsKeyOf } from '../../../domain/versions/versions.ts';
 import { decideDeath, decideSilence } from '../../../domain/members/decide-members.ts';
 import type { HandoverReason } from '../../../domain/base/events.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
-import { maxPayloadFor } from '../../../domain/placement/message-size.ts';
+import { maxPayloadFor } from '../../../domain/placement/eligibility/message-size.ts';
 import type { Placement } from '../../../domain/placement/placement.ts';
 import { isPresent, presentMember } from '../../../domain/base/state.ts';
 import type { Subscription } from '../../../ports.ts';

@@ -1,6 +1,6 @@
 /** Reports the agents that placement has excluded from a type, and logs each change in how it treats a failing agent. */
 import { nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
-import { failingText, type FailingAgent } from '../../../domain/placement/failing/failing-agent.ts';
+import { failingText, type FailingAgent } from '../../../domain/placement/choice/failing/failing-agent.ts';
 import type { Log } from '../../messaging/log.ts';
 
 export class ExcludedAgents {

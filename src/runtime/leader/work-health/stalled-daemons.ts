@@ -2,7 +2,7 @@
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { commandText, type WorkFinding } from '../../../domain/base/work-problems.ts';
-import { explain, type LiveFacts } from '../../../domain/placement/explain.ts';
+import { explain, type LiveFacts } from '../../../domain/placement/explain/explain.ts';
 import { counted } from '../../../lib/counted.ts';
 import { duration } from '../../../lib/duration.ts';
 

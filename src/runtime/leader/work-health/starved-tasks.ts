@@ -10,9 +10,9 @@ import {
   isHeldBack,
   type Ability,
   type Announcements,
-} from '../../../domain/placement/ability.ts';
+} from '../../../domain/placement/eligibility/ability.ts';
 import { duration } from '../../../lib/duration.ts';
-import { obstaclesOf } from '../../../domain/placement/explain.ts';
+import { obstaclesOf } from '../../../domain/placement/explain/explain.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
@@ -24,7 +24,7 @@ import {
   type Member,
   type Task,
 } from '../../../domain/base/state.ts';
-import { requirementOf } from '../../../domain/placement/pending-task.ts';
+import { requirementOf } from '../../../domain/placement/eligibility/requirement.ts';
 import { commandText, nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
 
 /** Minimum wait before a task can count as starved. */

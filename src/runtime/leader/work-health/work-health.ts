@@ -18,7 +18,7 @@ import type { Roster } from '../../heartbeats/roster.ts';
 import type { Log } from '../../messaging/log.ts';
 import type { Placement } from '../../../domain/placement/placement.ts';
 import { ExcludedAgents } from './excluded-agents.ts';
-import type { FailingAgent } from '../../../domain/placement/failing/failing-agent.ts';
+import type { FailingAgent } from '../../../domain/placement/choice/failing/failing-agent.ts';
 import { FailingTypes } from './failing-types.ts';
 import { FullMailboxes } from './full-mailboxes.ts';
 import { HungHandlers } from './hung-handlers.ts';

@@ -8,7 +8,7 @@ import { orRaiseLimit } from '../../../domain/capacity/fullness.ts';
 import type { FleetState, Proposal } from '../../../domain/base/state.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { problemWith } from '../../../domain/health/reasons.ts';
-import type { FailingAgent } from '../../../domain/placement/failing/failing-agent.ts';
+import type { FailingAgent } from '../../../domain/placement/choice/failing/failing-agent.ts';
 import { isPaused } from '../../../domain/schedules/decide-ticks.ts';
 import { failedInARow } from '../../../domain/schedules/streaks.ts';
 import { truncated } from '../../../lib/cut-text.ts';

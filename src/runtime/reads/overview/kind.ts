@@ -3,7 +3,7 @@
  * it is needed for every agent several times a second.
  */
 import { truncated } from '../../../lib/cut-text.ts';
-import { abilityKeyOf, abilityOf, type Ability } from '../../../domain/placement/ability.ts';
+import { abilityKeyOf, abilityOf, type Ability } from '../../../domain/placement/eligibility/ability.ts';
 import type { Profile } from '../../../domain/base/events.ts';
 
 export interface Kind {

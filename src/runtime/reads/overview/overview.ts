@@ -24,7 +24,7 @@ import { kindRows, memberRows, type RowContext } from './rows.ts';
 import { surveyOf } from './survey.ts';
 import { troubledRows } from './troubled.ts';
 import { workRows } from './work.ts';
-import type { FailingAgent } from '../../../domain/placement/failing/failing-agent.ts';
+import type { FailingAgent } from '../../../domain/placement/choice/failing/failing-agent.ts';
 import { countPeople } from '../../../domain/votes/people.ts';
 import { tallyInVotes, type Tally } from '../../../domain/votes/quorum.ts';
 import { shownTally } from '../../../domain/votes/panel.ts';

@@ -1,5 +1,5 @@
 /** One pass over all agents for the overview: free capacity by ability, slot usage by kind, and the dead and suspect agents. */
-import type { Ability } from '../../../domain/placement/ability.ts';
+import type { Ability } from '../../../domain/placement/eligibility/ability.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { usedSlots } from '../../../domain/base/state.ts';
 import type { Seen } from '../views/views.ts';

@@ -1,12 +1,12 @@
 /** The overview's work rows: for each task type, its backlog, its throughput, and why tasks are waiting. */
-import { canTake } from '../../../domain/placement/ability.ts';
+import { canTake } from '../../../domain/placement/eligibility/ability.ts';
 import type { Unmet } from '../../../domain/health/unmet.ts';
 import { holdsOf } from '../../../domain/pauses/holds.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
 import { waitingSince, type FleetState, type Task } from '../../../domain/base/state.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { InTense } from '../../../lib/tense.ts';
-import { requirementOf, type Requirement } from '../../../domain/placement/pending-task.ts';
+import { requirementOf, type Requirement } from '../../../domain/placement/eligibility/requirement.ts';
 import { WORK_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
 import type { Catalog, TypeCounts } from '../indexes/catalog.ts';
 import type { TypeOutcomes, TypeStatistics } from '../statistics/type-statistics.ts';

@@ -11,7 +11,7 @@ import {
   type Announcements,
   lackOf,
   type Lack,
-} from '../../../domain/placement/ability.ts';
+} from '../../../domain/placement/eligibility/ability.ts';
 import type { Unmet } from '../../../domain/health/unmet.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import {
@@ -21,7 +21,11 @@ import {
   type FleetState,
   type Task,
 } from '../../../domain/base/state.ts';
-import { requirementOf, signatureOf, type Requirement } from '../../../domain/placement/pending-task.ts';
+import {
+  requirementOf,
+  signatureOf,
+  type Requirement,
+} from '../../../domain/placement/eligibility/requirement.ts';
 import type { StatusView } from '../../../wire/views/views.ts';
 import { KeyedHeap } from '../../../lib/heap.ts';
 import { sumOf } from '../../../lib/sum.ts';

@@ -1,11 +1,11 @@
 /** Gives the core's explanation what is not in the state, and adds the descendants and recipients of requests that hold a task up. */
 import { isDiverged } from '../../../domain/workflows/workflow-state.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
-import { lackOf, presentAbilities } from '../../../domain/placement/ability.ts';
-import { blockersOf } from '../../../domain/placement/blockers.ts';
-import { explain, type LiveFacts } from '../../../domain/placement/explain.ts';
-import type { StreamWait } from '../../../domain/placement/explain-text.ts';
-import { requirementOf } from '../../../domain/placement/pending-task.ts';
+import { lackOf, presentAbilities } from '../../../domain/placement/eligibility/ability.ts';
+import { blockersOf } from '../../../domain/placement/explain/blockers.ts';
+import { explain, type LiveFacts } from '../../../domain/placement/explain/explain.ts';
+import type { StreamWait } from '../../../domain/placement/explain/explain-text.ts';
+import { requirementOf } from '../../../domain/placement/eligibility/requirement.ts';
 import { partsToRun } from '../../../domain/values/needs.ts';
 import { withFleetOption } from '../../../lib/suggestions.ts';
 import type { ExplanationView } from '../../../wire/views/explanation.ts';

@@ -1,0 +1,37 @@
+/** The task types that each agent has run lately. A retry waits only for such an agent, because any other may never have a slot for it. */
+import { getOrMake } from '../../../../lib/get-or-make.ts';
+import type { AgentId } from '../../../base/ids.ts';
+import type { FleetState, Member } from '../../../base/state.ts';
+
+const LATELY_MS = 600_000;
+/** Only an agent that handles any type can exceed this. Its list then starts again. */
+const TYPES_MAX = 256;
+
+const noTypes = (): Map<string, { at: number }> => new Map();
+
+export class RecentTypes {
+  /** Ledger time of the latest assignment, by agent and type. */
+  readonly #assigned = new Map<AgentId, Map<string, { at: number }>>();
+
+  note(agent: AgentId, type: string, at: number): void {
+    const types = getOrMake(this.#assigned, agent, noTypes);
+    const latest = types.get(type);
+    if (latest !== undefined) {
+      latest.at = at;
+      return;
+    }
+    if (types.size >= TYPES_MAX) types.clear();
+    types.set(type, { at });
+  }
+
+  /** An attempt that is still running counts, however long ago and by whichever leader it was assigned. */
+  has({ tasks }: FleetState, member: Member, type: string, now: number): boolean {
+    if (now - (this.#assigned.get(member.id)?.get(type)?.at ?? -Infinity) < LATELY_MS) return true;
+    for (const id of member.held) if (tasks.get(id)?.spec.type === type) return true;
+    return false;
+  }
+
+  forget(agent: AgentId): void {
+    this.#assigned.delete(agent);
+  }
+}

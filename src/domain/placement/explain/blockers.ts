@@ -1,0 +1,89 @@
+/** Follows a suspended task's open children and requests down to the one that holds it up. */
+import type { ProposalId, TaskId } from '../../base/ids.ts';
+import { isEnded, type FleetState, type Proposal, type Task } from '../../base/state.ts';
+import { latestOf } from '../../workflows/chains.ts';
+import { isDiverged, type Child } from '../../workflows/workflow-state.ts';
+
+/** Bounds the work of one explanation. */
+const VISITED_MAX = 5_000;
+/** Bounds its length. Children are nested less deeply, but a chain of requests has no limit. */
+const DEPTH_MAX = 100;
+
+export interface Blocker {
+  readonly task: Task;
+  /** The name under which the task before it waits for it. */
+  readonly key: string;
+}
+
+interface Chain {
+  /** From the awaited task downwards. */
+  readonly tasks: readonly Blocker[];
+  readonly rank: number;
+}
+
+/**
+ * A child or the recipient of a request, what that one waits for, and so on. Of several, the chain is chosen whose end is least likely to go on by itself, and then the
+ * oldest. Empty if the task waits for no other task. `isUnplaceable`: no agent could ever take this pending task.
+ */
+export function blockersOf(
+  state: FleetState,
+  root: Task,
+  isUnplaceable: (task: Task) => boolean,
+): readonly Blocker[] {
+  let visited = 0;
+  // Requests to workflows and machines can form a cycle.
+  const path = new Set([root]);
+  const below = (task: Task): Chain | null => {
+    let best: Chain | null = null;
+    for (const { kind, id, key, ticket = '' } of awaitedChildren(task)) {
+      if (kind === 'vote') continue;
+      if ((visited += 1) > VISITED_MAX) break;
+      // An unread request goes on to the next task of its recipient's name.
+      const child = latestOf(state, state.openRequests.byTicket.get(ticket)?.id ?? (id as TaskId));
+      // A listener runs for as long as its state lasts, and nobody waits for its end.
+      if (child === undefined || isEnded(child) || child.spec.parent?.actor === 'listener') continue;
+      if (path.has(child) || path.size > DEPTH_MAX) continue;
+      path.add(child);
+      const [own, deeper] = [rankOf(state, child, isUnplaceable), below(child)];
+      path.delete(child);
+      const chain =
+        deeper === null || (own === ranks.vote && own <= deeper.rank)
+          ? { tasks: [{ task: child, key }], rank: own }
+          : { tasks: [{ task: child, key }, ...deeper.tasks], rank: deeper.rank };
+      if (chain.rank < (best?.rank ?? Infinity)) best = chain;
+    }
+    return best;
+  };
+  return below(root)?.tasks ?? [];
+}
+
+/** Of the open votes that would wake the task, the one whose deadline comes first. */
+export function awaitedVote({ proposals }: FleetState, task: Task): Proposal | undefined {
+  return awaitedChildren(task)
+    .flatMap(({ kind, id }) => (kind === 'vote' ? (proposals.get(id as ProposalId) ?? []) : []))
+    .sort((a, b) => a.spec.deadlineAt - b.spec.deadlineAt)[0];
+}
+
+function awaitedChildren({ status, durable }: Task): Child[] {
+  if (status !== 'suspended' || durable === undefined || durable.wake?.children === 'none') return [];
+  return [...durable.children.values()].filter((child) => child.status === 'open');
+}
+
+const ranks = { unplaceable: 0, retry: 1, vote: 2, message: 3, queued: 4, running: 5, time: 6 };
+
+function rankOf(state: FleetState, task: Task, isUnplaceable: (task: Task) => boolean): number {
+  if (isDiverged(task)) return ranks.unplaceable;
+  switch (task.status) {
+    case 'pending':
+      return isUnplaceable(task) ? ranks.unplaceable : ranks.queued;
+    case 'scheduled':
+      return task.attempt > 0 ? ranks.retry : ranks.time;
+    case 'awaiting_approval':
+      return ranks.vote;
+    case 'suspended':
+      if (awaitedVote(state, task) !== undefined) return ranks.vote;
+      return task.dueAt === null ? ranks.message : ranks.time;
+    default:
+      return ranks.running;
+  }
+}
