@@ -49,7 +49,7 @@ describe.each(Object.entries(records))('format %s', (format, record) => {
     expect(
       contents[part]!(Number(format)).sort(),
       `format ${format} is closed: name what is new in a later row of formatTable`,
-    ).toEqual(record[part]!.split(' '));
+    ).toEqual(record[part]!.split(' ').filter(Boolean));
   });
 
   test('has a store that its release wrote', () => {

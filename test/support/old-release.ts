@@ -56,6 +56,12 @@ const releases = {
     index: 'dist/lib/index.cjs',
     command: 'dist/lib/command.cjs',
   },
+  '0.8.0': {
+    commit: '923738d6',
+    build: ['rolldown/bin/cli.mjs', '-c', 'rolldown.config.ts'],
+    index: 'dist/lib/index.cjs',
+    command: 'dist/lib/command.cjs',
+  },
 } as const;
 
 /** The release whose tests and declarations `test/previous` checks against the working tree. */

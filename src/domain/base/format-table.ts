@@ -188,6 +188,11 @@ export const formatTable = [
       requestChecksums: "a checksum as the digest of a long request's key",
     },
   },
+  {
+    format: 9,
+    release: '0.9.0',
+    adds: {},
+  },
 ] as const satisfies readonly FormatRow[];
 
 type Row = (typeof formatTable)[number];

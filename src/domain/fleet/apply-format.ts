@@ -21,6 +21,7 @@ const conversions: Readonly<Record<FormatNumber, readonly ((state: FleetState) =
   6: [],
   7: [],
   8: [],
+  9: [],
 };
 
 export function applyFormatRaised(state: FleetState, event: EventOf<'format.raised'>): void {
