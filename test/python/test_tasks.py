@@ -5,7 +5,7 @@ import contextlib
 import sys
 import threading
 import time
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 
 import pytest
@@ -53,6 +53,10 @@ def test_bad_input_names_the_field(app, serve, fleet):
         (lambda: fleet.submit("priced", priority=11), "priority"),
         (lambda: fleet.submit("priced", prio=1), "prio is not an option"),
         (lambda: fleet.submit("priced", delay="1h"), "delay must be a timedelta"),
+        (lambda: fleet.submit("priced", cost=0), "cost"),
+        (lambda: fleet.submit("priced", backoff={"longest": 1}), "backoff.longest is not an option"),
+        (lambda: fleet.submit("priced", run_at=datetime(2030, 1, 1)), "run_at must be a datetime with a time zone"),
+        (lambda: conclave.RetryLater(1, pause=True), "pause must be the name of a pause"),
         (lambda: fleet.run("*"), "id must be"),
     ]:
         with pytest.raises(conclave.ConclaveError, match=text) as refusal:
@@ -82,6 +86,30 @@ def test_errors_use_retries_unless_they_say_otherwise(app, serve, fleet):
         assert (failure.value.__cause__.name, run.info()["attempt"]) == (name, attempts)
         assert run.info()["attempts"][-1]["log"] == "about to fail"
     assert result(fleet.submit(failing, "later", max_retries=0)) == "done"
+
+
+def test_cost_backoff_and_times_reach_the_fleet(fleet):
+    at = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
+    info = fleet.submit("later", cost=3000, backoff={"first": 2, "max": timedelta(minutes=5)}, run_at=at).info()
+    assert (info["cost"], info["backoff"]) == (3000, {"firstMs": 2000, "maxMs": 300_000})
+    assert (info["status"], info["notBefore"]) == ("scheduled", at.timestamp() * 1000)
+    info = fleet.submit("later", name="a", replaces=True, delay=3600, max_delay=7200, backoff=1.5).info()
+    assert (info["maxDelayMs"], info["backoff"]) == (7_200_000, {"firstMs": 1500})
+
+
+def test_retry_later_pauses_other_tasks(app, serve, fleet):
+    @app.task()
+    async def throttled(ctx):
+        raise conclave.RetryLater(3600, "HTTP 429", pause="type:throttled")
+
+    @app.task()
+    async def other(ctx): ...
+
+    serve()
+    until_status(fleet.submit(throttled), "scheduled")
+    second = fleet.submit(throttled)
+    result(fleet.submit(other))
+    assert (second.info()["status"], second.info()["attempt"]) == ("pending", 0)
 
 
 def test_one_result_that_the_leader_refuses_fails_no_other_task(app, serve, fleet):

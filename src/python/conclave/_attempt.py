@@ -231,7 +231,8 @@ class Attempt:
         self.error = error
         report: Failed = {"kind": "failed", "error": reported_error(error), "isFinal": is_final}
         if isinstance(error, RetryLater):
-            return report | {"isFinal": False, "retryLater": {"afterMs": error.after_ms}}
+            pause = {"pause": error.pause} if isinstance(error.pause, str) else {}
+            return report | {"isFinal": False, "retryLater": {"afterMs": error.after_ms, **pause}}
         if blame:
             report["blame"] = blame
         if "parent" in self.assignment and self.format >= 5:

@@ -33,11 +33,20 @@ class DoNotRetry(ConclaveException):
 
 
 class RetryLater(ConclaveException):
-    """Ends the attempt without using a retry. The task runs again `after` this time, or these seconds."""
+    """Ends the attempt without using a retry. The task runs again `after` this time, or these seconds.
 
-    def __init__(self, after: timedelta | float, message: str = "retry later") -> None:
+    `pause` names work to pause for the same time: the task's own `type:NAME`, its group, or one of its capabilities.
+    """
+
+    pause: str | None = None
+
+    def __init__(self, after: timedelta | float, message: str = "retry later", *, pause: str | None = None) -> None:
         super().__init__(message)
         self.after_ms = milliseconds(after, "after")
+        if pause is not None:
+            if not isinstance(pause, str) or not 0 < len(pause) <= _PAUSE_LENGTH_MAX:
+                raise invalid("pause", "must be the name of a pause, like type:ask")
+            self.pause = pause
 
 
 class Interrupted(ConclaveException):
@@ -105,6 +114,7 @@ def field_of(error: ConclaveError) -> str | None:
 
 
 _WAIT_MS_MAX = 3_155_760_000_000
+_PAUSE_LENGTH_MAX = 255
 
 
 def milliseconds(duration: object, field: str) -> int:

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Any, Generic, TypedDict, TypeVar
 
 from ._carried import Carried, carried_field
@@ -41,6 +41,13 @@ class DaemonOptions(TypedDict, total=False):
     rebalance: bool
 
 
+class BackoffOptions(TypedDict, total=False):
+    """The wait before the first retry, which doubles with each further one, and the longest wait."""
+
+    first: Duration
+    max: Duration
+
+
 class TaskOptions(TypedDict, total=False):
     """The options of a task in TypeScript, in Python's spelling. `timeout` is `runTimeoutMs`."""
 
@@ -50,10 +57,16 @@ class TaskOptions(TypedDict, total=False):
     idempotency_key: str
     priority: int
     max_retries: int
+    #: A duration alone is the wait before the first retry.
+    backoff: Duration | BackoffOptions
     timeout: Duration
     delay: Duration
+    #: Needs a time zone.
+    run_at: datetime
+    max_delay: Duration
     expires: Duration
     group: str
+    cost: int
     tags: Sequence[str]
     capabilities: Sequence[str]
     agent: str
@@ -67,6 +80,7 @@ _WIRE_NAMES = {
     "max_retries": "maxRetries",
     "timeout": "runTimeoutMs",
     "delay": "delayMs",
+    "max_delay": "maxDelayMs",
     "expires": "expiresMs",
     "capabilities": "requiredCapabilities",
     "keep_output": "keepOutput",
@@ -86,11 +100,31 @@ def task_fields(type: TaskType[Any, Any], payload: object, options: Mapping[str,
         name = _WIRE_NAMES.get(key, key)
         if key == "carried":
             fields |= carried_field(value)
-        elif value is not None:
+        elif value is None:
+            continue
+        elif key == "backoff":
+            fields["backoff"] = _backoff_field(value)
+        elif key == "run_at":
+            fields["runAt"] = _run_at_field(value)
+        else:
             fields[name] = milliseconds(value, key) if name.endswith("Ms") else plain.dump(value, key)
     if fields.get("daemon", False) is not False and getattr(type, "is_workflow", False):
         raise invalid("daemon", "is only for a plain task, not for a workflow")
     return fields | {"minVersion": type.version} if type.version > 1 else fields
+
+
+def _backoff_field(backoff: object) -> Json:
+    if not isinstance(backoff, Mapping):
+        return {"firstMs": milliseconds(backoff, "backoff")}
+    for key in backoff.keys() - BackoffOptions.__annotations__.keys():
+        raise invalid(f"backoff.{key}", "is not an option of a backoff; those are first and max")
+    return {f"{key}Ms": milliseconds(value, f"backoff.{key}") for key, value in backoff.items() if value is not None}
+
+
+def _run_at_field(time: object) -> int:
+    if not isinstance(time, datetime) or time.utcoffset() is None:
+        raise invalid("run_at", "must be a datetime with a time zone")
+    return round(time.timestamp() * 1000)
 
 
 @dataclass(frozen=True)
