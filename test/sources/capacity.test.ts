@@ -63,6 +63,21 @@ test('a full fleet leaves the rest in the stream', async () => {
   }
 });
 
+test('a backlog that a rate limit holds leaves capacity to clients', async () => {
+  const site = await sourceSite({ settings: { tasksMax: 100, endedTasksMax: 10 } });
+  await site.fleet.limit('type:length', { starts: 2, perMs: 120_000 });
+  await site.reader({ route: ({ text }) => ({ task: { type: 'length', payload: text() } }) });
+  for (const n of range(1, 150)) {
+    site.publish([n]);
+    await site.pass(1_000);
+  }
+  await site.pass(50_000);
+  expect(site.ofType('length').filter(({ status }) => status === 'pending').length).toBeLessThan(85);
+  await site.fleet.submitMany(range(1, 10).map(() => ({ type: 'other' })));
+  await site.fleet.limit('type:length', null);
+  await site.reaches(150);
+});
+
 test('a full value stream makes it wait, and refuses nothing', async () => {
   const site = await sourceSite();
   await site.fleet.pause('type:length');

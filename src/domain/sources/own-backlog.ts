@@ -1,16 +1,19 @@
 /**
  * Keeps a source's backlog in its stream, where it takes no capacity from clients. A source waits while the fleet is 80 % full, and its own
  * pending tasks and unread messages take a quarter and have shrunk within 30 s. If they do not shrink, they may be waiting for a later
- * message of the stream, so the source goes on.
+ * message of the stream, so the source goes on. Tasks that a rate limit holds need no such message, so they count as shrinking.
  */
 import { byteSize } from '../../lib/byte-size.ts';
 import { grouped } from '../../lib/grouped.ts';
 import { taskBytes } from '../base/bytes.ts';
 import type { DecisionContext, Refusal } from '../base/decision.ts';
 import type { TaskId } from '../base/ids.ts';
-import type { FleetState } from '../base/state.ts';
+import type { FleetState, Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { usedBytesOf, usedTasksOf } from '../capacity/capacity.ts';
+import { capacityAtIn, limitsOf } from '../limits/limits.ts';
+import { costOf, countedScopeOf } from '../limits/scopes.ts';
+import { pauseOfTask } from '../pauses/pauses.ts';
 import { delayedBytes } from '../messages/messages-model.ts';
 import { waitRefusal } from './commits.ts';
 
@@ -29,6 +32,8 @@ interface Survey {
   earlier: number;
   /** What is left of the previous survey's `earlier`. */
   remaining: number;
+  /** A rate limit holds a task that is an item, or has one in its mailbox. */
+  isThrottled: boolean;
   /** The oldest task that is an item, or has one in its mailbox. */
   oldest?: TaskId;
 }
@@ -71,15 +76,17 @@ export class OwnBacklogs {
     const survey = surveyOf(state, source, at, last?.at ?? at);
     const isLarge =
       Math.max(survey.bytes / settings.keptBytesMax, survey.tasks / settings.tasksMax) >= OWN_SHARE;
-    const shrunkAt = last === undefined || survey.remaining < last.earlier ? at : (last.shrunkAt ?? at);
+    const isShrinking = last === undefined || survey.isThrottled || survey.remaining < last.earlier;
+    const shrunkAt = isShrinking ? at : (last.shrunkAt ?? at);
     const measured = { ...survey, at, fullness, shrunkAt: isLarge ? shrunkAt : null };
     this.#bySource.set(source, measured);
     return measured;
   }
 }
 
-function surveyOf({ tasks, backlogs }: FleetState, source: string, now: number, previousAt: number): Survey {
-  const survey: Survey = { bytes: 0, tasks: 0, items: 0, earlier: 0, remaining: 0 };
+function surveyOf(state: FleetState, source: string, now: number, previousAt: number): Survey {
+  const { tasks, backlogs } = state;
+  const survey: Survey = { bytes: 0, tasks: 0, items: 0, earlier: 0, remaining: 0, isThrottled: false };
   const add = (at: number, bytes: number): void => {
     survey.bytes += bytes;
     survey.items += 1;
@@ -99,10 +106,19 @@ function surveyOf({ tasks, backlogs }: FleetState, source: string, now: number, 
     if (survey.items === before) continue;
     survey.oldest ??= task.spec.id;
     if (task.status === 'pending') survey.tasks += 1;
+    survey.isThrottled ||= isThrottled(state, task, now);
     if (isNew || isOwn) survey.bytes += taskBytes(task);
   }
   for (const { messages } of backlogs.values())
     for (const message of messages)
       if (message.routed?.source === source) add(message.at, delayedBytes(message));
   return survey;
+}
+
+function isThrottled(state: FleetState, { status, spec }: Task, now: number): boolean {
+  if (status !== 'pending') return false;
+  const isHeld = limitsOf(state, spec).some(
+    (limit) => capacityAtIn(limit, countedScopeOf(limit.name, spec), now, costOf(spec)) > now,
+  );
+  return isHeld && pauseOfTask(state, spec) === undefined;
 }
