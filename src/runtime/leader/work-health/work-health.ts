@@ -22,6 +22,7 @@ import type { FailingAgent } from '../../../domain/placement/choice/failing/fail
 import { FailingTypes } from './failing-types.ts';
 import { FullMailboxes } from './full-mailboxes.ts';
 import { HungHandlers } from './hung-handlers.ts';
+import { SkippedTicks } from './skipped-ticks.ts';
 import { stalledSources } from './stalled-sources.ts';
 import { sourceViews } from '../../reads/views/source-views.ts';
 import { StarvedTasks, type StarvedTasksOptions } from './starved-tasks.ts';
@@ -85,6 +86,7 @@ export class WorkHealth {
   readonly #failing: FailingTypes;
   readonly #unfinished: UnfinishedWork;
   readonly #mailboxes: FullMailboxes;
+  readonly #skipped: SkippedTicks;
   /** The latest warning for each cause. */
   readonly #warnings = new Map<string, Warning>();
 
@@ -98,6 +100,7 @@ export class WorkHealth {
     this.#failing = new FailingTypes(options.fleet, options.state);
     this.#unfinished = new UnfinishedWork(options.fleet, options.state);
     this.#mailboxes = new FullMailboxes(options.fleet, options.state);
+    this.#skipped = new SkippedTicks(options.fleet, options.log);
     for (const name of options.state.schedules.keys()) this.#warnOfZone(name);
   }
 
@@ -119,6 +122,7 @@ export class WorkHealth {
     const { clock, ledgerNow, fleet, state, roster, ledgerBytesMax } = this.#options;
     const [now, at] = [(clock.ledgerClock ?? clock).now(), ledgerNow()];
     const schedules = troubledSchedules(fleet, state, at, cronCalendar);
+    this.#skipped.check(state, at);
     const stream = this.#options.stream?.check();
     const inspected = this.#options.inspected?.();
     const archive = this.#options.archive?.();

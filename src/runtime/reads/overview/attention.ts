@@ -11,6 +11,9 @@ import { problemWith } from '../../../domain/health/reasons.ts';
 import type { FailingAgent } from '../../../domain/placement/choice/failing/failing-agent.ts';
 import { isPaused } from '../../../domain/schedules/decide-ticks.ts';
 import { failedInARow } from '../../../domain/schedules/streaks.ts';
+import { notableSkipOf } from '../../../domain/schedules/notable-skips.ts';
+import { skipReasons } from '../../../domain/schedules/schedules-model.ts';
+import { cronCalendar } from '../views/cron-calendar.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { HOUR_MS } from '../../../lib/duration.ts';
 import { sumOf } from '../../../lib/sum.ts';
@@ -102,7 +105,8 @@ function failingAgentRows({ failingAgents, problems }: Sources): Concern[] {
   }));
 }
 
-function failingSchedules({ state, problems }: Sources): Concern[] {
+function failingSchedules({ state, problems, at }: Sources): Concern[] {
+  const skipping = problemWith('skipping_schedules', problems)?.subject;
   const reported = problemWith('failing_schedules', problems)?.subject;
   return [...state.schedules.values()].flatMap((schedule) => {
     const { name, runs, skips } = schedule;
@@ -110,11 +114,16 @@ function failingSchedules({ state, problems }: Sources): Concern[] {
     const link = { kind: 'schedule', view: 'schedules', id: name } as const;
     const [failed, skip] = [failedInARow(schedule), skips.at(-1)];
     const last = runs.findLast(({ outcome }) => outcome === 'failed');
+    const isMissed = skip?.cause === 'late' && skip.lastAt > (runs.at(-1)?.tickAt ?? 0);
+    const notable = isMissed || name === skipping ? null : notableSkipOf(state, schedule, at, cronCalendar);
+    if (notable !== null) {
+      const text = `schedule \`${name}\` skipped a tick`;
+      return { ...link, text, detail: skipReasons[notable.cause], since: notable.tickAt };
+    }
     if (failed > 0 && last !== undefined) {
       const text = `schedule \`${name}\` failed${failed === 1 ? '' : ` ${failed} times in a row`}`;
       return { ...link, text, since: last.endedAt ?? last.submittedAt };
     }
-    const isMissed = skip?.cause === 'late' && skip.lastAt > (runs.at(-1)?.tickAt ?? 0);
     return isMissed ? { ...link, text: `schedule \`${name}\` missed its last run`, since: skip.lastAt } : [];
   });
 }
