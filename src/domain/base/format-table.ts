@@ -206,6 +206,12 @@ declare const isNamed: unique symbol;
 /** A format that was looked up in `formatFor`. Whatever requires a format takes this type, and so refuses a bare number. */
 export type NamedFormat = number & { readonly [isNamed]: true };
 
+export interface FormatRequirement {
+  readonly format: NamedFormat;
+  /** Names the feature in the refusal. */
+  readonly what: string;
+}
+
 /** The format that introduced each addition. */
 export const formatFor = Object.fromEntries(
   formatTable.flatMap(({ format, adds }) => Object.keys(adds).map((name) => [name, format])),

@@ -8,7 +8,7 @@
 import { utf8Length } from '../../lib/utf8-length.ts';
 import { CALL_WITH_CALLER, MARKS_IN_TEXT } from './actor-tasks.ts';
 import { carriedBytes, withoutTrace, type CarriedFields } from './carried.ts';
-import { formatFor, type NamedFormat } from './format-table.ts';
+import { formatFor, type FormatRequirement, type NamedFormat } from './format-table.ts';
 import type { TaskId } from './ids.ts';
 import { bytesInEntry, bytesInSnapshot } from './sizes.ts';
 import { valueBytes } from './value-bytes.ts';
@@ -75,12 +75,6 @@ const budgets = [
   'page',
 ] as const;
 type Budget = (typeof budgets)[number];
-
-export interface FormatRequirement {
-  readonly format: NamedFormat;
-  /** Names the feature in the refusal. */
-  readonly what: string;
-}
 
 /** The functions of a row are called only for a message that has the field. */
 interface Row<Value> {

@@ -1,4 +1,4 @@
-/** A proposal as the state holds it, and its size. */
+/** A proposal as the state holds it. Each field has a row in `proposal-fields.ts`. */
 import type { ProposalId, TaskId } from './ids.ts';
 import { bytesInSnapshot } from './sizes.ts';
 import type { decisions, proposalOutcomes, weightings } from './statuses.ts';
@@ -45,7 +45,13 @@ interface SeatError {
   readonly count: number;
 }
 
-export interface ProposalSpec {
+/** The optional fields that a proposer gives. A validated request and the spec have them under the same names. */
+export interface ProposalOptions {
+  /** Decides in place of an electorate. `quorum` is then the share of the seats that it needs, and only for display. */
+  readonly panel?: Panel;
+}
+
+export interface ProposalSpec extends ProposalOptions {
   readonly id: ProposalId;
   readonly type: string;
   readonly description: string;
@@ -64,8 +70,6 @@ export interface ProposalSpec {
   readonly people: People | null;
   /** The task that waits for this approval. */
   readonly task: TaskId | null;
-  /** Decides in place of an electorate. `quorum` is then the share of the seats that it needs, and only for display. Format 8. */
-  readonly panel?: Panel;
 }
 
 export interface Ballot {
@@ -88,25 +92,10 @@ export interface Proposal {
   readonly peopleBallots: Map<string, Ballot>;
   /** Oldest first. Replaced, never changed in place. */
   seatErrors?: readonly SeatError[];
-  /** When a hold ended while the vote was open. Format 8. */
+  /** When a hold ended while the vote was open. */
   resumedAt?: number;
   /** Bytes of the whole proposal, as `proposalBytes` measures them. */
   bytes: number;
-}
-
-/** Bytes of a proposal, including its ballots. */
-export function proposalBytes({
-  spec,
-  ballots,
-  peopleBallots,
-  seatErrors,
-}: Pick<Proposal, 'spec' | 'seatErrors' | 'ballots' | 'peopleBallots'>): number {
-  let bytes = bytesInSnapshot.proposal + valueBytes([spec.type, spec.description, spec.data, spec.proposer]);
-  for (const { id } of spec.electorate) bytes += bytesInSnapshot.voter + id.length;
-  bytes += valueBytes(spec.outsiders) + valueBytes(spec.people);
-  if (spec.panel !== undefined) bytes += valueBytes(spec.panel) + valueBytes(seatErrors ?? []);
-  for (const [voter, ballot] of [...ballots, ...peopleBallots]) bytes += ballotBytes(voter, ballot);
-  return bytes;
 }
 
 export function ballotBytes(voter: string, { reason, agent, choice }: Ballot): number {

@@ -4,6 +4,7 @@ import { formatFor } from '../base/format-table.ts';
 import { featureEventRows } from './models.ts';
 import type { ProposalId } from '../base/ids.ts';
 import type { EventType, LedgerEvent, EventOf } from '../base/events.ts';
+import { fieldsNewerThan } from '../base/proposal-fields.ts';
 
 /** One row per event. The events of features have theirs in the feature's model. */
 export const eventTable = {
@@ -43,8 +44,9 @@ export const eventTable = {
 } as const satisfies Record<EventType, EventRow>;
 
 /** Whether a fleet in this format may record the event. */
-export function isAllowedIn(format: number, { type }: LedgerEvent): boolean {
-  const row: EventRow = eventTable[type];
+export function isAllowedIn(format: number, event: LedgerEvent): boolean {
+  if (event.type === 'proposal.opened') return fieldsNewerThan(format, { spec: event.proposal }).length === 0;
+  const row: EventRow = eventTable[event.type];
   return (row.format ?? format) <= format;
 }
 

@@ -6,14 +6,17 @@ import { refused, type DecisionContext, type Refusal } from '../base/decision.ts
 import { formatFor, type NamedFormat } from '../base/format-table.ts';
 import type { Profile, ProposalSpec } from '../base/events.ts';
 import type { AgentId } from '../base/ids.ts';
+import type { ProposalOptions } from '../base/proposal.ts';
+import { requirementOfOptions } from '../base/proposal-fields.ts';
 import type { DecidedValue } from '../base/stored-value.ts';
 import { obstacleTo, requireFormat } from './format.ts';
 
 const RESERVED_KEY = 'a key named constructor, prototype or __proto__';
 
-type ProposalInput = Pick<ProposalSpec, 'type' | 'proposer' | 'people' | 'data' | 'panel'> & {
-  readonly voters: readonly string[];
-};
+type ProposalInput = Pick<ProposalSpec, 'type' | 'proposer' | 'people' | 'data'> &
+  ProposalOptions & {
+    readonly voters: readonly string[];
+  };
 
 interface TaskInput {
   readonly type: string;
@@ -40,13 +43,14 @@ export function requireFormatOfProposal(context: DecisionContext, proposal: Prop
   return wide === null ? null : requireFormat(context, formatFor.wideNames, wide);
 }
 
-/** An earlier leader would ignore a panel. One of release 0.3.0 refuses the ballot of a person with `|` in the name, such as `auth0|abc123`. */
+/** An earlier leader would ignore an option, such as a panel. One of release 0.3.0 refuses the ballot of a person with `|` in the name, such as `auth0|abc123`. */
 export function requireFormatOfVoters(
   context: DecisionContext,
-  proposals: readonly Pick<ProposalInput, 'voters' | 'people' | 'panel'>[],
+  proposals: readonly (Pick<ProposalInput, 'voters' | 'people'> & ProposalOptions)[],
 ): Refusal | null {
-  if (proposals.some(({ panel }) => panel !== undefined))
-    return requireFormat(context, formatFor.panels, 'a panel');
+  const required = requirementOfOptions(proposals);
+  // Every option is newer than the wide names, so its format covers those too.
+  if (required !== null) return requireFormat(context, required.format, required.what);
   if (context.state.format >= formatFor.wideVoterNames) return null;
   const names = proposals.flatMap(({ voters, people }) => [...voters, ...(people?.names ?? [])]);
   const wide = names.find((name) => name.includes('|'));

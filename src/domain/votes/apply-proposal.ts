@@ -2,9 +2,10 @@
 import { assert, assertNever, present } from '../../lib/assert.ts';
 import type { EventOf } from '../base/events.ts';
 import type { ProposalId } from '../base/ids.ts';
-import { isGate, type Ballot, type FleetState, type ProposalStatus } from '../base/state.ts';
+import { isGate, type FleetState, type Proposal, type ProposalStatus } from '../base/state.ts';
 import { follow, type Chart, type EventGuards } from '../base/transitions.ts';
-import { ballotBytes, proposalBytes } from '../base/proposal.ts';
+import { ballotBytes } from '../base/proposal.ts';
+import { proposalBytes } from '../base/proposal-fields.ts';
 import { arrivalTime } from '../restores/hold.ts';
 import { given } from '../base/fields.ts';
 
@@ -23,18 +24,18 @@ export function applyProposal(state: FleetState, event: ProposalEvent, chart: Ch
   const status = follow(chart, proposalGuards, from, event) as ProposalStatus;
   switch (event.type) {
     case 'proposal.opened': {
-      const [ballots, peopleBallots] = [new Map<string, Ballot>(), new Map<string, Ballot>()];
-      const bytes = proposalBytes({ spec: event.proposal, ballots, peopleBallots });
-      state.proposals.set(id, {
+      const proposal: Proposal = {
         spec: event.proposal,
         openedAt: state.at,
         status,
         decidedAt: null,
-        ballots,
-        peopleBallots,
-        bytes,
-      });
-      state.bytes.kept += bytes;
+        ballots: new Map(),
+        peopleBallots: new Map(),
+        bytes: 0,
+      };
+      proposal.bytes = proposalBytes(proposal);
+      state.proposals.set(id, proposal);
+      state.bytes.kept += proposal.bytes;
       state.proposalsCreated += 1;
       state.counts.proposals[status] += 1;
       break;

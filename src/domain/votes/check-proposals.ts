@@ -4,8 +4,8 @@ import type { InvariantCheck } from '../base/feature.ts';
 import type { Entry, EventOf } from '../base/events.ts';
 import { isGate, type FleetState } from '../base/state.ts';
 import { outcomeNow } from './people.ts';
-import { proposalBytes, type Proposal } from '../base/proposal.ts';
-import { formatFor } from '../base/format-table.ts';
+import type { Proposal } from '../base/proposal.ts';
+import { fieldsNewerThan, proposalBytes } from '../base/proposal-fields.ts';
 import { choiceProblem, votersOf } from './panel.ts';
 
 export function checkProposal(state: FleetState, proposal: Proposal, check: InvariantCheck): void {
@@ -20,13 +20,14 @@ export function checkProposal(state: FleetState, proposal: Proposal, check: Inva
     proposal.bytes === proposalBytes(proposal),
     `${what}: its size is wrongly recorded as ${proposal.bytes} bytes`,
   );
+  const newer = fieldsNewerThan(state.format, proposal);
+  check(newer.length === 0, `${what}: has ${newer.join(', ')} in format ${state.format}`);
   check(voters.size === votersOf(spec).length, `${what}: the electorate has a duplicate`);
   for (const { id, weight } of spec.electorate) {
     check(Number.isSafeInteger(weight) && weight >= 0, `${what}: ${id} weighs ${weight}`);
   }
   for (const id of spec.outsiders) check(voters.has(id), `${what}: outsider ${id} may not vote`);
   if (spec.panel !== undefined) {
-    check(state.format >= formatFor.panels, `${what}: has a panel in format ${state.format}`);
     for (const [seat, ballot] of ballots)
       check(
         choiceProblem(spec.panel.choices, ballot) === null,

@@ -9,6 +9,7 @@ import {
 } from '../base/decision.ts';
 import type { Decision, ProposalOutcome, ProposalSpec, RequestKey, Voter } from '../base/events.ts';
 import { timeOrderedId, type AgentId, type ProposalId, type TaskId } from '../base/ids.ts';
+import { optionsIn } from '../base/proposal-fields.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import { finalOutcome, outcomeNow, PEOPLE_TIMEOUT_MS } from './people.ts';
 import type { ProposalRequest } from './proposal-request.ts';
@@ -92,7 +93,7 @@ export function openProposal(
     outsiders: outsidersOf(state, request.voters),
     people: request.people,
     task,
-    ...(panel !== undefined && { panel }),
+    ...optionsIn(request),
   };
   context.emit({
     type: 'proposal.opened',

@@ -1,10 +1,8 @@
-import type { People, ProposalSpec, Weighting } from '../base/proposal.ts';
+import type { People, ProposalOptions, ProposalSpec, Weighting } from '../base/proposal.ts';
 
 /** A validated request to open a proposal. */
-export interface ProposalRequest extends Pick<
-  ProposalSpec,
-  'type' | 'description' | 'data' | 'proposer' | 'panel'
-> {
+export interface ProposalRequest
+  extends Pick<ProposalSpec, 'type' | 'description' | 'data' | 'proposer'>, ProposalOptions {
   readonly quorum: number | null;
   readonly timeoutMs: number | null;
   readonly weighting: Weighting;

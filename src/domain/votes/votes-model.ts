@@ -7,16 +7,16 @@ import { counter, orderedSet, recordMap } from '../base/state-parts.ts';
 import type { ProposalId } from '../base/ids.ts';
 import type { RequestKey } from '../base/request-fields.ts';
 import { decisions, proposalStatuses, weightings } from '../base/statuses.ts';
-import {
-  proposalBytes,
-  type Ballot,
-  type Decision,
-  type People,
-  type Proposal,
-  type ProposalOutcome,
-  type ProposalSpec,
-  type Voter,
+import type {
+  Ballot,
+  Decision,
+  People,
+  Proposal,
+  ProposalOutcome,
+  ProposalSpec,
+  Voter,
 } from '../base/proposal.ts';
+import { proposalBytes } from '../base/proposal-fields.ts';
 import type { Covers } from '../../lib/covers.ts';
 import { given } from '../base/fields.ts';
 import { truncated } from '../../lib/cut-text.ts';
@@ -117,8 +117,9 @@ const proposalRow: RowCodec<Proposal> = {
     const { openedAt, status, decidedAt, ballots, peopleBallots, seatErrors, resumedAt, ...spec } =
       flatRow.read(row);
     const added = given({ seatErrors, resumedAt });
-    const bytes = proposalBytes({ spec, ballots, peopleBallots, ...added });
-    return { spec, openedAt, status, decidedAt, ballots, peopleBallots, bytes, ...added };
+    const proposal = { spec, openedAt, status, decidedAt, ballots, peopleBallots, bytes: 0, ...added };
+    proposal.bytes = proposalBytes(proposal);
+    return proposal;
   },
 };
 

@@ -3,6 +3,8 @@ import type { Decision, Weighting } from '../../domain/base/events.ts';
 import type { ProposalView } from '../../wire/views/views.ts';
 import type { ProposalsPage } from '../../wire/views/list-pages.ts';
 import type { PageFilter } from '../options/page.ts';
+import type { ProposeMessage } from '../../wire/messages/votes.ts';
+import type { Covers } from '../../lib/covers.ts';
 
 /** Approval by named people. Each casts their own ballot, and agents cannot outvote them. */
 export interface PeopleInput {
@@ -45,6 +47,8 @@ export interface ProposalInput extends PeopleInput, PanelInput {
   /** 2 to 64 texts, of which each seat of the `panel` returns one as `{ choice }`. `needs` must then be a majority. Default none. */
   readonly choices?: readonly string[] | undefined;
 }
+
+true satisfies Covers<Omit<ProposeMessage, 'key' | 'idempotencyKey'>, keyof ProposalInput>;
 
 interface Ballot {
   /** The proposal's id. */

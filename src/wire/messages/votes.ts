@@ -16,6 +16,8 @@ import {
   TypeName,
   PersonName,
 } from './fields.ts';
+import type { OptionRequestField } from '../../domain/base/proposal-fields.ts';
+import type { Covers } from '../../lib/covers.ts';
 
 const DecisionSchema = Type.Enum([...decisions]);
 /** A person's ballot. The subject identifies the voter. */
@@ -75,6 +77,23 @@ export const ProposeSchema = Closed({
   idempotencyKey,
 });
 export type ProposeMessage = Static<typeof ProposeSchema>;
+// Any further field gives an option, so a row in `proposal-fields.ts` must list it, with a format.
+true satisfies Covers<
+  ProposeMessage,
+  | 'type'
+  | 'description'
+  | 'data'
+  | 'proposer'
+  | 'quorum'
+  | 'timeoutMs'
+  | 'weighting'
+  | 'voters'
+  | keyof typeof people
+  | 'key'
+  | 'idempotencyKey'
+  | OptionRequestField
+>;
+
 export const ProposalsSchema = Closed({
   status: Type.Optional(Type.Enum([...proposalStatuses])),
   order,

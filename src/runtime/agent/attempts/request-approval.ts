@@ -2,6 +2,7 @@
 import { errorOf, invalidField, renamed } from '../../../domain/base/errors.ts';
 import { given, isRecord } from '../../../domain/base/fields.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
+import { requirementOfRequests } from '../../../domain/base/proposal-fields.ts';
 import { approvalRetryMs } from '../../../domain/reports/decide-approval.ts';
 import { isRecordedWork } from '../../../domain/workflows/step-kinds.ts';
 import { roundVoteTimeout } from '../../../wire/messages/durations.ts';
@@ -58,8 +59,9 @@ function request({ id, attempt }: RunningAttempt, journal: Journal, approval: un
   const checked = validator.check(copy);
   if (checked.kind === 'bad')
     throw finalIfLasting(renamed(errorOf(checked.problem), (field) => `approval.${field}`));
-  if (journal.reachableFormat < formatFor.typeApprovals) {
-    const message = `the approval of its type needs ledger format ${formatFor.typeApprovals}: upgrade every electable agent, and check formatMax`;
+  const format = Math.max(formatFor.typeApprovals, requirementOfRequests([copy])?.format ?? 0);
+  if (journal.reachableFormat < format) {
+    const message = `the approval of its type needs ledger format ${format}: upgrade every electable agent, and check formatMax`;
     throw new RetryLater({ afterMs: approvalRetryMs(attempt, journal.randomness()), message });
   }
   journal.handlerEnded({ kind: 'returned', id, attempt, approval: checked.value });

@@ -32,7 +32,7 @@ import { finalIfLasting } from '../attempts/lasting-refusals.ts';
 import { AttemptTags } from './attempt-tags.ts';
 import { timeIn } from '../../../domain/base/ids.ts';
 import { carriedBytes } from '../../../domain/base/carried.ts';
-import { hasPanel, lacksPanels } from '../../../compat/panels.ts';
+import { checkProposalOptions } from '../../../compat/proposal-options.ts';
 
 /** One object serves all attempts of an agent. */
 export interface JournalHost extends InputHost {
@@ -389,8 +389,7 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   }
 
   #stored(changes: Changes): Changes {
-    // An earlier leader would refuse the whole message, with the reports of other tasks.
-    if (this.reachableFormat < formatFor.panels && hasPanel(changes)) throw lacksPanels();
+    checkProposalOptions(changes, this.reachableFormat);
     const largeBytesMax = this.reachableFormat >= formatFor.valueStream ? this.#host.largeBytesMax : 0;
     return storedChanges(changes, Math.max(SAVED_VALUE_BYTES_MAX, largeBytesMax));
   }

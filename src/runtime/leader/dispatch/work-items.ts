@@ -12,6 +12,8 @@ import { cancellationOf } from './assignments.ts';
 import { largeIn } from '../../../wire/encoding/json-text.ts';
 import { arrivalTime } from '../../../domain/restores/hold.ts';
 import { voteKey } from '../../../wire/messages/votes.ts';
+import type { ProposalOptions } from '../../../domain/base/proposal.ts';
+import type { Covers } from '../../../lib/covers.ts';
 
 export interface VoteItem {
   readonly id: ProposalId;
@@ -180,6 +182,7 @@ export function receivableVote(
 export function voteRequest(state: FleetState, agent: AgentId, { id, seat }: VoteItem): VoteRequest | null {
   const proposal = state.proposals.get(id);
   if (proposal?.status !== 'open' || proposal.ballots.has(seat ?? agent)) return null;
+  true satisfies Covers<ProposalOptions, 'panel'>;
   const { type, description, data, proposer, deadlineAt, task, panel } = proposal.spec;
   const large = task === null ? undefined : largeIn(state.tasks.get(task)?.spec.payload);
   return {

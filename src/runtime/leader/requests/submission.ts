@@ -47,6 +47,8 @@ import { distinctTags } from '../../../domain/tags/tags.ts';
 import { bringsTypeMarks } from './type-marks.ts';
 import { hashForKey, uploadedTexts } from './uploaded-texts.ts';
 import { carriedFieldsOf, carries, wrongCarried } from '../../../domain/base/carried.ts';
+import type { ProposalOptions } from '../../../domain/base/proposal.ts';
+import type { Covers } from '../../../lib/covers.ts';
 
 export interface Submission {
   readonly request: SubmitRequest;
@@ -299,6 +301,9 @@ export function approvalRequest(task: TaskMessage, payload: DecidedValue, propos
   const data = { type: task.type, target: task.target ?? null, ...shown };
   return proposalRequest({ ...task.approval, type, description, data, proposer });
 }
+
+// An option that is not read here would be lost silently. `decidersOf` reads the panel.
+true satisfies Covers<ProposalOptions, 'panel'>;
 
 /** Fills in defaults. The message must already be validated. */
 export function proposalRequest(body: ProposeMessage): ProposalRequest {

@@ -1,6 +1,7 @@
 /** Which fields of ledger events are published as they are. Nothing else is, and a field without a decision here does not compile. */
 import type { EventOf, EventType, ProposalSpec } from '../../../domain/base/events.ts';
 import { publicMessageFields } from '../../../domain/base/message-fields.ts';
+import { publicProposalFields } from '../../../domain/base/proposal-fields.ts';
 import type { eventTable } from '../../../domain/fleet/event-table.ts';
 
 type PublishedType = {
@@ -146,22 +147,6 @@ const allowLists: { readonly [Type in ListedType]: AllowList<Omit<EventOf<Type>,
   'work.resumed': requested,
 };
 
-const proposalAllowList: AllowList<ProposalSpec> = {
-  panel: true,
-  id: true,
-  type: true,
-  description: true,
-  data: true,
-  proposer: true,
-  quorum: true,
-  weighting: true,
-  deadlineAt: true,
-  outsiders: true,
-  people: true,
-  task: true,
-  electorate: false,
-};
-
 export function hasAllowList(event: EventOf<EventType>): event is EventOf<ListedType> {
   return event.type in allowLists;
 }
@@ -175,7 +160,7 @@ export function withPublicFields(
 }
 
 export function publicFieldsOfProposal(proposal: ProposalSpec): Record<string, unknown> {
-  return withAllowed({}, proposal, proposalAllowList);
+  return withAllowed({}, proposal, publicProposalFields);
 }
 
 function withAllowed(

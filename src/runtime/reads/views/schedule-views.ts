@@ -24,6 +24,8 @@ import { previewInPlaceOf } from './previews.ts';
 import type { Cut } from '../paging/cursor.ts';
 import { isBlocked } from '../../../domain/schedules/overlap.ts';
 import { marksAfter } from '../../../wire/encoding/marked-text.ts';
+import type { ProposalOptions } from '../../../domain/base/proposal.ts';
+import type { Covers } from '../../../lib/covers.ts';
 
 /** Coming ticks per page. Evaluating cron blocks the leader, so a request for more gets a shorter page. */
 const PAGE_TICKS_MAX = 1_000;
@@ -131,6 +133,7 @@ function taskMessageOf(schedule: Schedule): NonNullable<ScheduleView['task']> {
     payload: encodedFor('json', payload) ?? null,
   };
   if (approval === null) return task;
+  true satisfies Covers<ProposalOptions, 'panel'>;
   const { type, description, quorum, timeoutMs, people, hasFleet, panel } = approval;
   const deciders =
     people === null

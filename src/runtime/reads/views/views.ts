@@ -49,9 +49,10 @@ import { waitingView } from './workflow-views.ts';
 import { cleanupDeadlineOf } from '../../../domain/tasks/cleanup.ts';
 import { given } from '../../../domain/base/fields.ts';
 import { ownTagsOf } from '../../../domain/tags/tags.ts';
-import { isErrorBallot, originOf } from '../../../domain/base/proposal.ts';
+import { isErrorBallot, originOf, type ProposalOptions } from '../../../domain/base/proposal.ts';
 import { shownTally } from '../../../domain/votes/panel.ts';
 import { panelFields } from './panel-view.ts';
+import type { Covers } from '../../../lib/covers.ts';
 
 /** A task's status and, once it has ended, its result or error, for a message in this format. */
 export function outcomeView(task: Task, format: Format): OutcomeView {
@@ -199,6 +200,8 @@ function attemptView(attempt: Attempt): AttemptView {
     ...(attempt.blame && { blame: attempt.blame }),
   };
 }
+
+true satisfies Covers<ProposalOptions, 'panel'>;
 
 export function proposalView(proposal: Proposal): ProposalView {
   const { spec } = proposal;

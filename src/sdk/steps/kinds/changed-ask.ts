@@ -9,6 +9,8 @@ import { digestOfValue } from '../../../wire/encoding/digest.ts';
 import type { Journal } from '../journal/journal.ts';
 import { changed } from '../journal/names.ts';
 import type { AskResult } from '../steps.ts';
+import type { ProposalOptions } from '../../../domain/base/proposal.ts';
+import type { Covers } from '../../../lib/covers.ts';
 
 /** The part of an `ask`'s record that identifies its question. */
 export interface AskRecord {
@@ -17,6 +19,9 @@ export interface AskRecord {
 
 /** For each attempt, the recorded questions that their `ask` no longer puts, with its name. */
 const replacedQuestions = new WeakMap<Journal, Map<string, string>>();
+
+// A new option must be left out of the digest while it is absent, or every recorded question would differ.
+true satisfies Covers<ProposalOptions, 'panel'>;
 
 /** The digest of who decides about what. Undefined for an invalid proposal, which is refused only if its vote has yet to be opened. */
 export function questionOf(input: () => Record<string, unknown>): string | undefined {
