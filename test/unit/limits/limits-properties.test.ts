@@ -6,12 +6,12 @@ import { canonical } from '../../../src/domain/checks/state-hash.ts';
 import { decideTimer } from '../../../src/domain/fleet/decide-time.ts';
 import { LimitAudit } from '../../../src/domain/limits/audit.ts';
 import { EMPTY_WINDOW, fitsAt, usedIn, withStart } from '../../../src/domain/limits/window.ts';
-import { partsOfKey, type Task } from '../../../src/domain/base/state.ts';
+import { partsOfKey } from '../../../src/domain/base/state.ts';
 import { decidePause, decideUnpause } from '../../../src/domain/fleet/decide-pauses.ts';
 import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
 import { decideCancel } from '../../../src/domain/tasks/decide-tasks.ts';
 import { LimitedFleet } from '../support/limited-fleet.ts';
-import { LimitedPlacementReference } from '../support/limited-placement-reference.ts';
+import { ReferenceScheduler } from '../support/placement-reference.ts';
 import { runsOf } from '../../support/sample.ts';
 
 test('a rate window never undercounts, and frees a start at most 1/64 of its period late', () => {
@@ -121,36 +121,34 @@ test('placement with groups and limits matches the reference, and exceeds no lim
       const fleet = new LimitedFleet();
       fleet.join('any', { slots: 3, capabilities: ['gpu'] });
       fleet.join('scanner', { slots: 3, handles: ['scan'] });
-      let reference = new LimitedPlacementReference(fleet.state);
+      let reference = new ReferenceScheduler(fleet.state, fleet.options);
       const audit = new LimitAudit(fleet.state);
       const problems: string[] = [];
       fleet.beforeEvent = (event) => {
         if (event.type !== 'task.assigned') return;
-        const chosen = reference.choose();
-        if (chosen?.spec.id !== event.id) throw new Error(`chose ${event.id}, not ${chosen?.spec.id}`);
-        reference.endTurn(chosen, fleet.member(event.agent));
+        const { id, agent, attempt } = event;
+        expect({ id, agent, attempt }).toEqual(reference.next());
+        reference.assigning(event);
         seen.assigned += 1;
       };
       fleet.afterEvent = (event) => {
         reference.observe(event);
         problems.push(...audit.observe(event));
-        if (event.type !== 'task.failed' || event.end !== null) return;
-        seen.overpriced += 1;
-        reference.begin(fleet.at);
+        if (event.type === 'task.failed' && event.end === null) seen.overpriced += 1;
       };
       for (const action of steps) {
         if (action.kind === 'failOver') {
           fleet.failOver();
-          reference = new LimitedPlacementReference(fleet.state);
+          reference = new ReferenceScheduler(fleet.state, fleet.options);
         } else if (action.kind !== 'place') act(fleet, action);
         else {
           reference.begin(fleet.at);
           if (fleet.place(action.capacity).length === action.capacity) continue;
-          expect(reference.choose()).toBeUndefined();
+          expect(reference.next()).toBeNull();
           const { roomAt } = fleet.placement;
           if (roomAt !== null) seen.held += 1;
           // The leader sleeps until `roomAt`, so nothing may become possible earlier.
-          expect(chosenAt(reference, (roomAt ?? fleet.at + 5_000) - 1)).toBeUndefined();
+          expect(reference.wouldStartAt((roomAt ?? fleet.at + 5_000) - 1)).toBe(false);
         }
       }
       expect([...problems, ...audit.leaks(), ...violations(fleet.state)]).toEqual([]);
@@ -163,9 +161,3 @@ test('placement with groups and limits matches the reference, and exceeds no lim
   expect(seen.held).toBeGreaterThan(0.4 * numRuns);
   expect(seen.overpriced).toBeGreaterThan(0.2 * numRuns);
 });
-
-function chosenAt(reference: LimitedPlacementReference, at: number): Task | undefined {
-  const copy = reference.copy();
-  copy.begin(at);
-  return copy.choose();
-}

@@ -11,7 +11,7 @@ import { Placement, type Placed } from '../../../src/domain/placement/placement.
 import type { PlacementOptions } from '../../../src/domain/placement/placement-options.ts';
 import { mustRunAlone } from '../../../src/domain/tasks/running-alone.ts';
 import { agent, Harness } from '../support/harness.ts';
-import { PlacementTwin } from '../support/placement-reference.ts';
+import { ReferenceScheduler } from '../support/placement-reference.ts';
 import { act, histories, historiesAfterCrashes, SoftState, type Step } from '../support/random-history.ts';
 import { runsOf } from '../../support/sample.ts';
 
@@ -213,13 +213,15 @@ function compareWithReference(sequences: fc.Arbitrary<Step[]>): {
       const fleet = new Harness({}, [0, 0.3, 0.9]);
       const soft = new SoftState();
       const kept = new Placement(fleet.state, soft);
-      const reference = new PlacementTwin(fleet.state, soft);
+      const reference = new ReferenceScheduler(fleet.state, soft);
       let told = fleet.events().length;
       const tell = (): void => {
         const all = fleet.events();
-        for (const event of all.slice(told)) kept.observe(event);
+        for (const event of all.slice(told)) {
+          kept.observe(event);
+          reference.observe(event);
+        }
         told = all.length;
-        reference.observe();
       };
       const handBack = (): boolean => {
         const task = kept.misplaced();
@@ -232,19 +234,18 @@ function compareWithReference(sequences: fc.Arbitrary<Step[]>): {
       };
       const placeBoth = (limit: number): void => {
         const chosen = kept.place(limit, (choice) => {
-          expect(choice).toEqual(reference.choose());
-          reference.place(1, (same) => {
-            fleet.emit({ type: 'task.assigned', ...same });
-          });
+          expect(choice).toEqual(reference.next());
+          reference.assigning(choice);
+          fleet.emit({ type: 'task.assigned', ...choice });
           tell();
           placed += 1;
           if (mustRunAlone(fleet.task(choice.id))) alone += 1;
         });
-        if (chosen < limit) expect(reference.choose()).toBeNull();
+        if (chosen < limit) expect(reference.next()).toBeNull();
       };
       for (const step of steps) {
         if (step.kind === 'place') {
-          expect(freshChoice(fleet, soft)).toEqual(new PlacementTwin(fleet.state, soft).choose());
+          expect(freshChoice(fleet, soft)).toEqual(new ReferenceScheduler(fleet.state, soft).next());
           handBack();
           placeBoth(2);
           if (handBack()) placeBoth(1);

@@ -4,18 +4,22 @@ import type { LedgerEvent } from '../../../src/domain/base/events.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import { decidePlacement } from '../../../src/domain/placement/decide-placement.ts';
 import { Placement } from '../../../src/domain/placement/placement.ts';
+import type { PlacementOptions } from '../../../src/domain/placement/placement-options.ts';
 import type { TaskRequest } from '../../../src/domain/tasks/decide-tasks.ts';
 import { accept, Harness } from './harness.ts';
 
 export type Given = Partial<TaskRequest> & { group?: string | undefined; cost?: number };
 
 export class LimitedFleet extends Harness {
-  placement = this.#newPlacement();
+  readonly options: PlacementOptions;
+  placement: Placement;
   beforeEvent: (event: LedgerEvent) => void = () => undefined;
   afterEvent: (event: LedgerEvent) => void = () => undefined;
 
-  constructor() {
+  constructor(options: PlacementOptions = { loadOf: () => 0, isEligible: () => true }) {
     super();
+    this.options = options;
+    this.placement = new Placement(this.state, options);
     const { emit } = this;
     this.emit = (event) => {
       this.beforeEvent(event);
@@ -52,14 +56,10 @@ export class LimitedFleet extends Harness {
   /** A new leader has only the state. */
   failOver(): void {
     this.lead();
-    this.placement = this.#newPlacement();
+    this.placement = new Placement(this.state, this.options);
   }
 
   groupsOf(ids: readonly TaskId[]): (string | undefined)[] {
     return ids.map((id) => this.task(id).spec.options?.group);
-  }
-
-  #newPlacement(): Placement {
-    return new Placement(this.state, { loadOf: () => 0, isEligible: () => true });
   }
 }

@@ -1,178 +1,408 @@
 /**
- * A reference implementation of placement, slow and obvious: for every single choice look at all waiting tasks and all agents.
- * Knows nothing of classes, queues or heaps.
+ * The reference scheduler: the rules of docs/reference/scheduling.md, slow and obvious. For every choice it sorts all ready tasks, asks
+ * every agent and recounts every limit. It has no classes, queues or wake-ups, and uses none of placement's code.
+ *
+ * It leaves out streaks of failures, diverged and cold tasks, hooks, sources, machines and agents' caches. It follows the moves of
+ * daemons, but does not choose them.
  */
-import type { Placed } from '../../../src/domain/placement/placement.ts';
+import type { LedgerEvent } from '../../../src/domain/base/events.ts';
+import type { AgentId } from '../../../src/domain/base/ids.ts';
+import { partsOfKey, type FleetState, type Member, type Task } from '../../../src/domain/base/state.ts';
+import { capacityAtIn } from '../../../src/domain/limits/limits.ts';
 import type { PlacementOptions } from '../../../src/domain/placement/placement-options.ts';
-import type { AgentId, TaskId } from '../../../src/domain/base/ids.ts';
+import type { Placed } from '../../../src/domain/placement/placement.ts';
 import { mustRunAlone, patienceOf } from '../../../src/domain/tasks/running-alone.ts';
-import type { FleetState, Member, Task } from '../../../src/domain/base/state.ts';
 
-export class PlacementTwin {
+/** What an agent is assumed to receive before its first heartbeat. */
+const SMALL_BYTES = 8_192;
+
+const groupOf = ({ spec }: Task) => spec.options?.group;
+const costOf = ({ spec }: Task) => spec.options?.cost ?? 1;
+const isDaemon = ({ spec }: Task) => spec.options?.daemon !== undefined;
+const kindOf = (group: string) => group.replace(/:.*/, ':*');
+const usedSlots = ({ held, lingering }: Member) => held.size + lingering.size;
+const brokenRules = (rules: Record<string, boolean>) => Object.keys(rules).filter((name) => !rules[name]);
+
+/** What a task asks of an agent. */
+function needsOf(task: Task) {
+  const { type, requiredCapabilities: capabilities, options, payload } = task.spec;
+  const [text, ran] = [typeof payload === 'string' ? payload : '', task.versions?.ran ?? 1];
+  const version = Math.max(options?.minVersion ?? 1, ran);
+  return {
+    type,
+    capabilities,
+    agent: options?.agent,
+    version,
+    hasRunAboveFirst: ran > 1,
+    mayNeedRetired: version > 1 && task.attempt > 0,
+    features: [
+      ...(isDaemon(task) ? ['daemons'] : []),
+      ...(task.durable === undefined ? [] : ['durable']),
+      ...(text.includes('"constructor":') ? ['anyKeys'] : []),
+    ],
+    bytes: text.length > SMALL_BYTES ? text.length : 0,
+    isAlone: mustRunAlone(task),
+  };
+}
+
+const queueOf = (task: Task) => Object.values(needsOf(task)).join('|');
+/** The tasks with one place in the line of groups. */
+const bucketOf = (task: Task) => `${queueOf(task)}|${task.spec.priority}|${groupOf(task)}`;
+
+function sharedScopesOf({ spec }: Task): string[] {
+  return ['*', `type:${spec.type}`, ...spec.requiredCapabilities.map((each) => `capability:${each}`)];
+}
+
+function scopesOf(task: Task): string[] {
+  const group = groupOf(task);
+  return group === undefined ? sharedScopesOf(task) : [...sharedScopesOf(task), group, kindOf(group)];
+}
+
+/** What is next: the order in which ready tasks are tried. */
+function inOrder(ready: readonly Task[], turnOf: (task: Task) => number, isOthersTurn: boolean): Task[] {
+  const givesWay = (task: Task) => Number(isOthersTurn && mustRunAlone(task));
+  return ready.toSorted(
+    (a, b) =>
+      givesWay(a) - givesWay(b) ||
+      b.spec.priority - a.spec.priority ||
+      turnOf(a) - turnOf(b) ||
+      a.ordinal - b.ordinal,
+  );
+}
+
+/** Create one for each term. Call `begin` before a pass, `assigning` before an assignment is applied, and `observe` after every event. */
+export class ReferenceScheduler {
   readonly #state: FleetState;
   readonly #options: PlacementOptions;
-  /** When each agent last got a task. Among equals, the one that has waited longest is next. */
-  readonly #turns = new Map<AgentId, number>();
+  /** Counts assignments and new buckets, for the two maps below. */
   #turn = 0;
-  /** The multi-slot agents that had a task to run alone at the last check. */
+  readonly #bucketTurns = new Map<string, number>();
+  /** When each agent last got a task. */
+  readonly #agentTurns = new Map<AgentId, number>();
+  /** By scope: the costly task that waits for its rate window. */
+  readonly #reservations = new Map<string, { task: Task; until: number }>();
+  /** Queues and buckets that a window has turned away. They are not asked again in the same pass. */
+  readonly #blocked = new Set<string>();
+  /** The daemon that moves for balance, and the agent that keeps a slot for it. */
+  #move: { task: Task; to: AgentId } | undefined;
+  /** The agents with several slots that were reserved for a task that runs alone, at the last choice. */
   #apart: readonly Member[] = [];
   #isOthersTurn = false;
+  #hasTurns = false;
+  #now = 0;
 
   constructor(state: FleetState, options: PlacementOptions) {
     this.#state = state;
     this.#options = options;
+    this.#follow();
   }
 
-  /** An agent that has left counts as new when it returns. */
-  observe(): void {
-    for (const id of this.#turns.keys()) if (!this.#state.members.has(id)) this.#turns.delete(id);
+  /** Whether a pass at this later time would start a task. */
+  wouldStartAt(at: number): boolean {
+    const copy = new ReferenceScheduler(this.#state, this.#options);
+    for (const [bucket, turn] of this.#bucketTurns) copy.#bucketTurns.set(bucket, turn);
+    for (const [scope, reservation] of this.#reservations) copy.#reservations.set(scope, reservation);
+    copy.begin(at);
+    return copy.next() !== null;
   }
 
-  place(limit: number, assign: (placed: Placed) => void): number {
-    for (let placed = 0; placed < limit; placed++) {
-      const choice = this.choose();
-      if (choice === null) return placed;
-      this.#turn += 1;
-      this.#turns.set(choice.agent, this.#turn);
-      assign(choice);
-      this.#look();
+  observe(event: LedgerEvent): void {
+    this.#follow();
+    for (const [scope, { task }] of this.#reservations) {
+      const isPaused = event.type === 'work.paused' && scopesOf(task).includes(event.id);
+      const isLimit = event.type === 'limit.set' || event.type === 'limit.removed';
+      const isChanged = isLimit && (event.id === scope || event.id === kindOf(scope));
+      if (isPaused || isChanged || task.status !== 'pending') this.#reservations.delete(scope);
     }
-    return limit;
+    const hasMoved = event.type === 'task.assigned' && event.id === this.#move?.task.spec.id;
+    if (hasMoved) this.#move = undefined;
+    // Only ordinary assignments belong to one pass.
+    if (event.type !== 'task.assigned' || hasMoved) this.begin(this.#now);
   }
 
-  /** The best task that can be placed now, and its agent. */
-  choose(): Placed | null {
-    this.#look();
-    const waiting = this.waiting();
-    const others = this.#isOthersTurn ? waiting.filter((task) => !mustRunAlone(task)) : [];
-    const first = this.#firstOf(others);
-    if (first === null) this.#isOthersTurn = false;
-    return first ?? this.#firstOf(waiting);
+  begin(now: number): void {
+    this.#now = now;
+    this.#blocked.clear();
+    this.#hasTurns = this.ready().some((task) => groupOf(task) !== undefined);
   }
 
-  /** A task that waits for its agent to empty, and should move to another. */
-  misplaced(): Task | null {
-    this.#look();
-    const [member] = this.#emptied();
-    const task = this.#state.tasks.get(member?.apart ?? ('' as TaskId));
-    if (member === undefined || task?.status !== 'assigned') return null;
-    if (!this.#isOpen(member) || !isCapable(member, task)) return task;
-    const [other] = this.#withCapacityFor(task).sort((a, b) => this.#compareQuiet(a, b));
-    if (other === undefined) return null;
-    if (used(other) === 0) return task;
-    const waitedMs = this.#state.at - this.#startOf(task.spec.id);
-    return waitedMs > patienceOf(task) && this.#busySince(other) > this.#busySince(member) ? task : null;
-  }
-
-  /** By priority, then age. */
-  waiting(): Task[] {
-    return [...this.#state.tasks.values()]
-      .filter((task) => task.status === 'pending')
-      .sort((a, b) => b.spec.priority - a.spec.priority || a.ordinal - b.ordinal);
-  }
-
-  loadOf(member: Member): number {
-    const assigned = (member.held.size + member.lingering.size) / member.profile.slots;
-    return Math.max(this.#options.loadOf(member.id), assigned);
-  }
-
-  #firstOf(waiting: readonly Task[]): Placed | null {
-    for (const task of waiting) {
-      const agent = this.#takersOf(task)[0];
-      if (agent !== undefined) return { id: task.spec.id, agent: agent.id, attempt: task.attempt + 1 };
+  /** The next assignment, or null if no task can start. */
+  next(): Placed | null {
+    const placed = (task: Task, agent: AgentId) => ({ id: task.spec.id, agent, attempt: task.attempt + 1 });
+    if (this.#move?.task.status === 'pending') {
+      const { task, to } = this.#move;
+      const member = this.#state.members.get(to);
+      const isOpen = scopesOf(task).every((scope) => this.#isOpen(scope, task, costOf(task)));
+      if (isOpen && member !== undefined && this.obstacles(member, task).length === 0)
+        return placed(task, to);
+      this.#move = undefined;
     }
+    this.#noteFreedAgents();
+    const turnOf = (task: Task) => (this.#hasTurns ? (this.#bucketTurns.get(bucketOf(task)) ?? 0) : 0);
+    for (const task of inOrder(this.ready(), turnOf, this.#isOthersTurn)) {
+      if (mustRunAlone(task)) this.#isOthersTurn = false;
+      const agent = this.#agentFor(task);
+      if (agent !== undefined && this.#admits(task)) return placed(task, agent.id);
+    }
+    this.#isOthersTurn = false;
     return null;
   }
 
-  /** If a task that ran alone has ended since the last check, other tasks go first. */
-  #look(): void {
-    const apart = this.#wide().filter((member) => member.apart !== null);
-    const ids = new Set(apart.map(({ id }) => id));
-    if (this.#apart.some(({ id }) => !ids.has(id))) this.#isOthersTurn = true;
-    this.#apart = apart;
+  /** The agent goes to the back, and so do the group's tasks that could have had its slot. */
+  assigning({ id, agent }: Placed): void {
+    const [task, member] = [this.#state.tasks.get(id)!, this.#state.members.get(agent)!];
+    if (task === this.#move?.task) return;
+    this.#agentTurns.set(agent, (this.#turn += 1));
+    if (!this.#hasTurns) return;
+    const couldHaveRun = (other: Task) =>
+      !mustRunAlone(other) &&
+      this.lacks(member, other).length === 0 &&
+      sharedScopesOf(other).every((scope) => this.#isOpen(scope, other, 1));
+    for (const other of this.ready()) {
+      if (groupOf(other) !== groupOf(task) || other.spec.priority !== task.spec.priority) continue;
+      if (other === task || couldHaveRun(other)) this.#bucketTurns.set(bucketOf(other), this.#turn);
+    }
   }
 
-  /** The best first. */
-  #takersOf(task: Task): Member[] {
-    const able = this.#withCapacityFor(task);
-    const byFailures = (a: Member, b: Member): number => failuresOn(a, task) - failuresOn(b, task);
-    if (!mustRunAlone(task)) return able.sort((a, b) => byFailures(a, b) || this.#compare(a, b));
-    const open = this.#wide().filter((member) => this.#isOpen(member));
-    const apart = this.#wide().filter((member) => member.apart !== null);
-    const mayBeIsolated = apart.length < Math.max(1, Math.floor(open.length / 2));
-    const takers = able
-      .filter((member) => {
-        if (member.profile.slots === 1) return true;
-        return mayBeIsolated && (used(member) === 0 || this.#emptied().length === 0);
-      })
-      .sort((a, b) => this.#compareQuiet(a, b));
-    const [leastFailed] = able.sort((a, b) => byFailures(a, b) || this.#compareQuiet(a, b));
-    return takers.includes(leastFailed) && used(leastFailed) === 0 ? [leastFailed] : takers;
+  ready(): Task[] {
+    return [...this.#state.tasks.values()].filter(({ status }) => status === 'pending');
   }
 
-  #withCapacityFor(task: Task): Member[] {
-    return [...this.#state.members.values()].filter(
-      (member) =>
-        isCapable(member, task) &&
-        used(member) < member.profile.slots &&
-        member.apart === null &&
-        this.#isOpen(member),
-    );
+  // Who may take it
+
+  /** The rules by which the agent may not take the task now. */
+  obstacles(member: Member, task: Task): string[] {
+    const keepsSlot = this.#move?.to === member.id && this.#move.task !== task;
+    const passing = brokenRules({
+      state: this.#isAlive(member),
+      slot: usedSlots(member) < member.profile.slots,
+      keptSlot: !keepsSlot || usedSlots(member) + 1 !== member.profile.slots,
+      reserved: member.apart === null || isDaemon(task),
+    });
+    return [...this.lacks(member, task), ...passing];
   }
 
-  #isOpen({ id, status }: Member): boolean {
+  /** The rules by which the agent could not take the task even if it were alive and idle. */
+  lacks(member: Member, task: Task): string[] {
+    const { agent, mayNeedRetired } = needsOf(task);
+    const isAlternative = (other: Member) =>
+      other.status === 'alive' &&
+      other.profile.retired !== true &&
+      this.#unmetNeeds(other, task).every((rule) => rule === 'heartbeat');
+    const dependsOnRetired = () =>
+      agent !== undefined || (mayNeedRetired && !this.#members().some(isAlternative));
+    const retirement = member.profile.retired !== true || dependsOnRetired();
+    return [...this.#unmetNeeds(member, task), ...brokenRules({ retirement })];
+  }
+
+  #unmetNeeds(member: Member, task: Task): string[] {
+    const { type, capabilities, agent, version, hasRunAboveFirst, features, bytes } = needsOf(task);
+    const { featuresOf, versionsOf, maxPayloadOf } = this.#options;
+    const { id, profile } = member;
+    const ofProfile = {
+      handler: profile.handles.includes(type) || profile.handles.includes('*'),
+      capabilities: capabilities.every((each) => profile.capabilities.includes(each)),
+      name: (agent ?? id) === id,
+    };
+    const [announced, versions] = [featuresOf?.(member), versionsOf?.(member)];
+    if (announced === null || versions === null)
+      return brokenRules({ ...ofProfile, heartbeat: version === 1 && features.length + bytes === 0 });
+    const own = versions === 'none' ? undefined : versions?.find((each) => each.type === type);
+    const highest = versions === undefined ? Infinity : Math.max(own?.version ?? 1, ...(own?.higher ?? []));
+    return brokenRules({
+      ...ofProfile,
+      version: versions === 'none' ? !hasRunAboveFirst : highest >= version,
+      features: features.every((each) => announced?.includes(each) !== false),
+      size: bytes <= (maxPayloadOf?.(member) ?? Infinity),
+    });
+  }
+
+  #isAlive({ id, status }: Member): boolean {
     return status === 'alive' && this.#options.isEligible(id);
   }
 
-  #wide(): Member[] {
-    return [...this.#state.members.values()].filter(({ profile }) => profile.slots > 1);
+  // What holds a task
+
+  /** The pauses, and the limits without capacity for the task. */
+  holds(task: Task): { pauses: string[]; running: string[]; starts: string[] } {
+    const scopes = scopesOf(task);
+    return {
+      pauses: scopes.filter((scope) => this.#state.pauses.has(scope)),
+      running: scopes.filter((scope) => this.#isFull(scope, task)),
+      starts: scopes.filter((scope) => this.#fitsAt(scope, task, costOf(task)) > this.#now),
+    };
   }
 
-  #emptied(): Member[] {
-    return [...this.#state.members.values()].filter((member) => used(member) > 1 && member.apart !== null);
+  /** Whether nothing holds the task. If it must wait for its cost, it reserves the window. */
+  #admits(task: Task): boolean {
+    if (this.#blocked.has(queueOf(task)) || this.#blocked.has(bucketOf(task))) return false;
+    const { pauses, running } = this.holds(task);
+    if (pauses.length + running.length > 0) return false;
+    const group = groupOf(task);
+    if (group !== undefined && !this.#fitsOrReserves(group, [group, kindOf(group)], task))
+      this.#blocked.add(bucketOf(task));
+    else if (sharedScopesOf(task).filter((scope) => !this.#fitsOrReserves(scope, [scope], task)).length > 0)
+      this.#blocked.add(queueOf(task));
+    else return true;
+    return false;
   }
 
-  #compare(a: Member, b: Member): number {
-    const turn = (member: Member): number => this.#turns.get(member.id) ?? 0;
-    return this.loadOf(a) - this.loadOf(b) || turn(a) - turn(b) || (a.id < b.id ? -1 : 1);
+  #fitsOrReserves(counted: string, scopes: readonly string[], task: Task): boolean {
+    if ((this.#reserver(counted)?.spec.priority ?? 0) >= task.spec.priority) return false;
+    const until = Math.max(...scopes.map((scope) => this.#fitsAt(scope, task, costOf(task))));
+    if (until > this.#now && costOf(task) > 1) this.#reservations.set(counted, { task, until });
+    return until <= this.#now;
   }
 
-  /** Prefers empty agents, and among those single-slot ones; then the agent whose oldest work is youngest; then the less busy. */
-  #compareQuiet(a: Member, b: Member): number {
-    const busy = (member: Member): number => (used(member) === 0 ? 0 : 1);
-    const wide = (member: Member): number => (used(member) === 0 && member.profile.slots > 1 ? 1 : 0);
+  #isOpen(scope: string, task: Task, cost: number): boolean {
+    const isStopped = this.#state.pauses.has(scope) || this.#isFull(scope, task);
+    return !isStopped && this.#reserver(scope) === undefined && this.#fitsAt(scope, task, cost) <= this.#now;
+  }
+
+  #isFull(scope: string, task: Task): boolean {
+    const max = this.#state.limits.get(scope)?.running ?? Infinity;
+    if (max === Infinity) return false;
+    const running = this.#members()
+      .flatMap(({ held, lingering }) => [...held, ...[...lingering].map((key) => partsOfKey(key).id)])
+      .filter((id) => scopesOf(this.#state.tasks.get(id)!).includes(countedIn(scope, task)));
+    return running.length >= max;
+  }
+
+  #fitsAt(scope: string, task: Task, cost: number): number {
+    const limit = this.#state.limits.get(scope);
+    return limit === undefined ? this.#now : capacityAtIn(limit, countedIn(scope, task), this.#now, cost);
+  }
+
+  #reserver(scope: string): Task | undefined {
+    const reservation = this.#reservations.get(scope);
+    return reservation !== undefined && reservation.until > this.#now ? reservation.task : undefined;
+  }
+
+  // Who gets it
+
+  #agentFor(task: Task): Member | undefined {
+    const free = this.#freeFor(task);
+    const isAlone = mustRunAlone(task);
+    const byRank = (a: Member, b: Member) => (isAlone ? this.#byQuiet(a, b) : this.#byLoad(a, b));
+    const weight = (member: Member) => (isDaemon(task) ? this.#daemonWeight(member, task) : 0);
+    const [usual] = free.toSorted((a, b) => weight(a) - weight(b) || byRank(a, b));
+    if (usual === undefined || (isAlone && !this.#mayReserve(usual))) return undefined;
+    const [leastFailed] = free.sort((a, b) => failuresOn(a, task) - failuresOn(b, task) || byRank(a, b));
+    const suits = !isAlone || (this.#busySlots(leastFailed) === 0 && this.#mayReserve(leastFailed));
+    return suits && failuresOn(leastFailed, task) < failuresOn(usual, task) ? leastFailed : usual;
+  }
+
+  /** A task that waits for its agent to empty, and should change to another. */
+  misplaced(): Task | null {
+    this.#noteFreedAgents();
+    const member = this.#emptied();
+    const task = member?.apart ? this.#state.tasks.get(member.apart) : undefined;
+    if (member === undefined || task?.status !== 'assigned') return null;
+    if (!this.#isAlive(member) || this.lacks(member, task).length > 0) return task;
+    const [other] = this.#freeFor(task).sort((a, b) => this.#byQuiet(a, b));
+    if (other === undefined) return null;
+    const isImpatient = this.#state.at - task.attempts.at(-1)!.assignedAt > patienceOf(task);
+    const hasYoungerWork = this.#busySince(other) > this.#busySince(member);
+    return this.#busySlots(other) === 0 || (isImpatient && hasYoungerWork) ? task : null;
+  }
+
+  #freeFor(task: Task): Member[] {
+    const mayBeFree = (member: Member) => this.#isAlive(member) && usedSlots(member) < member.profile.slots;
+    return this.#members().filter((member) => mayBeFree(member) && this.obstacles(member, task).length === 0);
+  }
+
+  #byLoad(a: Member, b: Member): number {
+    const used = (member: Member) => usedSlots(member) + Number(this.#move?.to === member.id);
+    const load = (member: Member) =>
+      Math.max(this.#options.loadOf(member.id), used(member) / member.profile.slots);
+    const turn = ({ id }: Member) => this.#agentTurns.get(id) ?? 0;
+    return load(a) - load(b) || turn(a) - turn(b) || (a.id < b.id ? -1 : 1);
+  }
+
+  /** Prefers idle agents, and among those single-slot ones; then the agent whose oldest work is youngest; then the less busy. */
+  #byQuiet(a: Member, b: Member): number {
+    const rank = (member: Member) => (this.#busySlots(member) > 0 ? 2 : Number(member.profile.slots > 1));
     return (
-      busy(a) - busy(b) ||
-      wide(a) - wide(b) ||
+      rank(a) - rank(b) ||
       this.#busySince(b) - this.#busySince(a) ||
-      used(a) - used(b) ||
-      this.#compare(a, b)
+      this.#busySlots(a) - this.#busySlots(b) ||
+      this.#byLoad(a, b)
     );
   }
 
+  /** A daemon that waits for its first restart still counts where it ran. */
+  #daemonWeight({ id, profile }: Member, { spec }: Task): number {
+    const own = [...this.#state.tasks.values()].filter((each) => {
+      const last = each.attempts.at(-1);
+      if (!isDaemon(each) || each.spec.type !== spec.type || last?.agent !== id) return false;
+      if (each.status === 'scheduled') return last.end === 'failed' && each.failures <= 1;
+      return each.status === 'assigned' || each.status === 'running';
+    });
+    return (own.length + 0.5) / profile.slots;
+  }
+
+  #mayReserve(member: Member): boolean {
+    if (member.profile.slots === 1) return true;
+    const wide = this.#members().filter((each) => each.profile.slots > 1 && this.#isAlive(each));
+    if (this.#apart.length >= Math.max(1, Math.floor(wide.length / 2))) return false;
+    return this.#busySlots(member) === 0 || this.#emptied() === undefined;
+  }
+
+  #emptied(): Member | undefined {
+    return this.#members().find((member) => member.apart !== null && this.#busySlots(member) > 1);
+  }
+
+  /** The slots in use, apart from those of daemons. */
+  #busySlots(member: Member): number {
+    return this.#heldBesideDaemons(member).length + member.lingering.size;
+  }
+
   #busySince(member: Member): number {
-    if (used(member) === 0 || member.lingering.size > 0) return 0;
-    return Math.min(...Array.from(member.held, (id) => this.#startOf(id)));
+    const starts = this.#heldBesideDaemons(member).map(({ attempts }) => attempts.at(-1)!.assignedAt);
+    return starts.length === 0 || member.lingering.size > 0 ? 0 : Math.min(...starts);
   }
 
-  #startOf(id: TaskId): number {
-    return this.#state.tasks.get(id)?.attempts.at(-1)?.assignedAt ?? 0;
+  #heldBesideDaemons({ held }: Member): Task[] {
+    return Array.from(held, (id) => this.#state.tasks.get(id)!).filter((task) => !isDaemon(task));
+  }
+
+  // What the leader remembers
+
+  #noteFreedAgents(): void {
+    const apart = this.#members().filter((member) => member.profile.slots > 1 && member.apart !== null);
+    if (this.#apart.some(({ id }) => !apart.some((each) => each.id === id))) this.#isOthersTurn = true;
+    this.#apart = apart;
+  }
+
+  #follow(): void {
+    const buckets = new Set(this.ready().map(bucketOf));
+    for (const bucket of this.#bucketTurns.keys()) if (!buckets.has(bucket)) this.#bucketTurns.delete(bucket);
+    for (const bucket of buckets)
+      if (!this.#bucketTurns.has(bucket)) this.#bucketTurns.set(bucket, (this.#turn += 1));
+    for (const id of this.#agentTurns.keys()) if (!this.#state.members.has(id)) this.#agentTurns.delete(id);
+    const moving = [...this.#state.tasks.values()].find(({ daemon }) => daemon?.move?.to !== undefined);
+    if (moving !== undefined) this.#move = { task: moving, to: moving.daemon!.move!.to! };
+    else if (!['pending', 'assigned'].includes(this.#move?.task.status ?? '')) this.#move = undefined;
+  }
+
+  #members(): Member[] {
+    return [...this.#state.members.values()];
   }
 }
 
-function used({ held, lingering }: Member): number {
-  return held.size + lingering.size;
+/** The limit of a kind counts each group by itself. */
+function countedIn(scope: string, task: Task): string {
+  return scope.endsWith(':*') ? (groupOf(task) ?? '') : scope;
 }
 
-function failuresOn({ id, incarnation }: Member, { attempts }: Task): number {
-  const own = attempts.filter((each) => each.agent === id && each.incarnation === incarnation);
-  return own.filter(({ end }) => end === 'failed' || end === 'timedOut').length;
-}
-
-function isCapable({ profile }: Member, { spec }: Task): boolean {
-  const { handles, capabilities } = profile;
-  return (
-    (handles.includes(spec.type) || handles.includes('*')) &&
-    spec.requiredCapabilities.every((capability) => capabilities.includes(capability))
+/** Since the task last suspended, or a daemon last ran for a minute. */
+function failuresOn({ id, incarnation }: Member, task: Task): number {
+  const since = task.attempts.findLastIndex(
+    ({ end, startedAt, endedAt }) =>
+      end === 'suspended' || (isDaemon(task) && startedAt !== null && (endedAt ?? 0) - startedAt >= 60_000),
   );
+  const own = task.attempts
+    .slice(since + 1)
+    .filter((each) => each.agent === id && each.incarnation === incarnation);
+  return own.filter(({ end }) => end === 'failed' || end === 'timedOut').length;
 }
