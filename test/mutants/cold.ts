@@ -50,7 +50,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'cold tasks are assigned while the stream cannot be read',
-    file: 'src/domain/placement/placement.ts',
+    file: 'src/domain/placement/order/task-order.ts',
     find: 'this.#options.canRecall?.() !== false',
     replace: 'true',
     tests: fleet('a missing one holds cold tasks, which use neither slots nor retries, until it is restored'),

@@ -99,8 +99,8 @@ export const daemons: readonly Mutant[] = [
   {
     rule: 'daemons',
     breaks: 'the slot of a moving daemon is not reserved',
-    file: 'src/domain/placement/placement.ts',
-    find: ' + Number(this.daemons.reserved === id)',
+    file: 'src/domain/placement/choice/free-slots.ts',
+    find: ' + Number(this.#keptOn === id)',
     replace: '',
     tests: of(tests, 'the slot stays reserved against a backlog, also under a new leader'),
   },

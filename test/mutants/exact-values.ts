@@ -25,8 +25,8 @@ export const exactValues: readonly Mutant[] = [
     rule: 'exact values',
     breaks: 'an agent that ignores marks gets a task that has them',
     file: 'src/domain/placement/eligibility/requirement.ts',
-    find: "if (needsExactValues(task)) features.push('exactValues');",
-    replace: '',
+    find: "features.push('exactValues')",
+    replace: 'void 0',
     tests: of(
       'workflows/exact-values',
       'on an agent without the feature, for a task that was submitted by the type',

@@ -55,14 +55,14 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'a hook goes to an agent that has not announced it',
-    file: 'src/domain/placement/eligibility/ability.ts',
+    file: 'src/domain/placement/eligibility/rules.ts',
     find: 'if (isHook === true)',
     replace: 'if (false)',
     tests: named('neither * nor a plain handler of that name gets it'),
   },
   {
     breaks: 'a retried task runs beside its hook',
-    file: 'src/domain/placement/placement.ts',
+    file: 'src/domain/placement/order/task-order.ts',
     find: '!waitsForHook(this.#state, task.spec)',
     replace: 'true',
     tests: named('waits until the open hook %s'),
@@ -122,8 +122,8 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: "a hook goes to a lower version than its payload's",
     file: 'src/domain/placement/eligibility/requirement.ts',
-    find: '...(preferredVersion > version && { preferredVersion }),',
-    replace: '',
+    find: 'payloadVersion > version ?',
+    replace: 'false ?',
     tests: of('hooks/versions', "if the agent with the payload's version %s, version %i gets the hook"),
   },
 ];

@@ -91,8 +91,8 @@ export const groups: readonly Mutant[] = [
   {
     rule: 'health',
     breaks: 'tasks that a limit holds count as starved',
-    file: 'src/domain/placement/placement.ts',
-    find: ' && !this.#limiter.holds(bucket)',
+    file: 'src/domain/placement/order/task-order.ts',
+    find: ' && !this.limiter.holds(bucket)',
     replace: '',
     tests: of(
       'simulation/limits/limits',

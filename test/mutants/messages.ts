@@ -429,7 +429,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, validation',
     breaks: 'a task goes to an agent that cannot read its name or keys',
-    file: 'src/domain/placement/eligibility/ability.ts',
+    file: 'src/domain/placement/eligibility/rules.ts',
     find: 'if (features === undefined || requirement.features === undefined) return [];',
     replace: 'if (features !== null || requirement.features === undefined) return [];',
     tests: of('http/names', 'an agent gets such tasks only once it announces the features'),

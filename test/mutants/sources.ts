@@ -63,7 +63,7 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'the handler of all types gets a source',
-    file: 'src/domain/placement/eligibility/ability.ts',
+    file: 'src/domain/placement/eligibility/rules.ts',
     find: 'if (source !== undefined)',
     replace: 'if (false)',
     tests: of('sources/lifecycle', 'it takes no slot, and waits for an agent that has announced it'),

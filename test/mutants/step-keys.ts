@@ -104,9 +104,9 @@ export const stepKeys: readonly Mutant[] = [
   {
     rule,
     breaks: 'an agent that has not been heard gets a seed',
-    file: 'src/domain/placement/eligibility/agent-class.ts',
-    find: 'isUnheard &&',
-    replace: 'false &&',
+    file: 'src/domain/placement/eligibility/rules.ts',
+    find: 'requirement.needsHeartbeat !== true && ',
+    replace: '',
     tests: keys('a task with a seed waits for the first heartbeat of its agent'),
   },
   {

@@ -84,8 +84,8 @@ export const taskOptions: readonly Mutant[] = [
     rule: 'tasks, one agent',
     breaks: 'a task for one agent shares the queue of other tasks',
     file: 'src/domain/placement/eligibility/requirement.ts',
-    find: 'agent === undefined ? featured : `${featured}=${agent}`',
-    replace: 'featured',
+    find: 'agent: spec.options?.agent,',
+    replace: 'agent: undefined as string | undefined,',
     tests: of(file, 'waits while that agent is away, and blocks no other task'),
   },
   {

@@ -184,7 +184,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'a task with an unreadable record is assigned again and again',
-    file: 'src/domain/placement/placement.ts',
+    file: 'src/domain/placement/order/task-order.ts',
     find: 'this.#options.isUnreadable?.(task) === true) this.#unreadable',
     replace: 'task.ordinal < 0) this.#unreadable',
     tests: unreadable,

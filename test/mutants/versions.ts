@@ -5,7 +5,7 @@ export const versions: readonly Mutant[] = [
   {
     rule: 'versions, placement',
     breaks: 'an agent with a lower version gets the task',
-    file: 'src/domain/placement/eligibility/ability.ts',
+    file: 'src/domain/placement/eligibility/rules.ts',
     find: 'versionIn(versions, type) >= version',
     replace: 'versionIn(versions, type) >= 0',
     tests: of('simulation/versions/versions'),
@@ -13,7 +13,7 @@ export const versions: readonly Mutant[] = [
   {
     rule: 'versions, placement',
     breaks: 'an agent that announces no versions continues what a higher version has run',
-    file: 'src/domain/placement/eligibility/ability.ts',
+    file: 'src/domain/placement/eligibility/rules.ts',
     find: 'needsAnnounced !== true',
     replace: 'needsAnnounced !== null',
     tests: of('simulation/versions/versions'),

@@ -200,9 +200,9 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, capacity',
     breaks: 'an agent at its bound turns away the tasks that free the stream',
-    file: 'src/domain/placement/eligibility/ability.ts',
-    find: 'holding.isFull || !hasStreamData',
-    replace: 'true',
+    file: 'src/domain/placement/eligibility/rules.ts',
+    find: 'hasStreamData && !holding.isFull',
+    replace: 'false',
     tests: of(
       'simulation/values/stream-waits',
       'an agent at its bound takes only those tasks of the waiting types that can free the stream',

@@ -8,7 +8,7 @@
  */
 import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { charts } from '../../actors/table.ts';
-import { abilityOf, canTake } from '../../src/domain/placement/eligibility/ability.ts';
+import { abilityOf } from '../../src/domain/placement/eligibility/ability.ts';
 import { apply, beginEntry, type Author } from '../../src/domain/fleet/apply.ts';
 import {
   decideDeath,
@@ -37,7 +37,7 @@ import { settingsFrom } from '../../src/domain/settings/settings.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { usedSlots, type Member, type Task } from '../../src/domain/base/state.ts';
 import { Timers } from '../../src/domain/fleet/timers.ts';
-import { goesFirst, requirementOf } from '../../src/domain/placement/eligibility/requirement.ts';
+import { requirementOf } from '../../src/domain/placement/eligibility/requirement.ts';
 import { decideLimit, type LimitSpec } from '../../src/domain/limits/decide-limits.ts';
 import { holdsOf } from '../../src/domain/pauses/holds.ts';
 import { decidePause } from '../../src/domain/fleet/decide-pauses.ts';
@@ -50,6 +50,8 @@ import { cronCalendar } from '../../src/runtime/reads/views/cron-calendar.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { encodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
 import { toJsonText } from '../../src/wire/encoding/json-text.ts';
+import { canTake } from '../../src/domain/placement/eligibility/rules.ts';
+import { goesFirst } from '../../src/domain/placement/order/task-order.ts';
 
 /** A task and its scripted outcome. */
 export interface Work {
@@ -347,7 +349,7 @@ export class LedgerWriter {
         member.status === 'alive' &&
         (wanted === undefined || member.id === wanted) &&
         usedSlots(member) < member.profile.slots &&
-        canTake(abilityOf(member.profile), requirement),
+        canTake(abilityOf(member, {}), requirement),
     );
     const loadOf = (member: Member): number => usedSlots(member) / member.profile.slots;
     const turnOf = ({ id }: Member): number => this.#turns.get(id) ?? 0;

@@ -17,9 +17,10 @@ import { CompressedTask } from '../base/task-store.ts';
 import { isNearlyFull, type LimitedState } from '../capacity/capacity.ts';
 import { groupOf } from '../limits/scopes.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
-import { canTake, presentAbilities, type Ability } from '../placement/eligibility/ability.ts';
+import { presentAbilities, type Ability } from '../placement/eligibility/ability.ts';
 import { requirementOf, signatureOf } from '../placement/eligibility/requirement.ts';
 import { typeOf } from './task-table.ts';
+import { canTake } from '../placement/eligibility/rules.ts';
 
 /** One woken task of a type may wait for each this many bytes of `keptBytesMax`. As many lanes may have one. */
 const BYTES_PER_WOKEN = 20_000;
@@ -202,10 +203,10 @@ export class HeldTimers {
     const pause = pauseOfTask(state, task.spec);
     if (pause !== undefined) return { name: `paused ${pause.name}`, canRun: false };
     const requirement = requirementOf(task);
-    this.#abilities ??= presentAbilities(state);
+    this.#abilities ??= presentAbilities(state, {});
     return this.#abilities.some((each) => canTake(each, requirement))
-      ? { name: `group ${groupOf(task.spec) ?? ''} ${signatureOf(task)}`, canRun: true }
-      : { name: `unmet ${signatureOf(task)}`, canRun: false };
+      ? { name: `group ${groupOf(task.spec) ?? ''} ${signatureOf(requirement)}`, canRun: true }
+      : { name: `unmet ${signatureOf(requirement)}`, canRun: false };
   }
 
   #forgetIfEmpty(type: string, { woken, held }: TypeTimers): void {

@@ -2,7 +2,7 @@
  * Ends a task whose retry can never start. A handler that ignores its time limit keeps its slot, so a task that hangs can use up
  * every slot, or every place of a `running` limit, before it uses up its retries (format 3).
  */
-import { abilityOf, canTake } from './eligibility/ability.ts';
+import { abilityOf } from './eligibility/ability.ts';
 import { limitsOf } from '../limits/limits.ts';
 import { lingeringTasksOf } from '../limits/lingering.ts';
 import { countedScopeOf, scopesOf } from '../limits/scopes.ts';
@@ -12,6 +12,7 @@ import { duration } from '../../lib/duration.ts';
 import { currentAttempt, isPresent, type FleetState, type Task } from '../base/state.ts';
 import { requirementOf } from './eligibility/requirement.ts';
 import { endFailed } from '../tasks/cleanup.ts';
+import { canTake } from './eligibility/rules.ts';
 
 /** How long after a timeout a retry waits for timed-out handlers to return, and how often that is checked afterwards. */
 export const HUNG_RETRY_WAIT_MS = 300_000;
@@ -36,7 +37,7 @@ function areAllSlotsHung({ members }: FleetState, task: Task): boolean {
   let isAnyCapable = false;
   for (const member of members.values()) {
     if ((requirement.agent ?? member.id) !== member.id) continue;
-    if (!isPresent(member) || !canTake(abilityOf(member.profile), requirement)) continue;
+    if (!isPresent(member) || !canTake(abilityOf(member, {}), requirement)) continue;
     if (member.lingering.size < member.profile.slots) return false;
     isAnyCapable = true;
   }

@@ -353,6 +353,7 @@ export class Queries {
       state: this.#stateNow(),
       status,
       everybody: this.#everybody(),
+      announcements: announcementsIn(this.#source.roster),
       catalog: this.#catalogNow(),
       flows: this.#flowsNow(),
       types: this.countTypes(),

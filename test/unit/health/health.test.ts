@@ -1,10 +1,11 @@
 /** How a fleet does: each clause of the rule and both sides of each bound. */
 import { describe, expect, test } from 'vitest';
-import { abilityOf, lackOf } from '../../../src/domain/placement/eligibility/ability.ts';
+import { abilityOf } from '../../../src/domain/placement/eligibility/ability.ts';
 import { fleetHealth } from '../../../src/domain/health/health.ts';
 import type { HealthFacts } from '../../../src/domain/health/reasons.ts';
 import type { Unmet } from '../../../src/domain/health/unmet.ts';
 import { profileOf } from '../support/harness.ts';
+import { lackOf } from '../../../src/domain/placement/eligibility/rules.ts';
 
 const fine: HealthFacts = {
   fault: null,
@@ -120,7 +121,10 @@ test('at most ten reasons are listed, and the rest counted', () => {
 
 describe('what a task lacks', () => {
   const lack = (capabilities: string[], ...profiles: Parameters<typeof profileOf>[0][]) =>
-    lackOf({ type: 'scan', capabilities }, profiles.map(profileOf).map(abilityOf));
+    lackOf(
+      { type: 'scan', capabilities },
+      profiles.map((each) => abilityOf({ profile: profileOf(each) }, {})),
+    );
 
   test.each([
     ['nobody is there', lack([]), { kind: 'handler' }],

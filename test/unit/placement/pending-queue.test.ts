@@ -4,11 +4,8 @@ import { describe, expect, it } from 'vitest';
 import type { TaskSpec } from '../../../src/domain/base/events.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import { firstTask, nextBucket, Queues } from '../../../src/domain/placement/order/queues.ts';
-import {
-  goesFirst,
-  signatureOf,
-  type PendingTask,
-} from '../../../src/domain/placement/eligibility/requirement.ts';
+import { requirementOf, signatureOf } from '../../../src/domain/placement/eligibility/requirement.ts';
+import { goesFirst } from '../../../src/domain/placement/order/task-order.ts';
 
 const waiting = (ordinal: number, given: Partial<TaskSpec> = {}, status = 'pending') => ({
   spec: {
@@ -45,7 +42,7 @@ it('a queue yields tasks by priority, then age, and skips those no longer waitin
         task.status = 'cancelled';
         index.remove(task);
       }
-      const order: PendingTask[] = [];
+      const order = [];
       for (let bucket = nextBucket(queue); bucket !== undefined; bucket = nextBucket(queue)) {
         order.push(firstTask(bucket));
         index.take(bucket, () => undefined);
@@ -105,7 +102,7 @@ describe('a requirement', () => {
     });
     fc.assert(
       fc.property(requirement, requirement, (a, b) => {
-        expect(signatureOf({ spec: a }) === signatureOf({ spec: b })).toBe(
+        expect(signatureOf(requirementOf({ spec: a })) === signatureOf(requirementOf({ spec: b }))).toBe(
           JSON.stringify(a) === JSON.stringify(b),
         );
       }),

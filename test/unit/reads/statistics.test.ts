@@ -3,13 +3,14 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideCancel } from '../../../src/domain/tasks/decide-tasks.ts';
 import { decideDeath, decideDrain } from '../../../src/domain/members/decide-members.ts';
-import { abilityOf, lackOf } from '../../../src/domain/placement/eligibility/ability.ts';
+import { abilityOf } from '../../../src/domain/placement/eligibility/ability.ts';
 import { isPresent, type FleetState } from '../../../src/domain/base/state.ts';
 import { signatureOf } from '../../../src/domain/placement/eligibility/requirement.ts';
 import { Statistics } from '../../../src/runtime/reads/statistics/statistics.ts';
 import { agent, Harness } from '../support/harness.ts';
 import { act, histories, placeSome, SoftState } from '../support/random-history.ts';
 import { tell } from '../support/queries-fixture.ts';
+import { lackOf } from '../../../src/domain/placement/eligibility/rules.ts';
 
 function fed(): { fleet: Harness; statistics: Statistics } {
   const fleet = new Harness();
@@ -22,13 +23,13 @@ function fed(): { fleet: Harness; statistics: Statistics } {
 
 /** Every pending task judged by every member. */
 function slowUnmet(state: FleetState): Map<string, number> {
-  const present = [...state.members.values()].filter(isPresent).map(({ profile }) => profile);
+  const present = [...state.members.values()].filter(isPresent).map((member) => abilityOf(member, {}));
   const counts = new Map<string, number>();
   for (const { status, spec } of state.tasks.values()) {
     if (status !== 'pending') continue;
     const requirement = { type: spec.type, capabilities: spec.requiredCapabilities };
-    if (lackOf(requirement, present.map(abilityOf)) === null) continue;
-    counts.set(signatureOf({ spec }), (counts.get(signatureOf({ spec })) ?? 0) + 1);
+    if (lackOf(requirement, present) === null) continue;
+    counts.set(signatureOf(requirement), (counts.get(signatureOf(requirement)) ?? 0) + 1);
   }
   return counts;
 }
@@ -37,10 +38,7 @@ function unmetOf(statistics: Statistics): Map<string, number> {
   return new Map(
     statistics
       .unmet()
-      .map(({ requirement: { type, capabilities }, tasks }) => [
-        signatureOf({ spec: { type, requiredCapabilities: capabilities } }),
-        tasks,
-      ]),
+      .map(({ requirement: { type, capabilities }, tasks }) => [signatureOf({ type, capabilities }), tasks]),
   );
 }
 

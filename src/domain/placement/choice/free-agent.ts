@@ -1,6 +1,7 @@
 /** Orders agents for placement. A `FreeAgent` describes an agent that has a free slot. */
 import type { AgentId } from '../../base/ids.ts';
 import { currentAttempt, slotsBesideDaemons, type FleetState, type Member } from '../../base/state.ts';
+import type { KeyedHeap } from '../../../lib/heap.ts';
 
 export interface FreeAgent {
   readonly key: AgentId;
@@ -42,7 +43,28 @@ export function busySince({ tasks }: FleetState, member: Member): number {
   return 0;
 }
 
-export function asQuietAgent(state: FleetState, member: Member, capacity: FreeAgent): QuietAgent {
+export function asQuietAgent(state: FleetState, member: Member, free: FreeAgent): QuietAgent {
   const hasOneSlot = member.profile.slots === 1;
-  return { ...capacity, hasOneSlot, used: slotsBesideDaemons(member), busySince: busySince(state, member) };
+  return { ...free, hasOneSlot, used: slotsBesideDaemons(member), busySince: busySince(state, member) };
+}
+
+/** How much an agent is to be avoided: 0 for not at all, and infinity if it is ruled out. */
+export type Penalty = (agent: AgentId) => number;
+
+/** The first of the agents with the lowest finite penalty. The cost grows with the number of agents that have a penalty. */
+export function leastPenalised<T extends FreeAgent>(
+  heaps: readonly KeyedHeap<T>[],
+  penalty: Penalty,
+  isBefore: (a: T, b: T) => boolean,
+): T | undefined {
+  let best: T | undefined;
+  let lowest = Infinity;
+  const visit = (agent: T): boolean => {
+    const own = penalty(agent.key);
+    if (own < lowest || (own === lowest && best !== undefined && isBefore(agent, best)))
+      [best, lowest] = [agent, own];
+    return own > 0;
+  };
+  for (const heap of heaps) heap.descend(visit);
+  return best;
 }

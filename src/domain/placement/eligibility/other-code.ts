@@ -1,27 +1,23 @@
 /** Keeps a task from the code that did not know its stored state, for as long as an agent with other code is present. */
 import { codeIn } from '../../versions/versions.ts';
-import { canTake, type PresentAbility, presentAbilities } from './ability.ts';
+import { type PresentAbility, presentAbilities } from './ability.ts';
 import { type Requirement, requirementOf } from './requirement.ts';
 import type { DecisionContext } from '../../base/decision.ts';
 import type { TaskError } from '../../base/events.ts';
 import { currentAttempt, type Task } from '../../base/state.ts';
 import { isUnknownState } from '../../versions/task-versions.ts';
-
-const none: ReadonlySet<string> = new Set();
+import { canTake } from './rules.ts';
 
 /** The codes, as `codeIn` gives them, of the agents that have declined the task. Empty if no other code could take it. */
-export function codesToAvoid(
-  requirement: Requirement,
-  abilities: readonly PresentAbility[],
-): ReadonlySet<string> {
+export function codesToAvoid(requirement: Requirement, abilities: readonly PresentAbility[]): string[] {
   const { type, decliners } = requirement;
-  if (decliners === undefined) return none;
+  if (decliners === undefined) return [];
   const declined = abilities.filter(({ incarnations }) => decliners.some((each) => incarnations.has(each)));
-  const codes = new Set(declined.map(({ versions }) => codeIn(versions, type)));
+  const codes = declined.map(({ versions }) => codeIn(versions, type));
   const hasOther = abilities.some(
-    (each) => !codes.has(codeIn(each.versions, type)) && canTake(each, requirement),
+    (each) => !codes.includes(codeIn(each.versions, type)) && canTake(each, requirement),
   );
-  return hasOther ? codes : none;
+  return hasOther ? codes : [];
 }
 
 /** If the attempt did not know the stored state and an agent with other code is present, ends it without using a retry and returns true. */
@@ -35,7 +31,8 @@ export function leaveToOtherCode(context: DecisionContext, task: Task, error: Ta
     attempts: [...task.attempts.slice(0, -1), { ...latest, error }],
     ...(versions !== undefined && { versions: { ...versions, ran: versions.ranBefore } }),
   });
-  if (codesToAvoid(requirement, presentAbilities(state, { featuresOf, versionsOf })).size === 0) return false;
+  if (codesToAvoid(requirement, presentAbilities(state, { featuresOf, versionsOf })).length === 0)
+    return false;
   const { stack: _, ...short } = error;
   context.emit({
     type: 'task.attemptFailed',

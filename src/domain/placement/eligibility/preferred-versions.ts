@@ -10,8 +10,9 @@ import type { AgentId } from '../../base/ids.ts';
 import { isSourceTask } from '../../base/source.ts';
 import { readersOf } from '../../base/source-readers.ts';
 import type { FleetState } from '../../base/state.ts';
-import { canTake, type PresentAbility } from './ability.ts';
+import type { PresentAbility } from './ability.ts';
 import type { Requirement } from './requirement.ts';
+import { canTake } from './rules.ts';
 
 /** The requirement with the preferred version as a needed one, or null if it prefers none now. */
 export function withPreferredVersion(

@@ -7,8 +7,9 @@
  */
 import type { AgentId } from '../../base/ids.ts';
 import type { FleetState } from '../../base/state.ts';
-import { canTake, mayNeedRetired, type PresentAbility } from './ability.ts';
+import type { PresentAbility } from './ability.ts';
 import type { Requirement } from './requirement.ts';
+import { canTake, mayNeedRetired } from './rules.ts';
 
 /** Whether retired agents may get this pending task now. Another agent that is merely busy keeps it from them, and a draining one does not. */
 export function isForRetired(
@@ -19,14 +20,7 @@ export function isForRetired(
   if (requirement.agent !== undefined) return true;
   const takesTasks = (id: string): boolean => members.get(id as AgentId)?.status === 'alive';
   const hasOther = abilities.some(
-    (each) => each.isRetired !== true && canTake(each, requirement) && [...each.agents].some(takesTasks),
+    (each) => !each.isRetired && canTake(each, requirement) && [...each.agents].some(takesTasks),
   );
   return mayNeedRetired(requirement) && !hasOther;
-}
-
-export function retiredRemedy({ type, version }: Requirement): string {
-  const start = 'start an agent that is not retired, or resume one';
-  return version === undefined
-    ? start
-    : `${start}; after a rollback, run \`conclave lower-version ${type} ${version - 1} --task ID\``;
 }

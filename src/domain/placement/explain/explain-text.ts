@@ -3,18 +3,14 @@ import { departureText, remediesFor } from '../../divergence/divergence-text.ts'
 import { waitsForHook } from '../../failure-hooks/announced-hooks.ts';
 import { isDiverged, type DivergenceRecord } from '../../workflows/workflow-state.ts';
 import { NAMES_MAX, namesAndRest } from '../../../lib/name-list.ts';
-import { presentAbilities, type Announcements, lackOf, tooLargeText } from '../eligibility/ability.ts';
 import { neededVersion } from '../../versions/task-versions.ts';
-import { versionLackText, versionRemedy } from '../../versions/version-text.ts';
 import { assertNever } from '../../../lib/assert.ts';
 import { errorText, UNFINISHED_CLEANUP } from '../../base/error-text.ts';
-import type { AskedPeople, AgentVerdict, Explanation, Obstacle, ObstacleKind } from './explanation.ts';
+import type { AskedPeople, Explanation, ObstacleKind } from './explanation.ts';
 import { emptiedFor, mustRunAlone, waitingAloneOn } from '../../tasks/running-alone.ts';
 import { holdText } from '../../pauses/holds.ts';
 import { pauseOfTask } from '../../pauses/pauses.ts';
 import { currentAttempt, slotsBesideDaemons, type FleetState, type Task } from '../../base/state.ts';
-import { requirementOf } from '../eligibility/requirement.ts';
-import { featuresRemedy, featuresText } from '../../formats/agent-features.ts';
 import { expiryOf } from '../../tasks/expiry.ts';
 import { idleEndOf } from '../../tasks/idle-actors.ts';
 import { RETRY_LATER, capacityWaitOf, waitsForStream } from '../../capacity/capacity-wait.ts';
@@ -24,12 +20,12 @@ import type { WorkflowState } from '../../workflows/workflow-state.ts';
 import { runningStepsText } from '../../workflows/running-steps-text.ts';
 import { triesOf } from '../../workflows/workflow-outline.ts';
 import { nameRecordOf } from '../../workflows/names.ts';
-import { HELD_RESULTS_REMEDY, quoted } from './obstacle-text.ts';
 import { callLabel, currentCallOf } from '../../workflows/current-call.ts';
-import { FAILING_REMEDY } from '../choice/failing/obstacles.ts';
-import { retiredRemedy } from '../eligibility/retirement.ts';
 import { isSourceTask } from '../../base/source.ts';
 import { hasRunStably, moveReasons } from '../../base/daemon.ts';
+import type { Lack } from '../eligibility/rules.ts';
+import { textsForLack } from './rule-texts.ts';
+import type { CodedObstacle, CodedVerdict, Demand } from './verdicts.ts';
 
 /** Why a pending task waits, or may be waiting, for its data in the value stream. */
 export interface StreamWait {
@@ -39,9 +35,9 @@ export interface StreamWait {
 
 /** The input for the text. `verdicts` covers all agents, not only the listed ones. */
 export type Facts = Omit<Explanation, 'text'> &
-  Announcements & {
-    readonly task: Task;
-    readonly verdicts: readonly AgentVerdict[];
+  Demand & {
+    readonly lack: Lack | null;
+    readonly verdicts: readonly CodedVerdict[];
     readonly state: FleetState;
     readonly runningSteps?: Parameters<typeof runningStepsText>[0] | null;
     readonly streamWait?: StreamWait | null;
@@ -111,8 +107,7 @@ function offersText(facts: Facts, { offerAt }: DivergenceRecord): string {
   const { task, state, now } = facts;
   const pause = pauseOfTask(state, task.spec);
   if (pause !== undefined) return `it is offered to no agent while ${pause.name} is paused`;
-  if (lackOf(requirementOf(task), presentAbilities(state, facts)) !== null)
-    return `it is offered to no agent, and ${pendingText(facts)}`;
+  if (facts.lack !== null) return `it is offered to no agent, and ${pendingText(facts)}`;
   const again = offerAt > now ? `in ${span(offerAt - now)}` : 'once a capable agent has capacity';
   return `it is offered to each agent that has not declined it, and again ${again}`;
 }
@@ -233,34 +228,11 @@ function pendingText(facts: Facts): string {
       ? `waits for its turn: ${first.id} can take it`
       : `waits for its turn: ${takers.length} agents can take it`;
   }
-  const abilities = presentAbilities(state, facts);
-  const requirement = requirementOf(task);
+  const { abilities, requirement, lack } = facts;
   if (abilities.length === 0 && requirement.agent === undefined) return 'waits: there are no agents';
-  const { type, capabilities } = requirement;
-  const lack = lackOf(requirement, abilities);
-  switch (lack?.kind) {
-    case 'handler':
-      return `waits: no agent handles \`${type}\``;
-    case 'capability':
-      return `waits: no agent has \`${lack.capability}\``;
-    case 'agent': {
-      const why =
-        verdicts[0]?.obstacles.map(({ text }) => text).join(' and ') ?? 'is not a member of the fleet';
-      return `waits: it is for agent ${lack.agent} only, which ${why}`;
-    }
-    case 'size':
-      return `waits: it is too large to be sent; it needs ${tooLargeText(requirement, lack.maxPayload)}`;
-    case 'feature':
-      return `waits: no capable agent accepts ${featuresText(lack.features)}; ${featuresRemedy(lack.features)}`;
-    case 'version':
-      return `waits: it needs ${versionLackText(lack.needed, lack.highest)}; ${versionRemedy(type, lack.needed, lack.highest)}`;
-    case 'retired':
-      return `waits: only retired agents could run it; ${retiredRemedy(requirement)}`;
-    case 'together':
-      return `waits: no agent that handles \`${type}\` has all of ${quoted(capabilities)}`;
-    case undefined:
-      return `waits: ${busyText(verdicts)}`;
-  }
+  if (lack === null) return `waits: ${busyText(verdicts)}`;
+  const { waits, remedy } = textsForLack(lack);
+  return `waits: ${waits(lack, requirement, verdicts)}${remedy === undefined ? '' : `; ${remedy(lack, requirement)}`}`;
 }
 
 /** The clause for a task that must run alone, or an empty string. */
@@ -290,7 +262,7 @@ function moveText({ task, now }: Facts): string {
 }
 
 /** For a task that has capable agents, none of which is available now. */
-function busyText(verdicts: readonly AgentVerdict[]): string {
+function busyText(verdicts: readonly CodedVerdict[]): string {
   const capable = verdicts.filter(({ obstacles }) => obstacles.every(({ kind }) => isPassing(kind)));
   const full = capable.filter(({ obstacles }) => obstacles.every(isLackOfSlots));
   if (full.length === capable.length) {
@@ -309,11 +281,11 @@ function isPassing(kind: ObstacleKind): boolean {
   return kind === 'slots' || kind === 'apart' || kind === 'suspect' || kind === 'draining';
 }
 
-function isLackOfSlots({ kind, remedy }: Obstacle): boolean {
-  return kind === 'slots' && remedy !== HELD_RESULTS_REMEDY && remedy !== FAILING_REMEDY;
+function isLackOfSlots({ code }: CodedObstacle): boolean {
+  return code === 'slots' || code === 'fullRole';
 }
 
-function shortText(obstacle: Obstacle): string {
+function shortText(obstacle: CodedObstacle): string {
   const { kind, text } = obstacle;
   if (kind === 'apart') return 'is reserved for a task that must run alone';
   if (kind !== 'slots') return `is ${kind}`;
@@ -396,14 +368,13 @@ function suspensionText(facts: Facts): string {
 }
 
 /** Only the leader knows which timers it holds back, but it has no other reason to leave one overdue. */
-function heldTimerText({ state, task }: Facts): string {
+function heldTimerText({ state, task, lack }: Facts): string {
   const { type } = task.spec;
   const pause = pauseOfTask(state, task.spec);
-  const isUnmet = lackOf(requirementOf(task), presentAbilities(state)) !== null;
   const until =
     pause !== undefined
       ? `${pause.name} is resumed`
-      : isUnmet
+      : lack !== null
         ? 'an agent can take it'
         : `the tasks of \`${type}\` that woke before it have run`;
   return `; a nearly full fleet (keptBytesMax) holds it back until ${until}`;

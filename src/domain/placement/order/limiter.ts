@@ -19,10 +19,9 @@ import {
 import type { LedgerEvent } from '../../base/events.ts';
 import type { FleetState, Task } from '../../base/state.ts';
 import { firstTask, scopesOfQueue, type Bucket, type Queue, type Queues } from './queues.ts';
-import type { PendingTask } from '../eligibility/requirement.ts';
 
 interface Reservation {
-  readonly task: PendingTask;
+  readonly task: Task;
   /** Ledger time at which the task fits. */
   readonly until: number;
 }
@@ -121,7 +120,7 @@ export class Limiter {
   }
 
   /** Whether every window of the queue has capacity for this task, its next. */
-  admitStart(queue: Queue, task: PendingTask): boolean {
+  admitStart(queue: Queue, task: Task): boolean {
     if (this.#state.limits.size === 0) return true;
     let at = this.#now;
     for (const scope of scopesOfQueue(queue))
@@ -173,7 +172,7 @@ export class Limiter {
     return limit === undefined ? this.#now : capacityAtIn(limit, counted, this.#now, cost);
   }
 
-  #groupCapacityAt(name: string, kindScope: string, task: PendingTask): number {
+  #groupCapacityAt(name: string, kindScope: string, task: Task): number {
     const cost = costOf(task.spec);
     return this.#reserve(
       name,
@@ -183,7 +182,7 @@ export class Limiter {
   }
 
   /** When to look at the task again, given that it fits at `fitsAt`. Reserves the scope if the task must wait for its cost. */
-  #reserve(scope: string, task: PendingTask, fitsAt: number): number {
+  #reserve(scope: string, task: Task, fitsAt: number): number {
     const other = this.#reservationOf(scope);
     if (other !== undefined && other.task.spec.priority >= task.spec.priority) return other.until;
     if (fitsAt > this.#now && fitsAt < Infinity && costOf(task.spec) > 1)
@@ -220,7 +219,7 @@ export class Limiter {
         if (kindScopeOf(each) === scope) this.#reservations.delete(each);
     this.#wake(scope);
     if ((this.#state.limits.get(scope)?.rate ?? null) !== null)
-      for (const task of this.#queues.tasksIn(scope)) this.checkCost(task as Task);
+      for (const task of this.#queues.tasksIn(scope)) this.checkCost(task);
   }
 
   #wake(scope: string): void {

@@ -15,9 +15,10 @@ import { currentAttempt, type FleetState, type Member, type Task } from '../../b
 import { handlesType, hasDeclined } from '../../divergence/apply-divergence.ts';
 import type { Scoped } from '../../limits/scopes.ts';
 import type { DivergenceRecord } from '../../workflows/workflow-state.ts';
-import { takesNow, type AgentClass } from '../eligibility/agent-class.ts';
 import { requirementOf, type Requirement } from '../eligibility/requirement.ts';
 import { awaitsLaterRun, mayFreePassedRun } from '../../schedules/overlap.ts';
+import type { Ability } from '../eligibility/ability.ts';
+import { takesNow } from '../eligibility/rules.ts';
 
 /** Offers per second, in the whole fleet, to processes that declined their latest one. */
 export const PACED_OFFERS_PER_S = 100;
@@ -28,8 +29,8 @@ const REST_MS = { min: 250, perTask: 0.1 };
 
 /** What offers need of placement. */
 export interface OfferHost {
-  /** The agent's class, if it has a free slot and takes new tasks. */
-  readonly classWithCapacity: (agent: AgentId) => AgentClass | undefined;
+  /** The agent's ability, if it has a free slot and takes new tasks. */
+  readonly freeAbilityOf: (agent: AgentId) => Ability | undefined;
   /** Whether no pause and no limit holds such a task now. */
   readonly admits: (task: Scoped) => boolean;
   /** Whether the task's data can be read now. */
@@ -49,8 +50,8 @@ interface Entry {
 }
 
 interface Cursor {
-  /** The agent's class when the cursor last moved. Another class may take other tasks. */
-  agentClass: AgentClass;
+  /** The agent's ability when the cursor last moved. With another, it may take other tasks. */
+  ability: Ability;
   /** Null between two passes. It sees the changes of the map. */
   rest: Iterator<Entry> | null;
   /** Ledger time from which another pass may find something, and before which none begins. */
@@ -117,23 +118,20 @@ export class Offers {
 
   #addCursors(type: string, { cursors }: OfType): void {
     for (const member of this.#state.members.values()) {
-      const agentClass = cursors.has(member.id) ? undefined : this.#host.classWithCapacity(member.id);
-      if (agentClass !== undefined && handlesType(member, type))
-        cursors.set(member.id, { agentClass, rest: null, wantedAt: 0, restsUntil: 0, isDeclining: false });
+      const ability = cursors.has(member.id) ? undefined : this.#host.freeAbilityOf(member.id);
+      if (ability !== undefined && handlesType(member, type))
+        cursors.set(member.id, { ability, rest: null, wantedAt: 0, restsUntil: 0, isDeclining: false });
     }
   }
 
   /** The next task to offer to this member now, or null. */
   #next({ entries, cursors }: OfType, member: Member, now: number): Task | null {
     const cursor = cursors.get(member.id) as Cursor;
-    const agentClass = this.#host.classWithCapacity(member.id);
+    const ability = this.#host.freeAbilityOf(member.id);
     // A replay that stalls keeps its slot for a while, and work that comes meanwhile must find one.
-    if (
-      agentClass === undefined ||
-      (this.#open.get(member.id) ?? 0) >= Math.max(1, member.profile.slots >> 1)
-    )
+    if (ability === undefined || (this.#open.get(member.id) ?? 0) >= Math.max(1, member.profile.slots >> 1))
       return null;
-    if (agentClass !== cursor.agentClass) Object.assign(cursor, { agentClass, wantedAt: 0 });
+    if (ability !== cursor.ability) Object.assign(cursor, { ability, wantedAt: 0 });
     for (;;) {
       const at = Math.max(
         cursor.rest === null ? Math.max(cursor.wantedAt, cursor.restsUntil) : 0,
@@ -170,12 +168,12 @@ export class Offers {
       cursor.wantedAt = Math.min(cursor.wantedAt, divergence.offerAt);
       return null;
     }
-    if (!takesNow(cursor.agentClass, requirement)) return null;
+    if (!takesNow(cursor.ability, requirement)) return null;
     if (entry.isScheduled && awaitsLaterRun(this.#state, id)) return null;
     const task = this.#host.admits(entry.scoped) ? this.#state.tasks.get(id) : undefined;
     // A child's large result changes what its parent requires, without an event of the parent.
     if (task !== undefined && this.#host.isReadable(task))
-      return takesNow(cursor.agentClass, offered(task)) ? task : null;
+      return takesNow(cursor.ability, offered(task)) ? task : null;
     cursor.wantedAt = now;
     return null;
   }

@@ -1,45 +1,44 @@
 /**
  * The index of pending tasks. Tasks with the same requirement share a queue, so a queue that no agent can serve blocks no other.
- * Tasks that must run alone have separate queues, and so has each lane (`failing/lanes.ts`).
+ * Tasks that must run alone have separate queues, and so has each lane (`choice/failing/lanes.ts`).
  * Within a queue, the tasks of one priority and group form a bucket, oldest first,
  * and the buckets of one priority take turns. Tasks without a group count as one group.
  *
  * A bucket whose group has no capacity is parked: it keeps its turn, but is not visited until the group is woken.
  *
- * A task that is no longer pending is skipped when it reaches the top of its bucket. A bucket is compacted after many such
+ * The entry of a task that has left is skipped when it reaches the top of its bucket. A bucket is compacted after many such
  * removals, so it holds at most about twice as many tasks as are pending.
  */
 import { Heap } from '../../../lib/heap.ts';
 import { groupOf, isGroupScope, isKindScope, kindScopeOf, sharedScopesOf } from '../../limits/scopes.ts';
 import { mustRunAlone } from '../../tasks/running-alone.ts';
 import { Turns, type TurnTaker } from './turns.ts';
-import {
-  requirementOf,
-  signatureOf,
-  variantOf,
-  type Requirement,
-  type PendingTask,
-} from '../eligibility/requirement.ts';
+import type { Task } from '../../base/state.ts';
+import type { SignedRequirement } from '../eligibility/class-index.ts';
+import { requirementOf, signatureOf } from '../eligibility/requirement.ts';
 
 /** The lane of every task that no failure has set apart. */
 export const MAIN_LANE = 0;
 
-export interface Queue {
-  readonly signature: string;
-  readonly requirement: Requirement;
+/** What a queue's tasks ask of an agent. */
+export interface QueueNeeds extends SignedRequirement {
   /** Its tasks must run alone. */
   readonly isAlone: boolean;
   readonly lane: number;
-  /** `variantOf` its tasks. */
-  readonly variant: string;
+}
+
+export interface Queue extends QueueNeeds {
   /** Highest priority first. */
   readonly levels: Level[];
   /** Cached by `scopesOfQueue`. */
   scopes: readonly string[] | null;
 }
 
-/** What a queue's tasks ask of an agent. */
-export type QueueNeeds = Pick<Queue, 'signature' | 'requirement' | 'isAlone' | 'lane'>;
+interface Entry {
+  readonly task: Task;
+  readonly bucket: Bucket;
+  isStale: boolean;
+}
 
 /** The buckets of one priority in a queue. */
 interface Level {
@@ -53,11 +52,11 @@ interface Level {
 export interface Bucket extends TurnTaker {
   readonly level: Level;
   readonly group: Group;
-  readonly tasks: Heap<PendingTask>;
+  readonly entries: Heap<Entry>;
   /** Its index in `group.buckets`. */
   index: number;
   isParked: boolean;
-  /** Removals since the last compaction: an upper bound on the stale tasks in the heap. */
+  /** Removals since the last compaction: an upper bound on the stale entries in the heap. */
   removals: number;
 }
 
@@ -76,18 +75,16 @@ export const SHARING_BUCKETS_MAX = 64;
 
 export class Queues {
   readonly #queues = new Map<string, Queue>();
-  readonly #queuesAlone = new Map<string, Queue>();
+  readonly #entries = new Map<Task, Entry>();
   readonly #ungrouped: Group = { name: null, kindScope: null, buckets: [], parked: 0 };
   readonly #groups = new Map<string, Group>();
   /** One string per kind, so that lookups by it need no hashing. */
   readonly #kindScopes = new Map<string, string>();
   #turn = 0;
-  readonly #laneOf: (task: PendingTask) => number;
-  /** The number of queues outside the main lane. */
-  #sideQueues = 0;
+  readonly #laneOf: (task: Task) => number;
 
-  /** When the lane of a queued task changes, `remove` it and `add` it again. */
-  constructor(laneOf: (task: PendingTask) => number = () => MAIN_LANE) {
+  /** When the lane of a queued task changes, `add` it again. */
+  constructor(laneOf: (task: Task) => number = () => MAIN_LANE) {
     this.#laneOf = laneOf;
   }
 
@@ -95,7 +92,7 @@ export class Queues {
   get size(): number {
     let size = 0;
     for (const { buckets } of [this.#ungrouped, ...this.#groups.values()])
-      for (const { tasks } of buckets) size += tasks.size;
+      for (const { entries } of buckets) size += entries.size;
     return size;
   }
 
@@ -105,48 +102,63 @@ export class Queues {
   }
 
   /** The queues that have a pending task. */
-  *all(): Iterable<Queue> {
-    yield* this.#queues.values();
-    yield* this.#queuesAlone.values();
+  all(): Iterable<Queue> {
+    return this.#queues.values();
   }
 
-  /** The queued tasks in the scope, including stale ones. */
-  *tasksIn(scope: string): Iterable<PendingTask> {
-    for (const bucket of this.#bucketsIn(scope)) yield* bucket.tasks.values();
+  *tasksIn(scope: string): Iterable<Task> {
+    for (const bucket of this.#bucketsIn(scope))
+      for (const { task, isStale } of bucket.entries.values()) if (!isStale) yield task;
   }
 
   /** Whether a lane between the main lane and this one has a task with the same requirement that is not parked. */
   hasLowerLane({ signature, lane }: QueueNeeds): boolean {
     for (let lower = MAIN_LANE + 1; lower < lane; lower += 1) {
-      const queue = this.#queues.get(keyOf(signature, lower));
+      const queue = this.#queues.get(keyOf(signature, lower, false));
       if (queue !== undefined && nextBucket(queue) !== undefined) return true;
     }
     return false;
   }
 
-  add(task: PendingTask): void {
+  /** Moves a task that is queued already, if it now belongs elsewhere. Returns whether it was queued. */
+  add(task: Task): boolean {
     const level = levelOf(this.#queueOf(task), task.spec.priority);
     const group = this.#groupOf(groupOf(task.spec));
     const bucket = level.buckets.get(group) ?? this.#open(level, group);
-    bucket.tasks.push(task);
+    const before = this.#entries.get(task);
+    if (before?.bucket !== bucket) {
+      if (before !== undefined) this.remove(task);
+      const entry = { task, bucket, isStale: false };
+      this.#entries.set(task, entry);
+      bucket.entries.push(entry);
+    }
     // The bucket may have been parked for the cost of its former first task.
-    if (bucket.isParked && bucket.tasks.peek() === task) unpark(group);
+    if (before !== undefined || (bucket.isParked && firstTask(bucket) === task)) unpark(group);
+    return before !== undefined;
   }
 
-  /** Call when a task that may be queued no longer belongs in its queue, other than through `take`. */
-  remove(task: PendingTask): void {
-    const name = groupOf(task.spec);
-    const group = name === undefined ? this.#ungrouped : this.#groups.get(name);
-    if (group === undefined) return;
-    unpark(group);
-    for (const bucket of this.#bucketsThatMayHave(task, group)) this.#removeFrom(bucket);
+  /** Returns whether the task was queued. */
+  remove(task: Task): boolean {
+    const entry = this.#entries.get(task);
+    if (entry === undefined) return false;
+    const { bucket } = entry;
+    this.#entries.delete(task);
+    entry.isStale = true;
+    unpark(bucket.group);
+    bucket.removals += 1;
+    if (2 * bucket.removals > bucket.entries.size) {
+      bucket.entries.keep(({ isStale }) => !isStale);
+      bucket.removals = 0;
+    }
+    this.#skipStale(bucket);
+    return true;
   }
 
-  /** Calls `assign` for the bucket's first task, which must then no longer be pending. */
+  /** Removes the bucket's first task, and calls `assign`. The bucket keeps its turn for any task that is added meanwhile. */
   take(bucket: Bucket, assign: () => void): void {
-    bucket.tasks.pop();
+    this.#entries.delete((bucket.entries.pop() as Entry).task);
     assign();
-    // If `assign` ended the task instead, `remove` may have dropped the bucket.
+    // If `assign` ended the task instead, and others with it, `remove` may have dropped the bucket.
     if (!bucket.isDropped) this.#skipStale(bucket);
   }
 
@@ -182,23 +194,6 @@ export class Queues {
     for (const group of this.#groups.values()) if (group.kindScope === kindScope) unpark(group);
   }
 
-  #bucketsThatMayHave(task: PendingTask, group: Group): Bucket[] {
-    const { type, priority } = task.spec;
-    // It may have been queued under another variant, or in another lane.
-    if ((task.durable ?? task.versions ?? task.cold) !== undefined || this.#sideQueues > 0)
-      return group.buckets.filter(
-        ({ level }) => level.priority === priority && level.queue.requirement.type === type,
-      );
-    const signature = signatureOf(task);
-    return [this.#queues, this.#queuesAlone].flatMap(
-      (queues) =>
-        queues
-          .get(signature)
-          ?.levels.find((level) => level.priority === priority)
-          ?.buckets.get(group) ?? [],
-    );
-  }
-
   *#bucketsIn(scope: string): Iterable<Bucket> {
     if (isKindScope(scope)) {
       for (const group of this.#groups.values()) if (group.kindScope === scope) yield* group.buckets;
@@ -210,25 +205,14 @@ export class Queues {
     }
   }
 
-  #queueOf(task: PendingTask): Queue {
-    const signature = signatureOf(task);
-    const isAlone = mustRunAlone(task);
-    const queues = isAlone ? this.#queuesAlone : this.#queues;
-    const lane = this.#laneOf(task);
-    let queue = queues.get(keyOf(signature, lane));
+  #queueOf(task: Task): Queue {
+    const requirement = requirementOf(task);
+    const [signature, lane, isAlone] = [signatureOf(requirement), this.#laneOf(task), mustRunAlone(task)];
+    const key = keyOf(signature, lane, isAlone);
+    let queue = this.#queues.get(key);
     if (queue === undefined) {
-      const variant = variantOf(task);
-      queue = {
-        signature,
-        requirement: requirementOf(task),
-        isAlone,
-        lane,
-        variant,
-        levels: [],
-        scopes: null,
-      };
-      queues.set(keyOf(signature, lane), queue);
-      if (lane !== MAIN_LANE) this.#sideQueues += 1;
+      queue = { signature, requirement, isAlone, lane, levels: [], scopes: null };
+      this.#queues.set(key, queue);
     }
     return queue;
   }
@@ -257,7 +241,7 @@ export class Queues {
     const bucket: Bucket = {
       level,
       group,
-      tasks: new Heap(isOlder),
+      entries: new Heap(isOlder),
       index: group.buckets.length,
       turn: this.#turn,
       sortedTurn: this.#turn,
@@ -271,23 +255,11 @@ export class Queues {
     return bucket;
   }
 
-  #removeFrom(bucket: Bucket): void {
-    bucket.removals += 1;
-    if (2 * bucket.removals > bucket.tasks.size) {
-      bucket.tasks.keep((each) => belongs(each, bucket, this.#laneOf(each)));
-      bucket.removals = 0;
-    }
-    this.#skipStale(bucket);
-  }
-
   /** Restores the rule that a bucket's top task is pending, and that an empty bucket does not exist. */
   #skipStale(bucket: Bucket): void {
-    const { tasks } = bucket;
-    for (let task = tasks.peek(); task !== undefined; task = tasks.peek()) {
-      if (belongs(task, bucket, this.#laneOf(task))) return;
-      tasks.pop();
-    }
-    this.#drop(bucket);
+    const { entries } = bucket;
+    while (entries.peek()?.isStale === true) entries.pop();
+    if (entries.size === 0) this.#drop(bucket);
   }
 
   #drop(bucket: Bucket): void {
@@ -306,9 +278,7 @@ export class Queues {
     }
     const { levels, isAlone, signature, lane } = level.queue;
     levels.splice(levels.indexOf(level), 1);
-    if (levels.length > 0) return;
-    (isAlone ? this.#queuesAlone : this.#queues).delete(keyOf(signature, lane));
-    if (lane !== MAIN_LANE) this.#sideQueues -= 1;
+    if (levels.length === 0) this.#queues.delete(keyOf(signature, lane, isAlone));
   }
 }
 
@@ -321,8 +291,14 @@ export function nextBucket({ levels }: Queue): Bucket | undefined {
   return undefined;
 }
 
-export function firstTask({ tasks }: Bucket): PendingTask {
-  return tasks.peek() as PendingTask;
+export function firstTask({ entries }: Bucket): Task {
+  return (entries.peek() as Entry).task;
+}
+
+/** What the task would ask for in the main lane, if it need not run alone. */
+export function needsOf(task: Task): QueueNeeds {
+  const requirement = requirementOf(task);
+  return { signature: signatureOf(requirement), requirement, isAlone: false, lane: MAIN_LANE };
 }
 
 /** The scopes that all of the queue's tasks are in. */
@@ -330,8 +306,8 @@ export function scopesOfQueue(queue: Queue): readonly string[] {
   return (queue.scopes ??= sharedScopesOf(queue.requirement.type, queue.requirement.capabilities));
 }
 
-function keyOf(signature: string, lane: number): string {
-  return lane === MAIN_LANE ? signature : `${signature} >${lane}`;
+function keyOf(signature: string, lane: number, isAlone: boolean): string {
+  return lane === MAIN_LANE && !isAlone ? signature : `${signature} ${lane} ${isAlone}`;
 }
 
 function levelOf(queue: Queue, priority: number): Level {
@@ -353,13 +329,6 @@ function unpark(group: Group): void {
   }
 }
 
-function isOlder(a: PendingTask, b: PendingTask): boolean {
-  return a.ordinal < b.ordinal;
-}
-
-/** A task stops needing to run alone if its losses are excused, and a message or an operator can change its variant. */
-function belongs(task: PendingTask, { level }: Bucket, lane: number): boolean {
-  if (lane !== level.queue.lane) return false;
-  const { isAlone, variant } = level.queue;
-  return task.status === 'pending' && mustRunAlone(task) === isAlone && variantOf(task) === variant;
+function isOlder(a: Entry, b: Entry): boolean {
+  return a.task.ordinal < b.task.ordinal;
 }

@@ -12,6 +12,7 @@ import type { Clock } from '../../../ports.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { receivableVote, voteRequest, type VoteItem } from './work-items.ts';
 import type { ComposeOptions } from './work-message.ts';
+import { rankForSeat } from '../../../domain/placement/choice/seat-ranking.ts';
 
 const REVIEW_MS = 1_000;
 /** The longest delay after an error. A request without an answer is repeated after this time too, which a busy voter ignores. */
@@ -44,7 +45,6 @@ export class Seating {
   readonly #options: SeatingOptions;
   readonly #panels = new Map<ProposalId, readonly OpenSeat[]>();
   readonly #timer: Timeout;
-  /** Rotates the candidates, so that replicas share the votes. */
   #turn = 0;
 
   constructor(options: SeatingOptions) {
@@ -184,16 +184,8 @@ export class Seating {
     seat.failedAs.set(agent, seat.failures);
   }
 
-  /** The agents that have never failed the seat, or else the one whose failure is the oldest. Retired agents come last. */
   #preferred(seat: OpenSeat, able: readonly Member[]): Member[] {
-    const members = this.#receivers(seat, able);
-    const rankOf = ({ id }: Member): number => seat.failedAs.get(id) ?? 0;
-    const best = Math.min(...members.map(rankOf));
-    const equals = members.filter((each) => rankOf(each) === best);
-    const start = this.#turn % Math.max(1, equals.length);
-    return [...equals.slice(start), ...equals.slice(0, start)].sort(
-      (a, b) => Number(a.profile.retired === true) - Number(b.profile.retired === true),
-    );
+    return rankForSeat(this.#receivers(seat, able), seat.failedAs, this.#turn);
   }
 
   /** The check encodes the request, so agents with the same limits share it. */

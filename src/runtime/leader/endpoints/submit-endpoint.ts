@@ -1,5 +1,5 @@
 /** Handles a submit request: validates it, expands tasks that go to each agent, and queues the decision. */
-import { announcedVersions } from '../../heartbeats/announcements.ts';
+import { announcementsIn } from '../../heartbeats/announcements.ts';
 import { warnOfApprovalVoters } from '../../../compat/approval-voters.ts';
 import { withFormat1SubmitKeys } from '../../../compat/format-1/keys.ts';
 import { decideSubmit, type TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
@@ -75,7 +75,7 @@ function expanded(
 ): { readonly tasks: TaskRequest[]; readonly leftOut: LeftOutAgent[] } {
   const facts = {
     stateOf: ({ id, status }: Member) => (status === 'alive' ? liveness.stateOf(id) : status),
-    versionsOf: announcedVersions(options.roster),
+    ...announcementsIn(options.roster),
   };
   let tasks: TaskRequest[] = [];
   const leftOut = new Map<string, LeftOutAgent>();

@@ -2,17 +2,7 @@
  * Finds tasks that wait although no pause or limit holds them and a capable agent has a free slot. It looks only at the first task of
  * each queue, so its cost does not grow with the backlog.
  */
-import {
-  abilityOf,
-  announcedBy,
-  canTake,
-  classKeyOf,
-  isHeldBack,
-  type Ability,
-  type Announcements,
-} from '../../../domain/placement/eligibility/ability.ts';
 import { duration } from '../../../lib/duration.ts';
-import { obstaclesOf } from '../../../domain/placement/explain/explain.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
@@ -26,6 +16,13 @@ import {
 } from '../../../domain/base/state.ts';
 import { requirementOf } from '../../../domain/placement/eligibility/requirement.ts';
 import { commandText, nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
+import {
+  abilityOf,
+  type Ability,
+  type Announcements,
+} from '../../../domain/placement/eligibility/ability.ts';
+import { takesNow } from '../../../domain/placement/eligibility/rules.ts';
+import { obstaclesOf } from '../../../domain/placement/explain/verdicts.ts';
 
 /** Minimum wait before a task can count as starved. */
 const WAITED_MS = 120_000;
@@ -118,11 +115,9 @@ export class StarvedTasks {
     for (const member of members) {
       const seen = memberState(member.id);
       if (seen !== 'alive' && seen !== 'draining') continue;
-      const { features = [], versions = [], ...rest } = announcedBy(member, this.#options);
-      const announced = { ...rest, features, versions };
-      const key = classKeyOf(member.profile, announced);
-      const group = getOrMake(groups, key, () => ({
-        ability: { ...abilityOf(member.profile), ...announced },
+      const ability = abilityOf(member, this.#options);
+      const group = getOrMake(groups, ability.key, () => ({
+        ability,
         hasAlive: false,
         alive: null,
         draining: null,
@@ -159,7 +154,10 @@ export class StarvedTasks {
       const remedy = `start another agent, or cancel task ${member.apart}; ${details}`;
       return { why: 'the agent is reserved for a task that must run alone', remedy };
     }
-    const [obstacle] = obstaclesOf(member, member.status, task);
+    const [obstacle] = obstaclesOf(member, requirementOf(task), {
+      ...this.#options,
+      stateOf: ({ status }) => status,
+    });
     if (obstacle === undefined)
       return { why: 'the task is not placed there', remedy: `start another agent; ${details}` };
     return { why: `the agent ${obstacle.text}`, remedy: `${obstacle.remedy}; ${details}` };
@@ -169,10 +167,8 @@ export class StarvedTasks {
 /** Draining is deliberate, so a draining agent counts only if no other agent could ever run the task. So does a retired one. */
 function freeAgentFor(task: Task, groups: readonly AgentGroup[]): Member | null {
   const requirement = requirementOf(task);
-  const able = groups.filter(
-    ({ ability }) => canTake(ability, requirement) && !isHeldBack(ability, requirement),
-  );
-  const unretired = able.filter(({ ability }) => ability.isRetired !== true);
+  const able = groups.filter(({ ability }) => takesNow(ability, requirement));
+  const unretired = able.filter(({ ability }) => !ability.isRetired);
   const capable = unretired.some(({ hasAlive }) => hasAlive) ? unretired : able;
   const state = capable.some(({ hasAlive }) => hasAlive) ? 'alive' : 'draining';
   return capable.find((group) => group[state] !== null)?.[state] ?? null;

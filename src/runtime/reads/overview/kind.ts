@@ -3,15 +3,12 @@
  * it is needed for every agent several times a second.
  */
 import { truncated } from '../../../lib/cut-text.ts';
-import { abilityKeyOf, abilityOf, type Ability } from '../../../domain/placement/eligibility/ability.ts';
 import type { Profile } from '../../../domain/base/events.ts';
 
 export interface Kind {
   readonly name: string;
   /** Such as "edge agents". */
   readonly plural: string;
-  readonly ability: Ability;
-  readonly abilityKey: string;
 }
 
 /** Maximum length of a name derived from capabilities. */
@@ -22,13 +19,13 @@ const known = new WeakMap<Profile, Kind>();
 export function kindOf(profile: Profile): Kind {
   let kind = known.get(profile);
   if (kind === undefined) {
-    kind = { ...namesOf(profile), ability: abilityOf(profile), abilityKey: abilityKeyOf(profile) };
+    kind = namesOf(profile);
     known.set(profile, kind);
   }
   return kind;
 }
 
-function namesOf({ labels, capabilities, handles }: Profile): Pick<Kind, 'name' | 'plural'> {
+function namesOf({ labels, capabilities, handles }: Profile): Kind {
   const label = labels['kind'];
   if (label !== undefined && label !== '') return { name: label, plural: `${label} agents` };
   const abilities = capabilities.length > 0 ? capabilities : handles.filter((type) => type !== '*');

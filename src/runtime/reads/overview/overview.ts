@@ -28,12 +28,14 @@ import type { FailingAgent } from '../../../domain/placement/choice/failing/fail
 import { countPeople } from '../../../domain/votes/people.ts';
 import { tallyInVotes, type Tally } from '../../../domain/votes/quorum.ts';
 import { shownTally } from '../../../domain/votes/panel.ts';
+import type { Announcements } from '../../../domain/placement/eligibility/ability.ts';
 
 /** The overview's inputs at one moment. */
 export interface OverviewSources {
   readonly state: FleetState;
   readonly status: StatusView;
   readonly everybody: Iterable<Seen>;
+  readonly announcements: Announcements;
   readonly catalog: Catalog;
   /** Grouped by kind if and only if the fleet is too large to show each agent. */
   readonly flows: Flows;
@@ -65,7 +67,7 @@ export function isSmall({ members }: Pick<FleetState, 'members'>): boolean {
 
 export function overviewOf(sight: OverviewSources): OverviewView {
   const { state, status, catalog, at, isPast } = sight;
-  const survey = surveyOf(sight.everybody);
+  const survey = surveyOf(sight.everybody, sight.announcements);
   const { members } = survey;
   const verb = isPast ? past : present;
   const newest = { skip: 0, take: VOTES_COMPARED, order: 'newest' } as const;

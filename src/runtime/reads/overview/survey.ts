@@ -1,5 +1,9 @@
 /** One pass over all agents for the overview: free capacity by ability, slot usage by kind, and the dead and suspect agents. */
-import type { Ability } from '../../../domain/placement/eligibility/ability.ts';
+import {
+  abilityOf,
+  type Ability,
+  type Announcements,
+} from '../../../domain/placement/eligibility/ability.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { usedSlots } from '../../../domain/base/state.ts';
 import type { Seen } from '../views/views.ts';
@@ -41,7 +45,7 @@ export interface Survey {
   readonly suspects: readonly Seen[];
 }
 
-export function surveyOf(everybody: Iterable<Seen>): Survey {
+export function surveyOf(everybody: Iterable<Seen>, announcements: Announcements): Survey {
   const members: Seen[] = [];
   const dead: Seen[] = [];
   const suspects: Seen[] = [];
@@ -52,16 +56,16 @@ export function surveyOf(everybody: Iterable<Seen>): Survey {
     members.push(seen);
     countKind(kinds, seen);
     if (seen.state === 'dead') dead.push(seen);
-    else countAble(able, seen);
+    else countAble(able, seen, abilityOf(seen.member, announcements));
     if (seen.state === 'suspect') suspects.push(seen);
   }
   return { members, able: [...able.values()], kinds: [...kinds.values()], dead, suspects };
 }
 
-function countAble(able: Map<string, Able>, { member, state }: Seen): void {
-  const { ability, abilityKey, plural } = kindOf(member.profile);
+function countAble(able: Map<string, Able>, { member, state }: Seen, ability: Ability): void {
+  const { plural } = kindOf(member.profile);
   const none = (): Able => ({ ability, id: member.id, kind: plural, present: 0, alive: 0, free: 0 });
-  const found = getOrMake(able, abilityKey, none);
+  const found = getOrMake(able, ability.key, none);
   found.present += 1;
   if (found.kind !== plural) found.kind = null;
   if (state !== 'alive') return;

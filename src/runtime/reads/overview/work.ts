@@ -1,5 +1,5 @@
 /** The overview's work rows: for each task type, its backlog, its throughput, and why tasks are waiting. */
-import { canTake } from '../../../domain/placement/eligibility/ability.ts';
+import { canTake } from '../../../domain/placement/eligibility/rules.ts';
 import type { Unmet } from '../../../domain/health/unmet.ts';
 import { holdsOf } from '../../../domain/pauses/holds.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';

@@ -4,14 +4,7 @@
  * built are not counted, so the rate can be too low for the first minute.
  */
 import { Bitmap } from '../../../lib/bitmap.ts';
-import { eventTable } from '../../../domain/fleet/event-table.ts';
 import { taskOf, type EventOf, type LedgerEvent } from '../../../domain/base/events.ts';
-import {
-  presentAbilities,
-  type Announcements,
-  lackOf,
-  type Lack,
-} from '../../../domain/placement/eligibility/ability.ts';
 import type { Unmet } from '../../../domain/health/unmet.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import {
@@ -31,6 +24,8 @@ import { KeyedHeap } from '../../../lib/heap.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { lastMinute, WindowedCounter } from '../../../lib/windowed-counter.ts';
 import { firstAttemptOf, waitedMsOf } from '../../../domain/tasks/durations.ts';
+import { presentAbilities, type Announcements } from '../../../domain/placement/eligibility/ability.ts';
+import { lackOf, type Lack } from '../../../domain/placement/eligibility/rules.ts';
 
 export type TaskPace = Pick<
   StatusView['tasks'],
@@ -69,7 +64,8 @@ export class Statistics {
   });
   /** When each retained failed task failed, so that a retry can withdraw it. */
   readonly #failedAt = new Map<TaskId, number>();
-  #isMembershipNew = false;
+  /** The agents and abilities by which the requirements were evaluated. */
+  #judgedBy = '';
 
   readonly #announcements: Announcements;
 
@@ -86,7 +82,7 @@ export class Statistics {
     }
   }
 
-  /** Call after the event has been applied. `eventTable` says what an event affects, so a new event needs no case here. */
+  /** Call after the event has been applied. */
   touch(event: LedgerEvent): void {
     const id = taskOf(event);
     if (event.type === 'task.failed') this.#countFailed(event.id, this.#state.at);
@@ -97,7 +93,6 @@ export class Statistics {
     else if (event.type === 'task.completed') this.#minute.at(this.#state.at).completed += 1;
     else if (id !== null) this.#weighById(id);
     else if (event.type === 'tasks.dropped') for (const dropped of event.ids) this.#unpend(dropped);
-    else if (eventTable[event.type].about === 'member') this.#isMembershipNew = true;
   }
 
   /** `now`: ledger time. */
@@ -160,7 +155,8 @@ export class Statistics {
       this.#unpend(task.spec.id);
       return;
     }
-    const signature = signatureOf(task);
+    const requirement = requirementOf(task);
+    const signature = signatureOf(requirement);
     const { id } = task.spec;
     const since = waitingSince(task);
     const isCurrent = (this.#woken.get(id)?.since ?? task.submittedAt) === since;
@@ -172,7 +168,7 @@ export class Statistics {
       this.#byOrdinal.set(task.ordinal, task);
       this.#ordinals.set(task.ordinal);
     }
-    this.#want(signature, task);
+    this.#want(signature, requirement);
   }
 
   /** The task may already be gone from the state, because a whole entry is applied before its events are observed. */
@@ -186,10 +182,10 @@ export class Statistics {
     this.#unwant(signature);
   }
 
-  #want(signature: string, task: Task): void {
+  #want(signature: string, requirement: Requirement): void {
     let wanted = this.#wanted.get(signature);
     if (wanted === undefined) {
-      wanted = { requirement: requirementOf(task), tasks: 0, lack: null };
+      wanted = { requirement, tasks: 0, lack: null };
       this.#wanted.set(signature, wanted);
       this.#unjudged.add(wanted);
     }
@@ -206,22 +202,18 @@ export class Statistics {
     this.#unmet.delete(wanted);
   }
 
-  /** Evaluates new requirements, or all of them after a membership change. */
+  /** Evaluates new requirements, or all of them if the agents have changed. Heartbeats change abilities without an event. */
   #judge(): void {
-    if (!this.#isMembershipNew && this.#unjudged.size === 0) return;
-    const toJudge = [...(this.#isMembershipNew ? this.#wanted.values() : this.#unjudged)];
-    this.#isMembershipNew = false;
+    if (this.#wanted.size === 0) return;
     const abilities = presentAbilities(this.#state, this.#announcements);
-    for (const wanted of toJudge) {
+    const fleet = abilities.map(({ key, agents }) => key + [...agents].join()).join();
+    for (const wanted of fleet === this.#judgedBy ? this.#unjudged : this.#wanted.values()) {
       wanted.lack = lackOf(wanted.requirement, abilities);
       if (wanted.lack === null) this.#unmet.delete(wanted);
       else this.#unmet.add(wanted);
     }
-    // Requirements on payload size, features and versions are evaluated every time: agents' limits change with heartbeats, not with events.
-    for (const wanted of toJudge) {
-      const { maxPayload, features, version } = wanted.requirement;
-      if ((maxPayload ?? features ?? version) === undefined) this.#unjudged.delete(wanted);
-    }
+    this.#judgedBy = fleet;
+    this.#unjudged.clear();
   }
 
   #countFailed(id: TaskId, at: number): void {

@@ -1,7 +1,7 @@
 /** Gives the core's explanation what is not in the state, and adds the descendants and recipients of requests that hold a task up. */
 import { isDiverged } from '../../../domain/workflows/workflow-state.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
-import { lackOf, presentAbilities } from '../../../domain/placement/eligibility/ability.ts';
+import { presentAbilities } from '../../../domain/placement/eligibility/ability.ts';
 import { blockersOf } from '../../../domain/placement/explain/blockers.ts';
 import { explain, type LiveFacts } from '../../../domain/placement/explain/explain.ts';
 import type { StreamWait } from '../../../domain/placement/explain/explain-text.ts';
@@ -17,6 +17,7 @@ import { blockingCallView } from '../statistics/blocked-actors.ts';
 import { sourceText } from '../../../lib/source-text.ts';
 import { sourceView } from './source-views.ts';
 import { currentCallOf } from '../../../domain/workflows/current-call.ts';
+import { lackOf } from '../../../domain/placement/eligibility/rules.ts';
 
 /** The pending tasks that one explanation examines. */
 const examined = { skip: 0, take: 10_000, order: 'oldest' } as const;

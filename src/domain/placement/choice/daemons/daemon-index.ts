@@ -3,8 +3,7 @@ import { getOrMake } from '../../../../lib/get-or-make.ts';
 import { hasRunStably } from '../../../base/daemon.ts';
 import type { AgentId, TaskId } from '../../../base/ids.ts';
 import { currentAttempt, isEnded, type Task } from '../../../base/state.ts';
-import { requirementOf, signatureOf } from '../../eligibility/requirement.ts';
-import { MAIN_LANE, type QueueNeeds } from '../../order/queues.ts';
+import { needsOf, type QueueNeeds } from '../../order/queues.ts';
 
 /** Running daemons with equal requirements that may be moved for balance. */
 export interface MovableDaemons {
@@ -27,7 +26,7 @@ interface Entry {
   readonly agent: AgentId;
   readonly isWorking: boolean;
   /** Only if it is movable. */
-  readonly signature: string | undefined;
+  readonly needs: QueueNeeds | undefined;
 }
 
 export class DaemonIndex {
@@ -51,19 +50,19 @@ export class DaemonIndex {
     if (status === 'running' && !isStable) this.young.add(task);
     const isFailing = !isStable && (task.failures > 0 || task.interruptions > 1);
     const isWorking = status === 'running' && !isFailing;
-    const signature = isWorking && mayRebalance(task) ? signatureOf(task) : undefined;
-    this.#add({ task, agent: attempt.agent, isWorking, signature });
+    const needs = isWorking && mayRebalance(task) ? needsOf(task) : undefined;
+    this.#add({ task, agent: attempt.agent, isWorking, needs });
   }
 
   #add(entry: Entry): void {
-    const { task, agent, isWorking, signature } = entry;
+    const { task, agent, isWorking, needs } = entry;
     this.#entries.set(task.spec.id, entry);
     const { counts, working, movable } = getOrMake(this.types, task.spec.type, noDaemons);
     addTo(counts, agent, 1);
     if (isWorking) addTo(working, agent, 1);
-    if (signature === undefined) return;
-    const { byAgent } = getOrMake(movable, signature, (): MovableDaemons => ({
-      needs: needsOf(task),
+    if (needs === undefined) return;
+    const { byAgent } = getOrMake(movable, needs.signature, (): MovableDaemons => ({
+      needs,
       byAgent: new Map(),
     }));
     getOrMake(byAgent, agent, () => new Set<Task>()).add(task);
@@ -73,23 +72,19 @@ export class DaemonIndex {
     this.down.delete(id);
     const entry = this.#entries.get(id);
     if (entry === undefined) return;
-    const { task, agent, isWorking, signature } = entry;
+    const { task, agent, isWorking, needs } = entry;
     this.#entries.delete(id);
     this.young.delete(task);
     const { counts, working, movable } = this.types.get(task.spec.type) as DaemonsOfType;
     addTo(counts, agent, -1);
     if (isWorking) addTo(working, agent, -1);
     if (counts.size === 0) this.types.delete(task.spec.type);
-    if (signature === undefined) return;
-    const { byAgent } = movable.get(signature) as MovableDaemons;
+    if (needs === undefined) return;
+    const { byAgent } = movable.get(needs.signature) as MovableDaemons;
     byAgent.get(agent)?.delete(task);
     if (byAgent.get(agent)?.size === 0) byAgent.delete(agent);
-    if (byAgent.size === 0) movable.delete(signature);
+    if (byAgent.size === 0) movable.delete(needs.signature);
   }
-}
-
-export function needsOf(task: Task): QueueNeeds {
-  return { signature: signatureOf(task), requirement: requirementOf(task), isAlone: false, lane: MAIN_LANE };
 }
 
 export function addTo(counts: Map<AgentId, number>, agent: AgentId, change: 1 | -1): void {

@@ -10,11 +10,12 @@ import type { AgentId, TaskId } from '../../../base/ids.ts';
 import { currentAttempt, type FleetState, type Member, type Task } from '../../../base/state.ts';
 import type { Avoidance } from '../failing/avoidance.ts';
 import { noteProbe } from '../failing/streaks.ts';
-import type { QueueNeeds } from '../../order/queues.ts';
+import { needsOf, type QueueNeeds } from '../../order/queues.ts';
 import { isLessLoaded, type FreeAgent } from '../free-agent.ts';
 import { nextMove, weightOf, type MoveRules } from './balance.ts';
-import { DaemonIndex, needsOf } from './daemon-index.ts';
+import { DaemonIndex } from './daemon-index.ts';
 import { MoveOutcomes } from './move-outcomes.ts';
+import type { FreeSlots } from '../free-slots.ts';
 
 /** An agent that crashes soon after each start must not attract working daemons. */
 const UPTIME_MS_MIN = 30_000;
@@ -29,14 +30,9 @@ const REVIEW_MS_PER_PAIR = 0.05;
 /** What this needs of placement. */
 interface DaemonsOptions {
   readonly avoidance: Avoidance;
-  readonly isOpen: (member: Member) => boolean;
-  /** Whether the agent could take such tasks if it had a free slot. */
-  readonly isAble: (agent: AgentId, needs: QueueNeeds) => boolean;
-  /** Undefined unless it can take one now. */
-  readonly capacityFor: (agent: AgentId, needs: QueueNeeds) => FreeAgent | undefined;
+  readonly slots: FreeSlots;
   /** False if a pause, a limit or the value stream would delay the task's next attempt. */
   readonly couldStart: (task: Task) => boolean;
-  readonly onReserved: (agent: AgentId) => void;
 }
 
 /** Each must emit its event before it returns. */
@@ -54,6 +50,7 @@ export class Daemons {
   readonly #outcomes = new MoveOutcomes();
   /** The daemon that moves for balance, until its next attempt has started. */
   #moving: Task | undefined;
+  /** The agent on which one slot is kept for it. */
   #reserved: AgentId | undefined;
   /** Full agents that have less than their share. Under a backlog, a slot is free only in the pass that follows its release. */
   readonly #awaited = new Map<AgentId, QueueNeeds>();
@@ -72,11 +69,6 @@ export class Daemons {
   /** The open daemons whose handler is not known to run. */
   get down(): ReadonlySet<TaskId> {
     return this.#index.down;
-  }
-
-  /** The agent on which one slot is kept for the moving daemon. */
-  get reserved(): AgentId | undefined {
-    return this.#reserved;
   }
 
   /** Ledger time at which an agent has been up for long enough or a daemon becomes stable, or infinity. */
@@ -111,7 +103,7 @@ export class Daemons {
   agentFor(needs: QueueNeeds): AgentId | undefined {
     const { type, agent } = needs.requirement;
     if (agent !== undefined) return undefined;
-    const { capacityFor, avoidance } = this.#options;
+    const { slots, avoidance } = this.#options;
     const counts = this.#index.types.get(type)?.counts;
     let best: FreeAgent | undefined;
     let lightest = Infinity;
@@ -120,7 +112,7 @@ export class Daemons {
       const capacity =
         weight > lightest || avoidance.isExcluded(member.id, type)
           ? undefined
-          : capacityFor(member.id, needs);
+          : slots.freeForDaemon(member.id, needs);
       if (capacity !== undefined && (best === undefined || weight < lightest || isLessLoaded(capacity, best)))
         [best, lightest] = [capacity, weight];
     }
@@ -141,15 +133,20 @@ export class Daemons {
     this.#awaited.clear();
     this.#noteStable(now);
     this.#outcomes.prune(this.#state);
-    if (this.#moving === undefined) this.#rebalance(members.filter(this.#options.isOpen), now, actions);
+    if (this.#moving === undefined)
+      this.#rebalance(
+        members.filter((each) => this.#options.slots.isOpen(each)),
+        now,
+        actions,
+      );
   }
 
   /** If the reserved agent can no longer take the daemon, it is placed like any other. */
   #assignReserved(task: Task, { assign }: DaemonActions): void {
-    const { capacityFor, couldStart } = this.#options;
+    const { slots, couldStart } = this.#options;
     const agent = this.#reserved;
     this.#reserve(undefined);
-    if (agent !== undefined && capacityFor(agent, needsOf(task)) !== undefined && couldStart(task))
+    if (agent !== undefined && slots.freeForDaemon(agent, needsOf(task)) !== undefined && couldStart(task))
       assign(task, agent);
     else this.#endMove();
   }
@@ -161,7 +158,7 @@ export class Daemons {
       if (task?.daemon === undefined || task.daemon.stopBy !== undefined || capacity() === 0) continue;
       if (status === 'draining') move(task, { cause: 'drain' });
       // A retired agent would get back a daemon that is pinned to it, or that needs its version.
-      else if (!this.#options.isAble(id, needsOf(task))) move(task, { cause: 'retirement' });
+      else if (!this.#options.slots.classes.isAble(id, needsOf(task))) move(task, { cause: 'retirement' });
     }
   }
 
@@ -200,19 +197,19 @@ export class Daemons {
 
   /** An agent with a streak of failures gets a working daemon only as a probe, and an excluded one never. */
   #mayReceive({ id }: Member, needs: QueueNeeds, now: number): boolean {
-    const { avoidance, isAble, capacityFor } = this.#options;
+    const { avoidance, slots } = this.#options;
     const { type } = needs.requirement;
-    if (!isAble(id, needs) || avoidance.isExcluded(id, type)) return false;
+    if (!slots.classes.isAble(id, needs) || avoidance.isExcluded(id, type)) return false;
     if (this.#outcomes.bars(id, type)) return false;
     if ((avoidance.memory.streaks.longOf(id, type)?.probeAt ?? now) > now) return false;
-    if (capacityFor(id, needs) !== undefined) return true;
+    if (slots.freeForDaemon(id, needs) !== undefined) return true;
     this.#awaited.set(id, needs);
     return false;
   }
 
   #hasAwaitedCapacity(): boolean {
     for (const [id, needs] of this.#awaited)
-      if (this.#options.capacityFor(id, needs) !== undefined) return true;
+      if (this.#options.slots.freeForDaemon(id, needs) !== undefined) return true;
     return false;
   }
 
@@ -223,7 +220,7 @@ export class Daemons {
   }
 
   #reserve(agent: AgentId | undefined): void {
-    for (const each of [this.#reserved, agent]) if (each !== undefined) this.#options.onReserved(each);
+    this.#options.slots.keepSlotOn(agent);
     this.#reserved = agent;
   }
 }

@@ -12,13 +12,15 @@
 import { getOrMake } from '../../../../lib/get-or-make.ts';
 import type { AgentId, TaskId } from '../../../base/ids.ts';
 import { isPresent, type Attempt, type FleetState, type Member, type Task } from '../../../base/state.ts';
-import type { Penalty } from '../../eligibility/agent-class.ts';
 import type { PlacementOptions } from '../../placement-options.ts';
-import { MAIN_LANE, type Queue, type Queues, type QueueNeeds } from '../../order/queues.ts';
+import { MAIN_LANE, type Queue, type QueueNeeds } from '../../order/queues.ts';
 import type { FailingAgent } from './failing-agent.ts';
 import { FailureMemory } from './failure-memory.ts';
 import { CLEANUP_LANE } from './lanes.ts';
 import { exclude, hastenFirstProbe, hastenProbe, noteProbe, type FailureStreak } from './streaks.ts';
+import type { TaskOrder } from '../../order/task-order.ts';
+import type { Penalty, QuietAgent } from '../free-agent.ts';
+import type { FreeSlots } from '../free-slots.ts';
 
 /** Each failure of the task on an agent is a penalty of 1, so a streak only decides between agents that have failed it equally often. */
 const STREAK_PENALTY = 0.5;
@@ -27,15 +29,8 @@ const LAST_RESORT = 1_000;
 const FAILURES_BEFORE_BARRED = 2;
 
 interface AvoidanceOptions extends Pick<PlacementOptions, 'healthOf' | 'excludeAfterFailures'> {
-  readonly queues: Queues;
-  /** Whether the agent could take such tasks if it had a free slot. */
-  readonly isAble: (agent: AgentId, wanted: QueueNeeds) => boolean;
-  /** Whether it can take one now. */
-  readonly isFree: (agent: AgentId, queue: Queue) => boolean;
-  /** The free agent with the lowest finite penalty. */
-  readonly best: (queue: Queue, penalty: Penalty) => AgentId | undefined;
-  /** Moves a pending task to the queue of its lane. */
-  readonly requeue: (task: Task) => void;
+  readonly order: Pick<TaskOrder, 'queues' | 'update'>;
+  readonly slots: FreeSlots;
 }
 
 /** The agents that could take the tasks of one requirement. */
@@ -74,7 +69,7 @@ export class Avoidance {
   /** The present agents that are excluded, and then those for whose streak retries are waiting. */
   failingAgents(): FailingAgent[] {
     if (this.memory.streaks.long.size === 0) return [];
-    const waiting = [...this.#options.queues.all()].filter(
+    const waiting = [...this.#options.order.queues.all()].filter(
       (queue) => queue.lane > MAIN_LANE && this.#candidatesFor(queue)?.hasSound === true,
     );
     const types = new Set(waiting.map(({ requirement }) => requirement.type));
@@ -103,15 +98,14 @@ export class Avoidance {
     }
   }
 
-  /** Call before a pending task is queued. */
-  adding(task: Task): void {
+  /** The lane for a pending task that is about to be queued. */
+  laneOf(task: Task): number {
     const { streaks, lanes, deadlines } = this.memory;
-    if (streaks.ofType(task.spec.type) === undefined) return;
-    if (task.durable?.cleanup !== undefined) {
-      lanes.enter(task.spec.id, CLEANUP_LANE);
-      // If it was pending when its cleanup began, it is still queued in another lane.
-      this.#options.queues.remove(task);
-    } else if (streaks.long.size > 0) deadlines.watch(this.#state, task, Math.max(this.#now, this.#state.at));
+    if (streaks.ofType(task.spec.type) !== undefined) {
+      if (task.durable?.cleanup !== undefined) lanes.enter(task.spec.id, CLEANUP_LANE);
+      else if (streaks.long.size > 0) deadlines.watch(this.#state, task, Math.max(this.#now, this.#state.at));
+    }
+    return lanes.of(task.spec.id);
   }
 
   /** Rules out the agents that no task of the queue may go to now. Undefined if there are none. */
@@ -138,21 +132,19 @@ export class Avoidance {
       return this.#chooseForRetry(queue, task, failures, usual);
     const candidates = this.#candidatesFor(queue);
     if (candidates?.hasUnexcluded !== true || candidates.excluded.length === 0) return usual;
-    const { isFree, best } = this.#options;
     const probed = candidates.excluded.find(
-      (each) => this.#mayProbe(each, queue) && isFree(each.agent, queue),
+      (each) => this.#mayProbe(each, queue) && this.#options.slots.freeFor(each.agent, queue) !== undefined,
     );
     if (probed !== undefined) return probed.agent;
     const penalty: Penalty = (agent) => (this.isExcluded(agent, task.spec.type) ? LAST_RESORT : 0);
-    return penalty(usual) === 0 ? usual : best(queue, penalty);
+    return penalty(usual) === 0 ? usual : this.#best(queue, penalty);
   }
 
   /** Gives the task the lane of a waiting retry. The caller must move it there. */
   wait(task: Task): void {
-    const { lanes, outcomes, deadlines, streaks } = this.memory;
+    const { lanes, outcomes, streaks } = this.memory;
     const until = this.#now + lanes.allowanceOf(this.#state, task, this.#now);
     lanes.enter(task.spec.id, outcomes.failuresOf(task).length, until);
-    deadlines.watch(this.#state, task, this.#now);
     // A failed probe uses a retry, so only a task that is known to have one to spare asks for an early one.
     if (task.failures > 0 && task.failures < task.spec.maxRetries)
       for (const streak of streaks.ofType(task.spec.type)?.values() ?? [])
@@ -194,11 +186,18 @@ export class Avoidance {
       return failuresOn(agent) + (stage === 'failing' && hasSound ? STREAK_PENALTY : 0);
     };
     if (penalty(usual) === 0) return usual;
-    const best = this.#options.best(queue, penalty);
+    const best = this.#best(queue, penalty);
     if (best === undefined) return queue.isAlone ? usual : undefined;
     const chosen = penalty(usual) === penalty(best) ? usual : best;
     if (failuresOn(chosen) < FAILURES_BEFORE_BARRED || penalty(chosen) >= LAST_RESORT) return chosen;
-    return this.#options.best(queue, (agent) => (failuresOn(agent) === 0 ? 0 : Infinity)) ?? chosen;
+    return this.#best(queue, (agent) => (failuresOn(agent) === 0 ? 0 : Infinity)) ?? chosen;
+  }
+
+  /** The free agent with the lowest finite penalty. */
+  #best(queue: Queue, penalty: Penalty): AgentId | undefined {
+    const free = this.#options.slots.best(queue, penalty);
+    // A task that must run alone would be moved from a busy agent to any idle one.
+    return queue.isAlone && (free as QuietAgent | undefined)?.used !== 0 ? undefined : free?.key;
   }
 
   #shouldWait(task: Task, failures: readonly Attempt[]): boolean {
@@ -218,7 +217,7 @@ export class Avoidance {
   }
 
   #mayProbe({ probeAt }: FailureStreak, queue: QueueNeeds): boolean {
-    return probeAt <= this.#now && !queue.isAlone && !this.#options.queues.hasLowerLane(queue);
+    return probeAt <= this.#now && !queue.isAlone && !this.#options.order.queues.hasLowerLane(queue);
   }
 
   #candidatesFor(wanted: QueueNeeds): Candidates | null {
@@ -237,7 +236,7 @@ export class Avoidance {
     for (const member of this.#state.members.values()) {
       const stage = streaks.longOf(member.id, type)?.stage;
       if (stage === 'excluded' || (stage === 'failing' && hasUnexcluded)) continue;
-      if (!isWorthWaitingFor(member) || !this.#options.isAble(member.id, wanted)) continue;
+      if (!isWorthWaitingFor(member) || !this.#options.slots.classes.isAble(member.id, wanted)) continue;
       hasUnexcluded = true;
       if (stage === undefined && recentTypes.has(this.#state, member, type, this.#now))
         return { excluded, hasUnexcluded, hasSound: true };
@@ -259,7 +258,7 @@ export class Avoidance {
   #leaveLane(id: TaskId): void {
     this.memory.lanes.leave(id, this.#now);
     const task = this.#state.tasks.peek(id);
-    if (task?.status === 'pending') this.#options.requeue(task);
+    if (task?.status === 'pending') this.#options.order.update(task);
   }
 }
 

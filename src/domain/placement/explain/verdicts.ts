@@ -1,0 +1,133 @@
+/** For each agent, what keeps a task from it now: the rules of `eligibility/`, and what `choice/` knows of slots, states and failures. */
+import {
+  isPresent,
+  usedSlots,
+  type FleetState,
+  type Member,
+  type MemberStatus,
+  type Task,
+} from '../../base/state.ts';
+import { failingText, type FailingAgent } from '../choice/failing/failing-agent.ts';
+import { barredAgents } from '../choice/failing/barred-agents.ts';
+import { abilityOf, type Announcements, type PresentAbility } from '../eligibility/ability.ts';
+import { withPreferences } from '../eligibility/preferences.ts';
+import type { Requirement } from '../eligibility/requirement.ts';
+import { canHandle, refusingRules, type RuleCode } from '../eligibility/rules.ts';
+import type { AgentVerdict, Obstacle, ObstacleKind } from './explanation.ts';
+import { ruleTexts } from './rule-texts.ts';
+
+/** Decisions and texts compare the code. Clients get only the coarser `kind`. */
+export interface CodedObstacle extends Obstacle {
+  readonly code: RuleCode | 'failing' | Exclude<ObstacleKind, 'handler' | 'capability'>;
+}
+
+export interface CodedVerdict extends AgentVerdict {
+  readonly obstacles: readonly CodedObstacle[];
+}
+
+export interface AgentFacts extends Announcements {
+  /** A member's state as this process sees it, including suspicion. */
+  readonly stateOf: (member: Member) => MemberStatus;
+  readonly failingAgents?: readonly FailingAgent[] | undefined;
+}
+
+/** A task with what it requires and what the fleet offers, each computed once for an explanation. */
+export interface Demand {
+  readonly task: Task;
+  readonly requirement: Requirement;
+  readonly abilities: readonly PresentAbility[];
+}
+
+/**
+ * Transient obstacles weigh less than those that need an operator, and restarting an agent weighs less than adding a handler to another.
+ */
+const sortWeights: Readonly<Record<ObstacleKind, number>> = {
+  slots: 1,
+  apart: 2,
+  suspect: 4,
+  draining: 8,
+  capability: 16,
+  dead: 32,
+  handler: 64,
+  left: 128,
+};
+
+const textOrder = Object.keys(ruleTexts);
+
+/**
+ * Each agent that the task is for, with its obstacles, the closest to taking the task first. An agent that is dead or has left counts
+ * only if it has the handler, since its return would not help otherwise.
+ */
+export function judgeAgents(fleet: FleetState, demand: Demand, facts: AgentFacts): CodedVerdict[] {
+  const { task, abilities } = demand;
+  const requirement = withPreferences(fleet, demand.requirement, () => abilities);
+  // A process that hears no heartbeats at all, such as a reader of the past, cannot tell whom the leader has heard.
+  const hearsAgents = abilities.some(({ isUnheard }) => !isUnheard);
+  const judged = [...fleet.members.values()].flatMap((member) => {
+    const hasHandler = canHandle(abilityOf(member, facts), requirement);
+    const isListed =
+      requirement.agent === undefined ? hasHandler || isPresent(member) : requirement.agent === member.id;
+    if (!isListed) return [];
+    const obstacles = obstaclesOf(member, requirement, facts).filter(
+      ({ code }) => code !== 'unheard' || (hearsAgents && isPresent(member)),
+    );
+    // A handler with other code is closer than none.
+    const weight = obstacles.reduce((sum, { kind }) => sum + sortWeights[kind], hasHandler ? 0 : 0.5);
+    return { id: member.id, state: facts.stateOf(member), obstacles, weight };
+  });
+  const able = judged.filter(({ obstacles }) =>
+    obstacles.every(({ kind }) => sortWeights[kind] <= sortWeights.suspect),
+  );
+  const barred = barredAgents(task, able, facts.failingAgents);
+  for (const each of judged) {
+    const failing = barred.find(({ agent }) => agent === each.id);
+    if (failing === undefined) continue;
+    const remedy = 'repair it, and then restart it or wait for its next probe';
+    each.obstacles.push({ code: 'failing', kind: 'slots', text: failingText(failing), remedy });
+    // It goes before the agents that are merely full, so that a shortened list names it.
+    each.weight += sortWeights.slots / 2;
+  }
+  return judged
+    .sort((a, b) => a.weight - b.weight || (a.id < b.id ? -1 : 1))
+    .map(({ id, state, obstacles }) => ({ id, state, canTake: obstacles.length === 0, obstacles }));
+}
+
+/** Every reason why this member cannot take such a task now, other than its failures. */
+export function obstaclesOf(member: Member, requirement: Requirement, facts: AgentFacts): CodedObstacle[] {
+  const ability = abilityOf(member, facts);
+  const found = refusingRules(ability, requirement)
+    .filter((code) => code !== 'version' || canHandle(ability, requirement))
+    .sort((a, b) => textOrder.indexOf(a) - textOrder.indexOf(b))
+    .map((code): CodedObstacle => ({ code, ...ruleTexts[code].obstacle(requirement, ability, member) }));
+  const kinds: (keyof typeof memberTexts)[] = [];
+  // Slots do not apply to a member that is dead or has left.
+  if (isPresent(member) && usedSlots(member) >= member.profile.slots) kinds.push('slots');
+  if (member.apart !== null && member.profile.slots > 1 && requirement.features?.includes('daemons') !== true)
+    kinds.push('apart');
+  for (const state of new Set([member.status, facts.stateOf(member)]))
+    if (state !== 'alive') kinds.push(state);
+  return [...found, ...kinds.map((kind) => ({ code: kind, kind, ...memberTexts[kind](member) }))];
+}
+
+const memberTexts: Record<
+  Exclude<ObstacleKind, 'handler' | 'capability'>,
+  (member: Member) => Omit<Obstacle, 'kind'>
+> = {
+  slots: (member) => {
+    const used = `${usedSlots(member)} of ${member.profile.slots} slots are in use`;
+    const { size } = member.lingering;
+    const hung = size === 0 ? '' : `, ${size} by handlers that are still running after their attempt ended`;
+    return { text: used + hung, remedy: 'wait until one is free, or give it more slots' };
+  },
+  apart: ({ apart }) => ({
+    text: `takes no new tasks: task ${apart ?? ''} must run alone there`,
+    remedy: 'wait until that task has ended, or cancel it',
+  }),
+  draining: ({ id }) => ({ text: 'is draining', remedy: `conclave resume ${id}` }),
+  suspect: () => ({
+    text: 'has missed heartbeats',
+    remedy: 'wait: it is alive again if it responds before the timeout, and dead otherwise',
+  }),
+  dead: () => ({ text: 'is dead', remedy: 'start it again' }),
+  left: () => ({ text: 'has left', remedy: 'start it again' }),
+};

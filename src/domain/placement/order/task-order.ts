@@ -1,0 +1,167 @@
+/** Which work is next? This keeps the queues in step with the events, and knows what holds a task back. `pass.ts` goes through them. */
+import { isXStateType } from '../../base/actor-tasks.ts';
+import type { EventOf, LedgerEvent } from '../../base/events.ts';
+import type { AgentId, TaskId } from '../../base/ids.ts';
+import { partsOfKey, type FleetState, type Task } from '../../base/state.ts';
+import { waitsForHook } from '../../failure-hooks/announced-hooks.ts';
+import type { Scoped } from '../../limits/scopes.ts';
+import { pauseOfTask } from '../../pauses/pauses.ts';
+import { neededVersion } from '../../versions/task-versions.ts';
+import type { Ability } from '../eligibility/ability.ts';
+import { requirementOf } from '../eligibility/requirement.ts';
+import type { PlacementOptions } from '../placement-options.ts';
+import { HookWaits } from './hook-waits.ts';
+import { Limiter } from './limiter.ts';
+import { Offers } from './offers.ts';
+import { firstTask, nextBucket, Queues, type Bucket, type Queue } from './queues.ts';
+import { ReplayShares } from './replay-shares.ts';
+
+interface TaskOrderOptions extends Pick<PlacementOptions, 'canRecall' | 'isUnreadable'> {
+  readonly laneOf: (task: Task) => number;
+  /** The agent's ability, if it has a free slot and takes new tasks. */
+  readonly freeAbilityOf: (agent: AgentId) => Ability | undefined;
+}
+
+export class TaskOrder {
+  readonly queues: Queues;
+  readonly limiter: Limiter;
+  readonly offers: Offers;
+  /** Null until a task has diverged. Until then, offers and shares have nothing to follow. */
+  replayShares: ReplayShares | null = null;
+  /** Set when a task that ran alone has ended, so that ordinary tasks go first. */
+  isOthersTurn = false;
+  readonly #state: FleetState;
+  readonly #options: TaskOrderOptions;
+  /** Tasks that have left their queues because of `isUnreadable`, so that those behind them go on. */
+  readonly #unreadable = new Set<TaskId>();
+  /** Null until a task has had to wait for its hook. */
+  #hookWaits: HookWaits | null = null;
+
+  constructor(state: FleetState, options: TaskOrderOptions) {
+    this.#state = state;
+    this.#options = options;
+    this.queues = new Queues(options.laneOf);
+    this.limiter = new Limiter(state, this.queues);
+    this.offers = new Offers(state, {
+      freeAbilityOf: options.freeAbilityOf,
+      admits: (task) => this.admits(task),
+      isReadable: (task) => this.isReadable(task),
+    });
+    if (state.diverged.size > 0) this.replayShares = new ReplayShares(state);
+  }
+
+  /** Call after the event has been applied. `changed` is the task whose status the event has changed. */
+  observe(event: LedgerEvent, changed: Task | undefined): void {
+    const { type } = event;
+    this.limiter.observe(event);
+    if (this.#state.diverged.size > 0) this.replayShares ??= new ReplayShares(this.#state);
+    if (this.replayShares !== null) {
+      this.offers.observe(event);
+      this.replayShares.observe(event);
+    }
+    this.#hookWaits?.observe(event);
+    if (changed !== undefined) {
+      // After an offer, the next event assigns the task, so it enters no queue.
+      if (type !== 'task.woken' || event.cause !== 'offer') this.update(changed);
+      // A child's large result changes what its parent requires, without an event of the parent.
+      const parent = this.#state.values.size > 0 ? changed.spec.parent?.id : undefined;
+      if (parent !== undefined && this.#state.tasks.get(parent)?.durable?.large !== undefined)
+        this.#requeue(parent);
+    } else if (type === 'task.saved' || type === 'task.lowered' || type === 'task.callDropped')
+      this.#requeue(event.id);
+    else if (type === 'task.messaged') {
+      const task = this.#state.tasks.get(event.id);
+      if (task?.status === 'pending' && changesRequirement(task, event)) this.update(task);
+    } else if (type === 'segments.written') {
+      for (const { id, add } of event.tasks) if (add.some(({ kind }) => kind === 'core')) this.#requeue(id);
+    } else if (type === 'member.joined') {
+      // A rejoining agent's losses may have been excused, in which case their tasks no longer need to run alone.
+      for (const key of this.#state.members.get(event.id)?.lingering ?? []) this.#requeue(partsOfKey(key).id);
+    }
+  }
+
+  /** Puts a pending task into the queue where it belongs now, and takes any other task out of its queue. */
+  update(task: Task): void {
+    const isPending = task.status === 'pending';
+    const wasQueued = isPending ? this.queues.add(task) : this.queues.remove(task);
+    if (wasQueued) this.limiter.release(task);
+    if (isPending) this.limiter.checkCost(task);
+  }
+
+  /** The next task of each queue that is meant, unless a limit holds it. */
+  *heads(isMeant: (queue: Queue) => boolean): Iterable<Task> {
+    for (const queue of this.queues.all()) {
+      const bucket = isMeant(queue) ? nextBucket(queue) : undefined;
+      if (bucket !== undefined && !this.limiter.holds(bucket)) yield firstTask(bucket);
+    }
+  }
+
+  /** Whether neither a pause nor the value stream holds the whole queue. */
+  mayStart(queue: Queue): boolean {
+    const isReadable = queue.requirement.isCold !== true || this.#options.canRecall?.() !== false;
+    return isReadable && (this.#state.pauses.size === 0 || !this.#isPaused(queue));
+  }
+
+  /** Whether neither a pause nor a limit holds the whole queue. */
+  isOpen(queue: Queue): boolean {
+    return !this.#isPaused(queue) && this.limiter.isOpen(queue);
+  }
+
+  /** Whether no pause and no limit holds this task, which is in no queue. */
+  admits(task: Scoped): boolean {
+    return pauseOfTask(this.#state, task) === undefined && this.limiter.admits(task);
+  }
+
+  /** Whether the task's data can be read now. */
+  isReadable(task: Task): boolean {
+    const { canRecall, isUnreadable } = this.#options;
+    return (requirementOf(task).isCold !== true || canRecall?.() !== false) && isUnreadable?.(task) !== true;
+  }
+
+  /** Takes the bucket's first task out of its queue if it must wait for its data or for its failure hook. */
+  setAsideIfBlocked(bucket: Bucket): boolean {
+    const task = firstTask(bucket);
+    if (this.#options.isUnreadable?.(task) === true) this.#unreadable.add(task.spec.id);
+    else if (!waitsForHook(this.#state, task.spec)) return false;
+    else (this.#hookWaits ??= new HookWaits(this.#state, (each) => this.update(each))).add(task);
+    this.queues.remove(task);
+    this.limiter.release(task);
+    return true;
+  }
+
+  releaseUnreadable(): boolean {
+    const before = this.#unreadable.size;
+    for (const id of this.#unreadable) {
+      const task = this.#state.tasks.peek(id);
+      if (task?.status === 'pending' && this.#options.isUnreadable?.(task) === true) continue;
+      this.#unreadable.delete(id);
+      if (task?.status === 'pending') this.update(task);
+    }
+    return this.#unreadable.size < before;
+  }
+
+  #requeue(id: TaskId): void {
+    const task = this.#state.tasks.get(id);
+    if (task?.status === 'pending') this.update(task);
+  }
+
+  #isPaused({ requirement: { type, capabilities, source } }: Queue): boolean {
+    const task = { type, requiredCapabilities: capabilities, ...(source !== undefined && { source }) };
+    return pauseOfTask(this.#state, task) !== undefined;
+  }
+}
+
+/** Whether `a` is to be placed before `b`, leaving aside the turns of groups. */
+export function goesFirst(a: Task, b: Task): boolean {
+  return a.spec.priority === b.spec.priority ? a.ordinal < b.ordinal : a.spec.priority > b.spec.priority;
+}
+
+/** A task needs the feature `durable` from its first message on, and any message may need more, or raise its version. */
+function changesRequirement(task: Task, { number, version, messageType }: EventOf<'task.messaged'>): boolean {
+  return (
+    number === 1 ||
+    task.durable?.large !== undefined ||
+    isXStateType(messageType) ||
+    (version !== undefined && version > neededVersion(task, number))
+  );
+}

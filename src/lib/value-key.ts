@@ -1,0 +1,14 @@
+/** Becomes `never` in each place where `T` has something that JSON would omit or leave empty. */
+type Keyable<T> = T extends string | number | boolean | null | undefined
+  ? T
+  : T extends ReadonlySet<unknown> | ReadonlyMap<unknown, unknown> | ((...args: never) => unknown)
+    ? never
+    : { readonly [Field in keyof T]: Keyable<T[Field]> };
+
+/**
+ * A key that covers every field of the value, also those that are added later. It is equal for equal values whose fields are in the same
+ * order. A field that it could not cover, such as a `Set`, does not compile.
+ */
+export function valueKey<T>(value: T & Keyable<T>): string {
+  return JSON.stringify(value);
+}
