@@ -1,8 +1,9 @@
 /** One fleet of an earlier release's store, for the tests of a describe that continue its work in turn. */
 import { afterAll, expect } from 'vitest';
 import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
-import { joinFleet, type Agent, type Fleet, type JoinOptions } from '../../src/index.ts';
-import { PATIENCE_MS } from '../support/until.ts';
+import { joinFleet, verifyLedger, type Agent, type Fleet, type JoinOptions } from '../../src/index.ts';
+import { probingSettings } from '../support/patient-settings.ts';
+import { PATIENCE_MS, until } from '../support/until.ts';
 import type { withStore } from './old-store.ts';
 import { DAY_MS, YEAR_MS } from './store-0-4-values.mjs';
 
@@ -13,6 +14,14 @@ const settings = {
   decidedProposalsMs: 50 * YEAR_MS,
   forgetMembersMs: 50 * YEAR_MS,
   formatDelayMs: 1,
+};
+
+export const frequentSnapshots = {
+  ...probingSettings,
+  idempotencyWindowMs: 50 * YEAR_MS,
+  snapshotEntries: 20,
+  snapshotLookMs: 200,
+  ledgerKeptMs: 0,
 };
 
 export function continuedFleet(store: ReturnType<typeof withStore>, name: string) {
@@ -32,6 +41,12 @@ export function continuedFleet(store: ReturnType<typeof withStore>, name: string
   const leave = async (): Promise<void> => {
     for (const agent of agents.splice(0).reverse()) await agent.leave();
   };
+  /** The leader has no handlers. Resolves when it has raised the format. */
+  const startLeader = async (more: JoinOptions['settings'] = {}): Promise<Fleet> => {
+    const { fleet } = await join({ id: 'leader', settings: { ...settings, ...more } });
+    await expect.poll(async () => (await fleet.status()).format?.current).toBe(FORMAT_LATEST);
+    return fleet;
+  };
   /** What has run since the store was opened, with its key if it is a step. */
   const ran = new Map<string, string | undefined>();
   /** The store's votes and cleanups reach their limit a year after its making. Around that day, they may end either way. */
@@ -42,13 +57,20 @@ export function continuedFleet(store: ReturnType<typeof withStore>, name: string
     address,
     ran,
     noteRun: (what: string, key?: string) => void ran.set(what, key),
-    /** The leader has no handlers. Resolves when it has raised the format. */
-    startLeader: async (more: JoinOptions['settings'] = {}): Promise<Fleet> => {
-      const { fleet } = await join({ id: 'leader', settings: { ...settings, ...more } });
-      await expect.poll(async () => (await fleet.status()).format?.current).toBe(FORMAT_LATEST);
-      return fleet;
+    startLeader,
+    /** Replaces a leader that has `frequentSnapshots` by one that starts from a snapshot of this release. */
+    startSuccessor: async (fleet: Fleet): Promise<Fleet> => {
+      const { sequence } = await fleet.status();
+      await until(async () => {
+        for (let n = 0; n < frequentSnapshots.snapshotEntries; n += 1)
+          await fleet.limit('type:filler', n % 2 === 0 ? { running: 1 } : null);
+        return (await verifyLedger(address())).snapshotSequence > sequence;
+      });
+      await leave();
+      return startLeader(frequentSnapshots);
     },
-    startWorker: (tasks: JoinOptions['tasks']) => join({ id: 'worker', electable: false, slots: 16, tasks }),
+    startWorker: (tasks: JoinOptions['tasks'], more: JoinOptions = {}) =>
+      join({ id: 'worker', electable: false, slots: 16, tasks, ...more }),
     leave,
     isYearOld,
     unlessYearOld: (error: unknown): void => {

@@ -6,25 +6,14 @@
  */
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { verifyLedger, type Fleet } from '../../src/index.ts';
-import { probingSettings } from '../support/patient-settings.ts';
-import { until } from '../support/until.ts';
-import { continuedFleet } from './continued-fleet.ts';
+import { continuedFleet, frequentSnapshots } from './continued-fleet.ts';
 import { withStore } from './old-store.ts';
-import { YEAR_MS } from './store-0-4-values.mjs';
 import { comparable } from './store-0-4-views.mjs';
 import { upTo } from './store-0-6-values.mjs';
 import { sourceOf, userCode } from './store-0-7-code.mjs';
 import { arrays, arraysShown, CALLS, FAILURES, RUNS, smallRun } from './store-0-7-values.mjs';
 import { shownBy } from './store-0-7-views.mjs';
 
-const SNAPSHOT_ENTRIES = 20;
-const settings = {
-  ...probingSettings,
-  idempotencyWindowMs: 50 * YEAR_MS,
-  snapshotEntries: SNAPSHOT_ENTRIES,
-  snapshotLookMs: 200,
-  ledgerKeptMs: 0,
-};
 const go = { type: 'go' };
 /** The last step of the failure hook of the task `name`. */
 const told = (name, era = 'made', payload = 5) =>
@@ -34,7 +23,7 @@ const store = withStore('774067ed');
 
 describe.each(['whole', 'purged', 'held', 'full'])('fleet %s', (fleetName) => {
   const hasAllWork = ['whole', 'purged'].includes(fleetName);
-  const { address, startLeader, startWorker, leave } = continuedFleet(store, fleetName);
+  const { address, startLeader, startSuccessor, startWorker, leave } = continuedFleet(store, fleetName);
   /** A list, so that a step which runs twice shows. */
   const ran = [];
   const { types, handlers } = userCode((step, facts) => ran.push([step, facts]));
@@ -60,19 +49,12 @@ describe.each(['whole', 'purged', 'held', 'full'])('fleet %s', (fleetName) => {
 
   test('verifies, and a new leader shows what that release showed', async () => {
     expect((await verifyLedger(address())).problems).toEqual([]);
-    fleet = await startLeader(settings);
+    fleet = await startLeader(frequentSnapshots);
     await expectSameViews();
   });
 
   test('so does a successor that starts from a snapshot of this release', async () => {
-    const { sequence } = await fleet.status();
-    await until(async () => {
-      for (const n of upTo(SNAPSHOT_ENTRIES))
-        await fleet.limit('type:filler', n % 2 === 0 ? { running: 1 } : null);
-      return (await verifyLedger(address())).snapshotSequence > sequence;
-    });
-    await leave();
-    fleet = await startLeader(settings);
+    fleet = await startSuccessor(fleet);
     await expectSameViews();
   });
 

@@ -15,12 +15,12 @@ def unpacked(commit, folder):
 
 
 @contextlib.contextmanager
-def continued_fleet(store, app):
+def continued_fleet(store, app, **worker_options):
     """Gives the cluster and a client while a worker runs the app, and then verifies the ledger."""
     with Cluster(store) as cluster:
         cluster.agent("leader", program="store-agent.mjs")
         with (
-            cluster.worker(app, fleet="python", slots=20),
+            cluster.worker(app, fleet="python", slots=20, **worker_options),
             conclave.blocking.connect(cluster.url, fleet="python", timeout=PATIENCE) as fleet,
         ):
             yield cluster, fleet
