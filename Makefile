@@ -25,7 +25,7 @@ KIND ?= $(COURSE)
 REQUESTS ?= 10000
 MESSAGES ?= 20000
 MINUTES ?= 5
-# For `bench` and `bench-short`, ROWS selects rows, as in ROWS=batches,single. WITH selects contestants: 0.7.0, 0.5.0, 0.3.0, bullmq,
+# For `bench` and `bench-short`, ROWS selects rows, as in ROWS=batches,single. WITH selects contestants: 0.8.0, 0.5.0, 0.3.0, bullmq,
 # graphile-worker, jetstream, etcd, restate, dbos, temporal and limit. Both default to all.
 # For `bench-backup`, ROWS selects payloads. For `bench-memory`, it selects payloads, `machines` or `conversations`.
 # For `bench-archive`, it selects from bytes, keys, keys-paced, kept, rates, fail-over, leader, deletion and backup.

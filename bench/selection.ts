@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { ceilingRows, rows, summaryRows, type Row } from './rows.ts';
 
 /** The release that the working tree is compared with. */
-export const RELEASE = '0.7.0';
+export const RELEASE = '0.8.0';
 const releases = [RELEASE, '0.5.0', '0.3.0'] as const;
 export type ReleaseVersion = (typeof releases)[number];
 /** These rows are also compared with the release in which they were cheapest, so that small losses do not add up unseen. */

@@ -103,7 +103,7 @@ function missing(names: string, present: readonly (string | undefined)[]): strin
   return names.split(' ').filter((name) => name !== '' && !present.includes(name));
 }
 
-describe.each(['0-1', '0-2', '0-3', '0-4', '0-5', '0-6', '0-7'])('release %s', (release) => {
+describe.each(['0-1', '0-2', '0-3', '0-4', '0-5', '0-6', '0-7', '0-8'])('release %s', (release) => {
   const surface = JSON.parse(
     readFileSync(new URL(`surface-${release}.json`, import.meta.url), 'utf8'),
   ) as Surface;

@@ -1,4 +1,4 @@
-/** Real processes of releases 0.5.0 to 0.7.0 beside those of the working tree, with an actor that is in the middle of a call. */
+/** Real processes of releases 0.5.0 to 0.8.0 beside those of the working tree, with an actor that is in the middle of a call. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import * as current from '../../src/index.ts';
@@ -12,6 +12,7 @@ const releases = [
   { earlier: '0.5.0', oldFormat: 5, release: withoutRooms },
   { earlier: '0.6.0', oldFormat: 6, release: await oldRelease('0.6.0') },
   { earlier: '0.7.0', oldFormat: 7, release: await oldRelease('0.7.0') },
+  { earlier: '0.8.0', oldFormat: 8, release: await oldRelease('0.8.0') },
 ];
 const server = withServer();
 

@@ -1,4 +1,4 @@
-/** Real processes of releases 0.3.0 to 0.7.0 beside those of the working tree, with open workflows and machines. */
+/** Real processes of releases 0.3.0 to 0.8.0 beside those of the working tree, with open workflows and machines. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -17,6 +17,7 @@ const laterReleases = [
   { version: '0.5.0', oldFormat: 5, previous: await oldRelease('0.5.0') },
   { version: '0.6.0', oldFormat: 6, previous: await oldRelease('0.6.0') },
   { version: '0.7.0', oldFormat: 7, previous: await oldRelease('0.7.0') },
+  { version: '0.8.0', oldFormat: 8, previous: await oldRelease('0.8.0') },
 ];
 const server = withServer();
 const OPEN = { type: 'open' };

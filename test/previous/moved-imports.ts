@@ -4,4 +4,8 @@
  * Each former file lists the files that have its exports now, as in `'src/old.ts': { 'src/new.ts': ['kept', 'renamed as former'] }`.
  * Files in `src/python` are listed in the same way.
  */
-export const movedImports: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {};
+export const movedImports: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+  'src/domain/placement/pending-task.ts': {
+    'src/domain/placement/eligibility/requirement.ts': ['requirementOf'],
+  },
+};

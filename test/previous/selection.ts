@@ -7,6 +7,7 @@ export const vitestFiles = {
     // Votes and placement. Their tests in `test/unit` call private functions.
     'test/integration/{fleet,members,people,tasks}.test.ts',
     'test/simulation/{limits,votes}/*.test.ts',
+    'test/simulation/placement/daemons.test.ts',
     'test/simulation/sdk/sdk.test.ts',
     'test/simulation/tasks/task-{timing,types}.test.ts',
   ],
@@ -23,7 +24,10 @@ export const vitestFiles = {
 export const omittedPythonFiles = [
   // These test private parts.
   'test_connections.py',
+  'test_package.py',
   'test_round_trips.py',
-  // The working tree opens the same store.
+  'test_search.py',
+  // The working tree opens the same stores.
   'test_store_0_6.py',
+  'test_store_0_7.py',
 ];

@@ -14,7 +14,7 @@ import conclave
 pytestmark = pytest.mark.release
 
 
-@pytest.fixture(scope="module", params=["0.6.0", "0.7.0"])
+@pytest.fixture(scope="module", params=["0.6.0", "0.7.0", "0.8.0"])
 def old_command(request):
     script = f"""
         const {{ oldRelease }} = await import('./test/support/old-release.ts');

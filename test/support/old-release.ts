@@ -65,7 +65,7 @@ const releases = {
 } as const;
 
 /** The release whose tests and declarations `test/previous` checks against the working tree. */
-export const PREVIOUS_RELEASE = '0.7.0';
+export const PREVIOUS_RELEASE = '0.8.0';
 
 export interface OldRelease {
   /** Path of the package's main module. */
