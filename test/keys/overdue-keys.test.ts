@@ -24,8 +24,7 @@ const begin = (state, ms) =>
   beginEntry(state, { sequence: state.sequence + 1, term: state.term, at: state.at + ms });
 
 function fleetWithKeys(format) {
-  const fleet = new Harness();
-  fleet.emit({ type: 'format.raised', format });
+  const fleet = new Harness({ firstFormat: format });
   fleet.join('ada', { slots: 4 });
   fleet.submitAll(keyed(KEY_VISITS_MAX + 10));
   fleet.wait(1);

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { assign, createMachine, emit, fromCallback, fromPromise, raise } from 'xstate';
 import { z } from 'zod';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { defineMachine, type HistoryEntry, type InstanceHandle } from '../../src/machines/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { read, shown } from '../simulation/support/output.ts';
@@ -47,7 +48,7 @@ const machine = createMachine({
 });
 const order = defineMachine('order', machine);
 
-async function start(type = order, formatMax = 4) {
+async function start(type = order, formatMax = FORMAT_LATEST) {
   const simulation = simulateFleet({ seed: 1 });
   const join = (id: string, format = formatMax) =>
     simulation.joinFleet({ id, settings: { formatMax: format }, tasks: [type.handle()] });

@@ -1,5 +1,6 @@
 /** A batch that is stored early, while a slow method runs, loses no call and repeats no entry of the history. */
 import { expect, test } from 'vitest';
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { CallBatch } from '../../src/plain-actors/call-batch.ts';
 
 const state = { version: 1, snapshot: {}, timers: [] };
@@ -18,7 +19,7 @@ test.each([
 ])('the next write after an early one that %s', async (_, end, expected) => {
   const batch = new CallBatch(state, [{ kind: 'start', type: 'created', at: 0 }], {
     changesBytesMax: 1_000,
-    format: 6,
+    format: FORMAT_LATEST,
   });
   batch.add(callOf(1));
   const leader = {};

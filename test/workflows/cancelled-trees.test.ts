@@ -76,7 +76,6 @@ test.each([false, true])(
 
 test('stops a child that was submitted before the attempt heard of the cancellation', () => {
   const { fleet, id } = waitingTask();
-  Object.assign(fleet, { announcedFormat: () => 5 });
   fleet.save(id, { cleanupMs: MINUTE });
   decideCancel(fleet, id);
   fleet.suspend(id, { children: [{ ...child('late'), cancellable: 'awaited' }, child('of the cleanup')] });

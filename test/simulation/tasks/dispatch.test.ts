@@ -9,6 +9,7 @@ import { Rejections } from '../../../src/runtime/messaging/rejections.ts';
 import { decode } from '../../../src/wire/encoding/codec.ts';
 import type { InboxMessage } from '../../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
+import { FAILED_TASKS_MS } from '../../../src/domain/retention/task-retention.ts';
 import { accept, agent, Harness } from '../../unit/support/harness.ts';
 import { portsOf, worldOf } from '../support/bus-fixture.ts';
 
@@ -33,8 +34,8 @@ function stage() {
   const commit = async (type: 'task.failed' | 'task.cancelling'): Promise<void> => {
     const event = fleet.events(type).at(-1);
     if (event === undefined) throw new Error(`no ${type}`);
-    fleet.wait(20);
-    decideTasksDrop(fleet);
+    fleet.wait(FAILED_TASKS_MS + 20);
+    for (const queue of ['ended', 'failed'] as const) decideTasksDrop(fleet, queue);
     expect(fleet.state.tasks.size).toBe(0);
     dispatch.observe(event);
     dispatch.flush();
@@ -64,7 +65,6 @@ test('no abort is sent for a task that was cancelled and dropped meanwhile', asy
 test('an assignment waits until the start of a cleanup is committed', async () => {
   const { world, fleet, dispatch, heard } = stage();
   const id = fleet.running('a');
-  fleet.emit({ type: 'format.raised', format: 4 });
   fleet.emit({ type: 'task.saved', id, attempt: 1, cleanupMs: 1_000 });
   fleet.emit({ type: 'task.attemptReturned', id, attempt: 1 });
   fleet.emit({ type: 'task.assigned', id, attempt: 2, agent: agent('a') });
@@ -87,7 +87,6 @@ test.each(['a new leader', 'its resumption'])(
     const { world, fleet, lead, dispatch: first, heard } = stage();
     const id = fleet.running('a');
     const isResumed = cause === 'its resumption';
-    fleet.emit({ type: 'format.raised', format: 4 });
     fleet.emit({ type: 'task.saved', id, attempt: 1, cleanupMs: 1_000 });
     if (isResumed) fleet.emit({ type: 'task.attemptReturned', id, attempt: 1, reason: 'no answer' });
     accept(decideCancel(fleet, id));

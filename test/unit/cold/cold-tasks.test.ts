@@ -26,7 +26,6 @@ const text = (salt: string, length: number): string => JSON.stringify(salt.repea
 function stage() {
   const fleet = new Harness();
   fleet.join('ada', { slots: 100 });
-  fleet.emit({ type: 'format.raised', format: 4 });
   fleet.emit({ type: 'values.opened', stream: 'one' });
   const save = (id: TaskId, value: string): void =>
     fleet.emit({ type: 'task.saved', id, attempt: 1, values: [{ name: 'a', value }] });

@@ -10,7 +10,6 @@ import { QueriesStage } from '../support/queries-fixture.ts';
 function stageOf() {
   const { fleet, queries } = new QueriesStage();
   fleet.join('a');
-  fleet.emit({ type: 'format.raised', format: 6 });
   /** The health is given, because this fleet has no heartbeats. */
   const overview = (status = {}, more = {}) => {
     const shown = shapes.overview.outward(queries.overview());

@@ -16,7 +16,7 @@ import type { Chart } from '../../../src/domain/base/transitions.ts';
 import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
 import { decodeEntry, encodeEntry } from '../../../src/wire/encoding/entry.ts';
 import { agent, Harness } from '../support/harness.ts';
-import { act, histories, placeSome, SoftState, type Step } from '../support/random-history.ts';
+import { act, firstFormatOf, histories, placeSome, SoftState, type Step } from '../support/random-history.ts';
 import { runsOf } from '../../support/sample.ts';
 
 const settings = {
@@ -30,7 +30,7 @@ const settings = {
 };
 
 function live(steps: readonly Step[], look: (fleet: Harness, step: Step) => void = () => undefined): Harness {
-  const fleet = new Harness(settings, [0, 0.3, 0.9]);
+  const fleet = new Harness({ ...settings, firstFormat: firstFormatOf(steps) }, [0, 0.3, 0.9]);
   const soft = new SoftState();
   for (const step of steps) {
     if (step.kind !== 'place') act(fleet, step, soft);

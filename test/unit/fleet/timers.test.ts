@@ -8,7 +8,7 @@ import type { TaskId } from '../../../src/domain/base/ids.ts';
 import { defaultSettings } from '../../../src/domain/settings/settings.ts';
 import { Timers, type Timer } from '../../../src/domain/fleet/timers.ts';
 import { END_OF_TIME, Harness, proposalOf } from '../support/harness.ts';
-import { act, histories, placeSome, SoftState } from '../support/random-history.ts';
+import { act, firstFormatOf, histories, placeSome, SoftState } from '../support/random-history.ts';
 
 const FORGET = 600_000;
 const settings = { ...defaultSettings, forgetMembersMs: FORGET };
@@ -100,7 +100,9 @@ it('timers never outnumber the records that wait for a time, even when records e
   const approval = proposalOf({ voters: ['eve'], timeoutMs: 3_600_000 });
   for (let turn = 0; turn < 50; turn += 1) {
     fleet.completed(tell(fleet.running('a', { runTimeoutMs })));
-    decideCancel(fleet, tell(fleet.running('a', { runTimeoutMs })));
+    const cancelled = tell(fleet.running('a', { runTimeoutMs }));
+    decideCancel(fleet, cancelled);
+    fleet.report(cancelled, { kind: 'returned' });
     decideCancel(fleet, tell(fleet.submit({ delayMs: 3_600_000 })));
     decideCancel(fleet, tell(fleet.submit({ approval })));
   }
@@ -112,7 +114,8 @@ it('timers never outnumber the records that wait for a time, even when records e
 it('an incrementally updated index matches a fresh one', () => {
   fc.assert(
     fc.property(histories(50), (steps) => {
-      const fleet = new Harness({ forgetMembersMs: FORGET }, [0, 0.5]);
+      const firstFormat = firstFormatOf(steps);
+      const fleet = new Harness({ forgetMembersMs: FORGET, firstFormat }, [0, 0.5]);
       const timers = new Timers(fleet.state, settings);
       let told = fleet.events().length;
       for (const step of steps) {
@@ -124,7 +127,7 @@ it('an incrementally updated index matches a fresh one', () => {
       }
       const [followed, fresh] = [timersOf(timers), timersOf(new Timers(fleet.state, settings))];
       expect(ofRecords(followed)).toEqual(ofRecords(fresh));
-      expect(decidedBy(followed, fleet)).toEqual(decidedBy(fresh, fleet));
+      expect(decidedBy(followed, fleet, firstFormat)).toEqual(decidedBy(fresh, fleet, firstFormat));
     }),
     { numRuns: 150 },
   );
@@ -139,8 +142,8 @@ function ofRecords(timers: readonly Timer[]): string[] {
 }
 
 /** What these timers would decide long after, in a copy of the fleet. */
-function decidedBy(timers: readonly Timer[], fleet: Harness): string[] {
-  const copy = new Harness(fleet.settings, [0]);
+function decidedBy(timers: readonly Timer[], fleet: Harness, firstFormat: number): string[] {
+  const copy = new Harness({ ...fleet.settings, firstFormat }, [0]);
   for (const entry of fleet.entries.slice(1)) {
     copy.wait(entry.at - copy.at);
     if (entry.events[0]?.type === 'term.started') copy.lead(entry.leader);

@@ -9,10 +9,16 @@ import { areAlike } from '../../../src/domain/checks/state-hash.ts';
 import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
 import { touchedBy } from '../../simulation/support/touched.ts';
 import { Harness } from '../support/harness.ts';
-import { act, histories, placeSome, SoftState, type Step } from '../support/random-history.ts';
+import { act, firstFormatOf, histories, placeSome, SoftState, type Step } from '../support/random-history.ts';
 
 function live(steps: readonly Step[]): Harness {
-  const fleet = new Harness({ tasksMax: 60, endedTasksMax: 4, endedTasksMs: 60_000, membersMax: 5 });
+  const fleet = new Harness({
+    tasksMax: 60,
+    endedTasksMax: 4,
+    endedTasksMs: 60_000,
+    membersMax: 5,
+    firstFormat: firstFormatOf(steps),
+  });
   const soft = new SoftState();
   for (const step of steps) {
     if (step.kind === 'place') placeSome(fleet, soft);

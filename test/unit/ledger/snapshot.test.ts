@@ -17,7 +17,7 @@ import { PublicEvents } from '../../../src/runtime/reads/events/public-events.ts
 import { Statistics } from '../../../src/runtime/reads/statistics/statistics.ts';
 import { decode, decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
 import { END_OF_TIME, Harness } from '../support/harness.ts';
-import { act, histories, placeSome, SoftState, type Step } from '../support/random-history.ts';
+import { act, firstFormatOf, histories, placeSome, SoftState, type Step } from '../support/random-history.ts';
 import { runsOf } from '../../support/sample.ts';
 
 const settings = {
@@ -31,7 +31,7 @@ const settings = {
 const lastHash = 'ab'.repeat(32);
 
 function live(steps: readonly Step[]): Harness {
-  const fleet = new Harness(settings, [0, 0.3, 0.9]);
+  const fleet = new Harness({ ...settings, firstFormat: firstFormatOf(steps) }, [0, 0.3, 0.9]);
   const soft = new SoftState();
   for (const step of steps) {
     if (step.kind === 'place') placeSome(fleet, soft);

@@ -77,7 +77,6 @@ describe('a pause name', () => {
 
   it('can be paused by an operator however many timed pauses there are', () => {
     const fleet = new Harness();
-    fleet.emit({ type: 'format.raised', format: 3 });
     for (let i = 0; i <= PAUSES_MAX; i += 1) pauseUntil(fleet, `tenant:${i}`, fleet.at + 1_000, 'HTTP 429');
     expect(fleet.state.pauses.size).toBe(PAUSES_MAX);
     accept(decidePause(fleet, '*'));

@@ -9,7 +9,7 @@ import { Placement } from '../../../src/domain/placement/placement.ts';
 import type { FleetState, Member, MemberStatus, Task } from '../../../src/domain/base/state.ts';
 import { decideBallot } from '../../../src/domain/votes/decide-proposals.ts';
 import { accept, agent, Harness, proposalOf } from '../support/harness.ts';
-import { act, histories, placeSome, SoftState } from '../support/random-history.ts';
+import { act, firstFormatOf, histories, placeSome, SoftState } from '../support/random-history.ts';
 import { TaskTable } from '../../../src/domain/fleet/task-table.ts';
 
 function sightOf({ state, at }: Harness, given: Partial<LiveFacts> = {}): LiveFacts {
@@ -102,7 +102,6 @@ describe('a pending task', () => {
 
   it('leaves out agents that are gone and lack the handler, unless the task is for one of them', () => {
     const fleet = new Harness();
-    fleet.emit({ type: 'format.raised', format: 3 });
     for (const id of ['here', 'dead', 'left']) fleet.join(id, { handles: ['clean'] });
     fleet.join('scanner', { handles: ['scan'] });
     decideDeath(fleet, fleet.member('dead'), 'was silent');
@@ -269,7 +268,7 @@ it('explain says that an agent can take a task exactly if placement would assign
   const verdicts = new Set<boolean>();
   fc.assert(
     fc.property(histories(40), (history) => {
-      const fleet = new Harness();
+      const fleet = new Harness({ firstFormat: firstFormatOf(history) });
       const soft = new SoftState();
       for (const step of history) {
         if (step.kind === 'place') placeSome(fleet, soft);

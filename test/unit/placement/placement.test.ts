@@ -12,7 +12,14 @@ import type { PlacementOptions } from '../../../src/domain/placement/placement-o
 import { mustRunAlone } from '../../../src/domain/tasks/running-alone.ts';
 import { agent, Harness } from '../support/harness.ts';
 import { ReferenceScheduler } from '../support/placement-reference.ts';
-import { act, histories, historiesAfterCrashes, SoftState, type Step } from '../support/random-history.ts';
+import {
+  act,
+  firstFormatOf,
+  histories,
+  historiesAfterCrashes,
+  SoftState,
+  type Step,
+} from '../support/random-history.ts';
 import { runsOf } from '../../support/sample.ts';
 
 const nobodyKnown: PlacementOptions = { loadOf: () => 0, isEligible: () => true };
@@ -210,7 +217,7 @@ function compareWithReference(sequences: fc.Arbitrary<Step[]>): {
   let [placed, alone, moved] = [0, 0, 0];
   fc.assert(
     fc.property(sequences, (steps) => {
-      const fleet = new Harness({}, [0, 0.3, 0.9]);
+      const fleet = new Harness({ firstFormat: firstFormatOf(steps) }, [0, 0.3, 0.9]);
       const soft = new SoftState();
       const kept = new Placement(fleet.state, soft);
       const reference = new ReferenceScheduler(fleet.state, soft);

@@ -1,5 +1,6 @@
 /** The bounds of what the state keeps of actors' calls, and what the leader makes of the calls in a report. */
 import { expect, test } from 'vitest';
+import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { METHODS_MAX, TALLY_CALLS, countCall } from '../../../src/domain/calls/method-counts.ts';
 import {
   ACTORS_MAX,
@@ -18,7 +19,7 @@ import { copyOf } from '../../../src/runtime/reads/past/copies.ts';
 import { methodSummaries } from '../../../src/runtime/reads/statistics/method-summaries.ts';
 
 const MINUTE_MS = 60_000;
-const stateOf = (format = 6) => Object.assign(emptyState(), { format, at: DAY_MS });
+const stateOf = (format = FORMAT_LATEST) => Object.assign(emptyState(), { format, at: DAY_MS });
 const call = { type: 'cart', version: 1, method: 'add', tookMs: 1, outcome: 'returned' };
 const rejection = {
   cause: 'a',

@@ -5,7 +5,6 @@ import { named, waitingTask } from '../support/waiting-harness.ts';
 
 function suspended(changes: object) {
   const { fleet, id } = waitingTask(named('a'));
-  fleet.emit({ type: 'format.raised', format: formatFor.idleActors });
   expect(fleet.suspend(id, changes, { idleMs: 1_000 })).toBe('recorded');
   return { fleet, id };
 }

@@ -8,7 +8,6 @@ function stageOf() {
   const stage = new QueriesStage();
   const { fleet, queries } = stage;
   fleet.join('a');
-  fleet.emit({ type: 'format.raised', format: 4 });
   // Builds the indexes, so that events update them.
   queries.overview();
   const instance = (name: string, state: string, wake = {}): TaskId => {
@@ -76,7 +75,6 @@ test('a run is stuck after an hour without a timer, unless many of its type rest
 
 test('an actor that waits for its next call is not stuck, and its type is marked', () => {
   const { fleet, queries, instance, attention } = stageOf();
-  fleet.emit({ type: 'format.raised', format: 5 });
   const id = fleet.running('a', { type: 'account', options: { name: 'alice' } });
   fleet.emit({ type: 'task.saved', id, attempt: 1, isActor: true });
   fleet.emit({ type: 'task.suspended', id, attempt: 1, wake: {} });
@@ -88,7 +86,6 @@ test('an actor that waits for its next call is not stuck, and its type is marked
 
 test('a running daemon is not stuck', () => {
   const { fleet, attention } = stageOf();
-  fleet.emit({ type: 'format.raised', format: 8 });
   const id = fleet.running('a', { type: 'watch', options: { name: 'gate', daemon: true } });
   fleet.emit({ type: 'task.saved', id, attempt: 1 });
   fleet.wait(2 * HOUR_MS);
@@ -97,7 +94,6 @@ test('a running daemon is not stuck', () => {
 
 test('a source that keeps reading is not stuck', () => {
   const { fleet, attention } = stageOf();
-  fleet.emit({ type: 'format.raised', format: 7 });
   const id = fleet.running('a', { type: 'readings', source: 'readings' });
   fleet.emit({ type: 'task.saved', id, attempt: 1 });
   fleet.wait(2 * HOUR_MS);
@@ -106,7 +102,6 @@ test('a source that keeps reading is not stuck', () => {
 
 test('a call needs attention once another has waited five minutes for it', () => {
   const { fleet, attention } = stageOf();
-  fleet.emit({ type: 'format.raised', format: 6 });
   const id = fleet.running('a', { type: 'account', options: { name: 'alice' } });
   const send = (number, messageType) =>
     fleet.emit({ type: 'task.messaged', id, number, messageType, data: '{}' });

@@ -7,12 +7,12 @@ import { Catalog, ordinalIn, type CatalogFilter } from '../../../src/runtime/rea
 import type { Slice } from '../../../src/runtime/reads/paging/page.ts';
 import { proposalStatuses, taskStatuses } from '../../../src/domain/base/statuses.ts';
 import { Harness } from '../support/harness.ts';
-import { act, histories, placeSome, SoftState, type Step } from '../support/random-history.ts';
+import { act, firstFormatOf, histories, placeSome, SoftState, type Step } from '../support/random-history.ts';
 import { tell } from '../support/queries-fixture.ts';
 
 /** Fed from the beginning; built from the end. */
 function after(steps: readonly Step[]): { fleet: Harness; fed: Catalog } {
-  const fleet = new Harness();
+  const fleet = new Harness({ firstFormat: firstFormatOf(steps) });
   const fed = new Catalog(fleet.state);
   tell(fleet, (event) => {
     if ('id' in event) {

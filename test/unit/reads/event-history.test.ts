@@ -13,7 +13,6 @@ import { paperLedger, stateAfter } from '../support/memory-ledger.ts';
 /** The incidents come first, and then a failure each minute for five hours. */
 function night(): Harness {
   const fleet = new Harness();
-  fleet.emit({ type: 'format.raised', format: 3 });
   fleet.join('ada');
   fleet.join('bob');
   fleet.wait(20_000);

@@ -18,7 +18,7 @@ import {
 } from '../../../src/runtime/reads/events/event-lines.ts';
 import type { LineView } from '../../../src/wire/views/history.ts';
 import { accept, agent, Harness } from '../support/harness.ts';
-import { act, histories, placeSome, SoftState } from '../support/random-history.ts';
+import { act, firstFormatOf, histories, placeSome, SoftState } from '../support/random-history.ts';
 
 /** The lines of all that `run` does, each made when its event has been applied. */
 function linesOf(fleet: Harness, run: () => void, names: Names = namesIn(() => fleet.state)): LineView[] {
@@ -153,7 +153,10 @@ describe('a line', () => {
   it('exists for every event of any history, with no missing words', () => {
     fc.assert(
       fc.property(histories(60), (steps) => {
-        const fleet = new Harness({ tasksMax: 60, membersMax: 5, maxRetries: 2 }, [0, 0.3, 0.9]);
+        const fleet = new Harness(
+          { tasksMax: 60, membersMax: 5, maxRetries: 2, firstFormat: firstFormatOf(steps) },
+          [0, 0.3, 0.9],
+        );
         const soft = new SoftState();
         const lines = linesOf(fleet, () => {
           for (const step of steps) {

@@ -200,7 +200,6 @@ describe('task types', () => {
 
   test('do not count failures from a time whose successes were dropped', () => {
     const stage = stageOf();
-    stage.fleet.emit({ type: 'format.raised', format: 3 });
     const round = (): TaskId => {
       run(stage, 'charge', { error: refused('db'), runMs: 1_000 });
       return run(stage, 'charge', { runMs: 1_000 });

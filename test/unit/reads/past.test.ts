@@ -14,11 +14,14 @@ import { Past } from '../../../src/runtime/reads/past/past.ts';
 import { PastStates } from '../../../src/runtime/reads/past/past-states.ts';
 import { accept, Harness } from '../support/harness.ts';
 import { paperLedger, stateAfter, type PaperLedger } from '../support/memory-ledger.ts';
-import { act, histories, placeSome, SoftState, type Step } from '../support/random-history.ts';
+import { act, firstFormatOf, histories, placeSome, SoftState, type Step } from '../support/random-history.ts';
 import { runsOf } from '../../support/sample.ts';
 
 function live(steps: readonly Step[]): Harness {
-  const fleet = new Harness({ endedTasksMax: 8, requestKeysMax: 40 }, [0, 0.3, 0.9]);
+  const fleet = new Harness(
+    { endedTasksMax: 8, requestKeysMax: 40, firstFormat: firstFormatOf(steps) },
+    [0, 0.3, 0.9],
+  );
   const soft = new SoftState();
   for (const step of steps) {
     if (step.kind === 'place') placeSome(fleet, soft);

@@ -17,7 +17,7 @@ import type { ElectionCause, Entry, LedgerEvent } from '../../../src/domain/base
 import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
 import { PublicEvents, type PublicEvent } from '../../../src/runtime/reads/events/public-events.ts';
 import { accept, agent, goneHolder, Harness, life, profileOf, proposalOf } from '../support/harness.ts';
-import { act, histories, placeSome, SoftState, type Step } from '../support/random-history.ts';
+import { act, firstFormatOf, histories, placeSome, SoftState, type Step } from '../support/random-history.ts';
 import { runsOf } from '../../support/sample.ts';
 
 /** The events of each entry, as a read replica publishes them. */
@@ -241,7 +241,10 @@ function isDerivable(events: readonly LedgerEvent[]): boolean {
 
 describe('any history', () => {
   const live = (steps: readonly Step[]): Harness => {
-    const fleet = new Harness({ membersMax: 5, maxRetries: 2 }, [0, 0.3, 0.9]);
+    const fleet = new Harness(
+      { membersMax: 5, maxRetries: 2, firstFormat: firstFormatOf(steps) },
+      [0, 0.3, 0.9],
+    );
     const soft = new SoftState();
     for (const step of steps) {
       if (step.kind === 'place') placeSome(fleet, soft);

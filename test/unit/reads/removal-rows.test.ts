@@ -18,7 +18,6 @@ const named = (name) => ({ type: 'account', options: { name } });
 /** A fleet in the format of 0.5.0, in which each request has an entry of its own. */
 function fleetOf() {
   const fleet = new Harness({ tasksMax: 100_000 });
-  fleet.emit({ type: 'format.raised', format: 5 });
   fleet.join('ada', { slots: 10 });
   const ask = (by, decide) => {
     fleet.wait(1);

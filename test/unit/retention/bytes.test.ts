@@ -6,14 +6,14 @@ import { decideProposalsDrop, decideTasksDrop } from '../../../src/domain/retent
 import { decidePropose } from '../../../src/domain/votes/decide-proposals.ts';
 import { decideCancel, decideSubmit } from '../../../src/domain/tasks/decide-tasks.ts';
 import { violations } from '../../../src/domain/checks/invariants.ts';
-import { slackBytesOf } from '../../../src/domain/settings/retention.ts';
+import { slackBytesOf, YOUNG_MS } from '../../../src/domain/settings/retention.ts';
 import { defaultSettings } from '../../../src/domain/settings/settings.ts';
 import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
 import { snapshotBytesMax } from '../../../src/snapshots/manifest.ts';
 import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
 import { passed, watched } from '../support/drops.ts';
 import { accept, Harness, proposalOf, refusalOf, taskOf } from '../support/harness.ts';
-import { act, histories, placeSome, SoftState } from '../support/random-history.ts';
+import { act, firstFormatOf, histories, placeSome, SoftState } from '../support/random-history.ts';
 
 const KIB = 1_024;
 
@@ -61,7 +61,7 @@ describe('a value', () => {
 it('in any history the totals equal the sum of the records, and are rebuilt from a snapshot without them', () => {
   fc.assert(
     fc.property(histories(80), (steps) => {
-      const fleet = new Harness({ endedTasksMax: 3 }, [0, 0.5]);
+      const fleet = new Harness({ endedTasksMax: 3, firstFormat: firstFormatOf(steps) }, [0, 0.5]);
       const soft = new SoftState();
       for (const step of steps) {
         if (step.kind === 'place') placeSome(fleet, soft);
@@ -108,7 +108,7 @@ describe('over the byte limit', () => {
     const ids = Array.from({ length: 40 }, () => {
       const id = fleet.running('a', { payload: 'p'.repeat(5 * KIB) });
       fleet.completed(id, 'r'.repeat(5 * KIB));
-      fleet.wait(2);
+      fleet.wait(YOUNG_MS + 2);
       passed(fleet, timers);
       const { ended } = fleet.state.bytes;
       expect(ended).toBeLessThanOrEqual(endedBytesMax + slackBytesOf(endedBytesMax));
@@ -125,7 +125,7 @@ describe('over the byte limit', () => {
     const timers = watched(fleet);
     for (let i = 0; i < 40; i += 1) {
       accept(decideCancel(fleet, fleet.submit({ approval: proposalOf({ data: 'd'.repeat(10 * KIB) }) })));
-      fleet.wait(2);
+      fleet.wait(YOUNG_MS + 2);
       passed(fleet, timers);
     }
     expect(fleet.state.bytes.kept).toBeLessThan(2 * endedBytesMax);

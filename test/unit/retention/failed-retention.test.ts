@@ -1,5 +1,6 @@
 /** Retention from format 3 on: failed tasks have limits of their own, and young results use free capacity. */
 import { expect, test } from 'vitest';
+import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { decideRetry } from '../../../src/domain/tasks/decide-retry.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import { violations } from '../../../src/domain/checks/invariants.ts';
@@ -14,7 +15,7 @@ const DAY_MS = 86_400_000;
 
 /** The tasks fail in format 2, and then the format is raised. */
 function failedBeforeRaise(settings: Partial<Settings>, count: number, payload: unknown = null) {
-  const fleet = new Harness(settingsFrom(settings));
+  const fleet = new Harness({ ...settingsFrom(settings), firstFormat: 2 });
   fleet.join('a');
   const ids = Array.from({ length: count }, (): TaskId => {
     const id = fleet.running('a', { payload });
@@ -22,7 +23,7 @@ function failedBeforeRaise(settings: Partial<Settings>, count: number, payload: 
     return id;
   });
   const timers = watched(fleet);
-  fleet.emit({ type: 'format.raised', format: 3 });
+  fleet.emit({ type: 'format.raised', format: FORMAT_LATEST });
   const keptAfter = (ms: number): TaskId[] => {
     fleet.wait(ms);
     passed(fleet, timers);

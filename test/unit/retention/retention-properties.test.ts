@@ -10,7 +10,7 @@ import { Queries } from '../../../src/runtime/reads/queries.ts';
 import { Statistics } from '../../../src/runtime/reads/statistics/statistics.ts';
 import { passed, watched } from '../support/drops.ts';
 import { accept, Harness } from '../support/harness.ts';
-import { act, histories, placeSome, SoftState } from '../support/random-history.ts';
+import { act, firstFormatOf, histories, placeSome, SoftState } from '../support/random-history.ts';
 import { tell } from '../support/queries-fixture.ts';
 import { runsOf } from '../../support/sample.ts';
 
@@ -54,7 +54,7 @@ const tiny = {
 it('in any history, exactly the expired or excess records are dropped, in order', () => {
   fc.assert(
     fc.property(histories(80), (steps) => {
-      const fleet = new Harness(tiny, [0, 0.5]);
+      const fleet = new Harness({ ...tiny, firstFormat: firstFormatOf(steps) }, [0, 0.5]);
       const ends = new Ends();
       const timers = watched(fleet);
       tell(fleet, (event) => {
@@ -82,7 +82,7 @@ it('in any history, exactly the expired or excess records are dropped, in order'
 it('incrementally updated lists and statistics exclude dropped records', () => {
   fc.assert(
     fc.property(histories(80), (steps) => {
-      const fleet = new Harness(tiny, [0, 0.5]);
+      const fleet = new Harness({ ...tiny, firstFormat: firstFormatOf(steps) }, [0, 0.5]);
       const [followed, statistics] = [queriesOf(fleet), new Statistics(fleet.state)];
       const soft = new SoftState();
       let told = fleet.events().length;

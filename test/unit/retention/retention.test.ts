@@ -12,6 +12,7 @@ import type { ProposalId, TaskId } from '../../../src/domain/base/ids.ts';
 import { violations } from '../../../src/domain/checks/invariants.ts';
 import { DROP_BATCH_MAX, slackOf } from '../../../src/domain/settings/retention.ts';
 import type { Settings } from '../../../src/domain/settings/settings.ts';
+import { FAILED_TASKS_MS } from '../../../src/domain/retention/task-retention.ts';
 import { passed, watched } from '../support/drops.ts';
 import { accept, agent, Harness, proposalOf, refusalOf, taskOf } from '../support/harness.ts';
 
@@ -123,16 +124,17 @@ describe('ended tasks', () => {
   });
 
   it('move the timer to the next oldest when the oldest is retried manually', () => {
-    const fleet = fleetOf({ endedTasksMs: 1_000 });
+    const fleet = fleetOf();
     const timers = watched(fleet);
-    const failed = fleet.running('a');
+    const [failed, other] = [fleet.running('a'), fleet.running('a')];
     fleet.failed(failed, true);
-    expect(timers.nextAt()).toBe(fleet.at + 1_050);
+    const dueInMs = timers.nextAt()! - fleet.at;
+    expect(dueInMs).toBeGreaterThanOrEqual(FAILED_TASKS_MS);
     fleet.wait(500);
-    const [other] = done(fleet);
+    fleet.failed(other, true);
     accept(decideRetry(fleet, failed));
-    expect(timers.nextAt()).toBe(fleet.at + 1_050);
-    fleet.wait(1_050);
+    expect(timers.nextAt()).toBe(fleet.at + dueInMs);
+    fleet.wait(dueInMs);
     passed(fleet, timers);
     expect(fleet.events('tasks.dropped').map(({ ids }) => ids)).toEqual([[other]]);
   });
@@ -211,8 +213,8 @@ describe('a handler that outlived a dropped task', () => {
     const fleet = fleetOf({ endedTasksMs: 10, maxRetries: 0 });
     const id = fleet.running('a', { runTimeoutMs: 5 });
     decideTimer(fleet, { kind: 'task.timeout', at: fleet.at + 5, id, attempt: 1 });
-    fleet.wait(20);
-    decideTasksDrop(fleet);
+    fleet.wait(FAILED_TASKS_MS + 20);
+    decideTasksDrop(fleet, 'failed');
     expect(fleet.state.tasks.size).toBe(0);
     expect(fleet.member('a').lingering.size).toBe(1);
     return { fleet, id };

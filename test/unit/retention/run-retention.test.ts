@@ -1,5 +1,6 @@
 /** Ended runs have limits of their own, and are evicted for open work. */
 import { expect, test } from 'vitest';
+import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { effectiveSettings, publicDefaults } from '../../../src/compat/settings.ts';
 import { usedBytesOf } from '../../../src/domain/capacity/capacity.ts';
 import { violations } from '../../../src/domain/checks/invariants.ts';
@@ -15,10 +16,9 @@ const DAY_MS = 86_400_000;
 const page = 'x'.repeat(100_000);
 const small = { keptBytesMax: 6_000_000 };
 
-function fleetWith(settings: Partial<Settings> = {}, { format = 4, hasStream = false } = {}) {
-  const fleet = new Harness(settingsFrom(settings));
+function fleetWith(settings: Partial<Settings> = {}, { format = FORMAT_LATEST, hasStream = false } = {}) {
+  const fleet = new Harness({ ...settingsFrom(settings), firstFormat: format });
   fleet.join('a');
-  fleet.emit({ type: 'format.raised', format });
   if (hasStream) fleet.emit({ type: 'values.opened', stream: 's' });
   const timers = watched(fleet);
   let names = 0;

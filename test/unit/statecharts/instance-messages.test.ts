@@ -11,7 +11,6 @@ const byName = { type: 'scan', name: 'a' };
 
 function stage() {
   const { fleet, id: sender } = waitingTask();
-  Object.assign(fleet, { announcedFormat: () => 4 });
   const recipient = fleet.running('ada', named('a'));
   const send = (to: ReportedMessage['to'], count = 1, more: Partial<ReportedMessage> = {}): string => {
     const sends = Array.from({ length: count }, () => ({ to, type: null, data: 1, start: null, ...more }));

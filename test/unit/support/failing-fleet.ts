@@ -15,7 +15,6 @@ export class FailingFleet extends Harness {
       this.#emitUnobserved(event);
       this.placement.observe(event);
     };
-    this.emit({ type: 'format.raised', format: this.settings.formatMax });
     for (const [id, count] of Object.entries(slots)) this.join(id, { slots: count });
   }
 

@@ -18,6 +18,7 @@ import type {
 } from '../../../src/domain/base/events.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../../../src/domain/base/ids.ts';
 import { defaultSettings, derivedSettings, type Settings } from '../../../src/domain/settings/settings.ts';
+import { supportedFormat } from '../../../src/domain/formats/format.ts';
 import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
 import type { Attempt, FleetState, Member, Proposal, Task } from '../../../src/domain/base/state.ts';
 
@@ -69,6 +70,11 @@ const cycle = (numbers: readonly number[]): (() => number) => {
   return () => numbers[turn++ % numbers.length] ?? 0;
 };
 
+export interface HarnessSettings extends Partial<Settings> {
+  /** For a test of an upgrade. By default the fleet begins in the highest format that `formatMax` allows, as a real one does. */
+  readonly firstFormat?: number;
+}
+
 export class Harness implements DecisionContext {
   readonly state: FleetState = emptyState();
   readonly settings: Settings;
@@ -81,7 +87,7 @@ export class Harness implements DecisionContext {
   #isOpen = false;
   #keys = 0;
 
-  constructor(settings: Partial<Settings> = {}, chances: readonly number[] = [0.5]) {
+  constructor({ firstFormat, ...settings }: HarnessSettings = {}, chances: readonly number[] = [0.5]) {
     this.settings = {
       ...defaultSettings,
       ...derivedSettings({ ...defaultSettings, ...settings }),
@@ -89,6 +95,13 @@ export class Harness implements DecisionContext {
     };
     this.randomness = cycle(chances);
     this.lead();
+    const format = firstFormat ?? supportedFormat(this.settings);
+    if (format > this.state.format) {
+      // A leader raises a new fleet's format in the entry that starts its term.
+      this.#isOpen = true;
+      this.emit({ type: 'format.raised', format });
+      this.#isOpen = false;
+    }
   }
 
   emit = (event: LedgerEvent): void => {

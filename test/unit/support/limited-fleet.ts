@@ -27,7 +27,6 @@ export class LimitedFleet extends Harness {
       this.placement.observe(event);
       this.afterEvent(event);
     };
-    this.emit({ type: 'format.raised', format: 3 });
   }
 
   limit(name: string, spec: LimitSpec | null): void {

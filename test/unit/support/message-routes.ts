@@ -38,7 +38,8 @@ class RoutingFleet extends WaitingHarness {
   outgoing;
 
   constructor({ format, formatMax }) {
-    super({ formatMax });
+    // The recorded bytes include the raises of the format, from 2 by way of 3.
+    super({ formatMax, firstFormat: 2 });
     this.emit({ type: 'format.raised', format });
   }
 

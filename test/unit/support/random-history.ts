@@ -1,6 +1,6 @@
 /** Random fleet histories for fast-check: the steps, and how each is applied when it is applicable. */
 import fc from 'fast-check';
-import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import {
   decideDeath,
   decideDrain,
@@ -163,6 +163,12 @@ const opening: readonly Step[] = ['a', 'b', 'c'].flatMap((who, request) => [
 /** Random steps after a fixed opening. */
 export const histories = (most: number): fc.Arbitrary<Step[]> =>
   fc.array(stepOf(), { maxLength: most, size: 'max' }).map((steps) => [...opening, ...steps]);
+
+/** A history that raises the format begins in any older one, and every other history in the latest. */
+export function firstFormatOf(steps: readonly Step[]): number {
+  const raise = steps.find(({ kind }) => kind === 'raise');
+  return raise === undefined ? FORMAT_LATEST : FORMAT_BASE + (raise.nth % (FORMAT_LATEST - FORMAT_BASE));
+}
 
 /** Every running task is lost twice beside others, so it must run alone, while other tasks have a higher priority. */
 const twoCrashes: readonly Step[] = [

@@ -11,13 +11,13 @@ import type { Address } from '../../../src/domain/base/request-fields.ts';
 import type { StoredMessage } from '../../../src/domain/workflows/workflow-state.ts';
 import type { WakeCondition } from '../../../src/domain/workflows/workflows-model.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
-import type { Settings } from '../../../src/domain/settings/settings.ts';
 import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
 import type { ReportAnswer } from '../../../src/domain/reports/decide-reports.ts';
 import type { TaskRequest } from '../../../src/domain/tasks/decide-tasks.ts';
 import { Timers } from '../../../src/domain/fleet/timers.ts';
 import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
-import { Harness, taskOf } from './harness.ts';
+import { formatFor } from '../../../src/domain/base/format-table.ts';
+import { Harness, taskOf, type HarnessSettings } from './harness.ts';
 
 export const child = (key: string, given: Partial<TaskRequest> = {}): ChildRequest => ({
   key,
@@ -36,9 +36,10 @@ export class WaitingHarness extends Harness {
   #commits = 0;
   #sends = 0;
 
-  constructor(settings: Partial<Settings> = {}) {
+  constructor(settings: HarnessSettings = {}) {
     super(settings);
-    this.emit({ type: 'format.raised', format: 3 });
+    if (this.state.format < formatFor.workflows)
+      this.emit({ type: 'format.raised', format: formatFor.workflows });
     this.join('ada', { slots: 10_000 });
   }
 
@@ -114,7 +115,7 @@ export class WaitingHarness extends Harness {
 }
 
 /** A fleet that is verified when the test ends, and a running task in it. */
-export function waitingTask(given: Partial<TaskRequest> = {}, settings: Partial<Settings> = {}) {
+export function waitingTask(given: Partial<TaskRequest> = {}, settings: HarnessSettings = {}) {
   const fleet = new WaitingHarness(settings);
   onTestFinished(() => fleet.verify());
   return { fleet, id: fleet.running('ada', given) };

@@ -1,5 +1,6 @@
 /** Decisions on agents' reports of their attempts. */
 import { describe, expect, it } from 'vitest';
+import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { decideDeath } from '../../../src/domain/members/decide-members.ts';
 import { decideRetry } from '../../../src/domain/tasks/decide-retry.ts';
 import { decideCancel } from '../../../src/domain/tasks/decide-tasks.ts';
@@ -260,7 +261,6 @@ describe('a run timeout', () => {
 
   it.each([
     ['has ended', (fleet: Harness, id: TaskId) => fleet.completed(id)],
-    ['is being cancelled', (fleet: Harness, id: TaskId) => decideCancel(fleet, id)],
     ['was handed back', (fleet: Harness, id: TaskId) => fleet.report(id, { kind: 'returned' })],
   ])('decides nothing when the attempt %s', (_, happen) => {
     const fleet = fleetWith();
@@ -269,6 +269,19 @@ describe('a run timeout', () => {
     expect(
       fleet.typesOf(() => decideTimer(fleet, { kind: 'task.timeout', at: fleet.at, id, attempt: 1 })),
     ).toEqual([]);
+  });
+
+  it.each([
+    [FORMAT_LATEST, ['task.cancelled']],
+    [2, []],
+  ])('of an attempt that is being cancelled decides, in format %i, %j', (formatMax, types) => {
+    const fleet = new Harness({ formatMax });
+    fleet.join('a');
+    const id = fleet.running('a', { runTimeoutMs: 50 });
+    decideCancel(fleet, id);
+    expect(
+      fleet.typesOf(() => decideTimer(fleet, { kind: 'task.timeout', at: fleet.at, id, attempt: 1 })),
+    ).toEqual(types);
   });
 
   it('of an earlier attempt does not affect a later one', () => {
@@ -378,10 +391,11 @@ describe('a report is stale, and its handler must stop, when', () => {
 
 it('only the latest hundred attempts are kept, and numbering continues', () => {
   const fleet = fleetWith();
-  const id = fleet.submit();
+  const id = fleet.submit({ maxRetries: 200 });
   for (let i = 0; i < 105; i++) {
     fleet.assign(id, 'a');
-    fleet.report(id, { kind: 'returned' });
+    fleet.failed(id);
+    fleet.emit({ type: 'task.due', id });
   }
   const { attempts } = fleet.task(id);
   expect([attempts.length, attempts[0]?.attempt, attempts.at(-1)?.attempt]).toEqual([100, 6, 105]);

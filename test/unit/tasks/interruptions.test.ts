@@ -1,5 +1,6 @@
-/** Each path back to `pending` is bounded in format 3, and an attempt that was given up too early still counts. */
+/** Each path back to `pending` is bounded from format 3 on, and an attempt that was given up too early still counts. */
 import { describe, expect, test } from 'vitest';
+import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import {
   decideDeath,
   decideDrain,
@@ -18,9 +19,8 @@ import { canonical } from '../../../src/domain/checks/state-hash.ts';
 import { Timers } from '../../../src/domain/fleet/timers.ts';
 import { agent, Harness } from '../support/harness.ts';
 
-function fleetIn(format: number): Harness {
-  const fleet = new Harness();
-  if (format === 3) fleet.emit({ type: 'format.raised', format });
+function fleetIn(format = FORMAT_LATEST): Harness {
+  const fleet = new Harness({ firstFormat: format });
   return fleet;
 }
 
@@ -66,7 +66,7 @@ const bounded: Record<string, [(fleet: Harness, id: TaskId, name: string) => unk
 
 describe.each(Object.entries(bounded))('a task that is %s', (_, [end, cause]) => {
   test('fails with that cause', () => {
-    const fleet = fleetIn(3);
+    const fleet = fleetIn();
     const task = fleet.task(repeat(fleet, end));
     expect(task).toMatchObject({ status: 'failed', attempt: 1 + INTERRUPTIONS_MAX });
     expect(task.error?.message).toMatch(cause);
@@ -89,12 +89,12 @@ test.each<[string, (fleet: Harness, id: TaskId, name: string) => unknown]>([
     },
   ],
 ])('a hand-back by an agent that %s never counts', (_, end) => {
-  const fleet = fleetIn(3);
+  const fleet = fleetIn();
   expect(fleet.task(repeat(fleet, end))).toMatchObject({ status: 'pending', interruptions: 0 });
 });
 
 test('only the first few false deaths are refunded, and a manual retry resets the count', () => {
-  const fleet = fleetIn(3);
+  const fleet = fleetIn();
   const id = fleet.submit({ maxRetries: 2 });
   for (let i = 0; fleet.task(id).status === 'pending' && i < 20; i += 1) {
     fleet.join(`a${i}`);
@@ -111,7 +111,7 @@ test('only the first few false deaths are refunded, and a manual retry resets th
 });
 
 describe('a late result', () => {
-  function lostTask(format = 3): { fleet: Harness; id: TaskId } {
+  function lostTask(format = FORMAT_LATEST): { fleet: Harness; id: TaskId } {
     const fleet = fleetIn(format);
     fleet.join('a');
     fleet.join('b');
@@ -139,7 +139,7 @@ describe('a late result', () => {
   });
 
   test('of an assignment that was taken back is recorded, and its handler is not stopped', () => {
-    const fleet = fleetIn(3);
+    const fleet = fleetIn();
     fleet.join('a');
     const id = fleet.submit();
     fleet.assign(id, 'a');
@@ -159,7 +159,7 @@ describe('a late result', () => {
   });
 
   test('is refused if its handler was told to stop, because it may be partial', () => {
-    const fleet = fleetIn(3);
+    const fleet = fleetIn();
     fleet.join('a');
     const id = fleet.submit();
     fleet.assign(id, 'a');
@@ -178,7 +178,7 @@ describe('a late result', () => {
 });
 
 test('a retry after a timeout waits for busy slots, and fails once they all hang', () => {
-  const fleet = fleetIn(3);
+  const fleet = fleetIn();
   fleet.join('a', { slots: 2 });
   const id = fleet.running('a', { runTimeoutMs: 10 });
   const other = fleet.running('a', { runTimeoutMs: 3 * HUNG_RETRY_WAIT_MS, maxRetries: 0 });

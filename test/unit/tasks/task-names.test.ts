@@ -64,7 +64,7 @@ describe('a name', () => {
       'CONFLICT',
       'CONFLICT',
     ]);
-    fleet.pass(15 * 86_400_000);
+    fleet.pass(31 * 86_400_000);
     expect([fleet.state.names.size, refusalOf(submit())]).toEqual([0, 'accepted']);
   });
 

@@ -35,7 +35,6 @@ const sampleOf = (value: ValueKind) =>
 
 function fleetAt(format: number) {
   const fleet = new Harness({ formatMax: format });
-  if (format > 2) fleet.emit({ type: 'format.raised', format });
   return fleet;
 }
 

@@ -383,9 +383,8 @@ it('a voter without weight decides nothing', () => {
   expect(fleet.proposal(id).status).toBe('approved');
 });
 
-it('in format 3, the idempotency key of a proposal lives until its window after the decision', () => {
+it('the idempotency key of a proposal lives until its window after the decision', () => {
   const fleet = new Harness({ idempotencyWindowMs: 100 });
-  fleet.emit({ type: 'format.raised', format: 3 });
   fleet.join('a');
   const key = { key: 'budget', digest: 'body', isIdempotency: true } as const;
   const proposeAfter = (ms: number) => {

@@ -9,7 +9,6 @@ import { accept, Harness, proposalOf } from '../support/harness.ts';
 
 function opened() {
   const fleet = new Harness();
-  if (fleet.state.format < formatFor.panels) fleet.emit({ type: 'format.raised', format: formatFor.panels });
   for (const id of ['ada', 'bob', 'edr']) fleet.join(id, { capabilities: ['dns'] });
   const panel = { seats: ['dns', 'edr'], needs: 2, choices: ['a', 'b'] };
   const id = accept(decidePropose(fleet, proposalOf({ panel, hasFleet: false }), { key: 'k', digest: 'd' }));

@@ -124,7 +124,6 @@ test.each([true, false])(
   'a late heartbeat aborts a deferred attempt unless it holds results (%s)',
   (isHeld) => {
     const fleet = new Harness();
-    fleet.emit({ type: 'format.raised', format: formatFor.heldResults });
     const { id: agent, incarnation } = fleet.join('a');
     const id = fleet.running('a');
     fleet.report(id, { ...deferralOf(id), retryLater: { afterMs: 1, isHeld } });

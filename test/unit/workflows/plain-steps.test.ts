@@ -29,8 +29,7 @@ const steps = fc
 /** Takes each commit from the agent to the state, and returns what every stage has made of it. */
 function stagesOf(commits, format, isShort) {
   const steered = (fields) => (isShort ? fields : { ...fields, further: undefined });
-  const fleet = new WaitingHarness({ keptBytesMax: 4_000 });
-  if (format > fleet.state.format) fleet.emit({ type: 'format.raised', format });
+  const fleet = new WaitingHarness({ keptBytesMax: 4_000, firstFormat: format });
   const id = fleet.running('ada');
   const message = { data: new Uint8Array(), headers: { 'Content-Type': contentTypes.columns } };
   const reports = commits.map((values) => {

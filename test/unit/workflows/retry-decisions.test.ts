@@ -1,5 +1,6 @@
 /** Manual retries of tasks that wait: from a step, without a message, and together with children. */
 import { describe, expect, test } from 'vitest';
+import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import type { JournalEntry, NamedValue } from '../../../src/domain/workflows/workflows-model.ts';
 import type { Blame, TaskError } from '../../../src/domain/base/events.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
@@ -14,12 +15,6 @@ import { child, named, waitingTask, type WaitingHarness } from '../support/waiti
 const childFailed = { name: 'ChildFailed', message: 'a child failed' };
 
 /** A running task in a fleet of format 3, which can be raised on demand. */
-function upToDateTask(...given: Parameters<typeof waitingTask>) {
-  const running = waitingTask(...given);
-  Object.assign(running.fleet, { announcedFormat: () => 4 });
-  return running;
-}
-
 function saved(name: string, journal?: JournalEntry, kind = 'step'): NamedValue {
   return { name, kind, value: `data of ${name}`, ...(journal && { journal }) };
 }
@@ -48,7 +43,7 @@ const isInBulk = (fleet: WaitingHarness, id: TaskId) => canBeChanged(fleet.state
 
 /** A suspended task whose only child has failed. */
 function withFailedChild(...given: Parameters<typeof waitingTask>) {
-  const { fleet, id } = upToDateTask(...given);
+  const { fleet, id } = waitingTask(...given);
   fleet.suspend(id, { children: [child('pay')] });
   const pay = fleet.childOf(id, 'pay');
   fail(fleet, pay);
@@ -57,7 +52,7 @@ function withFailedChild(...given: Parameters<typeof waitingTask>) {
 
 /** A running task that has been shown three messages. */
 function withMessages() {
-  const { fleet, id } = upToDateTask();
+  const { fleet, id } = waitingTask();
   fleet.suspend(id);
   for (const data of ['one', 'two', 'three']) fleet.send(id, { data });
   fleet.followUp();
@@ -96,7 +91,7 @@ describe('a retry from a step', () => {
     ['old 2', ['old 1', 'old call', 'old call (part 1)']],
     ['old call', ['old 1']],
   ])('from %s forgets that step and everything that ended after it', (from, kept) => {
-    const { fleet, id } = upToDateTask();
+    const { fleet, id } = waitingTask();
     fleet.save(id, { values: history });
     fail(fleet, id);
     retry(fleet, id, { from });
@@ -104,7 +99,7 @@ describe('a retry from a step', () => {
   });
 
   test('accepts a suspended task, and abandons only the children and votes of forgotten waits', () => {
-    const { fleet, id } = upToDateTask();
+    const { fleet, id } = waitingTask();
     const values = [
       saved('kept', { after: 0 }, 'call'),
       saved('a', { after: 0, order: 1 }),
@@ -149,7 +144,7 @@ describe('a retry from a step', () => {
   });
 
   test('knows the step that threw, and lists the steps for an unknown name', () => {
-    const { fleet, id } = upToDateTask();
+    const { fleet, id } = waitingTask();
     fleet.save(id, { values: [saved('a', { after: 0, order: 1 })] });
     fail(fleet, id, { step: 'b' });
     expect(refusal(fleet, id, { from: 'c' })).toMatch(/^INVALID: from must name .* its steps are a, b$/);
@@ -159,7 +154,7 @@ describe('a retry from a step', () => {
   });
 
   test('counts generations, also of a task that has saved nothing', () => {
-    const { fleet, id } = upToDateTask();
+    const { fleet, id } = waitingTask();
     const generations = [{}, { fresh: true }, { skip: true }, { from: 'a' }].map((request) => {
       fail(fleet, id, { step: 'a' });
       retry(fleet, id, request);
@@ -171,7 +166,7 @@ describe('a retry from a step', () => {
   test.each([named('only'), { idempotencyKey: 'once' }])(
     'lets a child with %j be submitted again',
     (given) => {
-      const { fleet, id } = upToDateTask();
+      const { fleet, id } = waitingTask();
       const changes = { values: [saved('pay', { after: 0 }, 'call')], children: [child('pay', given)] };
       fleet.suspend(id, changes);
       fail(fleet, fleet.childOf(id, 'pay'));
@@ -197,7 +192,7 @@ describe('a retry from a step', () => {
 
 describe('a stored failure', () => {
   test('is final, and only a retry with from or fresh is accepted', () => {
-    const { fleet, id } = upToDateTask({ maxRetries: 5 });
+    const { fleet, id } = waitingTask({ maxRetries: 5 });
     const blame = { step: 'ship', isStored: true } as const;
     fleet.report(id, { kind: 'failed', error: { message: 'no stock' }, isFinal: false, blame });
     expect([fleet.statusOf(id), isInBulk(fleet, id)]).toEqual(['failed', false]);
@@ -208,7 +203,7 @@ describe('a stored failure', () => {
   });
 
   test('does not hinder the retry of a task that has expired since', () => {
-    const { fleet, id } = upToDateTask({ options: { expiresMs: 100 } });
+    const { fleet, id } = waitingTask({ options: { expiresMs: 100 } });
     fail(fleet, id, { step: 'ship', isStored: true });
     retry(fleet, id, { fresh: true });
     fleet.pass(100);
@@ -237,7 +232,7 @@ describe('skip', () => {
   });
 
   test('after ChildFailed drops only the results of children that cannot be retried', () => {
-    const { fleet, id } = upToDateTask();
+    const { fleet, id } = waitingTask();
     fleet.suspend(id, { children: [child('done'), child('failed'), child('cancelled')] });
     fleet.runs(fleet.childOf(id, 'done'));
     fail(fleet, fleet.childOf(id, 'failed'));
@@ -252,7 +247,7 @@ describe('skip', () => {
   });
 
   test('is refused if it would repeat the steps of a child that has a stored failure', () => {
-    const { fleet, id } = upToDateTask();
+    const { fleet, id } = waitingTask();
     fleet.suspend(id, { children: [child('saga')] });
     fail(fleet, fleet.childOf(id, 'saga'), { isStored: true });
     fail(fleet, id, undefined, childFailed);
@@ -320,7 +315,7 @@ describe('a failed child', () => {
   );
 
   test('is skipped in bulk if a higher ancestor has gone on', () => {
-    const { fleet, id: top } = upToDateTask();
+    const { fleet, id: top } = waitingTask();
     fleet.suspend(top, { children: [child('middle')] });
     const middle = fleet.childOf(top, 'middle');
     fleet.assign(middle, 'ada');
@@ -347,7 +342,8 @@ describe('a failed child', () => {
   });
 
   test('that was retried in format 3 gives its parent the result in format 4', () => {
-    const { fleet, id, pay } = withFailedChild();
+    const { fleet, id, pay } = withFailedChild({}, { firstFormat: 3 });
+    Object.assign(fleet, { announcedFormat: () => FORMAT_LATEST });
     fail(fleet, id);
     fleet.emit({ type: 'task.retried', id: pay });
     fleet.runs(pay, 'paid');

@@ -1,5 +1,6 @@
 /** The rules of saving, suspending, children and messages. */
 import { describe, expect, test } from 'vitest';
+import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { decideFollowUps } from '../../../src/domain/tasks/decide-follow-ups.ts';
 import { decideDeath } from '../../../src/domain/members/decide-members.ts';
 import type { ProposalId } from '../../../src/domain/base/ids.ts';
@@ -64,9 +65,8 @@ describe('saving', () => {
     expect(fleet.save(id, { values: [value('0'), value('8', 10 * KIB)] })).toBe('recorded');
   });
 
-  test('a task keeps 256 MiB in format 4, of which 16 MiB without a value stream', () => {
+  test('a task keeps 256 MiB, of which 16 MiB without a value stream', () => {
     const { fleet, id } = waitingTask();
-    fleet.emit({ type: 'format.raised', format: 4 });
     expect(fleet.save(id, { values: many(2, (name) => value(name, 7 * KIB * KIB)) })).toBe('recorded');
     expect(fleet.save(id, { values: [value('2', 3 * KIB * KIB)] })).toBe('TOO_LARGE');
     fleet.emit({ type: 'values.opened', stream: 'one' });
@@ -237,34 +237,43 @@ describe('children', () => {
     expect(fleet.statusOf(b)).toBe('cancelled');
   });
 
-  test('a result outlives its child, and a child that is retried reports once', () => {
-    const { fleet, id } = waitingTask();
-    fleet.suspend(id, { children: [child('a'), child('b')] }, { children: 'none' });
-    const [a, b] = [fleet.childOf(id, 'a'), fleet.childOf(id, 'b')];
-    fleet.runs(a, 'result');
-    fleet.assign(b, 'ada');
-    fleet.failed(b, true);
-    accept(decideRetry(fleet, b));
-    fleet.runs(b);
-    fleet.pass(2 * DAY);
-    expect(fleet.state.tasks.has(a)).toBe(false);
-    expect(fleet.mailOf(id)).toMatchObject([
-      { result: 'result' },
-      { status: 'failed', error: { message: 'broke' } },
-    ]);
-  });
+  test.each([
+    [FORMAT_LATEST, { status: 'completed' }],
+    [3, { status: 'failed', error: { message: 'broke' } }],
+  ])(
+    'in format %i a result outlives its child, and a child that is retried reports once',
+    (formatMax, end) => {
+      const { fleet, id } = waitingTask({}, { formatMax });
+      fleet.suspend(id, { children: [child('a'), child('b')] }, { children: 'none' });
+      const [a, b] = [fleet.childOf(id, 'a'), fleet.childOf(id, 'b')];
+      fleet.runs(a, 'result');
+      fleet.assign(b, 'ada');
+      fleet.failed(b, true);
+      accept(decideRetry(fleet, b));
+      fleet.runs(b);
+      fleet.pass(2 * DAY);
+      expect(fleet.state.tasks.has(a)).toBe(false);
+      expect(fleet.mailOf(id)).toMatchObject([{ result: 'result' }, end]);
+    },
+  );
 
-  test('a result that does not fit arrives as TOO_LARGE, even in a full mailbox', () => {
-    const { fleet, id } = waitingTask();
-    fleet.suspend(id, { children: many(9, child) });
-    for (let i = 0; i < 1_000; i += 1) accept(fleet.send(id));
-    const ids = many(9, (key) => fleet.childOf(id, key));
-    for (const each of ids) fleet.runs(each, 'x'.repeat(250 * KIB));
-    expect(fleet.mailOf(id).slice(-2)).toMatchObject([
-      { status: 'completed' },
-      { status: 'failed', id: ids[8], error: { code: 'TOO_LARGE' } },
-    ]);
-  });
+  test.each([
+    [FORMAT_LATEST, 66],
+    [3, 9],
+  ])(
+    'in format %i a result that does not fit arrives as TOO_LARGE, even in a full mailbox',
+    (formatMax, count) => {
+      const { fleet, id } = waitingTask({}, { formatMax });
+      fleet.suspend(id, { children: many(count, child) });
+      for (let i = 0; i < 1_000; i += 1) accept(fleet.send(id));
+      const ids = many(count, (key) => fleet.childOf(id, key));
+      for (const each of ids) fleet.runs(each, 'x'.repeat(250 * KIB));
+      expect(fleet.mailOf(id).slice(-2)).toMatchObject([
+        { status: 'completed' },
+        { status: 'failed', id: ids.at(-1), error: { code: 'TOO_LARGE' } },
+      ]);
+    },
+  );
 
   test('the end of a cancelled child is not reported, even if it came first', () => {
     const { fleet, id } = waitingTask();
