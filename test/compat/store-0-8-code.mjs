@@ -94,7 +94,7 @@ export function userCode({ noteStep, noteEffect }) {
     noteEffect(`${name} watches`, { attemptToken, frame: saved.frame });
     await once(signal, 'abort');
   });
-  const reboot = fromPromise(async ({ input }) => noteEffect(`${input} reboots`));
+  const reboot = fromPromise(async ({ input }) => noteEffect(`${String(input)} reboots`));
   const gateway = {
     context: ({ input }) => ({ name: input }),
     initial: 'idle',
@@ -178,7 +178,7 @@ export function sourcesOf(fleetName, types) {
       stream: `${name.toUpperCase()}-${fleetName}`,
       route: ({ json }) => ({
         to: { type: types.account, name },
-        message: { type: 'pay', argument: `${json()}` },
+        message: { type: 'pay', argument: String(json()) },
         carried: { tenant: name },
       }),
       ...options,

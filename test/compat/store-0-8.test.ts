@@ -55,7 +55,8 @@ describe.each(['whole', 'purged'])('fleet %s', (fleetName) => {
   const expectDaemon = async (name, agent) => {
     await expectEffect(`${name} watches`, { agent, frame: name });
     const [, earlierToken] = was.ran[`${name} watches when made`];
-    expect(effects.find(({ what }) => what === `${name} watches`).attemptToken).toBeGreaterThan(earlierToken);
+    const { attemptToken } = effects.find(({ what }) => what === `${name} watches`);
+    expect(attemptToken).toBeGreaterThan(earlierToken);
   };
 
   beforeAll(() => {

@@ -1,6 +1,5 @@
 /** The leader's decision to end an idle actor, when a call comes in the same entry. */
 import { expect, test } from 'vitest';
-import { formatFor } from '../../../src/domain/base/format-table.ts';
 import { named, waitingTask } from '../support/waiting-harness.ts';
 
 function suspended(changes: object) {

@@ -4,7 +4,6 @@ import { decideBallot, decidePropose } from '../../../src/domain/votes/decide-pr
 import { decideSeat } from '../../../src/domain/votes/decide-seats.ts';
 import { votesModel } from '../../../src/domain/votes/votes-model.ts';
 import { Fields } from '../../../src/domain/base/fields.ts';
-import { formatFor } from '../../../src/domain/base/format-table.ts';
 import { accept, Harness, proposalOf } from '../support/harness.ts';
 
 function opened() {
