@@ -200,6 +200,23 @@ describe
       const refused = await refusal({ servers: url.replace('nats:', 'tls:') });
       expect(refused).toMatchObject({ code: 'NO_NATS', message: expect.stringContaining('TLS with tls:') });
     });
+
+    test('takes a falsy tls as not given', async () => {
+      const plain = await serverWith('');
+      const offering = await serverWith(`${block()}\nallow_non_tls: true`);
+      for (const tls of [false, 0, '']) {
+        expect(await work({ servers: plain.url, tls })).toBe('done!');
+        const required = await refusal({ servers: plain.url.replace('nats:', 'tls:'), tls });
+        expect(required).toMatchObject({
+          code: 'NO_NATS',
+          message: expect.stringContaining('TLS with tls:'),
+        });
+        // Only a client that takes the offer can notice that it does not know the server's authority.
+        const offered = await refusal({ servers: offering.url, tls });
+        expect(offered).toMatchObject({ code: 'NO_NATS', message: expect.stringMatching(/^TLS with nats:/) });
+      }
+      expect(await work({ servers: offering.url, tls: null })).toBe('done!');
+    });
   });
 
 test('reaches a ledger in another JetStream domain through a leaf node', async () => {

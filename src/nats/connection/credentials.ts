@@ -46,7 +46,10 @@ export interface NatsAuth {
   readonly jwt?: string | undefined;
   /** An authenticator from the `nats` package, which answers the server's challenge. */
   readonly authenticator?: ConnectionOptions['authenticator'] | undefined;
-  /** TLS options, with certificates as files or text. `{}` requires TLS and null disables it. Default: as the server requires. */
+  /**
+   * TLS options, with certificates as files or text. `{}` requires TLS and null disables it. `false`, `0` and `''` count as not given.
+   * Default: TLS is used if the server offers it, and `tls://` requires it.
+   */
   readonly tls?: ConnectionOptions['tls'] | undefined;
 }
 
@@ -60,7 +63,9 @@ export function libraryAuth(auth: NatsAuth): LibraryAuth {
     throw invalidField(second, `must not be given with ${first}: use one authentication method`);
   if (auth.pass !== undefined && auth.user === undefined) throw invalidField('pass', 'needs a user');
   if (auth.jwt !== undefined && auth.nkey === undefined) throw invalidField('jwt', 'needs its matching nkey');
-  const { authenticator = authenticatorOf(auth), token, user, pass, tls } = auth;
+  const { authenticator = authenticatorOf(auth), token, user, pass } = auth;
+  // JavaScript programs write `tls: isProduction && {…}`. Such a falsy value must not replace the requirement of a `tls://` address.
+  const tls = auth.tls === null ? null : auth.tls || undefined;
   const readTls = tls === undefined || tls === null ? undefined : tlsReader(tls);
   return given({ authenticator, token, user, pass, tls, readTls });
 }
