@@ -368,10 +368,8 @@ export class Chat implements Conversation {
       async (): Promise<unknown> => {
         const isStopped = turn.stop.signal.aborted;
         this.closeRound(former?.round, { endsTurn: true });
-        this.#showEnd(
-          failure ?? this.#reportUndecided(),
-          fixed === undefined ? turn.rounds.at(-1)?.finishReason : 'stop',
-        );
+        if (failure === null) this.#warnOfUndecided();
+        this.#showEnd(failure, fixed === undefined ? turn.rounds.at(-1)?.finishReason : 'stop');
         if (!isStopped && failure === null && former === null) return null;
         const end: EarlyEnd = {
           isFailed: !isStopped && failure !== null && !isOutage(failure.error),
@@ -409,18 +407,16 @@ export class Chat implements Conversation {
   }
 
   /**
-   * Warns if the answer ends with a hosted tool's request and no option says who decides. Returns the error for the pages, unless the
-   * handler keeps its own list of messages, to which it may add the decision in a later turn.
+   * Warns if the answer ends with a hosted tool's request and no option says who decides. The pages get no error, because the handler
+   * may give its decision to the model in a later turn.
    */
-  #reportUndecided(): Failure {
+  #warnOfUndecided(): void {
     const { latestCall, rounds } = this.#turn;
     if (
-      latestCall?.options.hostedApprovals !== undefined ||
-      !hasUndecidedRequest(rounds.at(-1)?.content ?? [])
+      latestCall?.options.hostedApprovals === undefined &&
+      hasUndecidedRequest(rounds.at(-1)?.content ?? [])
     )
-      return null;
-    this.#journal.warnOnce('hostedApprovals', UNDECIDED);
-    return this.#options.history === undefined ? null : { error: new Error(UNDECIDED) };
+      this.#journal.warnOnce('hostedApprovals', UNDECIDED);
   }
 
   #showEnd(failure: Failure, finishReason: string | undefined): void {

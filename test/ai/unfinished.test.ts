@@ -324,7 +324,7 @@ describe("a hosted tool's approval", () => {
   });
 
   test.each([
-    [undefined, { history: [] }, 'error', 1],
+    [undefined, { history: [] }, 'finish', 1],
     [undefined, {}, 'finish', 1],
     [false, { history: [] }, 'finish', 0],
   ])(
