@@ -138,16 +138,21 @@ def refuse_with_response():
     raise requests.HTTPError(response=types.SimpleNamespace(status_code=409, headers={}, text="sold out"))
 
 
-def test_the_body_of_a_response_is_empty_and_cannot_be_searched_or_parsed(warned):
+def test_the_body_of_a_response_is_empty_and_cannot_be_parsed(warned):
     response = again(again(raised(refuse_with_response))).response
     assert warned() == []
     assert [response.text, response.content, response.text, response.content] == ["", b"", "", b""]
     assert [each.split()[0] for each in warned()] == ["text", "content"]
-    for part, body in [("sold out", response.text), (b"sold out", response.content)]:
-        with pytest.raises(AttributeError, match="inside the step"):
-            assert part not in body
     with pytest.raises(ValueError, match="read json inside the step"):
         response.json()
+
+
+@pytest.mark.parametrize(("name", "part"), [("text", "sold out"), ("content", b"sold out")])
+def test_a_search_in_the_body_of_a_response_finds_nothing_and_warns(warned, name, part):
+    response = again(raised(refuse_with_response)).response
+    assert part not in getattr(response, name)
+    [warning] = warned()
+    assert warning.startswith(name) and "a search finds nothing" in warning
 
 
 def test_a_handler_can_pass_the_empty_body_on(app, serve, fleet):

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterator, Mapping
-from typing import Any, NoReturn
+from typing import Any
 
 from ._losses import warn_once
 
@@ -47,18 +47,6 @@ class BodyNotStored(AttributeError, ValueError):
     """The error of `json()`. Callers already catch `ValueError` there, for a body that is not JSON."""
 
 
-class _EmptyText(str):
-    """Lets a handler describe its error. A search raises, since the handler would decide by a wrong answer."""
-
-    def __contains__(self, part: object) -> NoReturn:
-        raise AttributeError(_not_stored("text"))
-
-
-class _EmptyContent(bytes):
-    def __contains__(self, part: object) -> NoReturn:
-        raise AttributeError(_not_stored("content"))
-
-
 class Response:
     def __init__(self, stored: dict[str, Any]) -> None:
         vars(self).update({name: stored[name] for name in _STATUS_NAMES if name in stored})
@@ -72,8 +60,10 @@ class Response:
     def __getattr__(self, name: str) -> str | bytes:
         if name not in ("text", "content"):
             raise (BodyNotStored if name == "json" else AttributeError)(_not_stored(name))
-        warn_once("a stored response", name, "is empty, since the body is not stored; read it inside the step")
-        return _EmptyText() if name == "text" else _EmptyContent()
+        # An error here would arise in the handler's `except`, and keep it from compensating.
+        problem = "is empty and a search finds nothing in it, since the body is not stored; read it inside the step"
+        warn_once("a stored response", name, problem)
+        return "" if name == "text" else b""
 
     def __repr__(self) -> str:
         return f"<Response [{vars(self).get('status_code', vars(self).get('status'))}]>"
