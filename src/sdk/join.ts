@@ -25,6 +25,14 @@ import { Takeover } from './agent/takeover.ts';
 import { processWarmUp } from './agent/warm-up.ts';
 
 /**
+ * The type of `joinFleet` is that of a method, because TypeScript compares the parameters of methods in both directions. So a program's
+ * wrapper or mock that takes the narrower `JoinOptions` fits `typeof joinFleet`. It would fit neither a function nor its overloads.
+ */
+export interface JoinsFleet {
+  joinFleet(options: PanelJoinOptions): Promise<Agent>;
+}
+
+/**
  * Joins a fleet as an agent, and resolves once the agent is a member. The first agent creates the fleet, unless
  * another waits for its ledger. While there is no leader,
  * the call waits and logs warnings. With `joinTimeoutMs` it gives up and throws a retryable error: `NO_LEADER`, `TIMEOUT`,
@@ -33,9 +41,7 @@ import { processWarmUp } from './agent/warm-up.ts';
  * Also throws `INVALID`, listing every invalid option; `NO_NATS` if it cannot connect; and `ID_TAKEN` if another live process has
  * this id. If this process already has an agent with the id (hot reload), the old agent leaves first and ends with `REPLACED`.
  */
-export function joinFleet(options: PanelJoinOptions): Promise<Agent> {
-  return joinOnServer(options, { isLocal: false });
-}
+export const joinFleet: JoinsFleet['joinFleet'] = (options) => joinOnServer(options, { isLocal: false });
 
 /**
  * `isLocal`: the server is that of `conclave up`, which starts a new fleet whoever still waits for the previous one. `probesOption` is what

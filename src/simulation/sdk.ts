@@ -27,6 +27,7 @@ import {
   type JoinOptions,
   type PanelJoinOptions,
 } from '../sdk/options/options.ts';
+import type { JoinsFleet } from '../sdk/join.ts';
 import { handlersOf } from '../sdk/options/handlers.ts';
 import { plainAwait, type Awaiter } from '../sdk/requests/awaiter.ts';
 import { subjectsOf } from '../wire/subjects.ts';
@@ -103,7 +104,7 @@ const names: NamesOf<SimulationOptions> = {
 /** What `simulateFleet` returns. Later releases may add members. */
 export interface StreamSimulation extends Simulation {
   /** Works as on NATS, but does not handle the real process's signals. */
-  readonly joinFleet: (options: PanelJoinOptions) => Promise<Agent>;
+  readonly joinFleet: JoinsFleet['joinFleet'];
   /** The stream of this name, from which sources read. It is created unless it exists. */
   readonly stream: (name: string) => SimulatedUserStream;
 }

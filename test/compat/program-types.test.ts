@@ -4,10 +4,12 @@ import { expect, test } from 'vitest';
 import {
   defaultSettings,
   defineTask,
+  type Agent,
   type EventKind,
   type EventPattern,
   type GivenSettings,
   type Handler,
+  type joinFleet,
   type JoinOptions,
   type OutcomeView,
   type ProposalInput,
@@ -95,4 +97,16 @@ test('a program for 0.2.0 still works', async () => {
   expect(outcome.result).toBe(42);
   await simulation.pass(100);
   expect(heard).toEqual(['task.completed']);
+});
+
+test('a program for 0.7.0 can replace joinFleet with a function that takes JoinOptions', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const withSlots = (options: JoinOptions): Promise<Agent> => simulation.joinFleet({ ...options, slots: 3 });
+  const join: typeof joinFleet = withSlots;
+  const simulated: typeof simulation = { ...simulation, joinFleet: withSlots };
+  const { fleet } = await join({ id: 'ada' });
+  // The voters of a panel are still accepted.
+  await simulated.joinFleet({ id: 'bob', vote: () => ({ choice: 'refund' }) });
+  await simulation.pass(1_000);
+  expect((await fleet.agents()).map(({ slots }) => slots)).toEqual([3, 3]);
 });
