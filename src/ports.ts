@@ -452,6 +452,18 @@ export interface StreamTraits {
   readonly removesBy?: string;
   /** The subjects that it takes. Absent if its messages can have others. */
   readonly subjects?: readonly string[];
+  /** Absent if no limit makes it drop messages. */
+  readonly limits?: StreamLimits;
+}
+
+/** The limits at which a stream drops its oldest messages, and what it holds now. A limit at which it refuses new ones is left out. */
+export interface StreamLimits {
+  readonly messages: number;
+  readonly bytes: number;
+  readonly messagesMax?: number;
+  readonly perSubjectMax?: number;
+  readonly bytesMax?: number;
+  readonly ageMsMax?: number;
 }
 
 export interface UserStreamFacts extends StreamTraits {

@@ -1,6 +1,12 @@
 /** Words the progress of a source, for the status and for explanations. */
 import { grouped } from './grouped.ts';
 
+interface MissedSequences {
+  readonly version: number;
+  readonly first: number;
+  readonly last: number;
+}
+
 interface SourceProgress {
   readonly state: string;
   readonly stream: string | null;
@@ -8,10 +14,19 @@ interface SourceProgress {
   readonly lag: number | null;
   readonly refused: number;
   readonly skipped?: number;
+  readonly missed?: readonly MissedSequences[] | undefined;
 }
 
 /** `reading, at sequence 1200 of DEVICES, 3 messages behind, 1 refused` */
-export function sourceText({ state, stream, position, lag, refused, skipped }: SourceProgress): string {
+export function sourceText({
+  state,
+  stream,
+  position,
+  lag,
+  refused,
+  skipped,
+  missed = [],
+}: SourceProgress): string {
   const parts = [
     state,
     position === null ? 'no position yet' : `at sequence ${position} of ${stream ?? 'its stream'}`,
@@ -20,5 +35,9 @@ export function sourceText({ state, stream, position, lag, refused, skipped }: S
     parts.push(lag === 0 ? 'caught up' : `${grouped(lag)} ${lag === 1 ? 'message' : 'messages'} behind`);
   if (refused > 0) parts.push(`${grouped(refused)} refused`);
   if (skipped !== undefined) parts.push(`${grouped(skipped)} skipped`);
-  return parts.join(', ');
+  return [...parts, ...missed.map(missedText)].join(', ');
+}
+
+export function missedText({ version, first, last }: MissedSequences): string {
+  return `version ${version} has missed ${first === last ? `sequence ${first}` : `sequences ${first} to ${last}`}`;
 }

@@ -135,6 +135,20 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     tests: of('sources/deployments', 'no other change takes over'),
   },
   {
+    breaks: 'the former version reads while the wider one restarts',
+    file: 'src/sdk/sources/driver.ts',
+    find: 'while (!(await isNearLimit()))',
+    replace: 'while (false)',
+    tests: of('sources/departures', 'nothing is missed if the wider version'),
+  },
+  {
+    breaks: 'a new leader ends the wait before the wider version can join',
+    file: 'src/domain/sources/departures.ts',
+    find: 'Math.max(wait.until, leaderSince + REJOIN_MS)',
+    replace: 'wait.until',
+    tests: of('sources/departures', 'an agent that could not join for lack of a leader is still awaited'),
+  },
+  {
     breaks: 'a source waits for work that needs its later messages',
     file: 'src/domain/sources/own-backlog.ts',
     find: 'at - shrunkAt >= SHRUNK_WITHIN_MS',

@@ -191,7 +191,10 @@ export const formatTable = [
   {
     format: 9,
     release: '0.9.0',
-    adds: {},
+    adds: {
+      sourceDepartures:
+        "a source's wait for its wider version, and the sequences that this version has missed",
+    },
   },
 ] as const satisfies readonly FormatRow[];
 

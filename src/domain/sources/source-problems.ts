@@ -3,7 +3,15 @@ import type { TaskError } from '../base/task-error.ts';
 import { commandText } from '../base/work-problems.ts';
 
 /** The source continues by itself once such a cause is gone. */
-export type WaitCause = 'missing' | 'forbidden' | 'retention' | 'unavailable' | 'full' | 'format' | 'paused';
+export type WaitCause =
+  | 'missing'
+  | 'forbidden'
+  | 'retention'
+  | 'unavailable'
+  | 'full'
+  | 'format'
+  | 'paused'
+  | 'version';
 
 /** The causes for which a source's task fails, with the codes of its error. */
 export const stopCodes = {
@@ -57,6 +65,7 @@ export function sourceRemedy(
     full: 'let the recipient or the open tasks catch up, and retry a recipient that has failed; the messages stay in the stream',
     format: 'upgrade every electable agent, and raise any formatMax',
     paused: `end the pause with ${commandText(fleet, 'resume NAME')}`,
+    version: `start an agent of that version, or run ${commandText(fleet, 'remove AGENT')} to let the lower one read now`,
     replaced: `if it is a complete copy of the former stream, run ${seek(next)}; if it is a new stream, run ${seek('first')}, which ${repeats}`,
     trimmed: `run ${seek('first')} to accept the loss, and let the stream keep its messages longer; if it removes messages by design, set \`gaps: 'skip'\` and run ${retry}`,
     rewound: `run ${seek('SEQUENCE')} with the next sequence to read; seeking back ${repeats}`,

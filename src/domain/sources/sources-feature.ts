@@ -4,6 +4,9 @@ import type { Feature } from '../base/feature.ts';
 import { isSourceTask } from '../base/source.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
+import { ranVersion } from '../versions/task-versions.ts';
+import { waitTimers } from './departures.ts';
+import { absenceAfterCommit, missedAfterSeek } from './missed-ranges.ts';
 import { stopOf } from './source-problems.ts';
 import { continuesPosition, type StoredSource } from './sources-model.ts';
 import { given } from '../base/fields.ts';
@@ -13,7 +16,8 @@ export const sourcesFeature: Feature<'sources'> = {
   apply: {
     'source.advanced': (state, event) => {
       const { id, after, stream, created, position, refusedInRow, lastRead } = event;
-      const { lastRead: _, origin: earlier, ...source } = present(state.sources.get(id), 'source ', id);
+      const stored = present(state.sources.get(id), 'source ', id);
+      const { lastRead: _, origin: earlier, departure: __, ...source } = stored;
       // An agent of release 0.7.0 names no origin. After a seek, its keys derive from the stream that it has found.
       const origin = event.origin ?? (after === null ? undefined : earlier);
       const skipped = event.skipped === undefined ? undefined : (source.skipped ?? 0) + event.skipped;
@@ -26,22 +30,36 @@ export const sourcesFeature: Feature<'sources'> = {
         refusedInRow,
         refused,
         ...given({ origin, lastRead, skipped }),
+        ...absenceAfterCommit(stored, event, ranVersion(state.tasks.peek(source.task) ?? {})),
       });
     },
     'source.moved': (state, { id, stream, position }) => {
-      const { lastRead: _, ...source } = present(state.sources.get(id), 'source ', id);
+      const stored = present(state.sources.get(id), 'source ', id);
+      const { lastRead: _, missed: __, ...source } = stored;
+      const missed = missedAfterSeek(stored, stream, position);
       const hasOrigin = state.format >= formatFor.sourceOrigins;
       const first = hasOrigin &&
         source.stream !== null &&
         source.created !== null && { origin: { stream: source.stream, created: source.created } };
-      state.sources.set(id, { ...first, ...source, stream, position, created: null, since: state.at });
+      state.sources.set(id, {
+        ...first,
+        ...source,
+        stream,
+        position,
+        created: null,
+        since: state.at,
+        ...given({ missed }),
+      });
     },
     'source.versioned': ({ sources }, { id, takeover, fallback }) => {
       const { takeover: _, fallback: __, ...source } = present(sources.get(id), 'source ', id);
       sources.set(id, { ...source, ...given({ takeover, fallback }) });
     },
+    'source.departed': (state, { id, version, wait }) =>
+      update(state, id, { departure: { version, ...given({ wait }) } }),
     'source.removed': (state, { id }) => void state.sources.delete(id),
   },
+  timers: [waitTimers],
   checkState: ({ sources, tasks }, check) => {
     for (const { name, task: id, created, position, stop } of sources.values()) {
       check(created === null || typeof position === 'number', `source ${name} has read without a position`);
@@ -68,7 +86,7 @@ export const sourcesFeature: Feature<'sources'> = {
 export function noteSourceStarted({ sources, at }: FleetState, { spec }: Task): void {
   const name = spec.type;
   const { stream = null, created = null, position = null, since = at, refused = 0 } = sources.get(name) ?? {};
-  const { origin, lastRead, skipped } = sources.get(name) ?? {};
+  const { origin, lastRead, skipped, departure, missed } = sources.get(name) ?? {};
   sources.set(name, {
     name,
     task: spec.id,
@@ -79,7 +97,7 @@ export function noteSourceStarted({ sources, at }: FleetState, { spec }: Task): 
     refusedInRow: 0,
     refused,
     stop: null,
-    ...given({ origin, lastRead, skipped }),
+    ...given({ origin, lastRead, skipped, departure, missed }),
   });
 }
 

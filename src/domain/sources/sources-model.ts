@@ -1,7 +1,7 @@
 /** The position of each source. It is stored by name and not in a task, so that it survives whatever happens to the task. */
 import { defineModel } from '../base/feature-model.ts';
 import { formatFor } from '../base/format-table.ts';
-import type { TaskId } from '../base/ids.ts';
+import type { AgentId, TaskId } from '../base/ids.ts';
 import type { Asked } from '../base/request-fields.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
@@ -37,7 +37,27 @@ export interface SourceVersions {
   readonly fallback?: { readonly version: number; readonly attempt: number };
 }
 
-/** The optional fields are of format 8. */
+/** The source reads nothing, because this agent may be restarting. */
+export interface DepartureWait {
+  readonly agent: AgentId;
+  /** Ledger time. */
+  readonly until: number;
+}
+
+/** A version that had taken over has gone, and has committed nothing since: see `departures.ts`. */
+interface SourceDeparture {
+  readonly version: number;
+  readonly wait?: DepartureWait;
+}
+
+/** A lower version has passed the sequences from `first` to `last`, without the subjects that `version` has added. */
+interface MissedRange {
+  readonly version: number;
+  readonly first: number;
+  readonly last: number;
+}
+
+/** The optional fields are of format 8, unless they name another. */
 export interface StoredSource extends SourceVersions {
   readonly name: string;
   /** The only task that may advance it. It may have ended, or have been dropped. */
@@ -61,6 +81,10 @@ export interface StoredSource extends SourceVersions {
   readonly lastRead?: MessageMark;
   /** How many removed sequences it has passed at the stream's start. */
   readonly skipped?: number;
+  /** Format 9. */
+  readonly departure?: SourceDeparture;
+  /** Oldest first, and never empty. Format 9. */
+  readonly missed?: readonly MissedRange[];
 }
 
 /** What one commit does to the position. */
@@ -89,6 +113,8 @@ export interface SourceEvents {
   } & Asked;
   /** Replaces both fields. */
   'source.versioned': { readonly id: string } & SourceVersions;
+  /** Replaces `departure`. */
+  'source.departed': { readonly id: string } & SourceDeparture;
   'source.removed': { readonly id: string } & Asked;
 }
 
@@ -122,6 +148,16 @@ export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
         detail: null,
       }),
     },
+    'source.departed': {
+      about: 'source',
+      kind: null,
+      format: formatFor.sourceDepartures,
+      describe: ({ id, version, wait }) => ({
+        tone: 'plain',
+        text: `source ${id} ${wait === undefined ? 'does not wait' : 'waits'} for version ${version}`,
+        detail: null,
+      }),
+    },
     'source.moved': { about: 'source', kind: 'source.moved', says: 'was moved to another position' },
     'source.removed': { about: 'source', kind: 'source.removed', says: 'was removed' },
   },
@@ -143,6 +179,8 @@ export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
         skipped: column.added(),
         takeover: column.added(),
         fallback: column.added(),
+        departure: column.added(),
+        missed: column.added(),
       }),
       copy: 'shared',
     }),

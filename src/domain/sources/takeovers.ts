@@ -1,8 +1,9 @@
 /**
  * Moves a source to a higher version that only adds subjects, since the lower one would pass over their messages for good.
  *
- * Such a takeover is provisional while agents of the former version remain: the source returns to them if the new ones leave. Afterwards
- * the rule of all tasks applies, by which no lower version gets it.
+ * Such a takeover is provisional while agents of the former version remain: the source returns to them if the new ones leave, and
+ * `departures.ts` decides how soon they read again. Afterwards the rule of all tasks applies, by which no lower version
+ * gets it.
  */
 import { coversSubject } from '../../lib/subject-filter.ts';
 import type { DecisionContext } from '../base/decision.ts';
@@ -10,6 +11,7 @@ import { readersOf, type SourceReader } from '../base/source-readers.ts';
 import { currentAttempt, isEnded, type Task } from '../base/state.ts';
 import { takeBack } from '../tasks/decide-attempts.ts';
 import { ranVersion } from '../versions/task-versions.ts';
+import { decideDeparture } from './departures.ts';
 import type { StoredSource, SourceTakeover } from './sources-model.ts';
 
 /** Call before placement. */
@@ -57,6 +59,7 @@ function settle(
     context.emit({ type: 'source.versioned', id });
   } else if (task.status === 'pending' && former === readers.at(-1)) {
     const { version } = former;
+    decideDeparture(context, task, to);
     if (ranVersion(task) > version) context.emit({ type: 'task.lowered', id: task.spec.id, version });
     context.emit({
       type: 'source.versioned',

@@ -1,9 +1,11 @@
 /** What the description of a user's stream means for a source. */
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { commonFilter } from '../../lib/subject-filter.ts';
-import type { StreamTraits } from '../../ports.ts';
+import type { StreamLimits, StreamTraits } from '../../ports.ts';
 import { isDurableVersion } from '../server/server-version.ts';
 import { numberAt, objectAt, type Json } from '../streams/jetstream-api.ts';
+
+const NANOS_PER_MS = 1_000_000;
 
 export function traitsOf(info: Json): StreamTraits {
   const [config, copying] = [objectAt(info, 'config'), objectAt(info, 'mirror')];
@@ -15,6 +17,7 @@ export function traitsOf(info: Json): StreamTraits {
   return given({
     mirror: typeof mirrored === 'string' ? { of: mirrored, isBehind } : undefined,
     removesBy: removalOf(config),
+    limits: limitsOf(config, objectAt(info, 'state')),
     subjects: isPlain && Array.isArray(subjects) ? subjects.map(String) : undefined,
   });
 }
@@ -34,6 +37,21 @@ export function safeFilters(info: Json, wanted: readonly string[]): readonly str
   if (wanted.length === 0 || (typeof version === 'string' && isDurableVersion(version))) return wanted;
   if (version === undefined && removalOf(config) !== undefined) return [];
   return wanted.length === 1 ? wanted : [wanted.reduce(commonFilter)];
+}
+
+function limitsOf(config: Json, state: Json): StreamLimits | undefined {
+  // The server writes 0 or -1 for no limit.
+  const limit = (field: string, unit = 1): number | undefined => {
+    const value = numberAt(config, field) ?? 0;
+    return value > 0 ? value / unit : undefined;
+  };
+  const limits = given({
+    ...(config['discard'] !== 'new' && { messagesMax: limit('max_msgs'), bytesMax: limit('max_bytes') }),
+    perSubjectMax: config['discard_new_per_subject'] === true ? undefined : limit('max_msgs_per_subject'),
+    ageMsMax: limit('max_age', NANOS_PER_MS),
+  });
+  if (Object.keys(limits).length === 0) return undefined;
+  return { ...limits, messages: numberAt(state, 'messages') ?? 0, bytes: numberAt(state, 'bytes') ?? 0 };
 }
 
 function removalOf(config: Json): string | undefined {

@@ -44,6 +44,7 @@ const quietMs: Readonly<Record<WaitCause, number>> = {
   unavailable: 10_000,
   full: 10_000,
   paused: Infinity,
+  version: 0,
 };
 
 export class SourceCondition {
@@ -79,8 +80,8 @@ export class SourceCondition {
     };
   }
 
-  /** Resolves when it is time to try again. */
-  async wait({ cause, text, heldBy }: Wait): Promise<void> {
+  /** Resolves when it is time to try again, which is after at most `maxMs`. */
+  async wait({ cause, text, heldBy }: Wait, maxMs = pace.maxMs): Promise<void> {
     this.throwIfOver();
     const { attempt } = this.#run;
     const { since = attempt.now(), tries = 0 } = (this.#wait?.cause === cause ? this.#wait : null) ?? {};
@@ -89,7 +90,7 @@ export class SourceCondition {
       this.#logged = cause;
       this.#warn('waits', cause, text);
     }
-    await this.sleep(backoffMs({ ...pace, failures: tries + 1, randomness: attempt.randomness() }));
+    await this.sleep(backoffMs({ ...pace, maxMs, failures: tries + 1, randomness: attempt.randomness() }));
   }
 
   /** Logs the warning, and keeps it in the status for the rest of the attempt. */

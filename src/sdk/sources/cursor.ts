@@ -17,6 +17,7 @@ import type {
 import type { SourceCondition, SourceRun } from './condition.ts';
 import { formatFor } from '../../domain/base/format-table.ts';
 import type { MessageMark, StreamOrigin } from '../../domain/sources/sources-model.ts';
+import { LimitWatch } from './limit-watch.ts';
 import { streamWarnings } from './stream-warnings.ts';
 
 /** Lets a server that has just lost the lead of the stream find that out. */
@@ -112,6 +113,17 @@ export class StreamCursor {
     this.#countedAt = now;
     const count = await this.#reader.count(this.scanned);
     if (typeof count === 'number') this.pending = count;
+  }
+
+  /** While nothing is read, the returned function tells whether the stream is about to drop an unread message. */
+  watchLimits(): () => Promise<boolean> {
+    const watch = new LimitWatch({
+      gaps: this.#run.definition.gaps,
+      scanned: this.scanned,
+      now: () => this.#run.attempt.now(),
+      lastBefore: (ageMs) => this.#ask(() => this.#reader.lastBefore(ageMs)),
+    });
+    return async () => watch.isNearLimit(await this.#describe());
   }
 
   get #name(): string {

@@ -20,6 +20,8 @@ import { formatFor } from '../../domain/base/format-table.ts';
 
 /** Messages that do not match advance the stored position at most this often. */
 const UNMATCHED_MS = 60_000;
+/** How often a source that waits for its wider version looks at the stream's limits. */
+const LIMIT_CHECK_MS = 250;
 /** The refusals that a message can cause. No other error makes it a refused one. */
 const messageFaults: readonly ErrorCode[] = [
   'INVALID',
@@ -38,11 +40,6 @@ export async function runSource(run: SourceRun): Promise<void> {
       'otherStream',
       `the position belongs to stream ${stored.stream}, but the code names ${definition.stream}`,
     );
-  if (stored.departedVersion !== undefined)
-    condition.caution({
-      text: `the agents of version ${stored.departedVersion} have left, so a lower version reads again after sequence ${stored.position ?? 0}, and skips the subjects that version ${stored.departedVersion} has added`,
-      remedy: `start an agent with version ${stored.departedVersion}, and publish the skipped messages again`,
-    });
   const reader = await host.openStream(definition);
   const leave = (): void => {
     condition.handBack();
@@ -85,6 +82,7 @@ class SourceDriver {
   async run(): Promise<never> {
     const { attempt, definition } = this.#run;
     await this.#cursor.open();
+    await this.#fallBack();
     for (;;) {
       this.#condition.throwIfOver();
       if (this.#refusedInRow >= REFUSED_IN_ROW_MAX)
@@ -107,6 +105,27 @@ class SourceDriver {
         });
       else for (const message of await this.#cursor.next()) this.#routed.push(await this.#route(message));
     }
+  }
+
+  /** If a wider version has gone, waits for it as long as the stream allows. The leader usually ends the attempt before that. */
+  async #fallBack(): Promise<void> {
+    const { departedVersion: version, awaitedAgent } = this.#run.stored;
+    if (version === undefined) return;
+    if (awaitedAgent !== undefined) {
+      const text = `version ${version} has added subjects, and its agent ${awaitedAgent} has up to two minutes to return`;
+      const isNearLimit = this.#cursor.watchLimits();
+      while (!(await isNearLimit())) {
+        await this.#condition.wait({ cause: 'version', text }, LIMIT_CHECK_MS);
+        await this.#cursor.recount();
+        this.#noteLag();
+      }
+      this.#condition.progressed();
+    }
+    const cause = awaitedAgent === undefined ? '' : ' and the stream is near a limit';
+    this.#condition.caution({
+      text: `the agents of version ${version} have left${cause}, so a lower version reads again after sequence ${this.#cursor.scanned}, and skips the subjects that version ${version} has added`,
+      remedy: `start an agent with version ${version}, and publish the skipped messages again`,
+    });
   }
 
   get #isPositionDue(): boolean {

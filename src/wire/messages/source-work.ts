@@ -26,6 +26,8 @@ export const AssignedSourceSchema = Type.Object({
       ...identityFields,
       /** The version that had taken over, and whose agents have left. */
       departedVersion: Type.Optional(Count),
+      /** The agent of that version which may return. This attempt reads only if the stream would otherwise drop messages. Format 9. */
+      awaitedAgent: Type.Optional(Type.String()),
     }),
   ),
 });

@@ -500,6 +500,19 @@ const SourceViewSchema = Closed({
   behindSince: Type.Optional(
     Time('when the stream stored the oldest message that is not done; absent if there is no known lag'),
   ),
+  awaitedVersion: Type.Optional(Count('the wider version for whose return it is waiting')),
+  missed: Type.Optional(
+    Type.Array(
+      Closed({
+        version: Count('the version that was away'),
+        first: Count('the first sequence'),
+        last: Count('the last sequence'),
+      }),
+      described(
+        'the latest ranges of sequences that a version with fewer subjects has passed; absent if none',
+      ),
+    ),
+  ),
   skipped: Type.Optional(Count("removed sequences that it has passed at the stream's start; absent if none")),
   warnings: Type.Optional(
     Type.Array(

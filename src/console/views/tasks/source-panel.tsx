@@ -1,5 +1,6 @@
 /** The parts of a task's panel that show the source which the task runs. */
 import type { ComponentChildren } from 'preact';
+import { missedText } from '../../../lib/source-text.ts';
 import type { Task } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
@@ -42,6 +43,8 @@ export function SourceFacts({ source }: { readonly source: SourceRow }) {
       </a>,
     ]);
   if (skipped !== undefined) facts.push(['Skipped', plural(skipped, 'sequence')]);
+  if (source.missed !== undefined)
+    facts.push(['Missed', capitalised(source.missed.map(missedText).join('; '))]);
   if (refused > 0)
     facts.push([
       'Refused',

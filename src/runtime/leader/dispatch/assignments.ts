@@ -14,6 +14,7 @@ import { pageOf } from './workflow-pages.ts';
 import type { WorkflowState } from '../../../domain/workflows/workflow-state.ts';
 import { isCachedAfter, isResidentAfter } from '../../../domain/workflows/cached-values.ts';
 import type { CachedValues, Cancellation } from '../../../wire/messages/workflows.ts';
+import { ranVersion } from '../../../domain/versions/task-versions.ts';
 import type { AnnouncedVersions } from '../../../domain/versions/versions.ts';
 import { instanceInputOf } from './instance-input.ts';
 import { ownTagsOf } from '../../../domain/tags/tags.ts';
@@ -139,11 +140,13 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   return Object.assign(assignment, { durable: late === undefined ? input : { ...input, late: late.name } });
 }
 
-function assignedSourceOf({ sources }: FleetState, { spec, attempt }: Task, name: string): AssignedSource {
+function assignedSourceOf({ sources }: FleetState, task: Task, name: string): AssignedSource {
   const source = sources.get(name);
-  if (source?.task !== spec.id) return { name };
-  const { stream, created, position, since, refusedInRow, origin, lastRead, fallback } = source;
-  const departedVersion = fallback?.attempt === attempt ? fallback.version : undefined;
+  if (source?.task !== task.spec.id) return { name };
+  const { stream, created, position, since, refusedInRow, origin, lastRead, fallback, departure } = source;
+  const awaitedAgent = departure?.wait?.agent;
+  const isFallback = fallback?.attempt === task.attempt && ranVersion(task) < fallback.version;
+  const departed = awaitedAgent === undefined ? (isFallback ? fallback : undefined) : departure;
   return {
     name,
     stored: {
@@ -152,7 +155,7 @@ function assignedSourceOf({ sources }: FleetState, { spec, attempt }: Task, name
       position,
       since,
       refusedInRow,
-      ...given({ origin, lastRead, departedVersion }),
+      ...given({ origin, lastRead, departedVersion: departed?.version, awaitedAgent }),
     },
   };
 }

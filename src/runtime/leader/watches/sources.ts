@@ -4,6 +4,7 @@ import { memberOf, type LedgerEvent } from '../../../domain/base/events.ts';
 import { formatFor } from '../../../domain/base/format-table.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { takeSourcesFrom } from '../../../domain/sources/decide-sources.ts';
+import { reviewWait } from '../../../domain/sources/departures.ts';
 import { OwnBacklogs } from '../../../domain/sources/own-backlog.ts';
 import { refusedAmong } from '../../../domain/sources/refused-tasks.ts';
 import { decideTakeover } from '../../../domain/sources/takeovers.ts';
@@ -38,9 +39,11 @@ export class LeaderSources implements SourceKeeper {
     this.#isFormatRaised = this.#haveMembersChanged = false;
     // An attempt keeps the format of its assignment, and that of a source never ends by itself.
     if (isFormatRaised) for (const member of members.values()) takeSourcesFrom(context, member);
-    for (const source of sources.values())
+    for (const source of sources.values()) {
       if (haveMembersChanged || tasks.peek(source.task)?.status === 'pending')
         decideTakeover(context, source);
+      if (haveMembersChanged) reviewWait(context, source.name);
+    }
   }
 
   refusalOfBacklog(context: DecisionContext, source: string): Refusal | null {

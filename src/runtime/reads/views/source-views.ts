@@ -29,11 +29,14 @@ export function sourceViews(state: FleetState, viewer: Viewer): SourceView[] {
 }
 
 export function sourceView(state: FleetState, source: StoredSource, viewer: Viewer): SourceView {
-  const { name, stream, position, refused, skipped } = source;
+  const { name, stream, position, refused, skipped, departure } = source;
   const task = state.tasks.peek(source.task);
   const attempt = task && currentAttempt(task);
   const reading = task && readingOf(task, viewer.roster);
   const warnings = reading?.warnings?.map(({ text, remedy }) => ({ text, remedy }));
+  const missed = source.missed?.map((range) => ({ ...range }));
+  const condition = conditionOf(state, source, viewer);
+  const awaitsVersion = condition.state === 'waiting' && reading?.wait?.cause === 'version';
   return {
     name,
     stream: stream ?? announcedStreamsOf(state, name)[0] ?? null,
@@ -43,8 +46,9 @@ export function sourceView(state: FleetState, source: StoredSource, viewer: View
     refusedType: refusedTypeOf(name),
     task: source.task,
     agent: attempt?.end === null ? attempt.agent : null,
-    ...conditionOf(state, source, viewer),
+    ...condition,
     ...given({ heldBy: reading?.wait?.heldBy, behindSince: reading?.behindSince, skipped, warnings }),
+    ...given({ awaitedVersion: awaitsVersion ? departure?.version : undefined, missed }),
   };
 }
 

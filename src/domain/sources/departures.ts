@@ -1,0 +1,108 @@
+/**
+ * What happens after the version that had taken a source over has gone: see `takeovers.ts`.
+ *
+ * Usually its agent only restarts, and the lower version would meanwhile pass over the added subjects for good. So the source waits. The
+ * lower version gets the task all the same, because only an agent can see that the stream is about to drop unread messages. That attempt
+ * reads nothing until then. In every other case the leader ends the wait, by taking the attempt back.
+ */
+import type { DecisionContext } from '../base/decision.ts';
+import type { TimerSource } from '../base/feature.ts';
+import { given } from '../base/fields.ts';
+import { formatFor } from '../base/format-table.ts';
+import { readersOf } from '../base/source-readers.ts';
+import { currentAttempt, type FleetState, type Member, type Task } from '../base/state.ts';
+import { takeBack } from '../tasks/decide-attempts.ts';
+import { ranVersion } from '../versions/task-versions.ts';
+import type { DepartureWait } from './sources-model.ts';
+
+const WAIT_MS = 120_000;
+/** No agent can join without a leader, so a wait does not end this soon after the start of a term. */
+const REJOIN_MS = 15_000;
+
+/** Call when no agent of `version` is left to take the source's task, before the task is lowered. */
+export function decideDeparture(context: DecisionContext, task: Task, version: number): void {
+  const { state, at } = context;
+  const { type: id } = task.spec;
+  const earlier = state.sources.get(id)?.departure;
+  if (state.format < formatFor.sourceDepartures) return;
+  // The wait for a still higher version also keeps the messages of this one.
+  if (earlier?.wait !== undefined && earlier.version > version) return;
+  const wait = wasDismissed(state, task, version)
+    ? undefined
+    : [...state.members.values()]
+        .flatMap((member) => waitFor(member, id, version) ?? [])
+        .filter(({ until }) => until > at)
+        .sort((a, b) => a.until - b.until)
+        .at(-1);
+  context.emit({ type: 'source.departed', id, version, ...given({ wait }) });
+}
+
+/** Call before placement when members have changed. It ends a wait that has lost its purpose, and extends one whose agent has only now left. */
+export function reviewWait(context: DecisionContext, name: string): void {
+  const { state } = context;
+  const { version, wait } = state.sources.get(name)?.departure ?? {};
+  if (version === undefined || wait === undefined) return;
+  const isBack = readersOf(state, name).some((each) => each.version >= version);
+  const current = isBack ? undefined : currentWait(state, name, version, wait);
+  if (current === undefined) endWait(context, name);
+  else if (current.until !== wait.until)
+    context.emit({ type: 'source.departed', id: name, version, wait: current });
+}
+
+const named = ({ id }: { readonly id: string }): string => id;
+
+export const waitTimers: TimerSource = {
+  name: 'source.wait',
+  ids: ({ sources }) => sources.keys(),
+  changedBy: { 'source.departed': named, 'source.advanced': named, 'source.removed': named },
+  dueAt: ({ sources, leaderSince }, name) => {
+    const wait = sources.get(name)?.departure?.wait;
+    return wait === undefined ? null : Math.max(wait.until, leaderSince + REJOIN_MS);
+  },
+  fire: endWait,
+};
+
+function endWait(context: DecisionContext, id: string): void {
+  const source = context.state.sources.get(id);
+  if (source?.departure?.wait === undefined) return;
+  const { takeover, departure } = source;
+  const { version } = departure;
+  context.emit({ type: 'source.departed', id, version });
+  const task = context.state.tasks.get(source.task);
+  if (task === undefined) return;
+  // The next attempt is the one that reads again, so it is the one that must warn.
+  const fallback = { version, attempt: task.attempt + 1 };
+  context.emit({ type: 'source.versioned', id, ...given({ takeover }), fallback });
+  if (currentAttempt(task)?.end === null) takeBack(context, task);
+}
+
+/** Whether an operator has retired or removed the agent on which `version` last ran the task. */
+function wasDismissed({ members, removed }: FleetState, task: Task, version: number): boolean {
+  const attempt = currentAttempt(task);
+  if (attempt === undefined || ranVersion(task) < version) return false;
+  return removed.has(attempt.incarnation) || members.get(attempt.agent)?.profile.retired === true;
+}
+
+function currentWait(
+  { members, removed }: FleetState,
+  name: string,
+  version: number,
+  wait: DepartureWait,
+): DepartureWait | undefined {
+  const member = members.get(wait.agent);
+  if (member !== undefined) return waitFor(member, name, version);
+  // An agent that has merely been forgotten may still return.
+  return [...removed.values()].some(({ id }) => id === wait.agent) ? undefined : wait;
+}
+
+/** The wait for an agent that has this version and drains, has left or has died. One that has come back with other code is not awaited. */
+function waitFor(
+  { id, status, since, profile }: Member,
+  name: string,
+  version: number,
+): DepartureWait | undefined {
+  const code = profile.sources?.find((each) => each.name === name)?.code;
+  const mayReturn =
+    status !== 'alive' && profile.retired !== true && profile.slots > 0 && (code?.version ?? 0) >= version;
+  return mayReturn ? { agent: id, until: since + WAIT_MS } : undefined;
+}

@@ -1,0 +1,217 @@
+/** A source whose wider version goes away: how long it waits, and what its status keeps of a fallback. */
+import { expect, test } from 'vitest';
+import { sourceSite } from './support/source-site.ts';
+
+const narrow = { subjects: ['dev.a'] };
+const wide = { version: 2, subjects: ['dev.*'] };
+
+/** Version 2 has taken over on the agent `canary`, and has read sequence 2. */
+async function takenOver(settings = {}) {
+  const site = await sourceSite({ settings });
+  site.publish([1]);
+  const old = await site.reader(narrow);
+  await site.reaches(1);
+  const canary = await site.reader(wide, { id: 'canary' });
+  site.publish([2], 'dev.b');
+  await site.reaches(2);
+  const shown = async () => (await site.fleet.status()).sources[0];
+  /** Publishes one message that only version 2 reads, and one that both read. */
+  const trade = (value) => [site.publish([value], 'dev.b'), site.publish([value])];
+  return { ...site, old, canary, shown, trade };
+}
+
+test.each([
+  ['leaves', ({ canary }) => canary.leave(), 'canary'],
+  ['crashes', ({ hostOf }) => hostOf('canary').crash(), 'canary'],
+  ['is drained', ({ fleet }) => fleet.drain('canary'), 'successor'],
+])('nothing is missed if the wider version %s and returns', async (_, stop, id) => {
+  const site = await takenOver();
+  await stop(site);
+  site.trade(3);
+  await site.pass(110_000);
+  expect(site.source().position).toBe(2);
+  await site.reader(wide, { id });
+  await site.reaches(4);
+  expect([await site.got('dev.a'), await site.got('dev.b')]).toEqual([
+    [1, 3],
+    [2, 3],
+  ]);
+  const { state, agent, missed, warnings } = await site.shown();
+  expect([state, agent, missed, warnings]).toEqual(['reading', id, undefined, undefined]);
+});
+
+test('the status and explain tell of the wait, and the fleet stays healthy', async () => {
+  const site = await takenOver();
+  await site.canary.leave();
+  site.trade(3);
+  await site.pass(60_000);
+  const { health, sources } = await site.fleet.status();
+  expect(health).toBe('healthy');
+  expect(sources).toMatchObject([
+    { state: 'waiting', awaitedVersion: 2, lag: 1, remedy: expect.stringContaining('conclave remove') },
+  ]);
+  expect((await site.fleet.explain(sources[0].task)).text).toMatch(/version 2 .* agent canary/);
+});
+
+test('after two minutes the former version reads, and the status keeps what was missed', async () => {
+  const site = await takenOver();
+  await site.canary.leave();
+  site.trade(3);
+  await site.pass(119_000);
+  expect(site.source().position).toBe(2);
+  await site.pass(3_000);
+  expect(site.source().position).toBe(4);
+  expect((await site.shown()).warnings).toMatchObject([
+    { text: expect.stringContaining('after sequence 2') },
+  ]);
+  site.trade(4);
+  await site.reaches(6);
+  await site.reader(wide, { id: 'second' });
+  site.trade(5);
+  await site.reaches(8);
+  await site.fleet.retire('second');
+  site.trade(6);
+  await site.reaches(10);
+  await site.reader(wide, { id: 'third' });
+  await site.agentOf('ada').leave();
+  await site.join('bob');
+  expect(await site.got('dev.b')).toEqual([2, 5]);
+  const { missed, task } = await site.shown();
+  expect(missed).toEqual([
+    { version: 2, first: 3, last: 6 },
+    { version: 2, first: 9, last: 10 },
+  ]);
+  expect((await site.fleet.explain(task)).text).toContain('version 2 has missed sequences 3 to 6');
+
+  await site.fleet.seekSource('readings', 5);
+  await site.pass(2_000);
+  expect((await site.shown()).missed).toEqual([{ version: 2, first: 3, last: 4 }]);
+  await site.fleet.seekSource('readings', 'first');
+  await site.pass(2_000);
+  expect((await site.shown()).missed).toBeUndefined();
+});
+
+const afterLeave = (act) => async (site) => {
+  await site.canary.leave();
+  await site.pass(10_000);
+  await act(site);
+};
+
+test.each([
+  ['is retired', ({ fleet }) => fleet.retire('canary')],
+  ['is removed', ({ fleet }) => fleet.remove('canary')],
+  ['is removed during the wait', afterLeave(({ fleet }) => fleet.remove('canary'))],
+  ['returns with the former version', afterLeave(({ reader }) => reader(narrow, { id: 'canary' }))],
+  [
+    'is retired while it drains',
+    async ({ fleet, pass }) => {
+      await fleet.drain('canary');
+      await pass(10_000);
+      await fleet.retire('canary');
+    },
+  ],
+  [
+    'is retired soon after it has replaced another',
+    afterLeave(async ({ fleet, pass, reader }) => {
+      await reader(wide, { id: 'second' });
+      await pass(2_000);
+      await fleet.retire('second');
+    }),
+  ],
+])('the former version reads at once if the agent %s', async (_, act) => {
+  const site = await takenOver();
+  await act(site);
+  site.trade(3);
+  await site.pass(3_000);
+  expect(await site.shown()).toMatchObject({
+    state: 'reading',
+    missed: [{ version: 2, first: 3, last: 4 }],
+    warnings: [{ text: expect.stringContaining('version 2 have left') }],
+  });
+});
+
+test.each([
+  [
+    'a change of the leader',
+    ({ agentOf, join }) =>
+      agentOf('ada')
+        .leave()
+        .then(() => join('bob')),
+  ],
+  ['a restart of the former version', ({ old, reader }) => old.leave().then(() => reader(narrow))],
+  ['a seek', ({ fleet }) => fleet.seekSource('readings', 3)],
+  ['a leader that forgets the agent', ({ state }) => expect(state.members.has('canary')).toBe(false), 30_000],
+])('%s neither ends nor lengthens the wait', async (_, act, forgetMembersMs) => {
+  const site = await takenOver({ forgetMembersMs });
+  await site.canary.leave();
+  const leftAt = site.world.now;
+  site.trade(3);
+  await site.pass(40_000);
+  await act(site);
+  await site.pass(leftAt + 118_000 - site.world.now);
+  expect(await site.got()).toEqual([1]);
+  await site.pass(3_000);
+  expect(await site.got()).toEqual([1, 3]);
+});
+
+test('the two minutes begin anew when a draining agent leaves', async () => {
+  const site = await takenOver();
+  await site.fleet.drain('canary');
+  site.trade(3);
+  await site.pass(60_000);
+  await site.canary.leave();
+  await site.pass(110_000);
+  await site.reader(wide, { id: 'canary' });
+  expect(await site.got('dev.b')).toEqual([2, 3]);
+});
+
+test('an agent that could not join for lack of a leader is still awaited', async () => {
+  const site = await takenOver();
+  await site.canary.leave();
+  await site.agentOf('ada').leave();
+  site.trade(3);
+  await site.pass(150_000);
+  await site.join('bob');
+  await site.pass(5_000);
+  await site.reader(wide, { id: 'canary' });
+  expect(await site.got('dev.b')).toEqual([2, 3]);
+});
+
+test('a higher version that does not take over ends the wait too', async () => {
+  const site = await takenOver();
+  await site.canary.leave();
+  site.trade(3);
+  await site.pass(10_000);
+  await site.reader({ ...narrow, version: 3 }, { id: 'corrected' });
+  await site.pass(2_000);
+  expect(await site.got()).toEqual([1, 3]);
+});
+
+test('the wait for the widest version outlasts the departure of one in between', async () => {
+  const site = await takenOver();
+  const widest = { version: 3, subjects: ['>'] };
+  const third = await site.reader(widest, { id: 'third' });
+  await site.pass(2_000);
+  await third.leave();
+  site.publish([3], 'other');
+  site.trade(3);
+  await site.pass(10_000);
+  await site.fleet.retire('canary');
+  await site.pass(10_000);
+  await site.reader(widest, { id: 'third' });
+  expect([await site.got('other'), await site.got('dev.b')]).toEqual([[3], [2, 3]]);
+});
+
+test('in format 8 the former version reads at once, and nothing new is stored', async () => {
+  const site = await takenOver({ formatMax: 8 });
+  await site.canary.leave();
+  site.trade(3);
+  await site.pass(3_000);
+  expect(site.source().position).toBe(4);
+  expect(site.warnings).toContainEqual(expect.stringContaining('version 2 have left'));
+  expect([site.events('source.departed'), site.source().departure, site.source().missed]).toEqual([
+    [],
+    undefined,
+    undefined,
+  ]);
+});
