@@ -193,7 +193,7 @@ export interface DescribedSettings {
   readonly leaveGraceMs: number;
   /**
    * Highest ledger format that this agent accepts. Set it to the format of the earlier release during an upgrade to allow a rollback.
-   * It cannot lower a format that was raised, and a restore with a hold overrides it. Default 8.
+   * It cannot lower a format that was raised, and a restore with a hold overrides it. Default 9.
    */
   readonly formatMax: number;
   /** How long all electable agents must have accepted a higher ledger format before the leader raises it. Default 60,000 ms. */
