@@ -453,11 +453,11 @@ export interface StreamTraits {
   /** The subjects that it takes. Absent if its messages can have others. */
   readonly subjects?: readonly string[];
   /** Absent if no limit makes it drop messages. */
-  readonly limits?: StreamLimits;
+  readonly limits?: UserStreamLimits;
 }
 
 /** The limits at which a stream drops its oldest messages, and what it holds now. A limit at which it refuses new ones is left out. */
-export interface StreamLimits {
+export interface UserStreamLimits {
   readonly messages: number;
   readonly bytes: number;
   readonly messagesMax?: number;

@@ -20,17 +20,10 @@ import {
   type PanelJoinOptions,
 } from './options/options.ts';
 import { endOfProcess, isEnding, leaveOnSignals } from './agent/signals.ts';
+import type { JoinsFleet } from './agent/joins-fleet.ts';
 import { untraced } from './tasks/tracing.ts';
 import { Takeover } from './agent/takeover.ts';
 import { processWarmUp } from './agent/warm-up.ts';
-
-/**
- * The type of `joinFleet` is that of a method, because TypeScript compares the parameters of methods in both directions. So a program's
- * wrapper or mock that takes the narrower `JoinOptions` fits `typeof joinFleet`. It would fit neither a function nor its overloads.
- */
-export interface JoinsFleet {
-  joinFleet(options: PanelJoinOptions): Promise<Agent>;
-}
 
 /**
  * Joins a fleet as an agent, and resolves once the agent is a member. The first agent creates the fleet, unless

@@ -27,7 +27,7 @@ import {
   type JoinOptions,
   type PanelJoinOptions,
 } from '../sdk/options/options.ts';
-import type { JoinsFleet } from '../sdk/join.ts';
+import type { JoinsFleet } from '../sdk/agent/joins-fleet.ts';
 import { handlersOf } from '../sdk/options/handlers.ts';
 import { plainAwait, type Awaiter } from '../sdk/requests/awaiter.ts';
 import { subjectsOf } from '../wire/subjects.ts';

@@ -1,7 +1,7 @@
 /** What the description of a user's stream means for a source. */
 import { given, isRecord } from '../../domain/base/fields.ts';
 import { commonFilter } from '../../lib/subject-filter.ts';
-import type { StreamLimits, StreamTraits } from '../../ports.ts';
+import type { UserStreamLimits, StreamTraits } from '../../ports.ts';
 import { isDurableVersion } from '../server/server-version.ts';
 import { numberAt, objectAt, type Json } from '../streams/jetstream-api.ts';
 
@@ -39,7 +39,7 @@ export function safeFilters(info: Json, wanted: readonly string[]): readonly str
   return wanted.length === 1 ? wanted : [wanted.reduce(commonFilter)];
 }
 
-function limitsOf(config: Json, state: Json): StreamLimits | undefined {
+function limitsOf(config: Json, state: Json): UserStreamLimits | undefined {
   // The server writes 0 or -1 for no limit.
   const limit = (field: string, unit = 1): number | undefined => {
     const value = numberAt(config, field) ?? 0;
