@@ -3,9 +3,7 @@
  * events. Each event is applied immediately, so the next line sees its effect. All events of one decision go into one entry (I2).
  * Time, randomness and soft state come from the context; the events record the outcome.
  */
-import type { FeaturesOf } from '../formats/agent-features.ts';
 import type { JsonText } from './stored-value.ts';
-import type { VersionsOf } from '../versions/versions.ts';
 import type { Asked, LedgerEvent, TaskError } from './events.ts';
 import { problem, type ErrorCode, type FieldProblem, type Problem } from './errors.ts';
 import type { AgentId, TaskId } from './ids.ts';
@@ -14,11 +12,12 @@ import type { FleetState, Member, Task } from './state.ts';
 import type { DroppedMessage } from '../messages/messages-model.ts';
 import type { Calendar, ClockReading } from '../schedules/calendar.ts';
 import type { Lookup } from '../archive/addresses.ts';
+import type { Announcements } from '../placement/eligibility/ability.ts';
 
 /** A cleanup that has thrown or was cut off, or an actor's call that has ended without reaching its recorded effects. */
 export type UnfinishedKind = 'cleanup' | 'call' | 'hook';
 
-export interface DecisionContext {
+export interface DecisionContext extends Announcements {
   readonly state: FleetState;
   readonly settings: Settings;
   /** Ledger time of the entry that will hold these events. */
@@ -39,9 +38,6 @@ export interface DecisionContext {
   isAccepted?(agent: AgentId, task: TaskId): boolean;
   /** The highest ledger format in the member's last heartbeat, or null if none has arrived. Default: null. */
   readonly announcedFormat?: (member: Member) => number | null;
-  /** What members announce in their heartbeats. Default: every feature, and the first version. */
-  readonly featuresOf?: FeaturesOf;
-  readonly versionsOf?: VersionsOf;
   /** Whether a client waits for the outcome of this task and has not been sent it. Default: none does. */
   readonly isAwaited?: (id: TaskId) => boolean;
   /** The payload of a task that has only its stub, or null if it is lost. Undefined while it is being read; the leader then decides again. */

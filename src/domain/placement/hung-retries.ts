@@ -2,7 +2,7 @@
  * Ends a task whose retry can never start. A handler that ignores its time limit keeps its slot, so a task that hangs can use up
  * every slot, or every place of a `running` limit, before it uses up its retries (format 3).
  */
-import { abilityOf } from './eligibility/ability.ts';
+import { abilityOf, presentAbilities } from './eligibility/ability.ts';
 import { limitsOf } from '../limits/limits.ts';
 import { lingeringTasksOf } from '../limits/lingering.ts';
 import { countedScopeOf, scopesOf } from '../limits/scopes.ts';
@@ -13,6 +13,7 @@ import { currentAttempt, isPresent, type FleetState, type Task } from '../base/s
 import { requirementOf } from './eligibility/requirement.ts';
 import { endFailed } from '../tasks/cleanup.ts';
 import { canTake } from './eligibility/rules.ts';
+import { withPreferences } from './eligibility/preferences.ts';
 
 /** How long after a timeout a retry waits for timed-out handlers to return, and how often that is checked afterwards. */
 export const HUNG_RETRY_WAIT_MS = 300_000;
@@ -24,20 +25,21 @@ export function waitsAfterTimeout(task: Task): boolean {
 export function decideHungRetry(context: DecisionContext, task: Task): void {
   const { state } = context;
   if (state.format < formatFor.hungRetries || !waitsAfterTimeout(task)) return;
-  const held = areAllSlotsHung(state, task) ? 'every slot that could run it' : hungLimitOf(state, task);
+  const held = areAllSlotsHung(context, task) ? 'every slot that could run it' : hungLimitOf(state, task);
   if (held === null) return;
   const message = `ran longer than ${String(task.spec.runTimeoutMs)} ms, and could not be retried within ${duration(HUNG_RETRY_WAIT_MS)}: timed-out handlers that never returned hold ${held}; restart those agents`;
   const error = { message, code: 'TIMED_OUT' };
   endFailed(context, task, { end: null, error, lingers: false });
 }
 
-/** False if no agent can take the task at all: it then waits for one, like any other task. */
-function areAllSlotsHung({ members }: FleetState, task: Task): boolean {
-  const requirement = requirementOf(task);
+/** False if no agent can take the task at all: it then waits for one, like any other task. An agent that has not been heard may be able to. */
+function areAllSlotsHung(context: DecisionContext, task: Task): boolean {
+  const { state } = context;
+  const requirement = withPreferences(state, requirementOf(task), () => presentAbilities(state, context));
   let isAnyCapable = false;
-  for (const member of members.values()) {
+  for (const member of state.members.values()) {
     if ((requirement.agent ?? member.id) !== member.id) continue;
-    if (!isPresent(member) || !canTake(abilityOf(member, {}), requirement)) continue;
+    if (!isPresent(member) || !canTake(abilityOf(member, context), requirement)) continue;
     if (member.lingering.size < member.profile.slots) return false;
     isAnyCapable = true;
   }

@@ -38,7 +38,7 @@ import { LeaderRetention } from './watches/retention.ts';
 import { ClientWaits } from './waits/client-waits.ts';
 import { workHealthOf, type WorkHealth } from './work-health/work-health.ts';
 import type { LeaderOptions } from './options.ts';
-import { announcedFeatures, announcedVersions, announcementsIn } from '../heartbeats/announcements.ts';
+import { announcementsIn } from '../heartbeats/announcements.ts';
 import { cronCalendar } from '../reads/views/cron-calendar.ts';
 import { ServerClockWatch } from './watches/server-clock.ts';
 import { dropText, type DroppedMessage } from '../../domain/messages/messages-model.ts';
@@ -50,6 +50,7 @@ import { seedingOf } from './seeding.ts';
 import { Gate } from './gate/gate.ts';
 import { errorText } from '../../domain/base/error-text.ts';
 import { LeaderSources } from './watches/sources.ts';
+import type { Announcements } from '../../domain/placement/eligibility/ability.ts';
 
 export class Leader {
   readonly options: LeaderOptions;
@@ -58,6 +59,7 @@ export class Leader {
   readonly liveness: Liveness;
   readonly directives: Directives;
   readonly placement: Placement;
+  readonly #announcements: Announcements;
   readonly requestQueue: RequestQueue;
   readonly gate: Gate;
   readonly retention: LeaderRetention;
@@ -87,6 +89,7 @@ export class Leader {
 
   constructor(options: LeaderOptions) {
     this.options = options;
+    this.#announcements = announcementsIn(options.roster);
     const { state } = options.replica;
     this.committer = new Committer({
       ...options,
@@ -109,7 +112,7 @@ export class Leader {
     });
     this.#members = new MemberWatch(this);
     this.liveness = this.#members.liveness;
-    const known = { ...announcementsIn(options.roster), ...this.values.recalls };
+    const known = { ...this.#announcements, ...this.values.recalls };
     this.placement = new Placement(state, {
       loadOf: (id) => options.roster.setLoadOf(id),
       healthOf: (id) => options.roster.healthOf(id),
@@ -200,8 +203,7 @@ export class Leader {
       randomness: () => random.next(),
       healthOf: (id) => roster.healthOf(id),
       announcedFormat: (member) => roster.formatOf(member),
-      featuresOf: announcedFeatures(roster),
-      versionsOf: announcedVersions(roster),
+      ...this.#announcements,
       emit: this.gate.check.emit,
       refusalOfArchived: this.gate.refusalOf,
       isAccepted: (agent, task) => this.dispatch.isDelivered(agent, task),

@@ -200,6 +200,52 @@ test('a retry after a timeout waits for busy slots, and fails once they all hang
   expectSound(fleet);
 });
 
+describe('a retry whose only slot hangs, beside an idle agent', () => {
+  const second = [{ type: 'scan', version: 2 }];
+  const only =
+    (own, other) =>
+    ({ id }) =>
+      id === 'a' ? own : other;
+  const large = JSON.stringify('x'.repeat(50_000));
+
+  test.each([
+    ['that could take it', 'pending', {}, {}],
+    ['of an older version', 'failed', { options: { minVersion: 2 } }, { versionsOf: only(second, []) }],
+    [
+      'that has not been heard',
+      'pending',
+      { options: { minVersion: 2 } },
+      { versionsOf: only(second, null) },
+    ],
+    [
+      'that lacks a feature',
+      'failed',
+      { payload: '{"constructor":1}' },
+      { featuresOf: only(['anyKeys'], []) },
+    ],
+    ['that cannot receive it', 'failed', { payload: large }, { maxPayloadOf: only(Infinity, 10_000) }],
+    [
+      'that is retired',
+      'failed',
+      { options: { minVersion: 2 } },
+      { versionsOf: () => second },
+      { retired: true },
+    ],
+  ])('%s is %s', (_, status, task, announcements, profile = {}) => {
+    const fleet = Object.assign(fleetIn(8), announcements);
+    fleet.join('a', { slots: 1 });
+    fleet.join('idle', profile);
+    const id = fleet.running('a', { type: 'scan', runTimeoutMs: 10, ...task });
+    for (const ms of [10, 1_000, HUNG_RETRY_WAIT_MS]) {
+      const timers = new Timers(fleet.state, fleet.settings);
+      fleet.wait(ms);
+      for (let due = timers.takeDue(fleet.at); due !== null; due = timers.takeDue(fleet.at))
+        decideTimer(fleet, due);
+    }
+    expect(fleet.task(id).status).toBe(status);
+  });
+});
+
 test('attemptToken is the sequence of the assignment, and grows across the raise of the format', () => {
   const fleet = fleetIn(2);
   fleet.join('a');

@@ -24,15 +24,13 @@ export function codesToAvoid(requirement: Requirement, abilities: readonly Prese
 export function leaveToOtherCode(context: DecisionContext, task: Task, error: TaskError): boolean {
   const latest = currentAttempt(task);
   if (!isUnknownState(error) || latest === undefined || task.durable === undefined) return false;
-  const { state, featuresOf, versionsOf } = context;
   const { versions } = task;
   const requirement = requirementOf({
     ...task,
     attempts: [...task.attempts.slice(0, -1), { ...latest, error }],
     ...(versions !== undefined && { versions: { ...versions, ran: versions.ranBefore } }),
   });
-  if (codesToAvoid(requirement, presentAbilities(state, { featuresOf, versionsOf })).length === 0)
-    return false;
+  if (codesToAvoid(requirement, presentAbilities(context.state, context)).length === 0) return false;
   const { stack: _, ...short } = error;
   context.emit({
     type: 'task.attemptFailed',
