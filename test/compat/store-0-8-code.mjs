@@ -94,7 +94,8 @@ export function userCode({ noteStep, noteEffect }) {
     noteEffect(`${name} watches`, { attemptToken, frame: saved.frame });
     await once(signal, 'abort');
   });
-  const reboot = fromPromise(async ({ input }) => noteEffect(`${String(input)} reboots`));
+  const noteReboot = (name) => noteEffect(`${name} reboots`);
+  const reboot = fromPromise(async ({ input }) => noteReboot(input));
   const gateway = {
     context: ({ input }) => ({ name: input }),
     initial: 'idle',

@@ -53,10 +53,9 @@ describe.each(['whole', 'purged'])('fleet %s', (fleetName) => {
     expect(JSON.parse(JSON.stringify(shown))).toMatchObject(was.shown);
   };
   const expectDaemon = async (name, agent) => {
-    await expectEffect(`${name} watches`, { agent, frame: name });
     const [, earlierToken] = was.ran[`${name} watches when made`];
-    const { attemptToken } = effects.find(({ what }) => what === `${name} watches`);
-    expect(attemptToken).toBeGreaterThan(earlierToken);
+    const attemptToken = expect.toSatisfy((token) => token > earlierToken);
+    await expectEffect(`${name} watches`, { agent, frame: name, attemptToken });
   };
 
   beforeAll(() => {
