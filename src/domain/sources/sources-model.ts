@@ -45,7 +45,7 @@ export interface DepartureWait {
 }
 
 /** A version that had taken over has gone, and has committed nothing since: see `departures.ts`. */
-interface SourceDeparture {
+export interface SourceDeparture {
   readonly version: number;
   readonly wait?: DepartureWait;
 }
