@@ -21,10 +21,10 @@ export interface Hold {
 }
 
 /**
- * The limits without capacity for the task, the one that holds it longest first. `ahead` are pending tasks that go first: one of them
- * may have reserved a window for its cost.
+ * The limits without capacity for the task, the one that holds it longest first. `rivals` are pending tasks that may have reserved a
+ * window for their cost. Only the leader knows which has, so the task is held at least until the cheapest of those that must wait fits.
  */
-export function holdsOf(state: FleetState, task: Task, now: number, ahead: readonly Task[] = []): Hold[] {
+export function holdsOf(state: FleetState, task: Task, now: number, rivals: readonly Task[] = []): Hold[] {
   const limits = limitsOf(state, task.spec);
   if (limits.length === 0) return [];
   const counts = new RunningCounts(state);
@@ -35,11 +35,14 @@ export function holdsOf(state: FleetState, task: Task, now: number, ahead: reado
     if (running !== null && counts.in(scope) >= running)
       holds.push({ name, scope, kind: 'running', used: counts.in(scope), max: running, roomAt: null });
     if (rate === null) continue;
-    const reserver = ahead.find(
-      ({ spec }) => scopesOf(spec).includes(scope) && pauseOfTask(state, spec) === undefined,
-    );
-    const cost = Math.min(rate.starts, Math.max(costOf(task.spec), costOf((reserver ?? task).spec)));
-    const roomAt = capacityAtIn(limit, scope, now, cost);
+    const fitsAt = ({ spec }: Task): number =>
+      capacityAtIn(limit, scope, now, Math.min(rate.starts, costOf(spec)));
+    const reservedUntil = rivals
+      .filter(({ spec }) => costOf(spec) > 1 && scopesOf(spec).includes(scope))
+      .filter(({ spec }) => pauseOfTask(state, spec) === undefined)
+      .map(fitsAt)
+      .filter((at) => at > now);
+    const roomAt = Math.max(fitsAt(task), reservedUntil.length === 0 ? now : Math.min(...reservedUntil));
     if (roomAt > now)
       holds.push({
         name,

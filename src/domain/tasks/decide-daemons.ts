@@ -9,11 +9,22 @@ import { HOUR_MS } from '../../lib/duration.ts';
 import { hasRunStably, type DaemonMove } from '../base/daemon.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { Loss } from '../base/events.ts';
-import { currentAttempt, type Task } from '../base/state.ts';
+import type { AgentId } from '../base/ids.ts';
+import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 
 export function beginMove(context: DecisionContext, task: Task, move: DaemonMove): void {
   const { spec, attempt } = task;
   context.emit({ type: 'task.moving', id: spec.id, attempt, stopBy: stopDeadlineOf(context, task), ...move });
+}
+
+/** The agent that keeps a slot for the daemon that moves for balance. Only one daemon moves so at a time. */
+export function destinationOfMove({ members, tasks }: FleetState): AgentId | undefined {
+  for (const { daemons, held } of members.values())
+    for (const id of daemons === undefined ? [] : held) {
+      const to = tasks.get(id)?.daemon?.move?.to;
+      if (to !== undefined) return to;
+    }
+  return undefined;
 }
 
 /** Ledger time until which the leader waits for the daemon's handler, if it tells that to stop now. */

@@ -133,6 +133,19 @@ test('the results of a client that has gone are dropped, and work goes on', asyn
   stage.over();
 });
 
+test('explain says that awaited outcomes keep tasks from starting', async () => {
+  const { stage, submit } = await fleetWith();
+  const handles = await submit('crawl', 80, { delayMs: 100 });
+  for (const handle of handles) void handle.result();
+  await stage.run(50);
+  stage.world.host('client').crash();
+  await stage.run(2_000);
+  const { status, text } = await stage.ask(stage.fleet.client('other').explain(handles.at(-1)!.id));
+  expect(status).toBe('pending');
+  expect(text).toContain('outcomes that clients await fill keptBytesMax');
+  stage.over();
+});
+
 test('a result stays if its reply waited so long for the commit that the client had given up', async () => {
   const stage = new Stage(defaultCharts, 1, { settings: { endedTasksMax: 3, appendTimeoutMs: 5_000 } });
   const ledger = stage.world.ledger(stage.fleet.name);

@@ -33,16 +33,21 @@ export interface StreamWait {
   readonly isCertain: boolean;
 }
 
+export interface TextFacts {
+  /** Ledger time. */
+  readonly now: number;
+  readonly runningSteps?: Parameters<typeof runningStepsText>[0] | null;
+  readonly streamWait?: StreamWait | null;
+  readonly isFullOfResults?: boolean;
+}
+
 /** The input for the text. `verdicts` covers all agents, not only the listed ones. */
 export type Facts = Omit<Explanation, 'text'> &
+  TextFacts &
   Demand & {
     readonly lack: Lack | null;
     readonly verdicts: readonly CodedVerdict[];
     readonly state: FleetState;
-    readonly runningSteps?: Parameters<typeof runningStepsText>[0] | null;
-    readonly streamWait?: StreamWait | null;
-    /** Ledger time. */
-    readonly now: number;
   };
 
 export function explanationText(facts: Facts): string {
@@ -221,13 +226,11 @@ function pendingText(facts: Facts): string {
   // A task that no agent could ever take has the more urgent problem.
   if (hold !== undefined && verdicts.some(({ obstacles }) => obstacles.every(({ kind }) => isPassing(kind))))
     return `waits: ${holdText(state, task, hold, now)}`;
-  const takers = verdicts.filter(({ canTake }) => canTake);
-  const [first] = takers;
-  if (first !== undefined) {
-    return takers.length === 1
-      ? `waits for its turn: ${first.id} can take it`
-      : `waits for its turn: ${takers.length} agents can take it`;
-  }
+  if (facts.isFullOfResults === true)
+    return 'waits: outcomes that clients await fill keptBytesMax, so no task starts until some are fetched';
+  const takers = verdicts.filter(({ canTake }) => canTake).map(({ id }) => id);
+  if (takers.length > 0)
+    return `waits for its turn: ${takers.length === 1 ? takers.join() : `${takers.length} agents`} can take it`;
   const { abilities, requirement, lack } = facts;
   if (abilities.length === 0 && requirement.agent === undefined) return 'waits: there are no agents';
   if (lack === null) return `waits: ${busyText(verdicts)}`;

@@ -12,20 +12,16 @@ import { requirementOf, signatureOf } from '../eligibility/requirement.ts';
 import { canTake, lackOf } from '../eligibility/rules.ts';
 import { goesFirst } from '../order/task-order.ts';
 import { awaitedVote } from './blockers.ts';
-import { explanationText, type StreamWait } from './explain-text.ts';
+import { explanationText, type TextFacts } from './explain-text.ts';
 import type { Ahead, AskedPeople, BallotCounts, Explanation, Run, RunProgress } from './explanation.ts';
 import { judgeAgents, type AgentFacts, type Demand } from './verdicts.ts';
 
 /** Facts that are not in the replicated state. */
-export interface LiveFacts extends AgentFacts {
-  /** Ledger time. */
-  readonly now: number;
+export interface LiveFacts extends AgentFacts, TextFacts {
   readonly progress: RunProgress | null;
-  readonly runningSteps?: { readonly names: readonly string[]; readonly total: number } | null;
   /** All pending tasks, or only the oldest if there are too many. */
   readonly pending: readonly Task[];
   readonly pendingTotal: number;
-  readonly streamWait?: StreamWait | null;
 }
 
 /** Maximum number of agents, and of voters, that are listed. */
@@ -41,14 +37,13 @@ export function explain(state: FleetState, task: Task, liveFacts: LiveFacts): Ex
     obstacles: verdict.obstacles.map(({ code: _, ...obstacle }) => obstacle),
   }));
   const ballots = ballotsOf(state, task);
+  // A task that waits beside a free agent may also be held by the reservation of a later task of its priority.
+  const hasTaker = verdicts.some((verdict) => verdict.canTake);
+  const mayReserve = (other: Task): boolean =>
+    hasTaker ? other.spec.priority >= task.spec.priority : goesFirst(other, task);
   const limits =
     task.status === 'pending'
-      ? holdsOf(
-          state,
-          task,
-          liveFacts.now,
-          liveFacts.pending.filter((other) => goesFirst(other, task)),
-        )
+      ? holdsOf(state, task, liveFacts.now, liveFacts.pending.filter(mayReserve))
       : [];
   const lack = lackOf(demand.requirement, demand.abilities);
   const facts = {

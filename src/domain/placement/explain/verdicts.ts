@@ -7,6 +7,7 @@ import {
   type MemberStatus,
   type Task,
 } from '../../base/state.ts';
+import { destinationOfMove } from '../../tasks/decide-daemons.ts';
 import { failingText, type FailingAgent } from '../choice/failing/failing-agent.ts';
 import { barredAgents } from '../choice/failing/barred-agents.ts';
 import { abilityOf, type Announcements, type PresentAbility } from '../eligibility/ability.ts';
@@ -18,7 +19,7 @@ import { ruleTexts } from './rule-texts.ts';
 
 /** Decisions and texts compare the code. Clients get only the coarser `kind`. */
 export interface CodedObstacle extends Obstacle {
-  readonly code: RuleCode | 'failing' | Exclude<ObstacleKind, 'handler' | 'capability'>;
+  readonly code: RuleCode | 'failing' | 'keptSlot' | Exclude<ObstacleKind, 'handler' | 'capability'>;
 }
 
 export interface CodedVerdict extends AgentVerdict {
@@ -52,6 +53,13 @@ const sortWeights: Readonly<Record<ObstacleKind, number>> = {
   left: 128,
 };
 
+const keptSlot: CodedObstacle = {
+  code: 'keptSlot',
+  kind: 'slots',
+  text: 'keeps its last slot for a daemon that moves there',
+  remedy: 'wait until one is free, or give it more slots',
+};
+
 const textOrder = Object.keys(ruleTexts);
 
 /**
@@ -63,6 +71,7 @@ export function judgeAgents(fleet: FleetState, demand: Demand, facts: AgentFacts
   const requirement = withPreferences(fleet, demand.requirement, () => abilities);
   // A process that hears no heartbeats at all, such as a reader of the past, cannot tell whom the leader has heard.
   const hearsAgents = abilities.some(({ isUnheard }) => !isUnheard);
+  const destination = destinationOfMove(fleet);
   const judged = [...fleet.members.values()].flatMap((member) => {
     const hasHandler = canHandle(abilityOf(member, facts), requirement);
     const isListed =
@@ -71,6 +80,7 @@ export function judgeAgents(fleet: FleetState, demand: Demand, facts: AgentFacts
     const obstacles = obstaclesOf(member, requirement, facts).filter(
       ({ code }) => code !== 'unheard' || (hearsAgents && isPresent(member)),
     );
+    if (member.id === destination && usedSlots(member) + 1 === member.profile.slots) obstacles.push(keptSlot);
     // A handler with other code is closer than none.
     const weight = obstacles.reduce((sum, { kind }) => sum + sortWeights[kind], hasHandler ? 0 : 0.5);
     return { id: member.id, state: facts.stateOf(member), obstacles, weight };

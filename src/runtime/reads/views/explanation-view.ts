@@ -6,6 +6,7 @@ import { blockersOf } from '../../../domain/placement/explain/blockers.ts';
 import { explain, type LiveFacts } from '../../../domain/placement/explain/explain.ts';
 import type { StreamWait } from '../../../domain/placement/explain/explain-text.ts';
 import { requirementOf } from '../../../domain/placement/eligibility/requirement.ts';
+import { isFullOfResults } from '../../../domain/retention/task-retention.ts';
 import { partsToRun } from '../../../domain/values/needs.ts';
 import { withFleetOption } from '../../../lib/suggestions.ts';
 import type { ExplanationView } from '../../../wire/views/explanation.ts';
@@ -51,6 +52,7 @@ export function explanationOf(
         : runningStepsOf(each, source.roster),
       pending: each.status === 'pending' ? catalog().tasks({ status: 'pending' }, examined).items : [],
       streamWait: each.status === 'pending' ? streamWaitOf(state, each, source) : null,
+      isFullOfResults: source.retention !== undefined && isFullOfResults(state, source.retention),
       failingAgents: source.failingAgents?.(),
       pendingTotal: state.counts.tasks.pending,
     });

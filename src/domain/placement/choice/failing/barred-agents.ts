@@ -17,8 +17,9 @@ export function barredAgents(
   const last = currentAttempt(task);
   const isStepRetry =
     last?.end === 'suspended' && (task.cold?.failing ?? pausedStepsOf(task)[0]) !== undefined;
-  const failures = isStepRetry ? [last] : failedAttemptsOf(task);
-  const isWaiting = failures.some(({ agent }) => ofType.has(agent)) && able.some(({ id }) => !ofType.has(id));
+  // A waiting retry is kept from every failing agent, also after the one that failed it has recovered or gone.
+  const isWaiting =
+    (isStepRetry || failedAttemptsOf(task).length > 0) && able.some(({ id }) => !ofType.has(id));
   const hasUnexcluded = able.some(({ id }) => ofType.get(id)?.isExcluded !== true);
   return [...ofType.values()].filter(({ isExcluded }) => (isExcluded ? hasUnexcluded : isWaiting));
 }

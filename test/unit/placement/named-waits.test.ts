@@ -1,0 +1,53 @@
+/** `explain` names each rule by which a ready task waits although an agent seems to be free. */
+import { expect, test } from 'vitest';
+import type { TaskId } from '../../../src/domain/base/ids.ts';
+import { decideDeath } from '../../../src/domain/members/decide-members.ts';
+import { explain, type LiveFacts } from '../../../src/domain/placement/explain/explain.ts';
+import { FailingFleet } from '../support/failing-fleet.ts';
+import type { Harness } from '../support/harness.ts';
+import { LimitedFleet } from '../support/limited-fleet.ts';
+
+function explained(fleet: Harness, id: TaskId, facts: Partial<LiveFacts> = {}) {
+  const pending = [...fleet.state.tasks.values()].filter(({ status }) => status === 'pending');
+  const known = { now: fleet.at, progress: null, pending, pendingTotal: pending.length };
+  return explain(fleet.state, fleet.task(id), { ...known, stateOf: ({ status }) => status, ...facts });
+}
+
+test('a window that a younger task of another group has reserved', () => {
+  const fleet = new LimitedFleet();
+  fleet.join('a', { slots: 9 });
+  fleet.limit('*', { starts: 3, perMs: 1_000 });
+  const [first, second] = fleet.add({ group: 't:a' }, 2);
+  fleet.add({ group: 't:b', cost: 3 });
+  expect(fleet.place()).toEqual([first]);
+  expect(explained(fleet, second)).toMatchObject({
+    limits: [{ name: '*', kind: 'starts', used: 1 }],
+    until: fleet.at + 1_000,
+    text: expect.stringContaining('a more costly task goes first'),
+  });
+});
+
+test('the slot that is kept for a moving daemon', () => {
+  const fleet = new LimitedFleet();
+  fleet.join('old', { slots: 2 });
+  fleet.add({ options: { daemon: true } }, 2);
+  for (const id of fleet.place()) fleet.started(id);
+  fleet.join('new');
+  fleet.wait(30_000);
+  const id = fleet.submit();
+  expect(fleet.place()).toEqual([]);
+  expect(fleet.events('task.moving')).toMatchObject([{ to: 'new' }]);
+  expect(explained(fleet, id).text).toContain('new keeps its last slot for a daemon that moves there');
+});
+
+test('a failing agent, also when the one that failed the retry has gone', () => {
+  const fleet = new FailingFleet({ gone: 10, bad: 10, good: 1 });
+  fleet.runOn('good');
+  const [id] = fleet.failOn('gone', 5, { maxRetries: 1 });
+  fleet.failOn('bad', 5, { maxRetries: 1 });
+  expect(fleet.place()).toEqual({});
+  decideDeath(fleet, fleet.member('gone'), 'fell silent');
+  expect(fleet.place()).toEqual({});
+  const { agents } = explained(fleet, id, { failingAgents: fleet.placement.avoidance.failingAgents() });
+  expect(agents.filter(({ canTake }) => canTake)).toEqual([]);
+});
