@@ -182,8 +182,10 @@ const samples = [
   'test/pages/recipes.test.ts',
   'test/restores/nightly-backup.test.ts',
   'test/simulation/plain-actors/rooms.test.ts',
-  'test/unit/placement/failing-agents.test.ts',
 ];
+
+/** Every task passes through the scheduler, so `make test` runs all of its tests. */
+const SCHEDULER = 'test/unit/placement/';
 
 /** By path from the repository's root. */
 export function recordedTimes(): Map<string, FileTime> {
@@ -196,7 +198,7 @@ export function recordedTimes(): Map<string, FileTime> {
   );
 }
 
-/** Whether `path`, as a release group lists it, stands for `file`. */
+/** Whether `path`, which may be a folder, stands for `file`. */
 export function covers(path: string, file: string): boolean {
   return path.endsWith('/') ? file.startsWith(path) : file === path;
 }
@@ -205,8 +207,8 @@ export function setOf(file: string, time: FileTime | undefined): TestSet {
   const isForRelease = ({ inCi, files }: ReleaseGroup): boolean =>
     file !== inCi && files.some((path) => covers(path, file));
   if (Object.values(releaseGroups).some(isForRelease)) return 'release';
-  if (time === undefined || [...Object.values(onRealServer), ...overviews, ...samples].includes(file))
-    return 'quick';
+  const alwaysQuick = [...Object.values(onRealServer), ...overviews, ...samples, SCHEDULER];
+  if (time === undefined || alwaysQuick.some((path) => covers(path, file))) return 'quick';
   return time.cpu > QUICK.cpu || time.wall > QUICK.wall ? 'long' : 'quick';
 }
 

@@ -50,12 +50,15 @@ class PlacementModel {
   /** Before each choice is carried out. */
   onChoice: (choice: Placed) => void = () => undefined;
   readonly #placement: Placement;
-  #told = 0;
 
   constructor(join: (fleet: Harness) => void) {
     join(this.fleet);
     this.#placement = new Placement(this.fleet.state, { loadOf: () => 0, isEligible: () => true });
-    this.#told = this.fleet.events().length;
+    const { emit } = this.fleet;
+    this.fleet.emit = (event) => {
+      emit(event);
+      this.#placement.observe(event);
+    };
   }
 
   do(action: Action): void {
@@ -85,7 +88,6 @@ class PlacementModel {
         this.place(action.limit);
         break;
     }
-    this.#tell();
   }
 
   place(limit = Infinity): readonly Placed[] {
@@ -94,7 +96,6 @@ class PlacementModel {
       this.onChoice(choice);
       placed.push(choice);
       this.fleet.emit({ type: 'task.assigned', ...choice });
-      this.#tell();
     });
     return placed;
   }
@@ -112,12 +113,6 @@ class PlacementModel {
         spec.requiredCapabilities.every((each) => capabilities.includes(each));
       return isAble && member.status === 'alive' && usedSlots(member) < slots;
     });
-  }
-
-  #tell(): void {
-    const all = this.fleet.events();
-    for (const event of all.slice(this.#told)) this.#placement.observe(event);
-    this.#told = all.length;
   }
 }
 
@@ -149,45 +144,36 @@ describe('in any history', () => {
     );
   });
 
-  it('tasks with the same requirement are ordered by priority, then age', () => {
-    let chosen = 0;
-    checked((model, { id }) => {
-      const task = model.fleet.task(id);
-      const rivals = model.pending().filter((each) => requirementOf(each) === requirementOf(task));
-      const isFirst = rivals.every(
-        (each) =>
-          each.spec.priority < task.spec.priority ||
-          (each.spec.priority === task.spec.priority && each.ordinal >= task.ordinal),
-      );
-      expect(isFirst).toBe(true);
-      if (rivals.length > 1) chosen += 1;
-    });
-    // A choice among one proves nothing.
-    expect(chosen).toBeGreaterThan(100);
-  });
-
-  it('a task goes to the least busy capable agent', () => {
-    let chosen = 0;
-    checked((model, { id, agent: taker }) => {
-      const takers = model.takers(model.fleet.task(id));
-      const loads = takers.map(loadOf);
-      expect(takers.map((each) => each.id)).toContain(taker);
-      expect(loadOf(model.fleet.member(taker))).toBe(Math.min(...loads));
-      if (new Set(loads).size > 1) chosen += 1;
-    });
-    expect(chosen).toBeGreaterThan(100);
-  });
-
-  it('no placeable task is left waiting', () => {
+  it('tasks go by priority and age to the least busy capable agent, until no placeable one is left', () => {
+    const choices = { amongTasks: 0, amongLoads: 0 };
     fc.assert(
       fc.property(sequences, (actions) => {
         const model = new PlacementModel(four);
+        model.onChoice = ({ id, agent: taker }) => {
+          const task = model.fleet.task(id);
+          const rivals = model.pending().filter((each) => requirementOf(each) === requirementOf(task));
+          const isFirst = rivals.every(
+            (each) =>
+              each.spec.priority < task.spec.priority ||
+              (each.spec.priority === task.spec.priority && each.ordinal >= task.ordinal),
+          );
+          expect(isFirst).toBe(true);
+          if (rivals.length > 1) choices.amongTasks += 1;
+          const takers = model.takers(task);
+          const loads = takers.map(loadOf);
+          expect(takers.map((each) => each.id)).toContain(taker);
+          expect(loadOf(model.fleet.member(taker))).toBe(Math.min(...loads));
+          if (new Set(loads).size > 1) choices.amongLoads += 1;
+        };
         for (const action of actions) model.do(action);
         model.place();
         expect(model.pending().filter((task) => model.takers(task).length > 0)).toEqual([]);
       }),
       { numRuns: 200 },
     );
+    // A choice among one proves nothing.
+    expect(choices.amongTasks).toBeGreaterThan(100);
+    expect(choices.amongLoads).toBeGreaterThan(100);
   });
 });
 
@@ -247,19 +233,6 @@ describe('agents with equal capabilities', () => {
     );
   });
 });
-
-/** Looks at every choice of many courses. */
-function checked(look: (model: PlacementModel, choice: Placed) => void): void {
-  fc.assert(
-    fc.property(sequences, (actions) => {
-      const model = new PlacementModel(four);
-      model.onChoice = (choice) => look(model, choice);
-      for (const action of actions) model.do(action);
-      model.place();
-    }),
-    { numRuns: 200 },
-  );
-}
 
 /** The only one that has `rare` is at work, for good. */
 function withOneThatIsFull(fleet: Harness): void {

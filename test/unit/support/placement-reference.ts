@@ -88,6 +88,8 @@ export class ReferenceScheduler {
   /** The agents with several slots that were reserved for a task that runs alone, at the last choice. */
   #apart: readonly Member[] = [];
   #isOthersTurn = false;
+  /** The ready tasks, each with its bucket. */
+  #buckets = new Map<Task, string>();
   #hasTurns = false;
   #now = 0;
 
@@ -107,6 +109,8 @@ export class ReferenceScheduler {
   }
 
   observe(event: LedgerEvent): void {
+    // A join can excuse a task's losses, and so change what it needs.
+    if (event.type === 'member.joined') this.#buckets.clear();
     this.#follow();
     for (const [scope, { task }] of this.#reservations) {
       const isPaused = event.type === 'work.paused' && scopesOf(task).includes(event.id);
@@ -138,7 +142,8 @@ export class ReferenceScheduler {
       this.#move = undefined;
     }
     this.#noteFreedAgents();
-    const turnOf = (task: Task) => (this.#hasTurns ? (this.#bucketTurns.get(bucketOf(task)) ?? 0) : 0);
+    const turnOf = (task: Task) =>
+      this.#hasTurns ? (this.#bucketTurns.get(this.#buckets.get(task)!) ?? 0) : 0;
     for (const task of inOrder(this.ready(), turnOf, this.#isOthersTurn)) {
       if (mustRunAlone(task)) this.#isOthersTurn = false;
       const agent = this.#agentFor(task);
@@ -165,7 +170,7 @@ export class ReferenceScheduler {
   }
 
   ready(): Task[] {
-    return [...this.#state.tasks.values()].filter(({ status }) => status === 'pending');
+    return [...this.#buckets.keys()];
   }
 
   // Who may take it
@@ -375,12 +380,17 @@ export class ReferenceScheduler {
   }
 
   #follow(): void {
-    const buckets = new Set(this.ready().map(bucketOf));
+    const tasks = [...this.#state.tasks.values()];
+    const before = this.#buckets;
+    this.#buckets = new Map();
+    for (const task of tasks)
+      if (task.status === 'pending') this.#buckets.set(task, before.get(task) ?? bucketOf(task));
+    const buckets = new Set(this.#buckets.values());
     for (const bucket of this.#bucketTurns.keys()) if (!buckets.has(bucket)) this.#bucketTurns.delete(bucket);
     for (const bucket of buckets)
       if (!this.#bucketTurns.has(bucket)) this.#bucketTurns.set(bucket, (this.#turn += 1));
     for (const id of this.#agentTurns.keys()) if (!this.#state.members.has(id)) this.#agentTurns.delete(id);
-    const moving = [...this.#state.tasks.values()].find(({ daemon }) => daemon?.move?.to !== undefined);
+    const moving = tasks.find(({ daemon }) => daemon?.move?.to !== undefined);
     if (moving !== undefined) this.#move = { task: moving, to: moving.daemon!.move!.to! };
     else if (!['pending', 'assigned'].includes(this.#move?.task.status ?? '')) this.#move = undefined;
   }
