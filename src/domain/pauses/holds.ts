@@ -23,11 +23,18 @@ export interface Hold {
 /**
  * The limits without capacity for the task, the one that holds it longest first. `rivals` are pending tasks that may have reserved a
  * window for their cost. Only the leader knows which has, so the task is held at least until the cheapest of those that must wait fits.
+ * A caller that asks about several tasks passes `known`, so that the handlers are counted once.
  */
-export function holdsOf(state: FleetState, task: Task, now: number, rivals: readonly Task[] = []): Hold[] {
+export function holdsOf(
+  state: FleetState,
+  task: Task,
+  now: number,
+  rivals: readonly Task[] = [],
+  known?: RunningCounts,
+): Hold[] {
   const limits = limitsOf(state, task.spec);
   if (limits.length === 0) return [];
-  const counts = new RunningCounts(state);
+  const counts = known ?? new RunningCounts(state);
   const holds: Hold[] = [];
   for (const limit of limits) {
     const { name, running, rate } = limit;

@@ -15,6 +15,7 @@ import { expiryOf } from '../../tasks/expiry.ts';
 import { idleEndOf } from '../../tasks/idle-actors.ts';
 import { RETRY_LATER, capacityWaitOf, waitsForStream } from '../../capacity/capacity-wait.ts';
 import { cleanupDeadlineOf } from '../../tasks/cleanup.ts';
+import { duration } from '../../../lib/duration.ts';
 import { counted } from '../../../lib/counted.ts';
 import type { WorkflowState } from '../../workflows/workflow-state.ts';
 import { runningStepsText } from '../../workflows/running-steps-text.ts';
@@ -25,6 +26,7 @@ import { isSourceTask } from '../../base/source.ts';
 import { hasRunStably, moveReasons } from '../../base/daemon.ts';
 import type { Lack } from '../eligibility/rules.ts';
 import { textsForLack } from './rule-texts.ts';
+import { standstillOf, standstillText, type StandstillFacts } from './standstill.ts';
 import type { CodedObstacle, CodedVerdict, Demand } from './verdicts.ts';
 
 /** Why a pending task waits, or may be waiting, for its data in the value stream. */
@@ -33,7 +35,7 @@ export interface StreamWait {
   readonly isCertain: boolean;
 }
 
-export interface TextFacts {
+export interface TextFacts extends Pick<StandstillFacts, 'endedEarlier'> {
   /** Ledger time. */
   readonly now: number;
   readonly runningSteps?: Parameters<typeof runningStepsText>[0] | null;
@@ -51,6 +53,13 @@ export type Facts = Omit<Explanation, 'text'> &
   };
 
 export function explanationText(facts: Facts): string {
+  const text = situationText(facts);
+  const standstill = facts.streamWait?.isCertain === true ? null : standstillOf(facts.task, facts);
+  if (standstill === null) return text;
+  return `${text}; it has been ready for at least ${duration(facts.now - standstill.since)}, and ${standstillText(standstill)}`;
+}
+
+function situationText(facts: Facts): string {
   const { state, task } = facts;
   // Every other text would promise a time or an agent.
   if (state.hold !== null && task.endedAt === null && !isSourceTask(task.spec)) return heldText(task);

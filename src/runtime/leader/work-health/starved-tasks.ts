@@ -6,14 +6,9 @@ import { duration } from '../../../lib/duration.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
+import { readySince } from '../../../domain/tasks/ready-since.ts';
 import { emptiedFor, waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
-import {
-  waitingSince,
-  usedSlots,
-  type FleetState,
-  type Member,
-  type Task,
-} from '../../../domain/base/state.ts';
+import { usedSlots, type FleetState, type Member, type Task } from '../../../domain/base/state.ts';
 import { requirementOf } from '../../../domain/placement/eligibility/requirement.ts';
 import { commandText, nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
 import {
@@ -78,7 +73,8 @@ export class StarvedTasks {
       if (member === null || usedSlots(member) > member.profile.slots) continue;
       const since = before.get(task) ?? now;
       this.#freeSince.set(task, since);
-      if (now - since >= FREE_MS) starved.push({ task, member, waitedMs: at - readySince(task) });
+      if (now - since >= FREE_MS)
+        starved.push({ task, member, waitedMs: at - readySince(this.#options.state, task) });
     }
     return this.#problemOf(starved.sort((a, b) => b.waitedMs - a.waitedMs));
   }
@@ -86,7 +82,7 @@ export class StarvedTasks {
   #candidates(at: number): Task[] {
     const found: Task[] = [];
     for (const task of this.#waiting()) {
-      if (at - readySince(task) < WAITED_MS) continue;
+      if (at - readySince(this.#options.state, task) < WAITED_MS) continue;
       if (pauseOfTask(this.#options.state, task.spec) === undefined) found.push(task);
       if (found.length >= CANDIDATES_MAX) break;
     }
@@ -172,11 +168,4 @@ function freeAgentFor(task: Task, groups: readonly AgentGroup[]): Member | null 
   const capable = unretired.some(({ hasAlive }) => hasAlive) ? unretired : able;
   const state = capable.some(({ hasAlive }) => hasAlive) ? 'alive' : 'draining';
   return capable.find((group) => group[state] !== null)?.[state] ?? null;
-}
-
-/** Ledger time. An attempt that was handed back never ran, so it does not end the wait. */
-function readySince(task: Task): number {
-  const { spec, attempts } = task;
-  const ran = attempts.findLast(({ end }) => end !== null && end !== 'returned');
-  return Math.max(waitingSince(task), spec.notBefore ?? 0, ran?.endedAt ?? 0);
 }

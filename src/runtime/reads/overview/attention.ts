@@ -1,7 +1,7 @@
 /**
  * What needs a person in the user's work, although the fleet may be healthy, and the rows of workflows, actors and machines. A problem that
  * is among the reasons of the fleet's health is not repeated. It iterates over types, states and schedules, and over no
- * tasks but those with a failing step.
+ * tasks but those with a failing step and a few pending ones of each type.
  */
 import { given } from '../../../domain/base/fields.ts';
 import { orRaiseLimit } from '../../../domain/capacity/fullness.ts';
@@ -9,6 +9,7 @@ import type { FleetState, Proposal } from '../../../domain/base/state.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { problemWith } from '../../../domain/health/reasons.ts';
 import type { FailingAgent } from '../../../domain/placement/choice/failing/failing-agent.ts';
+import type { Announcements } from '../../../domain/placement/eligibility/ability.ts';
 import { isPaused } from '../../../domain/schedules/decide-ticks.ts';
 import { failedInARow } from '../../../domain/schedules/streaks.ts';
 import { notableSkipOf } from '../../../domain/schedules/notable-skips.ts';
@@ -29,6 +30,7 @@ import { kindOf } from '../../../domain/base/task-kind.ts';
 import { blockingCalls } from './blocking-calls.ts';
 import { isBlockedByCall } from '../../../domain/workflows/current-call.ts';
 import { failingStepRows } from './failing-steps.ts';
+import { isPartOf, standingQueueRows, standingQueues, type StandingQueue } from './standing-queues.ts';
 import { voteProblemRows } from './vote-problems.ts';
 
 type Concern = OverviewView['attention'][number];
@@ -38,6 +40,7 @@ interface Sources {
   readonly state: FleetState;
   readonly status: StatusView;
   readonly catalog: Catalog;
+  readonly announcements: Announcements;
   readonly diverged: DivergedTypes;
   readonly ledgerBytesMax: number | undefined;
   readonly problems: readonly WorkProblem[];
@@ -66,6 +69,7 @@ const CAPACITY_SHARE = 0.7;
 
 export function attentionRows(sources: Sources): Concern[] {
   const { unhandled, handled } = failureRows(sources);
+  const queues = standingQueues(sources);
   return [
     ...limited(unhandled, 'error', { view: 'failures' }),
     ...limited(failingAgentRows(sources), 'failing agent', { view: 'tasks' }),
@@ -79,7 +83,8 @@ export function attentionRows(sources: Sources): Concern[] {
       view: 'tasks',
       filter: { sort: 'entered' },
     }),
-    ...limited(stuckRuns(sources), 'state', { view: 'tasks', filter: { sort: 'entered' } }),
+    ...limited(standingQueueRows(queues, sources), 'queue', { view: 'tasks', filter: { status: 'pending' } }),
+    ...limited(stuckRuns(sources, queues), 'state', { view: 'tasks', filter: { sort: 'entered' } }),
     ...capacity(sources),
     ...limited(handled, 'handled error', { view: 'failures' }),
   ];
@@ -137,19 +142,23 @@ function expiringVotes({ proposals, at }: Sources): Concern[] {
   });
 }
 
-function stuckRuns({ catalog, at }: Sources): Concern[] {
+function stuckRuns({ catalog, at }: Sources, queues: readonly StandingQueue[]): Concern[] {
   const rows = [...catalog.runs.types].flatMap((type) => {
     const lanes = [...catalog.runs.lanesOf(type)];
     const usual = Math.max(UNUSUAL_MAX, UNUSUAL_SHARE * sumOf(lanes, ({ runs }) => runs.size));
-    return lanes.flatMap((lane) => stuckIn(lane, { catalog, before: at - STUCK_MS, usual }) ?? []);
+    return lanes.flatMap((lane) => stuckIn(lane, { catalog, before: at - STUCK_MS, usual, queues }) ?? []);
   });
   return rows.sort((a, b) => (a.since ?? 0) - (b.since ?? 0));
 }
 
-function stuckIn(
-  lane: Lane,
-  { catalog, before, usual }: { readonly catalog: Catalog; readonly before: number; readonly usual: number },
-): Concern | null {
+interface StuckSearch {
+  readonly catalog: Catalog;
+  readonly before: number;
+  readonly usual: number;
+  readonly queues: readonly StandingQueue[];
+}
+
+function stuckIn(lane: Lane, { catalog, before, usual, queues }: StuckSearch): Concern | null {
   if (lane.group !== 'open' || lane.label === 'scheduled') return null;
   const stuck = [];
   let examined = 0;
@@ -165,6 +174,8 @@ function stuckIn(
     if (isSourceTask(spec) || task.daemon !== undefined) continue;
     // A call that blocks others has a row of its own.
     if (isBlockedByCall(task)) continue;
+    // So has a queue that stands still, which also names the handlers that hold it up.
+    if (queues.some((queue) => isPartOf(queue, task))) continue;
     // A diverged task has a row of its own, or is among the reasons for `degraded`.
     if (durable?.divergence !== undefined) continue;
     // A task that waits for a child is stuck only because that child is.

@@ -5,6 +5,7 @@ import { presentAbilities } from '../../../domain/placement/eligibility/ability.
 import { blockersOf } from '../../../domain/placement/explain/blockers.ts';
 import { explain, type LiveFacts } from '../../../domain/placement/explain/explain.ts';
 import type { StreamWait } from '../../../domain/placement/explain/explain-text.ts';
+import { STANDSTILL_MS } from '../../../domain/placement/explain/standstill.ts';
 import { requirementOf } from '../../../domain/placement/eligibility/requirement.ts';
 import { isFullOfResults } from '../../../domain/retention/task-retention.ts';
 import { partsToRun } from '../../../domain/values/needs.ts';
@@ -13,6 +14,7 @@ import type { ExplanationView } from '../../../wire/views/explanation.ts';
 import { isInNoStep, progressOf, runningStepsOf } from '../../heartbeats/progress.ts';
 import { announcementsIn } from '../../heartbeats/announcements.ts';
 import type { Catalog } from '../indexes/catalog.ts';
+import { completedBy } from '../indexes/time-search.ts';
 import type { QueriesSource } from '../queries-source.ts';
 import { blockingCallView } from '../statistics/blocked-actors.ts';
 import { sourceText } from '../../../lib/source-text.ts';
@@ -54,6 +56,7 @@ export function explanationOf(
       streamWait: each.status === 'pending' ? streamWaitOf(state, each, source) : null,
       isFullOfResults: source.retention !== undefined && isFullOfResults(state, source.retention),
       failingAgents: source.failingAgents?.(),
+      endedEarlier: () => completedBy(catalog(), source.ledgerNow() - STANDSTILL_MS),
       pendingTotal: state.counts.tasks.pending,
     });
     return explanationIn(source.fleet, view, isDiverged(each) || currentCallOf(each) !== null);
