@@ -114,6 +114,11 @@ export class Committer {
     return this.#queue.length === 0 && !this.#isStopped;
   }
 
+  /** Whether it is settled, and no send is scheduled that could add events. */
+  get isAtRest(): boolean {
+    return this.isSettled && !this.#next.isSet;
+  }
+
   /** Call before a decision with its size and event count. Opens a new entry if it would not fit into the current one. */
   admit(bytes: number, events = 0): void {
     this.#admittedBytes = bytes;

@@ -21,6 +21,7 @@ import { handlerOn, keepAsking, type Workload } from './workload.ts';
 import { eager, isEagerSeed } from '../../archive/support/eager.ts';
 import { orderHandlers } from '../../archive/support/repeated-orders.ts';
 import { keepOrdering } from './order-workload.ts';
+import { wastedSlots } from './wasted-slot-check.ts';
 import { DaemonWorkload } from './daemon-workload.ts';
 
 export interface RunOptions {
@@ -164,6 +165,7 @@ async function run(options: RunOptions): Promise<Verdict> {
   const look = async (): Promise<void> => {
     await world.advance(POLL_MS);
     checker.inspect();
+    for (const problem of wastedSlots(fleet)) checker.note(problem);
   };
   try {
     while (world.now < faultsMs + LATE_FAULTS_MS && checker.problems.length === 0) await look();

@@ -1,0 +1,34 @@
+/**
+ * Checks that no slot is wasted: while a leader is at rest, no ready task has a free agent that may take it, except by a rule that
+ * `explain` names. A leader at rest has placed all that it can. So if `explain` can say only that a task waits for its turn, either
+ * placement has overlooked the task, or it follows a rule that nobody is told.
+ */
+import { usedSlots } from '../../../src/domain/base/state.ts';
+import type { Leader } from '../../../src/runtime/leader/leader.ts';
+import type { SimulatedFleet } from '../../../src/simulation/index.ts';
+
+export function wastedSlots({ nodes }: SimulatedFleet): string[] {
+  return [...nodes.values()].flatMap(({ elector }) => {
+    const leader = elector?.leader ?? null;
+    return leader !== null && isAtRest(leader) ? overlookedTasks(leader) : [];
+  });
+}
+
+/** Whether the leader has finished a pass of placement since anything last changed, including the time that a limit waits for. */
+function isAtRest({ phase, committer, requestQueue, placement }: Leader): boolean {
+  if (phase !== 'leading' || !committer.isAtRest || requestQueue.isSettling) return false;
+  return (placement.roomAt ?? Infinity) > committer.at;
+}
+
+function overlookedTasks({ state, queries, liveness }: Leader): string[] {
+  if (state.counts.tasks.pending === 0) return [];
+  const hasFreeSlot = [...state.members.values()].some(
+    (member) => usedSlots(member) < member.profile.slots && liveness.stateOf(member.id) === 'alive',
+  );
+  if (!hasFreeSlot) return [];
+  return [...state.tasks.uncompressed()].flatMap(({ status, spec: { id } }) => {
+    const text = status === 'pending' ? (queries.explain(id)?.text ?? '') : '';
+    const lacksReason = text.includes('waits for its turn') && !text.includes('must run alone');
+    return lacksReason ? `a slot is wasted: the leader is at rest, and task ${id} ${text}` : [];
+  });
+}
