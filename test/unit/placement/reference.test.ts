@@ -1,9 +1,10 @@
 /** The scheduler and `explain`, compared with the reference scheduler on seeded fleets. `RUNS=n` and `SEED=n` try more of them. */
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { EventOf } from '../../../src/domain/base/events.ts';
 import { isPresent, type Member, type Task } from '../../../src/domain/base/state.ts';
 import { explain } from '../../../src/domain/placement/explain/explain.ts';
+import { decideHungRetry } from '../../../src/domain/placement/hung-retries.ts';
 import { mustRunAlone } from '../../../src/domain/tasks/running-alone.ts';
 import { runsOf } from '../../support/sample.ts';
 import { LimitedFleet } from '../support/limited-fleet.ts';
@@ -52,6 +53,7 @@ class Comparison {
     expect(reference.next(), 'a slot is wasted').toBeNull();
     // The leader sleeps until `roomAt`, so nothing may become possible earlier.
     expect(reference.wouldStartAt((fleet.placement.roomAt ?? fleet.at + 5_000) - 1)).toBe(false);
+    for (const task of reference.ready()) this.#checkHungRetry(task);
     const pending = reference.ready();
     // A leader hears at least its own agent. Without any heartbeat, `explain` assumes that it reads the past.
     const hearsAgents = [...fleet.state.members.values()].some(
@@ -86,6 +88,16 @@ class Comparison {
       'a woken task starts': task.durable !== undefined,
       'a retired agent continues a task': member.profile.retired === true && options?.agent === undefined,
     });
+  }
+
+  /** Asks what the check for a hung retry would decide, without letting it end the task. A hung limit is a reason of its own. */
+  #checkHungRetry(task: Task): void {
+    if (task.attempts.at(-1)?.end !== 'timedOut' || this.#reference.holds(task).running.length > 0) return;
+    const emit = vi.fn();
+    decideHungRetry(Object.create(this.#fleet, { emit: { value: emit } }), task);
+    const isHung = this.#reference.areAllSlotsHung(task);
+    expect(emit.mock.calls.length > 0, 'a hung retry fails').toBe(isHung);
+    this.#note({ 'a hung retry fails': isHung });
   }
 
   /** By agent. A rule counts as met only where it alone keeps the task from an agent, since a fault in it would not show otherwise. */
@@ -148,6 +160,7 @@ const situations = [
   ...['state', 'handler', 'capabilities', 'name', 'version', 'features', 'size', 'heartbeat', 'retirement'],
   ...['slot', 'hung slot', 'keptSlot', 'reserved', 'pauses', 'running', 'starts'],
   'a group passes an older task',
+  'a hung retry fails',
   'a daemon starts',
   'a task starts alone',
   'a woken task starts',

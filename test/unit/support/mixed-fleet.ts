@@ -103,7 +103,7 @@ const toAll = (what: ValueOf<typeof ofAgent>, ids = names): MixedStep[] =>
 
 /** Steps that lead to a situation which chance alone would rarely reach. */
 const episode = fc
-  .record({ what: kind('crashes', 'rebalance', 'rollback'), who, tasks: submit, heartbeat })
+  .record({ what: kind('crashes', 'rebalance', 'rollback', 'hangs'), who, tasks: submit, heartbeat })
   .map(({ what, who: id, tasks, heartbeat: beat }): MixedStep[] => {
     const submitWith = (options: Partial<typeof tasks.options>): typeof tasks => ({
       ...tasks,
@@ -126,6 +126,10 @@ const episode = fc
     }
     const versions = [{ type: 'scan', version: 4 }];
     const deploy: MixedStep = { kind: 'heartbeat', who: id, heartbeat: { ...beat, versions } };
+    if (what === 'hangs') {
+      const hangs = Array.from({ length: 6 }, (): MixedStep => ({ kind: 'hang', nth: 0 }));
+      return [...onlyThere(deploy, submitWith({ daemon: undefined })), ...hangs, wait, place];
+    }
     return [...onlyThere(deploy, tasks), ...toAll('retire', [id]), { kind: 'fail', nth: 0 }, wait, place];
   });
 

@@ -7,7 +7,13 @@
  */
 import type { LedgerEvent } from '../../../src/domain/base/events.ts';
 import type { AgentId } from '../../../src/domain/base/ids.ts';
-import { partsOfKey, type FleetState, type Member, type Task } from '../../../src/domain/base/state.ts';
+import {
+  isPresent,
+  partsOfKey,
+  type FleetState,
+  type Member,
+  type Task,
+} from '../../../src/domain/base/state.ts';
 import { capacityAtIn } from '../../../src/domain/limits/limits.ts';
 import type { PlacementOptions } from '../../../src/domain/placement/placement-options.ts';
 import type { Placed } from '../../../src/domain/placement/placement.ts';
@@ -220,6 +226,14 @@ export class ReferenceScheduler {
       features: features.every((each) => announced?.includes(each) !== false),
       size: bytes <= (maxPayloadOf?.(member) ?? Infinity),
     });
+  }
+
+  /** Whether handlers that outlived their attempts hold every slot that could run the task. An agent that is yet to be heard may be able to. */
+  areAllSlotsHung(task: Task): boolean {
+    const able = this.#members().filter(
+      (member) => isPresent(member) && this.lacks(member, task).every((rule) => rule === 'heartbeat'),
+    );
+    return able.length > 0 && able.every(({ lingering, profile }) => lingering.size >= profile.slots);
   }
 
   #isAlive({ id, status }: Member): boolean {
