@@ -188,3 +188,19 @@ test('a new cause is not hidden behind the larger ones of its type', () => {
     'and 2 more errors',
   ]);
 });
+
+test('a queue that stands still is found without reading its backlog', () => {
+  const { fleet, queries } = stageOf();
+  const read = new Set();
+  for (let i = 0; i < 2_000; i += 1) {
+    const task = fleet.task(fleet.submit({ type: 'order' }));
+    const { spec } = task;
+    Object.defineProperty(task, 'spec', { get: () => (read.add(task), spec) });
+    if (i < fleet.state.members.get('a').profile.slots)
+      fleet.emit({ type: 'task.assigned', id: spec.id, agent: 'a', attempt: 1 });
+  }
+  fleet.wait(11 * MINUTE_MS);
+  read.clear();
+  expect(queries.overview().attention).toMatchObject([{ filter: { status: 'pending', type: 'order' } }]);
+  expect(read.size).toBeLessThan(200);
+});
