@@ -78,7 +78,13 @@ export type { StatechartView } from './wire/views/statecharts.ts';
 // Also in `conclave/machines`. Exported only there, the declarations of `conclave/testing` would import it, and so those of XState.
 export type { InstanceHistory } from './wire/messages/instance-history.ts';
 export type { ScheduleView } from './wire/messages/schedules.ts';
-export type { AgentFilter, CallOptions, ElectionReport, OrderOptions } from './sdk/options/calls.ts';
+export type {
+  AgentFilter,
+  CallOptions,
+  ElectionReport,
+  LimitOptions,
+  OrderOptions,
+} from './sdk/options/calls.ts';
 export type { FailureFilter, TypeFilter } from './sdk/fleet/failures.ts';
 export type { FailureGroup, FailuresView } from './wire/views/failures.ts';
 export type { MethodSummary, StepSummary, TypeSummary, VersionSummary } from './wire/views/type-summary.ts';

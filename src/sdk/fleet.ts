@@ -13,7 +13,13 @@ import { checkNames } from '../wire/validation/unknown-name.ts';
 import type { OperationWithMethod } from './fleet/operation-methods.ts';
 import type { AgentView, ProposalView, StatusView, TaskView } from '../wire/views/views.ts';
 import type { BulkOptions, BulkResult, TaskSelection } from './fleet/bulk.ts';
-import type { AgentFilter, CallOptions, ElectionReport, OrderOptions } from './options/calls.ts';
+import type {
+  AgentFilter,
+  CallOptions,
+  ElectionReport,
+  LimitOptions,
+  OrderOptions,
+} from './options/calls.ts';
 import type { EventPlace, Item } from './requests/event-subscription.ts';
 import { listAgents, sendAdminCommand, triggerElection } from './fleet/admin.ts';
 import { FleetSession, type FleetOptions } from './fleet/session.ts';
@@ -474,10 +480,11 @@ export class Fleet {
   /**
    * Sets or replaces the limit of a type (`type:NAME`), a capability (`capability:NAME`), a group (`tenant:acme`), each group of a
    * kind (`tenant:*`) or all tasks (`*`). `null` removes it. A task starts only when every limit that applies to it has capacity.
+   * A call replaces the whole limit, and warns if that drops a part of it.
    * Repeating a call has no effect, so every process may declare its limits at start. Throws `INVALID`, or `LIMIT_REACHED` beyond
    * 1,000 limits.
    */
-  limit(name: string, limit: LimitSpec | null, options: OrderOptions = {}): Promise<void> {
+  limit(name: string, limit: LimitSpec | null, options: LimitOptions = {}): Promise<void> {
     return setLimit(this.#session, name, limit, options);
   }
 

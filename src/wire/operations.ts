@@ -176,7 +176,10 @@ const BulkAnswerSchema = Type.Object({
 });
 export type BulkAnswer = Shown<typeof BulkAnswerSchema>;
 
-const LimitAnswerSchema = Type.Object({ name: Type.String() });
+const LimitAnswerSchema = Type.Object({
+  name: Type.String(),
+  warnings: Type.Optional(Type.Array(Type.String())),
+});
 
 const order = {
   asks: AdminSchema,
@@ -316,7 +319,12 @@ const withOwnSubject = {
     }),
     isRead: true,
   },
-  limit: { since: '0.3.0', asks: LimitSchema, answers: LimitAnswerSchema },
+  limit: {
+    since: '0.3.0',
+    newerFields: [{ field: 'counts', since: '0.9.0', feature: 'a limit with counts' }],
+    asks: LimitSchema,
+    answers: LimitAnswerSchema,
+  },
   limits: {
     since: '0.3.0',
     asks: NothingSchema,

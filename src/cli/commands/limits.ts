@@ -8,13 +8,15 @@ import { given } from '../../domain/base/fields.ts';
 import { exactDuration } from '../../lib/parse/duration.ts';
 import type { GroupUse, LimitView } from '../../wire/messages/limits.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { integer, milliseconds } from '../input/values.ts';
+import { integer, milliseconds, oneOf } from '../input/values.ts';
 import { tableOf, type Cell } from '../output/output.ts';
+import { printWarnings } from '../output/terminal.ts';
 
 interface Flags {
   readonly running?: number;
   readonly starts?: number;
   readonly per?: number;
+  readonly counts?: 'cost' | 'tasks';
   readonly remove?: true;
   readonly reason?: string;
 }
@@ -36,6 +38,7 @@ export function addLimit(program: Command): void {
       integer('starts', amount),
     )
     .option('--per <duration>', 'the period of --starts', milliseconds('per'))
+    .option('--counts <unit>', 'what --starts counts: cost (default) or tasks', oneOf('counts', ['cost', 'tasks']))
     .option('--remove', 'remove the limit')
     .option('--reason <text>', 'recorded in the ledger')
     .action(onFleet(change));
@@ -48,20 +51,29 @@ export function addLimits(program: Command): void {
     .action(onFleet(list));
 }
 
-async function change({ fleet, print }: Connected, name: string, flags: Flags): Promise<void> {
+async function change({ fleet, print, shared }: Connected, name: string, flags: Flags): Promise<void> {
   const spec = specOf(flags);
-  await fleet.limit(name, spec, { reason: flags.reason });
+  const onWarning = (warning: string): void => printWarnings(shared.isJson, [warning]);
+  await fleet.limit(name, spec, { reason: flags.reason, onWarning });
   if (spec === null) {
     print({ name, state: 'removed' }, () => `${name} is not limited`);
     return;
   }
-  const { running = null, starts, perMs } = spec;
-  const rate = starts === undefined || perMs === undefined ? null : { starts, perMs };
-  print({ name, state: 'limited', ...spec }, () => `${name} is limited to ${ruleText({ running, rate })}`);
+  print({ name, state: 'limited', ...spec }, () => `${name} is limited to ${allowanceText(spec)}`);
 }
 
-function specOf({ running, starts, per, remove }: Flags): LimitSpec | null {
-  const spec = given({ running, starts, perMs: per });
+function allowanceText({
+  running = null,
+  starts = null,
+  perMs = null,
+  counts,
+}: LimitSpec | LimitView): string {
+  const unit = counts === 'tasks' && { counts };
+  return ruleText({ running, rate: starts === null || perMs === null ? null : { starts, perMs, ...unit } });
+}
+
+function specOf({ running, starts, per, counts, remove }: Flags): LimitSpec | null {
+  const spec = given({ running, starts, perMs: per, counts });
   const isEmpty = Object.keys(spec).length === 0;
   if (remove === true && !isEmpty) throw invalidField('remove', 'cannot be combined with a new limit');
   if (remove === true) return null;
@@ -73,30 +85,41 @@ function specOf({ running, starts, per, remove }: Flags): LimitSpec | null {
 
 async function list({ fleet, print }: Connected): Promise<void> {
   const limits = await fleet.limits();
-  const titles = ['limit', 'group', 'running', 'started', 'waiting', 'room'];
+  const titles = ['limit', 'group', 'running', 'started', 'waiting', 'room', 'set'];
   print(limits, () => (limits.length === 0 ? 'no limits' : tableOf(titles, limits.flatMap(rowsOf))));
 }
 
 /** The limit of a kind has a row of totals, and one for each of its busiest groups. */
 function rowsOf(limit: LimitView): Cell[][] {
   const { name, groups, active, started, starts, waiting } = limit;
-  if (groups === null) return [[name, null, ...useOf(limit, limit)]];
+  if (groups === null) return [[name, null, ...useOf(limit, limit), originText(limit)]];
   const { total, full, top } = groups;
-  const each = ruleText({
-    running: limit.running,
-    rate: starts === null ? null : { starts, perMs: limit.perMs ?? 0 },
-  });
+  const each = allowanceText(limit);
   return [
-    [name, `all ${total}`, active, starts === null ? null : started, waiting, `${full} full; each: ${each}`],
-    ...top.map((group) => [name, group.name, ...useOf(limit, group)]),
+    [
+      name,
+      `all ${total}`,
+      active,
+      starts === null ? null : started,
+      waiting,
+      `${full} full; each: ${each}`,
+      originText(limit),
+    ],
+    ...top.map((group) => [name, group.name, ...useOf(limit, group), null]),
   ];
 }
 
-function useOf({ running, starts, perMs }: LimitView, use: GroupUse): Cell[] {
+function originText({ since, by, reason }: LimitView): string {
+  return `${new Date(since).toISOString()}${by === null ? '' : ` by ${by}`}${reason === null ? '' : `: ${reason}`}`;
+}
+
+function useOf({ running, starts, perMs, counts }: LimitView, use: GroupUse): Cell[] {
   const { active, started, waiting, isFull, roomAt } = use;
   return [
     running === null ? active : `${active}/${running}`,
-    starts === null ? null : `${started}/${starts} per ${exactDuration(perMs ?? 0)}`,
+    starts === null
+      ? null
+      : `${started}/${starts}${counts === undefined ? '' : ` ${counts}`} per ${exactDuration(perMs ?? 0)}`,
     waiting,
     roomAt === null ? (isFull ? 'when a task ends' : 'now') : `at ${new Date(roomAt).toISOString()}`,
   ];

@@ -14,7 +14,7 @@ export function scopeText(name: string): string {
 }
 
 /** `since 03:12:10 by oncall: switch upgrade` */
-export function pauseText({ since, until, by, reason }: Pause, now: number): string {
+export function pauseText({ since, until, by, reason }: Omit<Pause, 'name'>, now: number): string {
   const end = until === undefined ? '' : ` until ${clock(until, now)}`;
   return `since ${clock(since, now)}${end}${by === null ? '' : ` by ${by}`}${reason === null ? '' : `: ${reason}`}`;
 }

@@ -194,6 +194,8 @@ export const formatTable = [
     adds: {
       sourceDepartures:
         "a source's wait for its wider version, and the sequences that this version has missed",
+      taskCounts: 'a rate limit that counts tasks, whatever their cost',
+      keptWindows: 'the starts of a rate that was dropped from its limit',
     },
   },
 ] as const satisfies readonly FormatRow[];

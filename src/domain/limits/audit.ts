@@ -4,7 +4,7 @@ import { Heap } from '../../lib/heap.ts';
 import type { LedgerEvent } from '../base/events.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { ruleText, type FleetLimit } from './limits-model.ts';
-import { limitsOf } from './limits.ts';
+import { limitsOf, weightIn } from './limits.ts';
 import { RunningCounts } from './running-counts.ts';
 import { costOf, countedScopeOf } from './scopes.ts';
 
@@ -51,9 +51,9 @@ export class LimitAudit {
   /** Starts from before `state` are taken from its windows. */
   constructor(state: FleetState) {
     this.#state = state;
-    for (const { name, rate, windows } of state.limits.values()) {
+    for (const { name, windows } of state.limits.values()) {
       this.#limitChanged(name);
-      const log = rate === null ? undefined : this.#logs.get(name);
+      const log = this.#logs.get(name);
       for (const [scope, window] of windows)
         for (let i = 0; i < window.length; i += 2)
           log?.add({ at: window[i] as number, scope, cost: window[i + 1] as number });
@@ -82,9 +82,9 @@ export class LimitAudit {
   #count(limit: FleetLimit, { spec }: Task): string | null {
     const { at } = this.#state;
     const scope = countedScopeOf(limit.name, spec);
-    const log = this.#logs.get(limit.name);
+    const log = limit.rate === null ? undefined : this.#logs.get(limit.name);
     log?.expire(at);
-    const started = log?.add({ at, scope, cost: costOf(spec) }) ?? 0;
+    const started = log?.add({ at, scope, cost: weightIn(limit.rate, costOf(spec)) }) ?? 0;
     const running = this.#running?.in(scope) ?? 0;
     if (running <= (limit.running ?? Infinity) && started <= (limit.rate?.starts ?? Infinity)) return null;
     return `task ${spec.id} exceeds the limit ${limit.name} of ${ruleText(limit)}: ${scope} has ${running} running and ${started} in its window`;
@@ -92,14 +92,15 @@ export class LimitAudit {
 
   #limitChanged(name: string): void {
     this.#running ??= new RunningCounts(this.#state);
-    const rate = this.#state.limits.get(name)?.rate ?? null;
-    if (rate === null) {
+    const limit = this.#state.limits.get(name);
+    const perMs = limit?.rate?.perMs ?? limit?.droppedPerMs;
+    if (perMs === undefined) {
       this.#logs.delete(name);
       return;
     }
-    const log = getOrMake(this.#logs, name, () => new StartLog(rate.perMs));
+    const log = getOrMake(this.#logs, name, () => new StartLog(perMs));
     // A longer period does not bring back the starts that had left the shorter one.
     log.expire(this.#state.at);
-    log.perMs = rate.perMs;
+    log.perMs = perMs;
   }
 }

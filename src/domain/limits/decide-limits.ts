@@ -10,6 +10,7 @@ import {
 } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { LimitRule } from './limits-model.ts';
+import { warningsOfChange } from './limit-warnings.ts';
 import { scopeProblem, isWideGroup } from './scope-names.ts';
 
 export const LIMITS_MAX = 1_000;
@@ -22,29 +23,42 @@ export interface LimitSpec {
   readonly starts?: number | undefined;
   /** The length of the sliding window, up to a year. */
   readonly perMs?: number | undefined;
+  /** With `tasks`, each start counts as one, whatever its task's `cost`. Default `cost`. */
+  readonly counts?: 'cost' | 'tasks' | undefined;
 }
 
-/** Sets or replaces a limit, or removes it if `spec` is null. Repeating either changes nothing. Each field is within its range. */
-export function decideLimit(context: DecisionContext, name: string, spec: LimitSpec | null): Verdict<null> {
+/**
+ * Sets or replaces a limit, or removes it if `spec` is null, and returns warnings. Repeating either changes nothing. Each field is within
+ * its range.
+ */
+export function decideLimit(
+  context: DecisionContext,
+  name: string,
+  spec: LimitSpec | null,
+): Verdict<readonly string[]> {
   const wrongName = scopeProblem(name);
   if (wrongName !== null) return invalid('name', wrongName);
   const { limits } = context.state;
   const known = limits.get(name);
   if (spec === null) {
     if (known !== undefined) context.emit({ type: 'limit.removed', id: name, ...context.asked });
-    return accepted(null);
+    return accepted([]);
   }
   const rule = ruleOf(spec);
   if ('kind' in rule) return rule;
-  if (known !== undefined && isSameRule(known, rule)) return accepted(null);
+  if (known !== undefined && isSameRule(known, rule)) return accepted([]);
   if (known === undefined && limits.size >= LIMITS_MAX) {
     const remedy = 'remove one, or use one limit for a whole kind of groups, such as tenant:*';
     return refusedLastingly(`the fleet has ${LIMITS_MAX} limits; ${remedy}`);
   }
-  const refusal = requireFormatOfScope(context, name, 'a limit');
+  const refusal =
+    (rule.rate?.counts === undefined
+      ? null
+      : requireFormat(context, formatFor.taskCounts, "a limit with counts: 'tasks'")) ??
+    requireFormatOfScope(context, name, 'a limit');
   if (refusal !== null) return refusal;
   context.emit({ type: 'limit.set', id: name, ...rule, ...context.asked });
-  return accepted(null);
+  return accepted(warningsOfChange(name, known, rule));
 }
 
 /** `what` names the limit or pause in the refusal. */
@@ -54,17 +68,23 @@ export function requireFormatOfScope(context: DecisionContext, name: string, wha
     : requireFormat(context, formatFor.limits, what);
 }
 
-function ruleOf({ running, starts, perMs }: LimitSpec): LimitRule | Refusal {
+function ruleOf({ running, starts, perMs, counts }: LimitSpec): LimitRule | Refusal {
   if (starts !== undefined && perMs !== undefined)
-    return { running: running ?? null, rate: { starts, perMs } };
+    return { running: running ?? null, rate: { starts, perMs, ...(counts === 'tasks' && { counts }) } };
   if (starts !== undefined) return invalid('perMs', 'is required with starts');
   if (perMs !== undefined) return invalid('starts', 'is required with a period');
+  if (counts !== undefined) return invalid('counts', 'requires starts');
   if (running === undefined) return invalid('running', 'or starts is required');
   return { running, rate: null };
 }
 
 function isSameRule(a: LimitRule, b: LimitRule): boolean {
-  return a.running === b.running && a.rate?.starts === b.rate?.starts && a.rate?.perMs === b.rate?.perMs;
+  return (
+    a.running === b.running &&
+    a.rate?.starts === b.rate?.starts &&
+    a.rate?.perMs === b.rate?.perMs &&
+    a.rate?.counts === b.rate?.counts
+  );
 }
 
 function invalid(field: string, message: string): Refusal {

@@ -1,6 +1,8 @@
 /** How the events of limits are applied and checked. `audit.ts` checks each assignment of a recorded ledger. */
 import type { AppliedChanges, Feature, InvariantCheck } from '../base/feature.ts';
-import type { EventType } from '../base/events.ts';
+import type { EventOf, EventType } from '../base/events.ts';
+import { given } from '../base/fields.ts';
+import { formatFor } from '../base/format-table.ts';
 import type { FleetState } from '../base/state.ts';
 import type { FleetLimit } from './limits-model.ts';
 import { limitsOf, startedIn } from './limits.ts';
@@ -11,29 +13,19 @@ import { bytesOfWindows, type Window } from './window.ts';
 
 export const limitsFeature: Feature<'limits'> = {
   apply: {
-    // A changed rate keeps its windows, so that changing a limit lets no burst through.
-    'limit.set': (state, { type: _, id: name, ...rest }) => {
-      const before = state.limits.get(name);
-      if (rest.rate === null) releaseWindows(state, before);
-      const kept = rest.rate === null ? undefined : before?.windows;
-      const sweepAt = state.at + (rest.rate?.perMs ?? 0);
-      state.limits.set(name, {
-        name,
-        since: state.at,
-        ...rest,
-        windows: kept ?? new Map<string, Window>(),
-        sweepAt,
-      });
-    },
+    'limit.set': applySet,
     'limit.removed': (state, { id }) => {
       releaseWindows(state, state.limits.get(id));
       state.limits.delete(id);
     },
   },
   checkState: (state, check) => {
-    for (const { name, running, rate, windows } of state.limits.values()) {
+    for (const { name, running, rate, windows, droppedPerMs } of state.limits.values()) {
       check(running !== null || rate !== null, `limit ${name} limits nothing`);
-      check(rate !== null || windows.size === 0, `limit ${name} has windows but no rate`);
+      check(
+        (rate ?? droppedPerMs) !== undefined || windows.size === 0,
+        `limit ${name} has windows but no rate`,
+      );
     }
     checkDroppedHandlers(state, check);
   },
@@ -46,6 +38,27 @@ export const limitsFeature: Feature<'limits'> = {
       limits.has(id) ? null : `limit ${id} is removed and was not set`,
   },
 };
+
+/** A changed rate keeps its windows, so that changing a limit lets no burst through. So does a dropped rate, for its period. */
+function applySet(state: FleetState, { type: _, id: name, ...rest }: EventOf<'limit.set'>): void {
+  const before = state.limits.get(name);
+  const keepsDropped = state.format >= formatFor.keptWindows;
+  const droppedPerMs =
+    rest.rate === null && keepsDropped ? (before?.rate?.perMs ?? before?.droppedPerMs) : undefined;
+  const perMs = rest.rate?.perMs ?? droppedPerMs;
+  if (perMs === undefined) releaseWindows(state, before);
+  const kept = perMs === undefined ? undefined : before;
+  // Otherwise a limit that changes at each restart might never be swept.
+  const sweepAt = Math.min(state.at + (perMs ?? 0), (keepsDropped ? kept?.sweepAt : undefined) ?? Infinity);
+  state.limits.set(name, {
+    name,
+    since: state.at,
+    ...rest,
+    windows: kept?.windows ?? new Map<string, Window>(),
+    sweepAt,
+    ...given({ droppedPerMs }),
+  });
+}
 
 function releaseWindows({ bytes }: FleetState, limit: FleetLimit | undefined): void {
   if (limit !== undefined) bytes.kept -= bytesOfWindows(limit.windows);

@@ -11,6 +11,8 @@ import type { Window } from './window.ts';
 export interface Rate {
   readonly starts: number;
   readonly perMs: number;
+  /** Each start counts as one. Without it, a start counts with its task's cost. Format 9. */
+  readonly counts?: 'tasks';
 }
 
 /** At least one of the two is set. */
@@ -24,10 +26,12 @@ export interface FleetLimit extends LimitRule, Asked {
   readonly name: string;
   /** Ledger time of its last change. */
   readonly since: number;
-  /** Recent starts by scope: one window, or one per group for the limit of a kind. Empty without a rate. */
+  /** Recent starts by scope: one window, or one per group for the limit of a kind. Empty without a rate or `droppedPerMs`. */
   readonly windows: Map<string, Window>;
   /** Ledger time from which expired windows are removed next. */
   sweepAt: number;
+  /** The period of the rate that the limit no longer has. Its windows stay until they expire, in case it returns. Format 9. */
+  readonly droppedPerMs?: number;
 }
 
 /** What limits need to know about a task that was dropped while one of its handlers may still be running. */
@@ -55,11 +59,13 @@ export interface LimitState {
 export function ruleText({ running, rate }: LimitRule): string {
   const parts = [
     ...(running === null ? [] : [`${running} at once`]),
-    ...(rate === null
-      ? []
-      : [`${rate.starts} ${rate.starts === 1 ? 'start' : 'starts'} per ${exactDuration(rate.perMs)}`]),
+    ...(rate === null ? [] : [rateText(rate)]),
   ];
   return parts.join(' and ');
+}
+
+export function rateText({ starts, perMs, counts }: Rate): string {
+  return `${starts} ${counts === 'tasks' ? 'task' : 'start'}${starts === 1 ? '' : 's'} per ${exactDuration(perMs)}`;
 }
 
 function windowIn(row: unknown): [string, Window] {
@@ -78,12 +84,15 @@ const windowsColumn: Column<Map<string, Window>> = {
 const limitRow = rowOf<FleetLimit>('a limit', {
   name: column.text(),
   running: column.numberOrNull,
-  rate: column.rowOrNull(rowOf<Rate>('a rate', { starts: column.count, perMs: column.count })),
+  rate: column.rowOrNull(
+    rowOf<Rate>('a rate', { starts: column.count, perMs: column.count, counts: column.added() }),
+  ),
   since: column.number,
   by: column.optionalText,
   reason: column.optionalText,
   windows: windowsColumn,
   sweepAt: column.number,
+  droppedPerMs: column.added(),
 });
 
 const droppedHandlerRow = rowOf<DroppedHandler>('the handler of a dropped task', {

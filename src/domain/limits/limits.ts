@@ -1,5 +1,5 @@
 /** Which limits apply to a task, and when their windows have capacity. */
-import type { FleetLimit, LimitState } from './limits-model.ts';
+import type { FleetLimit, LimitState, Rate } from './limits-model.ts';
 import { costOf, scopesOf, type Scoped } from './scopes.ts';
 import { EMPTY_WINDOW, fitsAt, usedIn } from './window.ts';
 
@@ -15,19 +15,26 @@ export function limitsOf({ limits }: Limited, task: Scoped): FleetLimit[] {
   return found;
 }
 
-/** A rate limit that the task's cost exceeds even when its window is empty. */
-export function exceededLimitOf(state: Limited, task: Scoped): FleetLimit | undefined {
-  return limitsOf(state, task).find(({ rate }) => rate !== null && rate.starts < costOf(task));
+/** What one start of a task with this cost uses of the rate. */
+export function weightIn(rate: Rate | null, cost: number): number {
+  return rate?.counts === 'tasks' ? 1 : cost;
 }
 
-/** When the limit's window for the scope `counted` has capacity for `cost`: `now` if it has, and Infinity if it never will. */
+/** A rate limit that the task's cost exceeds even when its window is empty. */
+export function exceededLimitOf(state: Limited, task: Scoped): FleetLimit | undefined {
+  return limitsOf(state, task).find(
+    ({ rate }) => rate !== null && rate.starts < weightIn(rate, costOf(task)),
+  );
+}
+
+/** When the limit's window for the scope `counted` has capacity for a task of this cost: `now` if it has, and Infinity if it never will. */
 export function capacityAtIn(
   { rate, windows }: FleetLimit,
   counted: string,
   now: number,
   cost: number,
 ): number {
-  return rate === null ? now : fitsAt(windows.get(counted) ?? EMPTY_WINDOW, rate, now, cost);
+  return rate === null ? now : fitsAt(windows.get(counted) ?? EMPTY_WINDOW, rate, now, weightIn(rate, cost));
 }
 
 /** The cost in the limit's window for the scope `counted`. */

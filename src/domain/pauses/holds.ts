@@ -3,7 +3,7 @@ import { duration } from '../../lib/duration.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { pauseOfTask } from './pauses.ts';
 import { ruleText, type FleetLimit } from '../limits/limits-model.ts';
-import { limitsOf, capacityAtIn, startedIn } from '../limits/limits.ts';
+import { limitsOf, capacityAtIn, startedIn, weightIn } from '../limits/limits.ts';
 import { RunningCounts } from '../limits/running-counts.ts';
 import { costOf, countedScopeOf, scopesOf } from '../limits/scopes.ts';
 
@@ -66,16 +66,22 @@ export function holdsOf(
 /** Completes "waits: …". */
 export function holdText({ limits }: FleetState, task: Task, hold: Hold, now: number): string {
   const { name, scope, used, roomAt } = hold;
-  const { running, rate } = limits.get(name) as FleetLimit;
+  const limit = limits.get(name) as FleetLimit;
+  const { running, rate } = limit;
   const who = scope === name ? '' : ` by ${scope}`;
   if (roomAt === null)
-    return `the limit ${name} of ${ruleText({ running, rate: null })} is reached${who}, with ${used} running; there is room when ${used > hold.max ? `${used - hold.max + 1} of them end` : 'one of them ends'}`;
-  const cost = costOf(task.spec);
+    return `the limit ${name} of ${ruleText({ running, rate: null })} is reached${who}, with ${used} running; there is room when ${used > hold.max ? `${used - hold.max + 1} of them end` : 'one of them ends'}${originText(limit, now)}`;
+  const cost = weightIn(rate, costOf(task.spec));
   const need =
     used + cost <= hold.max
       ? ', and a more costly task goes first'
       : cost === 1
         ? ''
         : `, and this task costs ${cost}`;
-  return `the limit ${name} of ${ruleText({ running: null, rate })} is reached${who}, with ${used} used${need}; there is room in ${duration(roomAt - now)}`;
+  return `the limit ${name} of ${ruleText({ running: null, rate })} is reached${who}, with ${used} used${need}; there is room in ${duration(roomAt - now)}${originText(limit, now)}`;
+}
+
+function originText({ since, by, reason }: FleetLimit, now: number): string {
+  const who = by === undefined ? '' : ` by ${by}`;
+  return `; the limit was set${who} ${duration(Math.max(0, now - since))} ago${reason === undefined ? '' : `: ${reason}`}`;
 }

@@ -1,7 +1,9 @@
 /** Routes to list, set and remove limits. */
 import type { FastifyInstance } from 'fastify';
+import { given } from '../../domain/base/fields.ts';
 import { LimitSchema, type LimitMessage } from '../../wire/messages/limits.ts';
 import type { JsonSchema } from '../../wire/validation/naming.ts';
+import { warningsJsonSchema } from '../../wire/views/warnings.ts';
 import type { Backend } from '../backend.ts';
 import { addView } from '../requests/read-route.ts';
 import { answers, problems, ref, writing } from '../schemas/openapi.ts';
@@ -10,6 +12,11 @@ import { asOf, exactly, shapes } from '../schemas/schemas.ts';
 const path = '/coordination/limits';
 const name = { ...(LimitSchema.properties.name as object as JsonSchema), examples: ['tenant:*'] };
 const named = exactly({ name, as_of: asOf });
+const warningsSchema = {
+  ...warningsJsonSchema,
+  description: 'present if the call has dropped a part of the limit, or open tasks cost more than it allows',
+};
+const namedWithWarnings = { ...named, properties: { ...named.properties, warnings: warningsSchema } };
 const shared = { tags: ['limits'], params: exactly({ name }) };
 
 interface Named {
@@ -36,17 +43,17 @@ export function addSetLimit(app: FastifyInstance, { reads, writes, freshKey }: B
       operationId: 'setLimit',
       summary: 'Set or replace a limit: running, or starts with per_ms, or all three',
       body: { ...shapes.limitInput.schema, examples: [{ running: 2 }, { starts: 100, per_ms: 60_000 }] },
-      response: { 200: answers('the limit is in force', named), ...problems(409) },
+      response: { 200: answers('the limit is in force', namedWithWarnings), ...problems(409) },
     }),
     async (request, reply) => {
       const limit = shapes.limitInput.inward(request.body) as Omit<LimitMessage, 'name'>;
-      await writes.write(
+      const { warnings } = await writes.write(
         { request, reply },
         'limit',
         { ...limit, ...request.params, key: freshKey() },
         fieldOf,
       );
-      return reads.answer(reply, { name: request.params.name });
+      return reads.answer(reply, { name: request.params.name, ...given({ warnings }) });
     },
   );
 }

@@ -22,6 +22,11 @@ export interface OrderOptions {
   readonly reason?: string | undefined;
 }
 
+export interface LimitOptions extends OrderOptions {
+  /** Called if the call has dropped a part of the limit, or open tasks cost more than it allows. Default: a warning in the log. */
+  readonly onWarning?: ((warning: string) => void) | undefined;
+}
+
 export interface CallOptions {
   /** How long this call keeps retrying. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;

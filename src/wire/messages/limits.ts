@@ -2,7 +2,7 @@
 import { AMOUNT_MAX, SCOPE_PATTERN } from '../../domain/limits/scope-names.ts';
 import { key, LONGEST_MS, reason } from './fields.ts';
 import { Type, type Static } from '../validation/schema.ts';
-import { Closed, Count, described, Flag, Nullable, Text, Time, type Shown } from '../views/views.ts';
+import { Closed, Count, described, Flag, Nullable, Text, Time, words, type Shown } from '../views/views.ts';
 
 /** Maximum number of groups that the view of a limit lists. */
 export const GROUPS_SHOWN = 10;
@@ -20,6 +20,9 @@ export const LimitSchema = Closed({
   starts: Amount('at most this many attempts start in any window; a task counts with its cost'),
   perMs: Type.Optional(
     Type.Integer({ minimum: 1, maximum: LONGEST_MS, description: 'length of the sliding window' }),
+  ),
+  counts: Type.Optional(
+    words(['cost', 'tasks'], 'with tasks, each start counts as one, whatever its cost; default cost'),
   ),
   remove: Type.Optional(Type.Literal(true, described('removes the limit'))),
   reason,
@@ -42,6 +45,7 @@ export const LimitViewSchema = Closed({
   running: Nullable(Type.Integer(), 'maximum handlers at once; null if it has none'),
   starts: Nullable(Type.Integer(), 'maximum cost started in any window; null if it has no rate'),
   perMs: Nullable(Type.Integer(), 'length of the window; null if it has no rate'),
+  counts: Type.Optional(words(['tasks'], 'present if each start counts as one, whatever its cost')),
   since: Time('when it was last changed'),
   by: Nullable(Type.String(), 'who changed it; null if unknown'),
   reason: Nullable(Type.String(), 'why; null if not given'),

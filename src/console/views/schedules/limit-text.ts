@@ -5,11 +5,13 @@ import { clock, count, duration, plural } from '../../parts/wording.ts';
 export type LimitUse = NonNullable<Limit['groups']>['top'][number];
 
 /** `2 at once and 100 starts per 1 min` */
-export function ruleOf({ running, starts, per_ms: perMs }: Limit): string {
+export function ruleOf({ running, starts, per_ms: perMs, counts }: Limit): string {
   const parts = [];
   if (running !== null) parts.push(`${count(running)} at once`);
   if (starts !== null)
-    parts.push(`${plural(starts, 'start')} per ${duration(perMs ?? 0).replace('.0 ', ' ')}`);
+    parts.push(
+      `${plural(starts, counts === 'tasks' ? 'task' : 'start')} per ${duration(perMs ?? 0).replace('.0 ', ' ')}`,
+    );
   return parts.join(' and ');
 }
 

@@ -72,7 +72,7 @@ export function SchedulePanel({ name }: { readonly name: string }) {
           <span>{new Intl.DateTimeFormat().resolvedOptions().timeZone}</span>
         </header>
         <p class="next-ticks">
-          {paused !== null && `Paused ${pauseText({ ...paused, name: pause }, now)}`}
+          {paused !== null && `Paused ${pauseText(paused, now)}`}
           {next.map((at) => (
             <time key={at}>{clock(at, now)}</time>
           ))}

@@ -34,9 +34,9 @@ function changeLimit(leader: Leader, body: LimitMessage, message: Incoming, spec
     decide: (context) => {
       const asked = { ...context.asked, ...(reason === undefined ? {} : { reason }) };
       const decide = () => decideLimit({ ...context, asked }, name, spec);
-      return decideOnce(context, request, { tasks: [], decide, again: () => null });
+      return decideOnce(context, request, { tasks: [], decide, again: () => [] });
     },
-    view: () => ({ name }),
+    view: (warnings) => (warnings.length === 0 ? { name } : { name, warnings }),
   });
 }
 

@@ -99,6 +99,7 @@ export class PublicEvents {
           ...withPublicFields({}, event),
           starts: rate?.starts ?? null,
           perMs: rate?.perMs ?? null,
+          ...(rate?.counts !== undefined && { counts: rate.counts }),
         };
         told.push({ kind, item, agent: null, type: null });
         break;

@@ -1,5 +1,6 @@
 /** The pending tasks that agents could take now, which is the demand to scale by. Whether a capable agent is present plays no part. */
-import { limitsOf, startedIn } from '../../../domain/limits/limits.ts';
+import type { Rate } from '../../../domain/limits/limits-model.ts';
+import { limitsOf, startedIn, weightIn } from '../../../domain/limits/limits.ts';
 import { RunningCounts } from '../../../domain/limits/running-counts.ts';
 import { costOf, countedScopeOf, groupOf } from '../../../domain/limits/scopes.ts';
 import { waitingSince, type FleetState, type Task } from '../../../domain/base/state.ts';
@@ -16,6 +17,7 @@ export interface ReadyTasks {
 
 /** What the limits have left in one scope. */
 interface LimitCapacity {
+  readonly rate: Rate | null;
   places: number;
   cost: number;
 }
@@ -61,6 +63,7 @@ function admission(state: FleetState, running: RunningCounts, now: number): (tas
     return limitsOf(state, spec).map((limit) => {
       const scope = countedScopeOf(limit.name, spec);
       return getOrMake(capacities, `${limit.name} ${scope}`, () => ({
+        rate: limit.rate,
         places: (limit.running ?? Infinity) - running.in(scope),
         cost: (limit.rate?.starts ?? Infinity) - startedIn(limit, scope, now),
       }));
@@ -73,11 +76,14 @@ function admission(state: FleetState, running: RunningCounts, now: number): (tas
       spec.requiredCapabilities.length === 0 ? group : [group, ...spec.requiredCapabilities].join(' ');
     const needed = getOrMake(needs, key, () => needsOf(task));
     const cost = costOf(spec);
-    if (needed === null || needed.some((capacity) => capacity.places < 1 || capacity.cost < cost))
+    if (
+      needed === null ||
+      needed.some((capacity) => capacity.places < 1 || capacity.cost < weightIn(capacity.rate, cost))
+    )
       return false;
     for (const capacity of needed) {
       capacity.places -= 1;
-      capacity.cost -= cost;
+      capacity.cost -= weightIn(capacity.rate, cost);
     }
     return true;
   };

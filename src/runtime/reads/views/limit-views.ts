@@ -46,6 +46,7 @@ export class LimitViews {
       running,
       starts: rate?.starts ?? null,
       perMs: rate?.perMs ?? null,
+      ...(rate?.counts !== undefined && { counts: rate.counts }),
       since,
       by,
       reason,
