@@ -1,6 +1,7 @@
 /** Limits over HTTP, with the command, from the SDK and with plain NATS, on a real server. */
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
+import { makeToken } from '../../src/http/access/tokens.ts';
 import { connectFleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { conclave } from '../support/command.ts';
@@ -63,6 +64,37 @@ test('HTTP sets, shows and removes a limit', async () => {
     expect(answer).toMatchObject(problemLike(400, 'INVALID'));
     expect(answer.body).toMatchObject({ errors: [{ field }] });
   }
+});
+
+test('HTTP and the command warn of a dropped part, and the command shows who set a limit', async () => {
+  const grace = makeToken('grace', ['read', 'operate', 'admin']);
+  const { call, fleet, servers } = await open({ agents, http: { tokens: [grace.entry] } });
+  const headers = { Authorization: `Bearer ${grace.token}` };
+  const run = (...words: string[]) => conclave([...words, '--servers', servers, '--fleet', fleet]);
+  const put = (json: object) => call(`${root}/limits/type:scan`, { method: 'PUT', json, headers });
+  expect((await put({ starts: 3, per_ms: HOUR_MS, counts: 'tasks' })).body).not.toHaveProperty('warnings');
+  expect((await put({ running: 2 })).body).toMatchObject({
+    warnings: [expect.stringContaining('3 tasks per 1h')],
+  });
+  const set = await run(
+    'limit',
+    'type:scan',
+    '--starts',
+    '5',
+    '--per',
+    '1h',
+    '--counts',
+    'tasks',
+    '--reason',
+    'quota',
+  );
+  expect(set).toMatchObject({
+    exitCode: 0,
+    stdout: 'type:scan is limited to 5 tasks per 1h\n',
+    stderr: expect.stringContaining('`running` (2 at once)'),
+  });
+  await put({ starts: 6, per_ms: HOUR_MS, counts: 'tasks', reason: 'a new plan' });
+  expect((await run('limits')).stdout).toMatch(/0\/6 tasks per 1h .+ 20\S+Z by grace: a new plan/);
 });
 
 test('the command and plain NATS set the same limits', async () => {

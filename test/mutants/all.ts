@@ -70,6 +70,7 @@ import { plainActors } from './plain-actors.ts';
 import { panels } from './panels.ts';
 import { signIn } from './sign-in.ts';
 import { typeApprovals } from './type-approvals.ts';
+import { delays } from './delays.ts';
 import { daemons } from './daemons.ts';
 
 export const mutants: readonly Mutant[] = [
@@ -127,6 +128,7 @@ export const mutants: readonly Mutant[] = [
   ...hold,
   ...typeApprovals,
   ...daemons,
+  ...delays,
   ...panels,
   ...signIn,
   ...archivedRuns,

@@ -38,7 +38,11 @@ export function addLimit(program: Command): void {
       integer('starts', amount),
     )
     .option('--per <duration>', 'the period of --starts', milliseconds('per'))
-    .option('--counts <unit>', 'what --starts counts: cost (default) or tasks', oneOf('counts', ['cost', 'tasks']))
+    .option(
+      '--counts <unit>',
+      'what --starts counts: cost (default) or tasks',
+      oneOf('counts', ['cost', 'tasks']),
+    )
     .option('--remove', 'remove the limit')
     .option('--reason <text>', 'recorded in the ledger')
     .action(onFleet(change));
@@ -115,12 +119,13 @@ function originText({ since, by, reason }: LimitView): string {
 
 function useOf({ running, starts, perMs, counts }: LimitView, use: GroupUse): Cell[] {
   const { active, started, waiting, isFull, roomAt } = use;
+  const untilRoom = active >= (running ?? Infinity) ? 'when a task ends' : 'when it is raised';
   return [
     running === null ? active : `${active}/${running}`,
     starts === null
       ? null
       : `${started}/${starts}${counts === undefined ? '' : ` ${counts}`} per ${exactDuration(perMs ?? 0)}`,
     waiting,
-    roomAt === null ? (isFull ? 'when a task ends' : 'now') : `at ${new Date(roomAt).toISOString()}`,
+    roomAt === null ? (isFull ? untilRoom : 'now') : `at ${new Date(roomAt).toISOString()}`,
   ];
 }

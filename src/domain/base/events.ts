@@ -285,6 +285,7 @@ const besideLifecycle = [
   'task.messageDelayed',
   'task.messageDropped',
   'task.cleanupStarted',
+  'task.cleanupHeld',
   'task.descendantsCancelled',
   'task.lowered',
   'task.callDropped',

@@ -195,6 +195,7 @@ export const formatTable = [
       sourceDepartures:
         "a source's wait for its wider version, and the sequences that this version has missed",
       taskCounts: 'a rate limit that counts tasks, whatever their cost',
+      heldCleanups: 'that a pause or a limit holds a cleanup',
       keptWindows: 'the starts of a rate that was dropped from its limit',
     },
   },

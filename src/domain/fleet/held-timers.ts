@@ -15,6 +15,7 @@ import type { TaskId } from '../base/ids.ts';
 import type { Task } from '../base/state.ts';
 import { CompressedTask } from '../base/task-store.ts';
 import { isNearlyFull, type LimitedState } from '../capacity/capacity.ts';
+import { exceededLimitOf } from '../limits/limits.ts';
 import { groupOf } from '../limits/scopes.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
 import { presentAbilities, type Ability } from '../placement/eligibility/ability.ts';
@@ -27,7 +28,7 @@ const BYTES_PER_WOKEN = 20_000;
 /** Held tasks that one call of `release` sorts into their lanes. */
 const SORTED_MAX = 200;
 
-/** Tasks that cannot run share one lane for each reason: the pause, or the requirement that no agent meets. */
+/** Tasks that cannot run share one lane for each reason: the pause, the limit that they exceed, or the requirement that no agent meets. */
 interface Lane {
   readonly name: string;
   readonly canRun: boolean;
@@ -108,9 +109,9 @@ export class HeldTimers {
     this.#forgetIfEmpty(type, timers);
   }
 
-  /** Call with every event. Pauses and members decide which lanes can run. */
+  /** Call with every event. Pauses, limits and members decide which lanes can run. */
   observeFleet({ type }: LedgerEvent): void {
-    if (!type.startsWith('work.') && !type.startsWith('member.')) return;
+    if (!type.startsWith('work.') && !type.startsWith('limit.') && !type.startsWith('member.')) return;
     this.#abilities = null;
     for (const timers of this.#types.values()) {
       timers.lanes = null;
@@ -202,6 +203,8 @@ export class HeldTimers {
     const { state } = this.#fleet;
     const pause = pauseOfTask(state, task.spec);
     if (pause !== undefined) return { name: `paused ${pause.name}`, canRun: false };
+    const limit = exceededLimitOf(state, task.spec);
+    if (limit !== undefined) return { name: `exceeds ${limit.name}`, canRun: false };
     const requirement = requirementOf(task);
     this.#abilities ??= presentAbilities(state, {});
     return this.#abilities.some((each) => canTake(each, requirement))

@@ -25,7 +25,7 @@ import { given } from '../base/fields.ts';
 import { retentionOf } from '../retention/task-retention.ts';
 import { openRunsOf } from '../schedules/open-runs.ts';
 import { expiryOf } from '../tasks/expiry.ts';
-import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
+import { cleanupDeadlineOf, isCleanupPaused } from '../tasks/cleanup.ts';
 import { capacityWaitOf } from '../capacity/capacity-wait.ts';
 import { isCompressible } from '../base/bytes.ts';
 import { CompressedTask } from '../base/task-store.ts';
@@ -312,6 +312,7 @@ export class Timers {
 
 /** The task's expiry or the deadline of its cleanup, unless `timer` comes before it. */
 function orExpiry(state: FleetState, task: Task, timer: Timer | null, now = state.at): Timer | null {
+  if (isCleanupPaused(task)) return timer;
   const at = expiryOf(state, task) ?? cleanupDeadlineOf(task, now) ?? abortDeadlineOf(state, task);
   return at === null || (timer !== null && timer.at < at)
     ? timer

@@ -10,7 +10,7 @@ import {
 } from '../base/decision.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { LimitRule } from './limits-model.ts';
-import { warningsOfChange } from './limit-warnings.ts';
+import { warningsOfChange, warningsOfCosts } from './limit-warnings.ts';
 import { scopeProblem, isWideGroup } from './scope-names.ts';
 
 export const LIMITS_MAX = 1_000;
@@ -58,7 +58,7 @@ export function decideLimit(
     requireFormatOfScope(context, name, 'a limit');
   if (refusal !== null) return refusal;
   context.emit({ type: 'limit.set', id: name, ...rule, ...context.asked });
-  return accepted(warningsOfChange(name, known, rule));
+  return accepted([...warningsOfChange(name, known, rule), ...warningsOfCosts(context.state, name, rule)]);
 }
 
 /** `what` names the limit or pause in the refusal. */

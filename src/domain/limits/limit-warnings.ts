@@ -1,4 +1,8 @@
 /** What the caller who sets a limit may not have intended. */
+import { counted } from '../../lib/counted.ts';
+import type { FleetState } from '../base/state.ts';
+import { isExceededBy } from './limits.ts';
+import { costOf, scopesOf } from './scopes.ts';
 import { rateText, ruleText, type LimitRule } from './limits-model.ts';
 
 /** A call replaces the whole limit. A rate with another period or unit is not a new value of the earlier rate, so that one is dropped. */
@@ -19,4 +23,19 @@ export function warningsOfChange(name: string, before: LimitRule | undefined, af
   else if (after.rate.perMs !== rate.perMs || after.rate.counts !== rate.counts)
     dropped(`its earlier ${part}`, 'to have both rates, set one of them on a group or a capability');
   return warnings;
+}
+
+/** Compressed tasks are not examined, since there may be millions. They wait in the same way when they wake. */
+export function warningsOfCosts({ tasks }: FleetState, name: string, rule: LimitRule): string[] {
+  if (rule.rate === null) return [];
+  const waiting = tasks
+    .uncompressed()
+    .filter(
+      ({ spec, endedAt }) => endedAt === null && isExceededBy(rule, spec) && scopesOf(spec).includes(name),
+    );
+  if (waiting.length === 0) return [];
+  const costMax = waiting.reduce((most, { spec }) => Math.max(most, costOf(spec)), 0);
+  return [
+    `the limit ${name} of ${rateText(rule.rate)} is below the cost of at least ${counted(waiting.length, 'open task')} (up to ${costMax}); such tasks wait until it is raised or removed, and new ones fail; to ignore costs, give it counts: 'tasks'`,
+  ];
 }

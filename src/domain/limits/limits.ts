@@ -1,5 +1,5 @@
 /** Which limits apply to a task, and when their windows have capacity. */
-import type { FleetLimit, LimitState, Rate } from './limits-model.ts';
+import type { FleetLimit, LimitRule, LimitState, Rate } from './limits-model.ts';
 import { costOf, scopesOf, type Scoped } from './scopes.ts';
 import { EMPTY_WINDOW, fitsAt, usedIn } from './window.ts';
 
@@ -22,9 +22,11 @@ export function weightIn(rate: Rate | null, cost: number): number {
 
 /** A rate limit that the task's cost exceeds even when its window is empty. */
 export function exceededLimitOf(state: Limited, task: Scoped): FleetLimit | undefined {
-  return limitsOf(state, task).find(
-    ({ rate }) => rate !== null && rate.starts < weightIn(rate, costOf(task)),
-  );
+  return limitsOf(state, task).find((limit) => isExceededBy(limit, task));
+}
+
+export function isExceededBy({ rate }: LimitRule, task: Scoped): boolean {
+  return rate !== null && rate.starts < weightIn(rate, costOf(task));
 }
 
 /** When the limit's window for the scope `counted` has capacity for a task of this cost: `now` if it has, and Infinity if it never will. */

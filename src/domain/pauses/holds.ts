@@ -3,7 +3,14 @@ import { duration } from '../../lib/duration.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { pauseOfTask } from './pauses.ts';
 import { ruleText, type FleetLimit } from '../limits/limits-model.ts';
-import { limitsOf, capacityAtIn, startedIn, weightIn } from '../limits/limits.ts';
+import {
+  exceededLimitOf,
+  isExceededBy,
+  limitsOf,
+  capacityAtIn,
+  startedIn,
+  weightIn,
+} from '../limits/limits.ts';
 import { RunningCounts } from '../limits/running-counts.ts';
 import { costOf, countedScopeOf, scopesOf } from '../limits/scopes.ts';
 
@@ -16,7 +23,7 @@ export interface Hold {
   readonly kind: 'running' | 'starts';
   readonly used: number;
   readonly max: number;
-  /** Ledger time at which the window has capacity, or null for `running`, which has capacity when a handler returns. */
+  /** Ledger time at which the window has capacity, or null: for `running`, and if the task costs more than `max`. */
   readonly roomAt: number | null;
 }
 
@@ -42,11 +49,16 @@ export function holdsOf(
     if (running !== null && counts.in(scope) >= running)
       holds.push({ name, scope, kind: 'running', used: counts.in(scope), max: running, roomAt: null });
     if (rate === null) continue;
+    if (isExceededBy(limit, task.spec)) {
+      const used = startedIn(limit, scope, now);
+      holds.push({ name, scope, kind: 'starts', used, max: rate.starts, roomAt: null });
+      continue;
+    }
     const fitsAt = ({ spec }: Task): number =>
       capacityAtIn(limit, scope, now, Math.min(rate.starts, costOf(spec)));
     const reservedUntil = rivals
       .filter(({ spec }) => costOf(spec) > 1 && scopesOf(spec).includes(scope))
-      .filter(({ spec }) => pauseOfTask(state, spec) === undefined)
+      .filter(({ spec }) => (pauseOfTask(state, spec) ?? exceededLimitOf(state, spec)) === undefined)
       .map(fitsAt)
       .filter((at) => at > now);
     const roomAt = Math.max(fitsAt(task), reservedUntil.length === 0 ? now : Math.min(...reservedUntil));
@@ -60,7 +72,8 @@ export function holdsOf(
         roomAt,
       });
   }
-  return holds.sort((a, b) => (b.roomAt ?? now) - (a.roomAt ?? now));
+  const endOf = ({ kind, roomAt }: Hold): number => roomAt ?? (kind === 'running' ? now : Number.MAX_VALUE);
+  return holds.sort((a, b) => endOf(b) - endOf(a));
 }
 
 /** Completes "waits: …". */
@@ -69,6 +82,8 @@ export function holdText({ limits }: FleetState, task: Task, hold: Hold, now: nu
   const limit = limits.get(name) as FleetLimit;
   const { running, rate } = limit;
   const who = scope === name ? '' : ` by ${scope}`;
+  if (isExceededBy(limit, task.spec))
+    return `its cost of ${costOf(task.spec)} exceeds the limit ${name} of ${ruleText({ running: null, rate })}, until that is raised or removed${originText(limit, now)}`;
   if (roomAt === null)
     return `the limit ${name} of ${ruleText({ running, rate: null })} is reached${who}, with ${used} running; there is room when ${used > hold.max ? `${used - hold.max + 1} of them end` : 'one of them ends'}${originText(limit, now)}`;
   const cost = weightIn(rate, costOf(task.spec));

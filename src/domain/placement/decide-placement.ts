@@ -35,6 +35,7 @@ export function decidePlacement(
     context.emit({ type: 'task.woken', id: task.spec.id, cause: 'offer' });
     assign(context, placement, task, agent);
   });
+  placement.cleanupHolds.record(capacity, (event) => context.emit(event));
 }
 
 /** The part of `decidePlacement` that changes no paused task. In a held fleet it assigns only sources. */

@@ -15,6 +15,7 @@ import type { FleetState, Task } from '../base/state.ts';
 import { AgentChoice } from './choice/agent-choice.ts';
 import type { DaemonActions, Daemons } from './choice/daemons/daemons.ts';
 import type { Avoidance } from './choice/failing/avoidance.ts';
+import type { CleanupHolds } from './order/cleanup-holds.ts';
 import type { Offers } from './order/offers.ts';
 import { Pass } from './order/pass.ts';
 import { TaskOrder } from './order/task-order.ts';
@@ -29,6 +30,7 @@ export interface Placed {
 
 export class Placement {
   readonly offers: Offers;
+  readonly cleanupHolds: CleanupHolds;
   readonly avoidance: Avoidance;
   readonly daemons: Daemons;
   /** Up to date while tasks are placed or offered. */
@@ -46,6 +48,7 @@ export class Placement {
     });
     this.#choice = new AgentChoice(state, options, this.#order);
     this.offers = this.#order.offers;
+    this.cleanupHolds = this.#order.cleanupHolds;
     this.avoidance = this.#choice.avoidance;
     this.daemons = this.#choice.daemons;
     this.seedSupport = this.#choice.slots.seedSupport;
@@ -78,7 +81,7 @@ export class Placement {
     return this.#order.heads((queue) => this.avoidance.barsOf(queue) === undefined);
   }
 
-  /** Removes and returns a pending task that may cost more than a rate limit allows. */
+  /** Removes and returns a pending task that must fail, because it costs more than a rate limit allows. */
   takeOverpriced(): Task | undefined {
     return this.#order.limiter.takeOverpriced();
   }

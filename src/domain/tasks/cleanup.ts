@@ -2,7 +2,7 @@
  * Graceful cancellation. A task that has stored `cleanupMs` keeps its status and its attempts when it is cancelled or expires. However
  * it then ends, the outcome is that of the cause: `cancelled`, or `failed` with the error of the expiry.
  */
-import { duration } from '../../lib/duration.ts';
+import { DAY_MS, duration } from '../../lib/duration.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import { errorText } from '../base/error-text.ts';
 import type { EventOf, TaskError } from '../base/events.ts';
@@ -25,6 +25,9 @@ const CANCELLED = 'Cancelled';
 /** An offer that has neither diverged nor committed after this long is taken to follow: its agent may not know that it should say so. */
 const REPLAY_MS_MAX = 60_000;
 
+/** A limit may stay full for good, and nobody has to lift it. So limits delay the deadline of a cleanup by at most this long in all. */
+const LIMITED_MS_MAX = DAY_MS;
+
 /** A task that awaits approval has no steps to undo, although it may have stored `cleanupMs` before a retry with `fresh`. */
 export function endsGracefully({ durable, status }: Task): boolean {
   return durable?.cleanupMs !== undefined && status !== 'awaiting_approval';
@@ -38,8 +41,8 @@ export function beginCleanup(context: DecisionContext, task: Task, cause: Cleanu
 }
 
 /**
- * Ledger time by which the task's cleanup ends, or null if it is not cleaning up. While the task waits for its descendants, this is
- * the deadline that it would get if they ended at `now`. A diverged task has none, except while an agent tries it.
+ * Ledger time by which the task's cleanup ends, or null if it is not cleaning up. While the task waits for its descendants or
+ * for a resume, this is the deadline that it would get if that wait ended at `now`. A diverged task has none, except while an agent tries it.
  */
 export function cleanupDeadlineOf(task: Task, now = 0): number | null {
   const { durable, endedAt } = task;
@@ -48,8 +51,15 @@ export function cleanupDeadlineOf(task: Task, now = 0): number | null {
     const offer = isActive(task) ? currentAttempt(task) : undefined;
     return offer === undefined ? null : offer.assignedAt + REPLAY_MS_MAX + (durable.cleanupMs ?? 0);
   }
-  const { at, countsFrom = at } = durable.cleanup;
-  return (countsFrom ?? Math.max(at, now)) + (durable.cleanupMs ?? 0);
+  const { cleanup, cleanupMs = 0 } = durable;
+  const { at, countsFrom = at, hold, limitedMs = 0 } = cleanup;
+  if (hold?.cause === 'pause') return Math.max(hold.since, now) + cleanupMs;
+  const delayMs = hold === undefined ? Math.min(limitedMs, LIMITED_MS_MAX) : LIMITED_MS_MAX;
+  return (countsFrom ?? Math.max(at, now)) + delayMs + cleanupMs;
+}
+
+export function isCleanupPaused({ durable }: Task): boolean {
+  return durable?.cleanup?.hold?.cause === 'pause';
 }
 
 /** Ends the task if its cleanup has taken too long, and says whether it did. */

@@ -14,6 +14,7 @@ import { arrivalTime } from '../restores/hold.ts';
 export const lifetimeFeature: Feature<'lifetime'> = {
   apply: {
     'task.cleanupStarted': applyCleanupStarted,
+    'task.cleanupHeld': applyCleanupHeld,
     'task.descendantsCancelled': (state, { id }) =>
       abandonDescendants(state, present(state.tasks.get(id), 'task ', id)),
   },
@@ -43,6 +44,21 @@ function applyCleanupStarted(state: FleetState, event: EventOf<'task.cleanupStar
   state.orphans.delete(id);
   stopChildren(state, task);
   if (task.status === 'suspended' && !isDiverged(task)) state.waking.add(id);
+}
+
+/** When a pause stops holding the cleanup, `cleanupMs` counts anew. The time for which a limit held it is added to `cleanupMs`. */
+function applyCleanupHeld(state: FleetState, { id, cause }: EventOf<'task.cleanupHeld'>): void {
+  const { at } = state;
+  const task = present(state.tasks.get(id), 'task ', id);
+  const { hold, limitedMs = 0, ...cleanup } = present(task.durable?.cleanup, 'cleanup of task ', id);
+  const counted =
+    hold?.cause === 'pause'
+      ? { countsFrom: cleanup.countsFrom === null ? null : at }
+      : { limitedMs: limitedMs + at - (hold?.since ?? at) };
+  changeWorkflow(state, task, (durable) => {
+    durable.cleanup = { ...cleanup, ...counted, ...(cause !== null && { hold: { cause, since: at } }) };
+  });
+  task.changed = state.sequence;
 }
 
 function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {

@@ -13,6 +13,8 @@ export interface CleanupCause extends Asked {
   readonly expiry?: { readonly message: string; readonly code: string };
 }
 
+export type CleanupHoldCause = 'pause' | 'limit';
+
 export interface Cleanup extends CleanupCause {
   /** Ledger time and sequence of the entry that began it. */
   readonly at: number;
@@ -23,12 +25,18 @@ export interface Cleanup extends CleanupCause {
   readonly countsFrom?: number | null;
   /** The waits for messages that the cleanup had open when it last suspended. Format 7. */
   readonly waits?: readonly TypedWait[];
+  /** What keeps it from going on, and since which ledger time. Format 9, like `limitedMs`. */
+  readonly hold?: { readonly cause: CleanupHoldCause; readonly since: number };
+  /** How long limits have held it, apart from the current hold. */
+  readonly limitedMs?: number;
 }
 
-/** Neither changes the task's status. */
+/** None changes the task's status. */
 export interface LifetimeEvents {
   /** A task with `cleanupMs` was cancelled or has expired. Its descendants are cancelled, and it goes on until its handler ends. */
   'task.cleanupStarted': { readonly id: TaskId } & CleanupCause;
+  /** A pause or a limit now holds the cleanup or, with null, none does any longer. */
+  'task.cleanupHeld': { readonly id: TaskId; readonly cause: CleanupHoldCause | null };
   /** The children and votes that an ended task left open are cancelled, and so are those of its failed descendants. */
   'task.descendantsCancelled': { readonly id: TaskId } & Asked;
 }
@@ -48,6 +56,7 @@ export const lifetimeModel = defineModel<LifetimeEvents, LifetimeState>()({
   format: formatFor.cleanups,
   events: {
     'task.cleanupStarted': { about: 'task', kind: 'task.cleanupStarted' },
+    'task.cleanupHeld': { about: 'task', kind: 'task.cleanupHeld', format: formatFor.heldCleanups },
     'task.descendantsCancelled': { about: 'task', kind: 'task.descendantsCancelled' },
   },
   state: {

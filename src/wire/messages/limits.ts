@@ -35,7 +35,10 @@ const useFields = {
   started: Count('cost started in the current window; 0 without a rate'),
   waiting: Count('pending tasks'),
   isFull: Flag('there is no capacity for the oldest pending task or, without one, for a task of cost 1'),
-  roomAt: Nullable(Type.Number(), 'when the window has that capacity; null if it has, or without a rate'),
+  roomAt: Nullable(
+    Type.Number(),
+    'when the window has that capacity; null if it has, if it never will, or without a rate',
+  ),
 };
 
 const GroupUseSchema = Closed({ name: Text('the group'), ...useFields });

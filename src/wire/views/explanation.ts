@@ -70,7 +70,7 @@ const HoldSchema = Closed({
   max: Count('what the limit allows'),
   roomAt: Nullable(
     Type.Number(),
-    'when the window has capacity; null for running, which has capacity when a task ends',
+    'when the window has capacity; null for running, which has capacity when a task ends, and if the task costs more than max',
   ),
 });
 

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { violations } from '../../../src/domain/checks/invariants.ts';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
 import { decideTimer } from '../../../src/domain/fleet/decide-time.ts';
+import { exceededLimitOf } from '../../../src/domain/limits/limits.ts';
 import { LimitAudit } from '../../../src/domain/limits/audit.ts';
 import { EMPTY_WINDOW, fitsAt, usedIn, withStart } from '../../../src/domain/limits/window.ts';
 import { partsOfKey } from '../../../src/domain/base/state.ts';
@@ -42,7 +43,11 @@ test('a rate window never undercounts, and frees a start at most 1/64 of its per
 
 const scope = fc.constantFrom('*', 'type:scan', 'capability:gpu', 't:a', 't:b', 't:*', 't:*', 'u:*');
 const running = fc.record({ running: fc.integer({ min: 1, max: 3 }) });
-const rate = fc.record({ starts: fc.integer({ min: 2, max: 6 }), perMs: fc.constantFrom(100, 1_000) });
+const rate = fc.record({
+  starts: fc.integer({ min: 2, max: 6 }),
+  perMs: fc.constantFrom(100, 1_000),
+  counts: fc.constantFrom(undefined, undefined, undefined, 'tasks'),
+});
 const both = fc.tuple(running, rate).map(([one, other]) => ({ ...one, ...other }));
 const kind = <const K extends string>(...names: K[]) => fc.constantFrom(...names);
 const step = fc.oneof(
@@ -115,7 +120,7 @@ function act(fleet: LimitedFleet, action: Exclude<Step, { kind: 'place' }>): voi
 
 test('placement with groups and limits matches the reference, and exceeds no limit', () => {
   const numRuns = Number(process.env['RUNS'] ?? runsOf(250));
-  const seen = { assigned: 0, held: 0, overpriced: 0 };
+  const seen = { assigned: 0, held: 0, overpriced: 0, setAside: 0 };
   fc.assert(
     fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {
       const fleet = new LimitedFleet();
@@ -145,6 +150,8 @@ test('placement with groups and limits matches the reference, and exceeds no lim
           reference.begin(fleet.at);
           if (fleet.place(action.capacity).length === action.capacity) continue;
           expect(reference.next()).toBeNull();
+          const pending = [...fleet.state.tasks.values()].filter(({ status }) => status === 'pending');
+          if (pending.some(({ spec }) => exceededLimitOf(fleet.state, spec))) seen.setAside += 1;
           const { roomAt } = fleet.placement;
           if (roomAt !== null) seen.held += 1;
           // The leader sleeps until `roomAt`, so nothing may become possible earlier.
@@ -159,5 +166,6 @@ test('placement with groups and limits matches the reference, and exceeds no lim
   );
   expect(seen.assigned).toBeGreaterThan(6 * numRuns);
   expect(seen.held).toBeGreaterThan(0.4 * numRuns);
-  expect(seen.overpriced).toBeGreaterThan(0.2 * numRuns);
+  expect(seen.overpriced + seen.setAside).toBeGreaterThan(0.2 * numRuns);
+  expect(Math.min(seen.overpriced, seen.setAside)).toBeGreaterThan(0.05 * numRuns);
 });

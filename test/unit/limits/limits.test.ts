@@ -110,7 +110,7 @@ describe('a rate limit', () => {
     expect(fleet.place()).toEqual(cheap);
   });
 
-  test('keeps its window when it is changed, and fails the waiting tasks that no longer fit', () => {
+  test('keeps its window when it is changed, and sets aside the waiting tasks that no longer fit', () => {
     const fleet = fleetOf(99);
     fleet.limit('*', { starts: 5, perMs: 1_000 });
     const [, second] = fleet.add({ cost: 5 }, 2) as [TaskId, TaskId];
@@ -118,8 +118,25 @@ describe('a rate limit', () => {
     fleet.place();
     fleet.limit('*', { starts: 4, perMs: 2_000 });
     expect(fleet.place()).toEqual([]);
-    expect(fleet.task(second).error).toMatchObject({ code: 'COST_EXCEEDS_LIMIT' });
+    expect(fleet.task(second).status).toBe('pending');
     expect(fleet.placement.roomAt).toBe(fleet.at + 2_000);
+  });
+
+  test('tells the tasks before it from those after it, also within one millisecond', () => {
+    const fleet = fleetOf(99);
+    const [before] = fleet.add({ cost: 5 });
+    fleet.limit('*', { starts: 4, perMs: 1_000 });
+    const [after] = fleet.add({ cost: 5 });
+    fleet.place();
+    fleet.failOver();
+    fleet.wait(1);
+    const [later] = fleet.add({ cost: 5 });
+    fleet.place();
+    expect([before, after, later].map((id) => fleet.task(id).status)).toEqual([
+      'pending',
+      'failed',
+      'failed',
+    ]);
   });
 
   test('has small windows that are counted, saved, copied, and removed when they expire', () => {

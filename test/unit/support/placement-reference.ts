@@ -122,7 +122,7 @@ export class ReferenceScheduler {
       const isPaused = event.type === 'work.paused' && scopesOf(task).includes(event.id);
       const isLimit = event.type === 'limit.set' || event.type === 'limit.removed';
       const isChanged = isLimit && (event.id === scope || event.id === kindOf(scope));
-      if (isPaused || isChanged || task.status !== 'pending') this.#reservations.delete(scope);
+      if (isPaused || isChanged || !this.ready().includes(task)) this.#reservations.delete(scope);
     }
     const hasMoved = event.type === 'task.assigned' && event.id === this.#move?.task.spec.id;
     if (hasMoved) this.#move = undefined;
@@ -175,6 +175,7 @@ export class ReferenceScheduler {
     }
   }
 
+  /** A task that costs more than a limit ever allows takes no part. */
   ready(): Task[] {
     return [...this.#buckets.keys()];
   }
@@ -395,10 +396,13 @@ export class ReferenceScheduler {
 
   #follow(): void {
     const tasks = [...this.#state.tasks.values()];
+    const couldFit = (task: Task) =>
+      scopesOf(task).every((scope) => this.#fitsAt(scope, task, costOf(task)) < Infinity);
     const before = this.#buckets;
     this.#buckets = new Map();
     for (const task of tasks)
-      if (task.status === 'pending') this.#buckets.set(task, before.get(task) ?? bucketOf(task));
+      if (task.status === 'pending' && couldFit(task))
+        this.#buckets.set(task, before.get(task) ?? bucketOf(task));
     const buckets = new Set(this.#buckets.values());
     for (const bucket of this.#bucketTurns.keys()) if (!buckets.has(bucket)) this.#bucketTurns.delete(bucket);
     for (const bucket of buckets)

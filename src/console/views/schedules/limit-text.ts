@@ -22,6 +22,7 @@ export function capacityTextOf({ running, starts }: Limit, use: LimitUse, now: n
   if (use.active >= (running ?? Infinity)) return `${backlog}room when a task ends`;
   // The window has moved since the response.
   if (use.room_at !== null) return `${backlog}has room`;
+  if (use.is_full) return `${backlog}the oldest costs more than the limit`;
   const capacity = Math.min((running ?? Infinity) - use.active, (starts ?? Infinity) - use.started);
   return `${backlog}room for ${count(capacity)}`;
 }

@@ -1,8 +1,8 @@
 /** Follows a suspended task's open children and requests down to the one that holds it up. */
-import type { ProposalId, TaskId } from '../../base/ids.ts';
-import { isEnded, type FleetState, type Proposal, type Task } from '../../base/state.ts';
-import { latestOf } from '../../workflows/chains.ts';
-import { isDiverged, type Child } from '../../workflows/workflow-state.ts';
+import type { ProposalId } from '../../base/ids.ts';
+import type { FleetState, Proposal, Task } from '../../base/state.ts';
+import { awaitedChildren, awaitedTaskOf } from '../../workflows/awaited-tasks.ts';
+import { isDiverged } from '../../workflows/workflow-state.ts';
 
 /** Bounds the work of one explanation. */
 const VISITED_MAX = 5_000;
@@ -35,13 +35,12 @@ export function blockersOf(
   const path = new Set([root]);
   const below = (task: Task): Chain | null => {
     let best: Chain | null = null;
-    for (const { kind, id, key, ticket = '' } of awaitedChildren(task)) {
+    for (const awaited of awaitedChildren(task)) {
+      const { kind, key } = awaited;
       if (kind === 'vote') continue;
       if ((visited += 1) > VISITED_MAX) break;
-      // An unread request goes on to the next task of its recipient's name.
-      const child = latestOf(state, state.openRequests.byTicket.get(ticket)?.id ?? (id as TaskId));
-      // A listener runs for as long as its state lasts, and nobody waits for its end.
-      if (child === undefined || isEnded(child) || child.spec.parent?.actor === 'listener') continue;
+      const child = awaitedTaskOf(state, awaited);
+      if (child === undefined) continue;
       if (path.has(child) || path.size > DEPTH_MAX) continue;
       path.add(child);
       const [own, deeper] = [rankOf(state, child, isUnplaceable), below(child)];
@@ -62,11 +61,6 @@ export function awaitedVote({ proposals }: FleetState, task: Task): Proposal | u
   return awaitedChildren(task)
     .flatMap(({ kind, id }) => (kind === 'vote' ? (proposals.get(id as ProposalId) ?? []) : []))
     .sort((a, b) => a.spec.deadlineAt - b.spec.deadlineAt)[0];
-}
-
-function awaitedChildren({ status, durable }: Task): Child[] {
-  if (status !== 'suspended' || durable === undefined || durable.wake?.children === 'none') return [];
-  return [...durable.children.values()].filter((child) => child.status === 'open');
 }
 
 const ranks = { unplaceable: 0, retry: 1, vote: 2, message: 3, queued: 4, running: 5, time: 6 };

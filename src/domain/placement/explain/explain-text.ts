@@ -14,7 +14,7 @@ import { currentAttempt, slotsBesideDaemons, type FleetState, type Task } from '
 import { expiryOf } from '../../tasks/expiry.ts';
 import { idleEndOf } from '../../tasks/idle-actors.ts';
 import { RETRY_LATER, capacityWaitOf, waitsForStream } from '../../capacity/capacity-wait.ts';
-import { cleanupDeadlineOf } from '../../tasks/cleanup.ts';
+import { cleanupDeadlineOf, isCleanupPaused } from '../../tasks/cleanup.ts';
 import { duration } from '../../../lib/duration.ts';
 import { counted } from '../../../lib/counted.ts';
 import type { WorkflowState } from '../../workflows/workflow-state.ts';
@@ -69,6 +69,8 @@ function situationText(facts: Facts): string {
     const cause = facts.task.durable?.cleanup?.expiry === undefined ? 'was cancelled' : 'has expired';
     if (facts.task.durable?.cleanup?.countsFrom === null)
       return `${cause}, and its cleanupMs counts once its cancelled descendants have ended: it ${statusText(facts)}`;
+    if (isCleanupPaused(facts.task))
+      return `${cause}, and its cleanupMs counts from the resume: it ${statusText(facts)}`;
     return `${cause} and is cleaning up, for ${span(deadline - facts.now)} more at most: it ${statusText(facts)}`;
   }
   const expiry = expiryOf(facts.state, facts.task);

@@ -3,9 +3,12 @@
  *
  * A task that costs more than a window has left reserves the window until it fits. Otherwise cheaper tasks would use up all capacity
  * as it appears, and the task would never start. Tasks of higher priority ignore a reservation.
+ *
+ * A task that costs more than a limit ever allows is set aside until the limit changes. It fails only if its run was accepted after
+ * that limit was set, so setting a limit fails no work that the fleet already had.
  */
 import { KeyedHeap } from '../../../lib/heap.ts';
-import { exceededLimitOf, limitsOf, capacityAtIn } from '../../limits/limits.ts';
+import { exceededLimitOf, isExceededBy, limitsOf, capacityAtIn } from '../../limits/limits.ts';
 import { RunningCounts } from '../../limits/running-counts.ts';
 import {
   costOf,
@@ -17,6 +20,8 @@ import {
   type Scoped,
 } from '../../limits/scopes.ts';
 import type { LedgerEvent } from '../../base/events.ts';
+import { chainOf, timeIn } from '../../base/ids.ts';
+import { originOf } from '../../workflows/chains.ts';
 import type { FleetState, Task } from '../../base/state.ts';
 import { firstTask, scopesOfQueue, type Bucket, type Queue, type Queues } from './queues.ts';
 
@@ -42,8 +47,12 @@ export class Limiter {
   readonly #wakeups = new KeyedHeap<Wakeup>((a, b) => a.at < b.at);
   /** When the earliest queue that a window held in this pass has capacity. */
   #queueCapacityAt = Infinity;
-  /** Pending tasks that may cost more than a limit allows. */
+  /** Pending tasks that are in no queue, because they cost more than a limit allows. */
+  readonly #aside = new Set<Task>();
+  /** Those of them that had to fail when they were checked. */
   readonly #overpriced: Task[] = [];
+  /** For each limit that was set in this term, the ordinal of the first task created after it. Times cannot order events of one millisecond. */
+  readonly #firstOrdinals = new Map<string, number>();
   #now = 0;
 
   constructor(state: FleetState, queues: Queues) {
@@ -67,10 +76,15 @@ export class Limiter {
     else if (type === 'work.paused') this.#releasePaused(event.id);
   }
 
-  /** Call for each task that becomes pending. */
+  /** Call for each task that has been queued, or is no longer pending. */
   checkCost(task: Task): void {
-    if (costOf(task.spec) > 1 && exceededLimitOf(this.#state, task.spec) !== undefined)
-      this.#overpriced.push(task);
+    if (costOf(task.spec) === 1) return;
+    this.#aside.delete(task);
+    if (task.status !== 'pending' || exceededLimitOf(this.#state, task.spec) === undefined) return;
+    this.release(task);
+    this.#queues.remove(task);
+    this.#aside.add(task);
+    if (this.#isRefused(task)) this.#overpriced.push(task);
   }
 
   /** Call when a pending task has ended or resumed. */
@@ -80,11 +94,11 @@ export class Limiter {
       if (this.#reservations.get(scope)?.task === task) this.#reservations.delete(scope);
   }
 
-  /** Removes and returns a pending task that cost more than a limit allows when it was checked. */
+  /** Removes and returns a pending task that must fail for its cost. */
   takeOverpriced(): Task | undefined {
     for (;;) {
       const task = this.#overpriced.pop();
-      if (task === undefined || task.status === 'pending') return task;
+      if (task === undefined || (task.status === 'pending' && this.#isRefused(task))) return task;
     }
   }
 
@@ -154,6 +168,16 @@ export class Limiter {
     return name !== null && kindScope !== null && (isHeld(name, name) || isHeld(kindScope, name));
   }
 
+  /** Whether the task costs more than a limit that was set before its run was accepted. */
+  #isRefused(task: Task): boolean {
+    const origin = originOf(this.#state, task);
+    return limitsOf(this.#state, task.spec).some((limit) => {
+      if (!isExceededBy(limit, task.spec)) return false;
+      const firstOrdinal = this.#firstOrdinals.get(limit.name);
+      return firstOrdinal === undefined ? timeIn(origin) > limit.since : chainOf(origin) >= firstOrdinal;
+    });
+  }
+
   #isHeld(scope: string, counted: string, cost: number): boolean {
     return (
       this.#isFull(scope, counted) ||
@@ -218,8 +242,22 @@ export class Limiter {
       for (const each of this.#reservations.keys())
         if (kindScopeOf(each) === scope) this.#reservations.delete(each);
     this.#wake(scope);
-    if ((this.#state.limits.get(scope)?.rate ?? null) !== null)
-      for (const task of this.#queues.tasksIn(scope)) this.checkCost(task);
+    const limit = this.#state.limits.get(scope);
+    if (limit === undefined) this.#firstOrdinals.delete(scope);
+    else this.#firstOrdinals.set(scope, this.#state.tasksCreated);
+    this.#putBackFitting();
+    if (limit === undefined || limit.rate === null) return;
+    // Setting a task aside changes the queues, so they are read first.
+    const exceeding = [...this.#queues.tasksIn(scope)].filter(({ spec }) => isExceededBy(limit, spec));
+    for (const task of exceeding) this.checkCost(task);
+  }
+
+  #putBackFitting(): void {
+    const fitting = [...this.#aside].filter(({ spec }) => exceededLimitOf(this.#state, spec) === undefined);
+    for (const task of fitting.sort((a, b) => a.ordinal - b.ordinal)) {
+      this.#aside.delete(task);
+      this.#queues.add(task);
+    }
   }
 
   #wake(scope: string): void {

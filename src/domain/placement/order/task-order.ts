@@ -10,6 +10,7 @@ import { neededVersion } from '../../versions/task-versions.ts';
 import type { Ability } from '../eligibility/ability.ts';
 import { requirementOf } from '../eligibility/requirement.ts';
 import type { PlacementOptions } from '../placement-options.ts';
+import { CleanupHolds } from './cleanup-holds.ts';
 import { HookWaits } from './hook-waits.ts';
 import { Limiter } from './limiter.ts';
 import { Offers } from './offers.ts';
@@ -26,6 +27,7 @@ export class TaskOrder {
   readonly queues: Queues;
   readonly limiter: Limiter;
   readonly offers: Offers;
+  readonly cleanupHolds: CleanupHolds;
   /** Null until a task has diverged. Until then, offers and shares have nothing to follow. */
   replayShares: ReplayShares | null = null;
   /** Set when a task that ran alone has ended, so that ordinary tasks go first. */
@@ -42,6 +44,7 @@ export class TaskOrder {
     this.#options = options;
     this.queues = new Queues(options.laneOf);
     this.limiter = new Limiter(state, this.queues);
+    this.cleanupHolds = new CleanupHolds(state, (task) => this.limiter.admits(task));
     this.offers = new Offers(state, {
       freeAbilityOf: options.freeAbilityOf,
       admits: (task) => this.admits(task),
@@ -54,6 +57,7 @@ export class TaskOrder {
   observe(event: LedgerEvent, changed: Task | undefined): void {
     const { type } = event;
     this.limiter.observe(event);
+    this.cleanupHolds.observe(event);
     if (this.#state.diverged.size > 0) this.replayShares ??= new ReplayShares(this.#state);
     if (this.replayShares !== null) {
       this.offers.observe(event);
@@ -85,7 +89,7 @@ export class TaskOrder {
     const isPending = task.status === 'pending';
     const wasQueued = isPending ? this.queues.add(task) : this.queues.remove(task);
     if (wasQueued) this.limiter.release(task);
-    if (isPending) this.limiter.checkCost(task);
+    this.limiter.checkCost(task);
   }
 
   /** The next task of each queue that is meant, unless a limit holds it. */

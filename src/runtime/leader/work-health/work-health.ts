@@ -22,7 +22,7 @@ import type { FailingAgent } from '../../../domain/placement/choice/failing/fail
 import { FailingTypes } from './failing-types.ts';
 import { FullMailboxes } from './full-mailboxes.ts';
 import { HungHandlers } from './hung-handlers.ts';
-import { SkippedTicks } from './skipped-ticks.ts';
+import { SkipWarnings } from './skip-warnings.ts';
 import { stalledSources } from './stalled-sources.ts';
 import { sourceViews } from '../../reads/views/source-views.ts';
 import { StarvedTasks, type StarvedTasksOptions } from './starved-tasks.ts';
@@ -86,7 +86,7 @@ export class WorkHealth {
   readonly #failing: FailingTypes;
   readonly #unfinished: UnfinishedWork;
   readonly #mailboxes: FullMailboxes;
-  readonly #skipped: SkippedTicks;
+  readonly #skipped: SkipWarnings;
   /** The latest warning for each cause. */
   readonly #warnings = new Map<string, Warning>();
 
@@ -100,7 +100,7 @@ export class WorkHealth {
     this.#failing = new FailingTypes(options.fleet, options.state);
     this.#unfinished = new UnfinishedWork(options.fleet, options.state);
     this.#mailboxes = new FullMailboxes(options.fleet, options.state);
-    this.#skipped = new SkippedTicks(options.fleet, options.log);
+    this.#skipped = new SkipWarnings(options.fleet, options.log);
     for (const name of options.state.schedules.keys()) this.#warnOfZone(name);
   }
 

@@ -127,6 +127,7 @@ const allowLists: { readonly [Type in ListedType]: AllowList<Omit<EventOf<Type>,
     request: false,
   },
   'task.cleanupStarted': { ...requested, expiry: true },
+  'task.cleanupHeld': { id: true, cause: true },
   'task.descendantsCancelled': requested,
   'task.messageDelayed': {
     ...publicMessageFields,

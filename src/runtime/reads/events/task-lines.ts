@@ -153,6 +153,10 @@ export function taskLine(
       return plain(`${what} is being cancelled`, askedDetail(event));
     case 'task.cleanupStarted':
       return plain(`${what} is cleaning up`, event.expiry?.message ?? `it was cancelled${askedText(event)}`);
+    case 'task.cleanupHeld':
+      return plain(
+        `the cleanup of ${what} ${event.cause === null ? 'goes on' : `waits for a ${event.cause}`}`,
+      );
     case 'task.descendantsCancelled':
       return plain(`the descendants of ${what} are being cancelled`, askedDetail(event));
     case 'task.cancelled':

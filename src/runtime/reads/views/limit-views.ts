@@ -1,6 +1,6 @@
 /** The views of limits. Their cost grows with running tasks and active groups, not with the backlog. */
 import type { FleetLimit } from '../../../domain/limits/limits-model.ts';
-import { capacityAtIn, startedIn } from '../../../domain/limits/limits.ts';
+import { capacityAtIn, isExceededBy, startedIn } from '../../../domain/limits/limits.ts';
 import { RunningCounts } from '../../../domain/limits/running-counts.ts';
 import { costOf, EVERYTHING, isGroupScope, isKindScope, kindScopeOf } from '../../../domain/limits/scopes.ts';
 import type { Task } from '../../../domain/base/state.ts';
@@ -59,10 +59,11 @@ export class LimitViews {
   #useOf(limit: FleetLimit, name: string): GroupUse {
     const { waiting, oldest } = this.#backlogOf(name);
     const active = this.#running.in(name);
-    const cost = Math.min(oldest === undefined ? 1 : costOf(oldest.spec), limit.rate?.starts ?? 1);
+    const isExceeded = oldest !== undefined && isExceededBy(limit, oldest.spec);
+    const cost = oldest === undefined ? 1 : costOf(oldest.spec);
     const fitsAt = capacityAtIn(limit, name, this.#now, cost);
-    const roomAt = fitsAt > this.#now ? fitsAt : null;
-    const isFull = roomAt !== null || active >= (limit.running ?? Infinity);
+    const roomAt = !isExceeded && fitsAt > this.#now ? fitsAt : null;
+    const isFull = isExceeded || roomAt !== null || active >= (limit.running ?? Infinity);
     return { name, active, started: startedIn(limit, name, this.#now), waiting, isFull, roomAt };
   }
 

@@ -6,7 +6,7 @@ import { skipReasons } from '../../../domain/schedules/schedules-model.ts';
 import type { Log } from '../../messaging/log.ts';
 import { cronCalendar } from '../../reads/views/cron-calendar.ts';
 
-export class SkippedTicks {
+export class SkipWarnings {
   readonly #fleet: string;
   readonly #log: Log;
   /** By schedule, the tick of the latest warning. */

@@ -1,0 +1,20 @@
+/** What a suspended task waits for. */
+import type { TaskId } from '../base/ids.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { latestOf } from './chains.ts';
+import type { Child } from './workflow-state.ts';
+
+/** The open children, requests and votes that would wake the task. */
+export function awaitedChildren({ status, durable }: Task): Child[] {
+  if (status !== 'suspended' || durable === undefined || durable.wake?.children === 'none') return [];
+  return [...durable.children.values()].filter((child) => child.status === 'open');
+}
+
+/** The open task that this child is, or that has this request. */
+export function awaitedTaskOf(state: FleetState, { kind, id, ticket = '' }: Child): Task | undefined {
+  if (kind === 'vote') return undefined;
+  // An unread request goes on to the next task of its recipient's name.
+  const task = latestOf(state, state.openRequests.byTicket.get(ticket)?.id ?? (id as TaskId));
+  // A listener runs for as long as its state lasts, and nobody waits for its end.
+  return task === undefined || isEnded(task) || task.spec.parent?.actor === 'listener' ? undefined : task;
+}

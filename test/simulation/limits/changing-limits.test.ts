@@ -1,0 +1,131 @@
+/** What setting or changing a limit does to the work that a fleet has. */
+import { describe, expect, test } from 'vitest';
+import { defineTask, defineWorkflow } from '../../../src/index.ts';
+import { delayedWork, times } from '../support/delayed-work.ts';
+import { DAY, HOUR, MINUTE } from '../support/schedule-fleet.ts';
+
+const ask = defineTask('ask');
+const chat = defineWorkflow('chat');
+const tasks = () => [
+  ask.handle(() => 'answer'),
+  chat.handle(async ({ payload: depth }, { sleep, call }) => {
+    if (depth > 0) return call('deeper', chat.task(depth - 1));
+    await sleep('think', HOUR);
+    return call('ask', ask.task(null, { cost: 3_000 }));
+  }),
+];
+const perMinute = (starts, more = {}) => ({ starts, perMs: MINUTE, ...more });
+
+describe('a limit below the cost of accepted tasks', () => {
+  test('lets them wait, and the others pass, until it allows them', async () => {
+    const { fleet, pass, count, warnings, failOver } = await delayedWork(tasks);
+    await fleet.limit('type:ask', perMinute(6_000));
+    const costly = await fleet.submitMany(times(5, () => ask.task(null, { cost: 3_000, group: 'tenant:a' })));
+    await fleet.limit('tenant:*', perMinute(60), { reason: 'requests' });
+    expect(warnings).toEqual([expect.stringMatching(/tenant:\* .* at least \d open tasks \(up to 3000\)/)]);
+    const cheap = await fleet.submit(ask.task(null, { group: 'tenant:a' }));
+    await pass(2 * MINUTE);
+    expect(await fleet.task(cheap.id)).toMatchObject({ status: 'completed' });
+    await failOver();
+    await pass(HOUR);
+    expect(await count({ status: 'pending' })).toBe(3);
+    expect(await fleet.explain(costly[4].id)).toMatchObject({
+      text: expect.stringMatching(
+        /cost of 3000 exceeds the limit tenant:\* .* the limit was set .*ago: requests/,
+      ),
+      limits: [{ name: 'tenant:*', kind: 'starts', max: 60, roomAt: null }],
+    });
+    expect((await fleet.limits())[1]).toMatchObject({ held: 3, roomAt: null });
+    expect(await fleet.status()).toMatchObject({ health: 'healthy' });
+    const fresh = await fleet.submit(ask.task(null, { cost: 3_000, group: 'tenant:a' }));
+    expect(await fresh.outcome()).toMatchObject({ error: { code: 'COST_EXCEEDS_LIMIT' } });
+    await costly[4].cancel();
+    await fleet.limit('tenant:*', perMinute(3_000));
+    await pass(3 * MINUTE);
+    expect(await count({ status: 'completed' })).toBe(5);
+  });
+
+  test.each([false, true])(
+    'lets the later children of an earlier run wait (fail-over: %s)',
+    async (failsOver) => {
+      const { fleet, pass, count, failOver } = await delayedWork(tasks);
+      const earlier = await fleet.submit(chat.task(1));
+      await pass(1_000);
+      await fleet.limit('type:ask', perMinute(60));
+      await pass(1_000);
+      const later = await fleet.submit(chat.task(1));
+      if (failsOver) await failOver();
+      await pass(2 * HOUR);
+      expect(await later.outcome()).toMatchObject({ status: 'failed' });
+      expect(await count({ type: 'ask', status: 'pending' })).toBe(1);
+      await fleet.limit('type:ask', null);
+      expect(await earlier.result()).toBe('answer');
+    },
+  );
+});
+
+describe("counts: 'tasks'", () => {
+  test('combines a limit on requests with one on tokens', async () => {
+    const { fleet, pass, count, warnings, failOver } = await delayedWork(tasks);
+    await fleet.limit('type:ask', perMinute(9_000));
+    await fleet.limit('tenant:*', perMinute(2, { counts: 'tasks' }));
+    for (const group of ['tenant:a', 'tenant:b'])
+      await fleet.submitMany(times(4, () => ask.task(null, { cost: 3_000, group })));
+    await failOver();
+    await pass(10_000);
+    expect(await count({ group: 'tenant:a', status: 'completed' })).toBe(2);
+    expect(await fleet.limits()).toMatchObject([{ started: 9_000 }, { counts: 'tasks', started: 3 }]);
+    await pass(3 * MINUTE);
+    expect([await count({ status: 'completed' }), warnings]).toEqual([8, []]);
+  });
+
+  test('needs starts, and ledger format 9', async () => {
+    const { fleet } = await delayedWork(tasks, { settings: { formatMax: 8 } });
+    for (const spec of [{ running: 1, counts: 'tasks' }, perMinute(1, { counts: 'tokens' })])
+      await expect(fleet.limit('*', spec)).rejects.toMatchObject({
+        code: 'INVALID',
+        fields: [{ field: 'counts' }],
+      });
+    await expect(fleet.limit('*', perMinute(1, { counts: 'tasks' }))).rejects.toMatchObject({
+      code: 'CONFLICT',
+    });
+    await fleet.limit('*', perMinute(1, { counts: 'cost' }));
+  });
+});
+
+describe('a call that drops a part of a limit', () => {
+  const quota = { starts: 3, perMs: DAY };
+
+  test.each([
+    [{ running: 3 }, quota, ['`running` (3 at once)']],
+    [{ running: 3, ...quota }, { running: 3 }, ['`starts` (3 starts per 1d)']],
+    [quota, perMinute(3), ['`starts` (3 starts per 1d)']],
+    [quota, { ...quota, counts: 'tasks' }, ['`starts` (3 starts per 1d)']],
+    [quota, { ...quota, starts: 5, running: 1 }, []],
+    [quota, null, []],
+  ])('from %j to %j warns of %j', async (before, after, parts) => {
+    const { fleet, warnings } = await delayedWork(tasks);
+    await fleet.limit('type:ask', before);
+    await fleet.limit('type:ask', after);
+    expect(warnings).toEqual(parts.map((part) => expect.stringContaining(part)));
+  });
+
+  test.each([
+    ['keeps its starts if the rate returns within its period', 9, { running: 3 }, HOUR, 3],
+    ['forgets its starts after their period', 9, { running: 3 }, DAY + HOUR, 6],
+    ['forgets its starts if the limit is removed', 9, null, HOUR, 6],
+    ['forgets its starts in ledger format 8', 8, { running: 3 }, HOUR, 6],
+  ])('%s', async (_, formatMax, between, ms, completed) => {
+    const { fleet, pass, count, failOver } = await delayedWork(tasks, { settings: { formatMax } });
+    await fleet.limit('type:ask', quota);
+    await fleet.submitMany(times(3, () => ask.task(null)));
+    await pass(1_000);
+    await fleet.limit('type:ask', between);
+    await failOver();
+    await pass(ms);
+    await fleet.limit('type:ask', quota);
+    await fleet.submitMany(times(5, () => ask.task(null)));
+    await pass(MINUTE);
+    expect(await count({ status: 'pending' })).toBe(8 - completed);
+  });
+});
