@@ -7,6 +7,10 @@ import { usedSlots } from '../../../src/domain/base/state.ts';
 import type { Leader } from '../../../src/runtime/leader/leader.ts';
 import type { SimulatedFleet } from '../../../src/simulation/index.ts';
 
+/** An explanation examines the whole backlog, so each look explains only this many ready tasks, and the next look the following ones. */
+const EXPLAINED_MAX = 3;
+const explainedBy = new WeakMap<Leader, number>();
+
 export function wastedSlots({ nodes }: SimulatedFleet): string[] {
   return [...nodes.values()].flatMap(({ elector }) => {
     const leader = elector?.leader ?? null;
@@ -20,14 +24,19 @@ function isAtRest({ phase, committer, requestQueue, placement }: Leader): boolea
   return (placement.roomAt ?? Infinity) > committer.at;
 }
 
-function overlookedTasks({ state, queries, liveness }: Leader): string[] {
+function overlookedTasks(leader: Leader): string[] {
+  const { state, queries, liveness } = leader;
   if (state.counts.tasks.pending === 0) return [];
   const hasFreeSlot = [...state.members.values()].some(
     (member) => usedSlots(member) < member.profile.slots && liveness.stateOf(member.id) === 'alive',
   );
   if (!hasFreeSlot) return [];
-  return [...state.tasks.uncompressed()].flatMap(({ status, spec: { id } }) => {
-    const text = status === 'pending' ? (queries.explain(id)?.text ?? '') : '';
+  const ready = [...state.tasks.uncompressed()].filter(({ status }) => status === 'pending');
+  const first = (explainedBy.get(leader) ?? 0) % ready.length;
+  explainedBy.set(leader, first + EXPLAINED_MAX);
+  const explained = [...ready.slice(first), ...ready.slice(0, first)].slice(0, EXPLAINED_MAX);
+  return explained.flatMap(({ spec: { id } }) => {
+    const text = queries.explain(id)?.text ?? '';
     const lacksReason = text.includes('waits for its turn') && !text.includes('must run alone');
     return lacksReason ? `a slot is wasted: the leader is at rest, and task ${id} ${text}` : [];
   });
