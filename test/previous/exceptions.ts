@@ -1,4 +1,29 @@
 /** The tests of the previous release that fail against the working tree, and why that breaks no program. Empty this at each release. */
 import type { TestException } from './verdict.ts';
 
-export const exceptions: readonly TestException[] = [];
+export const exceptions: readonly TestException[] = [
+  ...['leaves', 'crashes'].map((how): TestException => ({
+    file: 'test/sources/deployments.test.ts',
+    test: `a version that adds subjects takes over, and the former returns if it ${how}`,
+    error: 'never true: () => source()?.position === position',
+    kind: 'corrected result',
+    reason:
+      'The former version still returns, but after two minutes, and the test waits for 100 s. Returning at once lost messages in a restart.',
+  })),
+  {
+    file: 'test/ai/unfinished.test.ts',
+    test: 'a hosted tool\'s approval > with the option undefined and the session {"history":[]}, ends the answer with error',
+    error: "expected [ 'finish' ] to deeply equal [ 'error' ]",
+    kind: 'corrected result',
+    reason:
+      'The page showed an error although the handler could still decide in a later turn. The warning stays.',
+  },
+  {
+    file: 'test/python/test_errors.py',
+    test: 'test_the_body_of_a_response_is_empty_and_cannot_be_searched_or_parsed',
+    error: 'DID NOT RAISE',
+    kind: 'corrected result',
+    reason:
+      "`in` on a stored response's text is false and warns. Its AttributeError kept a handler from compensating.",
+  },
+];

@@ -1,5 +1,5 @@
 /** On a real server: a source stops waiting for its wider version before its stream drops an unread message. */
-import { connect } from 'nats';
+import { connect, StorageType } from 'nats';
 import { expect, test, vi } from 'vitest';
 import { defineSource, joinFleet } from '../../src/index.ts';
 import { traitsOf } from '../../src/nats/sources/stream-traits.ts';
@@ -20,7 +20,7 @@ async function waiting(name, config, options, { onTestFinished }) {
     await connection.close();
   });
   const { streams } = await connection.jetstreamManager({ timeout: PATIENCE_MS });
-  await streams.add({ name, subjects: [`${name}.*`], storage: 'memory' });
+  await streams.add({ name, subjects: [`${name}.*`], storage: StorageType.Memory });
   const publish = async (count, bytes = 1) => {
     for (let i = 0; i < count; i += 1)
       await connection.request(`${name}.a`, Buffer.alloc(bytes), { timeout: PATIENCE_MS });
