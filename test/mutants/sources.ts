@@ -139,7 +139,7 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     file: 'src/sdk/sources/driver.ts',
     find: 'while (!(await isNearLimit()))',
     replace: 'while (false)',
-    tests: of('sources/departures', 'nothing is missed if the wider version'),
+    tests: of('sources/departures', 'the two minutes begin anew when a draining agent leaves'),
   },
   {
     breaks: 'a new leader ends the wait before the wider version can join',
