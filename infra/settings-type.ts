@@ -6,7 +6,7 @@ export function settingsTypeSource(): string {
   const fields = (Object.keys(defaultSettings) as (keyof Settings)[]).map((name) => {
     const { unit, reason } = settingNotes[name];
     const value = defaultSettings[name].toLocaleString('en-US');
-    const amount = ['share', 'score', 'format'].includes(unit) ? value : `${value} ${unit}`;
+    const amount = ['share', 'score', 'format', 'switch'].includes(unit) ? value : `${value} ${unit}`;
     const fallback = reason.includes('Default:')
       ? `With no settings given: ${amount}.`
       : `Default ${amount}.`;

@@ -8,6 +8,7 @@ import {
   retentionOfRuns,
   settingsFrom,
   type Settings,
+  type Switch,
 } from '../domain/settings/settings.ts';
 import { warnOnce, type WarningLog } from './deprecation.ts';
 
@@ -34,17 +35,23 @@ export const ignoredSettings = {
 };
 
 /** A program of an earlier release that lists every setting lacks these. */
-const added = ['warmBytesMax', 'excludeAfterFailures'] as const;
+const added = ['warmBytesMax', 'excludeAfterFailures', 'groupsShareSlots'] as const;
 type Added = (typeof added)[number];
 
 /** Every setting that a program may name. See docs/reference/limits.md. */
-export type PublicSettings = Omit<Settings, Added> &
-  Partial<Pick<Settings, Added>> &
-  Readonly<typeof ignoredSettings>;
+export type PublicSettings = Omit<Settings, Added> & {
+  readonly [Name in keyof Pick<Settings, Added>]?: SettingValue<Name>;
+} & Readonly<typeof ignoredSettings>;
 /** Settings that are left out have their defaults. */
-export type GivenPublicSettings = { readonly [Name in keyof PublicSettings]?: number | undefined };
+export type GivenPublicSettings = {
+  readonly [Name in keyof PublicSettings]?: SettingValue<Name> | undefined;
+};
+type SettingValue<Name> = Name extends Switch ? boolean | number : number;
 
-export const publicDefaults: Required<PublicSettings> = { ...defaultSettings, ...ignoredSettings };
+export const publicDefaults: Settings & Readonly<typeof ignoredSettings> = {
+  ...defaultSettings,
+  ...ignoredSettings,
+};
 
 type Given = Readonly<Partial<Record<string, unknown>>>;
 

@@ -5,7 +5,12 @@ import { DEFAULT_FLEET } from '../sdk/options/defaults.ts';
 import type { Profile } from '../domain/base/events.ts';
 import { given } from '../domain/base/fields.ts';
 import type { AgentId } from '../domain/base/ids.ts';
-import { effectiveSettings, ignoredSettings, type PublicSettings } from '../compat/settings.ts';
+import {
+  effectiveSettings,
+  ignoredSettings,
+  type publicDefaults,
+  type PublicSettings,
+} from '../compat/settings.ts';
 import { silentLog, type Log } from '../runtime/messaging/log.ts';
 import { FleetNode, type NodeCharts, type NodeOptions } from '../runtime/node.ts';
 import type { VoteHandler } from '../runtime/agent/vote-handler.ts';
@@ -41,7 +46,7 @@ export interface SimulatedFleetOptions {
 export class SimulatedFleet implements Victims {
   readonly world: SimulatedWorld;
   readonly name: string;
-  readonly settings: Required<PublicSettings>;
+  readonly settings: typeof publicDefaults;
   /** The running nodes, by host. */
   readonly nodes = new Map<string, FleetNode>();
   /** Agents that have ended, by host: the error code, or null after a graceful leave. */

@@ -51,7 +51,7 @@ import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { encodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
 import { toJsonText } from '../../src/wire/encoding/json-text.ts';
 import { canTake } from '../../src/domain/placement/eligibility/rules.ts';
-import { goesFirst } from '../../src/domain/placement/order/task-order.ts';
+import { goesFirst } from '../../src/domain/placement/order/ages.ts';
 
 /** A task and its scripted outcome. */
 export interface Work {
@@ -327,7 +327,7 @@ export class LedgerWriter {
 
   #place(context: DecisionContext): void {
     const waiting = [...this.#pending].flatMap((id) => this.state.tasks.get(id) ?? []);
-    for (const task of waiting.sort((a, b) => (goesFirst(a, b) ? -1 : 1))) {
+    for (const task of waiting.sort((a, b) => (goesFirst(this.state, a, b) ? -1 : 1))) {
       if (
         pauseOfTask(this.state, task.spec) !== undefined ||
         holdsOf(this.state, task, context.at).length > 0

@@ -28,6 +28,7 @@ import {
   duration,
   flag,
   groupScopes,
+  onOrOff,
   share,
   labels,
   many,
@@ -304,6 +305,7 @@ function settingShape(name: string, unit: string): ValueShape<number> {
   if (unit === 'ms') return duration({ ...range, isFractional: true });
   if (unit === 'bytes') return byteSize(range);
   if (unit === 'share') return share;
+  if (unit === 'switch') return onOrOff;
   return decimal({ ...range, isCount: unit !== 'score' });
 }
 

@@ -103,6 +103,13 @@ export const flag: ValueShape<boolean> = {
   parse: (field) => (given) => parsedOrThrow(field, parseBoolean(given)),
 };
 
+/** A flag whose value is 1 or 0, as settings keep it. */
+export const onOrOff: ValueShape<number> = {
+  allowed: flag.allowed,
+  schema: { enum: [true, false, 1, 0] },
+  parse: (field) => (given) => Number(flag.parse(field)(given)),
+};
+
 /** A string of 1 to `max` characters. */
 export function words(max: number): ValueShape<string> {
   return {

@@ -13,6 +13,8 @@ export interface PlacementOptions {
   readonly isEligible: (id: AgentId) => boolean;
   /** The setting of that name. Default 0: no agent has a streak of failures. */
   readonly excludeAfterFailures?: number;
+  /** The setting of that name. Default: false. */
+  readonly groupsShareSlots?: boolean;
   /** The health that the agent reported, 0–1. Default 1. */
   readonly healthOf?: (id: AgentId) => number;
   /** Default: every agent can receive every task. Call `touch` when it changes. */

@@ -21,6 +21,7 @@ import { Pass } from './order/pass.ts';
 import { TaskOrder } from './order/task-order.ts';
 import type { PlacementOptions } from './placement-options.ts';
 import type { SeedSupport } from './seed-support.ts';
+import { readySince } from '../tasks/ready-since.ts';
 
 export interface Placed {
   readonly id: TaskId;
@@ -54,7 +55,7 @@ export class Placement {
     this.seedSupport = this.#choice.slots.seedSupport;
     for (const id of state.members.keys()) this.touch(id);
     for (const task of state.tasks.uncompressed()) {
-      if (task.status === 'pending') this.#order.update(task);
+      if (task.status === 'pending') this.#order.update(task, readySince(state, task));
       if (task.daemon !== undefined) this.daemons.update(task);
     }
   }
@@ -120,7 +121,8 @@ export class Placement {
     while (placed < limit) {
       const next = pass.next();
       if (next === undefined) break;
-      const { queue, task, best } = next;
+      const { queue, best } = next;
+      const { task } = next.entry;
       const agent = choice.choose(queue, task, best);
       if (agent === undefined) {
         this.avoidance.wait(task);

@@ -55,6 +55,11 @@ export interface DescribedSettings {
    */
   readonly excludeAfterFailures: number;
   /**
+   * With `true` or 1, a group whose latest task still runs gives way to other groups, for up to 10 s. That slows long tasks. Default
+   * 0.
+   */
+  readonly groupsShareSlots: number;
+  /**
    * Maximum size of a value in the ledger: a payload, a result, a message or a proposal's data. A larger one, other than a proposal's
    * data, goes to the value stream. Default 262,144 bytes.
    */

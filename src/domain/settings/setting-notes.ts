@@ -132,6 +132,11 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'Once an agent fails this many tasks of a type in a row, their retries wait for other agents, and it may be excluded. 0 turns both off.',
   },
+  groupsShareSlots: {
+    unit: 'switch',
+    reason:
+      'With `true` or 1, a group whose latest task still runs gives way to other groups, for up to 10 s. That slows long tasks.',
+  },
   payloadBytesMax: {
     unit: 'bytes',
     reason:

@@ -33,6 +33,7 @@ const defaults = {
   retryBackoffMs: 500,
   retryBackoffMsMax: 60_000,
   excludeAfterFailures: 5,
+  groupsShareSlots: 0,
   payloadBytesMax: 262_144,
   valueBytesMax: VALUE_BYTES_MAX as number,
   valueStreamBytesMax: 4_294_967_296,
@@ -93,11 +94,16 @@ const keys = Object.keys(defaultSettings) as Key[];
 export const mayBeZero: ReadonlySet<string> = new Set<Key>([
   'coldAfterMs',
   'excludeAfterFailures',
+  'groupsShareSlots',
   'ledgerKeptMs',
   'maxRetries',
   'preemptMargin',
   'warmBytesMax',
 ]);
+
+/** Settings that are on or off. They are given as `true` or `false`, and kept as 1 or 0, since programs take every setting for a number. */
+export const switches = ['groupsShareSlots'] as const satisfies readonly Key[];
+export type Switch = (typeof switches)[number];
 
 /** Each limit on ended runs, and the limit on ended tasks that is its default if that one is given. */
 export const retentionOfRuns = {
@@ -126,6 +132,9 @@ export function settingsFrom(given: Readonly<Partial<Record<string, unknown>>> =
     if (value === undefined) continue;
     if (!keys.includes(name as Key) && !internalSettings.includes(name)) {
       problems.push({ field: `settings.${name}`, message: 'is unknown' });
+    } else if (switches.includes(name as Switch)) {
+      if (typeof value === 'boolean' || value === 0 || value === 1) values[name] = Number(value);
+      else problems.push({ field: `settings.${name}`, message: 'must be true or false' });
     } else if (
       typeof value !== 'number' ||
       !Number.isFinite(value) ||

@@ -50,7 +50,6 @@ import { seedingOf } from './seeding.ts';
 import { Gate } from './gate/gate.ts';
 import { errorText } from '../../domain/base/error-text.ts';
 import { LeaderSources } from './watches/sources.ts';
-import type { Announcements } from '../../domain/placement/eligibility/ability.ts';
 
 export class Leader {
   readonly options: LeaderOptions;
@@ -59,7 +58,7 @@ export class Leader {
   readonly liveness: Liveness;
   readonly directives: Directives;
   readonly placement: Placement;
-  readonly #announcements: Announcements;
+  readonly #announcements: ReturnType<typeof announcementsIn>;
   readonly requestQueue: RequestQueue;
   readonly gate: Gate;
   readonly retention: LeaderRetention;
@@ -117,6 +116,7 @@ export class Leader {
       loadOf: (id) => options.roster.setLoadOf(id),
       healthOf: (id) => options.roster.healthOf(id),
       excludeAfterFailures: options.settings.excludeAfterFailures,
+      groupsShareSlots: options.settings.groupsShareSlots === 1,
       ...known,
       isEligible: (id) => this.liveness.stateOf(id) === 'alive',
     });

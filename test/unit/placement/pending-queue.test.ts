@@ -3,9 +3,10 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { TaskSpec } from '../../../src/domain/base/events.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
-import { firstTask, nextBucket, Queues } from '../../../src/domain/placement/order/queues.ts';
+import { firstEntry, nextBucket, Queues } from '../../../src/domain/placement/order/queues.ts';
 import { requirementOf, signatureOf } from '../../../src/domain/placement/eligibility/requirement.ts';
-import { goesFirst } from '../../../src/domain/placement/order/task-order.ts';
+import { goesFirst } from '../../../src/domain/placement/order/ages.ts';
+import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
 
 const waiting = (ordinal: number, given: Partial<TaskSpec> = {}, status = 'pending') => ({
   spec: {
@@ -35,7 +36,7 @@ it('a queue yields tasks by priority, then age, and skips those no longer waitin
   fc.assert(
     fc.property(tasks, (given) => {
       const all = given.map(({ priority }, i) => waiting(i, { priority }));
-      const index = new Queues();
+      const index = new Queues(emptyState());
       for (const task of all) index.add(task);
       const queue = [...index.all()][0]!;
       for (const task of all.filter((_, i) => !given[i]?.isPending)) {
@@ -44,8 +45,8 @@ it('a queue yields tasks by priority, then age, and skips those no longer waitin
       }
       const order = [];
       for (let bucket = nextBucket(queue); bucket !== undefined; bucket = nextBucket(queue)) {
-        order.push(firstTask(bucket));
-        index.take(bucket, () => undefined);
+        order.push(firstEntry(bucket).task);
+        index.take(firstEntry(bucket), () => undefined);
       }
       const expected = all
         .filter((task) => task.status === 'pending')
@@ -59,7 +60,7 @@ it('a queue yields tasks by priority, then age, and skips those no longer waitin
 it('an unconsumed queue holds at most about twice as many entries as waiting tasks', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(7), { minLength: 1, maxLength: 200, size: 'max' }), (fates) => {
-      const index = new Queues();
+      const index = new Queues(emptyState());
       // Never cancelled, and the first: the others are never at the top.
       index.add(waiting(0));
       let live = 1;
@@ -81,7 +82,7 @@ it('an unconsumed queue holds at most about twice as many entries as waiting tas
 
 describe('a requirement', () => {
   it('consists of only the type and the capabilities', () => {
-    const index = new Queues();
+    const index = new Queues(emptyState());
     index.add(waiting(0, { priority: 1, target: 'here' }));
     index.add(waiting(1, { priority: 9, target: 'there' }));
     index.add(waiting(2, { requiredCapabilities: ['a'] }));
@@ -115,7 +116,7 @@ it('tasks are totally ordered', () => {
     fc.property(fc.nat(9), fc.nat(9), fc.nat(3), fc.nat(3), (p, q, i, j) => {
       fc.pre(i !== j);
       const [a, b] = [waiting(i, { priority: p }), waiting(j, { priority: q })];
-      expect(goesFirst(a, b)).toBe(!goesFirst(b, a));
+      expect(goesFirst(emptyState(), a, b)).toBe(!goesFirst(emptyState(), b, a));
     }),
   );
 });

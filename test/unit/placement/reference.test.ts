@@ -83,6 +83,12 @@ class Comparison {
     this.#note({
       'a group passes an older task':
         options?.group !== undefined && this.#reference.ready().some(isPassedOver),
+      'a task starts for its wait': this.#reference.isPromoted,
+      'an overdue replacement starts':
+        options?.replaces === true &&
+        this.#reference
+          .ready()
+          .some((other) => isPassedOver(other) && other.spec.options?.group === options.group),
       'a daemon starts': task.daemon !== undefined,
       'a task starts alone': mustRunAlone(task),
       'a woken task starts': task.durable !== undefined,
@@ -161,6 +167,8 @@ const situations = [
   ...['slot', 'hung slot', 'keptSlot', 'reserved', 'pauses', 'running', 'starts'],
   'a group passes an older task',
   'a hung retry fails',
+  'a task starts for its wait',
+  'an overdue replacement starts',
   'a daemon starts',
   'a task starts alone',
   'a woken task starts',
@@ -170,9 +178,9 @@ const situations = [
 test('every assignment and every explanation agrees with the reference scheduler', () => {
   const fleets = new Map(situations.map((name) => [name, 0]));
   fc.assert(
-    fc.property(mixedHistories, ([agents, steps]) => {
+    fc.property(mixedHistories, ([agents, steps, groupsShareSlots]) => {
       const seen = new Set<string>();
-      const comparison = new Comparison(new MixedFleet(agents), seen);
+      const comparison = new Comparison(new MixedFleet(agents, groupsShareSlots), seen);
       for (const step of steps) comparison.take(step);
       for (const name of seen) fleets.set(name, (fleets.get(name) ?? 0) + 1);
     }),

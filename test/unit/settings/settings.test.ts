@@ -40,6 +40,7 @@ describe('a value must be a number above 0', () => {
     expect(zeroes.sort()).toEqual([
       'coldAfterMs',
       'excludeAfterFailures',
+      'groupsShareSlots',
       'ledgerKeptMs',
       'maxRetries',
       'preemptMargin',
@@ -53,6 +54,15 @@ it('the error states the allowed range, including 0 where it is allowed', () => 
     'settings.retryBackoffMs must be a number above 0',
   );
   expect(() => settingsFrom({ maxRetries: -1 })).toThrow('settings.maxRetries must be a number of 0 or more');
+});
+
+it('a switch is true or false, and is kept as a number', () => {
+  const kept = [true, false, 1, 0].map((value) => settingsFrom({ groupsShareSlots: value }).groupsShareSlots);
+  expect(kept).toEqual([1, 0, 1, 0]);
+  for (const value of [2, 'true', null])
+    expect(() => settingsFrom({ groupsShareSlots: value })).toThrow(
+      'settings.groupsShareSlots must be true or false',
+    );
 });
 
 it('an unknown setting is named', () => {

@@ -103,7 +103,12 @@ const toAll = (what: ValueOf<typeof ofAgent>, ids = names): MixedStep[] =>
 
 /** Steps that lead to a situation which chance alone would rarely reach. */
 const episode = fc
-  .record({ what: kind('crashes', 'rebalance', 'rollback', 'hangs'), who, tasks: submit, heartbeat })
+  .record({
+    what: kind('crashes', 'rebalance', 'rollback', 'hangs', 'stall', 'stall', 'debounce'),
+    who,
+    tasks: submit,
+    heartbeat,
+  })
   .map(({ what, who: id, tasks, heartbeat: beat }): MixedStep[] => {
     const submitWith = (options: Partial<typeof tasks.options>): typeof tasks => ({
       ...tasks,
@@ -113,6 +118,35 @@ const episode = fc
     const wait: MixedStep = { kind: 'wait', ms: 31_000 };
     if (what === 'crashes')
       return [submitWith({ daemon: undefined }), place, ...toAll('crash'), place, ...toAll('crash'), place];
+    const repeat = (times: number, ...steps: MixedStep[]) =>
+      Array.from({ length: times }, () => steps).flat();
+    const second: MixedStep = { kind: 'wait', ms: 1_000 };
+    if (what === 'stall') {
+      const backlog = submitWith({ daemon: undefined, agent: undefined });
+      return [
+        backlog,
+        backlog,
+        backlog,
+        backlog,
+        place,
+        ...repeat(20, { kind: 'suspend', nth: tasks.times }, second, place),
+      ];
+    }
+    if (what === 'debounce') {
+      const { group } = tasks.options;
+      const edit: MixedStep = {
+        ...tasks,
+        times: 1,
+        options: { group, name: 'document', replaces: true, maxDelayMs: 1_500 },
+      };
+      const backlog = submitWith({ daemon: undefined });
+      return [
+        backlog,
+        backlog,
+        backlog,
+        ...repeat(5, edit, backlog, place, { kind: 'complete', nth: 0 }, second),
+      ];
+    }
     const others = names.filter((each) => each !== id);
     const onlyThere = (...steps: MixedStep[]) => [
       ...toAll('drain', others),
@@ -133,7 +167,7 @@ const episode = fc
     return [...onlyThere(deploy, tasks), ...toAll('retire', [id]), { kind: 'fail', nth: 0 }, wait, place];
   });
 
-/** The agents that the fleet begins with, and what then happens. */
+/** The agents that the fleet begins with, what then happens, and the setting `groupsShareSlots`. */
 export const mixedHistories = fc.tuple(
   fc.array(start, { minLength: names.length, maxLength: names.length }),
   fc
@@ -142,10 +176,12 @@ export const mixedHistories = fc.tuple(
       size: 'max',
     })
     .map((steps) => steps.flat()),
+  fc.boolean(),
 );
 
 /** What a leader knows beyond the state. */
 class Roster implements PlacementOptions {
+  groupsShareSlots = false;
   readonly heartbeats = new Map<AgentId, Start['heartbeat']>();
   readonly suspects = new Set<AgentId>();
   readonly loadOf = (id: AgentId) => this.heartbeats.get(id)?.load ?? 0;
@@ -162,8 +198,8 @@ export class MixedFleet extends LimitedFleet {
   readonly maxPayloadOf: Roster['maxPayloadOf'];
   #processes = 0;
 
-  constructor(agents: readonly Start[]) {
-    const roster = new Roster();
+  constructor(agents: readonly Start[], groupsShareSlots = false) {
+    const roster = Object.assign(new Roster(), { groupsShareSlots });
     super(roster);
     this.roster = roster;
     ({ featuresOf: this.featuresOf, versionsOf: this.versionsOf, maxPayloadOf: this.maxPayloadOf } = roster);

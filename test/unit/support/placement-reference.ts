@@ -18,6 +18,8 @@ import { capacityAtIn } from '../../../src/domain/limits/limits.ts';
 import type { PlacementOptions } from '../../../src/domain/placement/placement-options.ts';
 import type { Placed } from '../../../src/domain/placement/placement.ts';
 import { mustRunAlone, patienceOf } from '../../../src/domain/tasks/running-alone.ts';
+import { ProgressReference } from './progress-reference.ts';
+import { REPLACED } from '../../../src/domain/tasks/decide-names.ts';
 
 /** What an agent is assumed to receive before its first heartbeat. */
 const SMALL_BYTES = 8_192;
@@ -52,8 +54,9 @@ function needsOf(task: Task) {
 }
 
 const queueOf = (task: Task) => Object.values(needsOf(task)).join('|');
+const lineOf = (task: Task) => `${queueOf(task)}|${task.spec.priority}`;
 /** The tasks with one place in the line of groups. */
-const bucketOf = (task: Task) => `${queueOf(task)}|${task.spec.priority}|${groupOf(task)}`;
+const bucketOf = (task: Task) => `${lineOf(task)}|${groupOf(task)}`;
 
 function sharedScopesOf({ spec }: Task): string[] {
   return ['*', `type:${spec.type}`, ...spec.requiredCapabilities.map((each) => `capability:${each}`)];
@@ -65,15 +68,26 @@ function scopesOf(task: Task): string[] {
 }
 
 /** What is next: the order in which ready tasks are tried. */
-function inOrder(ready: readonly Task[], turnOf: (task: Task) => number, isOthersTurn: boolean): Task[] {
-  const givesWay = (task: Task) => Number(isOthersTurn && mustRunAlone(task));
-  return ready.toSorted(
-    (a, b) =>
-      givesWay(a) - givesWay(b) ||
-      b.spec.priority - a.spec.priority ||
-      turnOf(a) - turnOf(b) ||
-      a.ordinal - b.ordinal,
-  );
+function inOrder(ready: readonly Task[], placeOf: (task: Task) => Place, isOthersTurn: boolean): Task[] {
+  const goesLast = (task: Task) => Number(isOthersTurn && mustRunAlone(task));
+  return ready
+    .map((task) => ({ task, ...placeOf(task) }))
+    .sort(
+      (a, b) =>
+        goesLast(a.task) - goesLast(b.task) ||
+        b.task.spec.priority - a.task.spec.priority ||
+        Number(a.givesWay) - Number(b.givesWay) ||
+        a.turn - b.turn ||
+        a.age - b.age ||
+        a.task.ordinal - b.task.ordinal,
+    )
+    .map(({ task }) => task);
+}
+
+interface Place {
+  readonly givesWay: boolean;
+  readonly turn: number;
+  readonly age: number;
 }
 
 /** Create one for each term. Call `begin` before a pass, `assigning` before an assignment is applied, and `observe` after every event. */
@@ -98,11 +112,25 @@ export class ReferenceScheduler {
   #buckets = new Map<Task, string>();
   #hasTurns = false;
   #now = 0;
+  readonly #progress: ProgressReference;
+  /** Whether the task that `next` has returned starts for its wait. */
+  isPromoted = false;
+  /** The bucket of the task that the latest event has replaced, with its turn. */
+  #vacated: { bucket: string; turn: number } | undefined;
 
   constructor(state: FleetState, options: PlacementOptions) {
     this.#state = state;
     this.#options = options;
     this.#follow();
+    this.#progress = new ProgressReference(state, {
+      ready: () => this.ready(),
+      bucketOf: (task) => this.#buckets.get(task)!,
+      lineOf,
+      scopesOf,
+      mayTake: (member, task) => this.lacks(member, task).length === 0,
+      hasFreeAgent: (task) => this.#agentFor(task) !== undefined,
+      isOpen: (task) => sharedScopesOf(task).every((scope) => this.#isOpen(scope, task, 1)),
+    });
   }
 
   /** Whether a pass at this later time would start a task. */
@@ -117,7 +145,9 @@ export class ReferenceScheduler {
   observe(event: LedgerEvent): void {
     // A join can excuse a task's losses, and so change what it needs.
     if (event.type === 'member.joined') this.#buckets.clear();
+    const keptBuckets = this.#keptForReplacement(event);
     this.#follow();
+    this.#progress.observe(event, keptBuckets);
     for (const [scope, { task }] of this.#reservations) {
       const isPaused = event.type === 'work.paused' && scopesOf(task).includes(event.id);
       const isLimit = event.type === 'limit.set' || event.type === 'limit.removed';
@@ -148,21 +178,69 @@ export class ReferenceScheduler {
       this.#move = undefined;
     }
     this.#noteFreedAgents();
-    const turnOf = (task: Task) =>
-      this.#hasTurns ? (this.#bucketTurns.get(this.#buckets.get(task)!) ?? 0) : 0;
-    for (const task of inOrder(this.ready(), turnOf, this.#isOthersTurn)) {
-      if (mustRunAlone(task)) this.#isOthersTurn = false;
-      const agent = this.#agentFor(task);
-      if (agent !== undefined && this.#admits(task)) return placed(task, agent.id);
+    this.isPromoted = false;
+    for (const ordinary of inOrder(this.ready(), (task) => this.#placeOf(task), this.#isOthersTurn)) {
+      if (mustRunAlone(ordinary)) this.#isOthersTurn = false;
+      const [usual] =
+        this.#agentFor(ordinary) === undefined || this.#isHeld(ordinary)
+          ? []
+          : this.#freeFor(ordinary).sort((a, b) =>
+              mustRunAlone(ordinary) ? this.#byQuiet(a, b) : this.#byLoad(a, b),
+            );
+      if (usual === undefined) continue;
+      const due = this.#progress
+        .dueInsteadOf(ordinary, usual, this.#now)
+        .filter((task) => !(this.#isOthersTurn && mustRunAlone(task)));
+      for (const task of [...due, ordinary]) {
+        const agent = this.#agentFor(task);
+        this.isPromoted = task !== ordinary;
+        if (agent !== undefined && this.#admits(task)) return placed(task, agent.id);
+        if (task === ordinary) break;
+      }
     }
     this.#isOthersTurn = false;
+    this.#progress.endPass(this.#now);
     return null;
+  }
+
+  #placeOf(task: Task): Place {
+    const turn = this.#hasTurns ? (this.#bucketTurns.get(this.#buckets.get(task)!) ?? 0) : 0;
+    const givesWay = this.#sharesSlots() && this.#progress.givesWay(task, turn, this.#now);
+    return { givesWay, turn, age: this.#progress.ageOf(task) };
+  }
+
+  #sharesSlots(): boolean {
+    return this.#hasTurns && this.#options.groupsShareSlots === true;
+  }
+
+  /** An overdue replacement keeps the turn and the stall of the bucket that its predecessor has just left. Call before `#follow`. */
+  #keptForReplacement(event: LedgerEvent): string[] {
+    const vacated = this.#vacated;
+    this.#vacated = undefined;
+    if (event.type === 'task.cancelled' && event.reason === REPLACED) {
+      const task = this.#state.tasks.get(event.id)!;
+      const bucket = this.#buckets.get(task);
+      if (bucket !== undefined) this.#vacated = { bucket, turn: this.#bucketTurns.get(bucket)! };
+      return bucket === undefined ? [] : [bucket];
+    }
+    if (vacated === undefined || event.type !== 'task.submitted') return [];
+    const task = this.#state.tasks.get(event.task.id)!;
+    if (this.#progress.ageOf(task) === task.submittedAt) this.#progress.observe(null);
+    else if (!this.#bucketTurns.has(vacated.bucket)) this.#bucketTurns.set(vacated.bucket, vacated.turn);
+    return [];
   }
 
   /** The agent goes to the back, and so do the group's tasks that could have had its slot. */
   assigning({ id, agent }: Placed): void {
     const [task, member] = [this.#state.tasks.get(id)!, this.#state.members.get(agent)!];
     if (task === this.#move?.task) return;
+    this.#progress.starting(
+      task,
+      member,
+      this.isPromoted,
+      this.#sharesSlots() ? this.#placeOf(task).turn : null,
+      this.#now,
+    );
     this.#agentTurns.set(agent, (this.#turn += 1));
     if (!this.#hasTurns) return;
     const couldHaveRun = (other: Task) =>
@@ -253,11 +331,16 @@ export class ReferenceScheduler {
     };
   }
 
+  /** By a pause, a `running` limit, or a window that has turned it away in this pass. */
+  #isHeld(task: Task): boolean {
+    if (this.#blocked.has(queueOf(task)) || this.#blocked.has(bucketOf(task))) return true;
+    const { pauses, running } = this.holds(task);
+    return pauses.length + running.length > 0;
+  }
+
   /** Whether nothing holds the task. If it must wait for its cost, it reserves the window. */
   #admits(task: Task): boolean {
-    if (this.#blocked.has(queueOf(task)) || this.#blocked.has(bucketOf(task))) return false;
-    const { pauses, running } = this.holds(task);
-    if (pauses.length + running.length > 0) return false;
+    if (this.#isHeld(task)) return false;
     const group = groupOf(task);
     if (group !== undefined && !this.#fitsOrReserves(group, [group, kindOf(group)], task))
       this.#blocked.add(bucketOf(task));
@@ -268,9 +351,13 @@ export class ReferenceScheduler {
   }
 
   #fitsOrReserves(counted: string, scopes: readonly string[], task: Task): boolean {
-    if ((this.#reserver(counted)?.spec.priority ?? 0) >= task.spec.priority) return false;
-    const until = Math.max(...scopes.map((scope) => this.#fitsAt(scope, task, costOf(task))));
-    if (until > this.#now && costOf(task) > 1) this.#reservations.set(counted, { task, until });
+    const isReserved = (this.#reserver(counted)?.spec.priority ?? 0) >= task.spec.priority;
+    const until = isReserved
+      ? this.#reservations.get(counted)!.until
+      : Math.max(...scopes.map((scope) => this.#fitsAt(scope, task, costOf(task))));
+    if (until > this.#now) this.#progress.refusals.set(counted, until);
+    if (until > this.#now && !isReserved && costOf(task) > 1)
+      this.#reservations.set(counted, { task, until });
     return until <= this.#now;
   }
 

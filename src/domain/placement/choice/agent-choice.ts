@@ -102,7 +102,6 @@ export class AgentChoice {
     const { classes } = this.slots;
     const agentClass = classes.of(agent);
     return (
-      !queue.isAlone &&
       (queue.requirement.agent ?? agent) === agent &&
       agentClass !== undefined &&
       classes.matching(queue).includes(agentClass) &&
@@ -133,7 +132,8 @@ export class AgentChoice {
 
   #siblingsAgent(queue: Queue, task: Task): AgentId | undefined {
     const agent = this.#siblings.agentFor(task);
-    if (agent === undefined || this.slots.freeFor(agent, queue) === undefined) return undefined;
+    if (agent === undefined || queue.isAlone || this.slots.freeFor(agent, queue) === undefined)
+      return undefined;
     return this.couldRunOn(agent, queue) && this.#order.isOpen(queue) ? agent : undefined;
   }
 

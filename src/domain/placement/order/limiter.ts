@@ -23,7 +23,7 @@ import type { LedgerEvent } from '../../base/events.ts';
 import { chainOf, timeIn } from '../../base/ids.ts';
 import { originOf } from '../../workflows/chains.ts';
 import type { FleetState, Task } from '../../base/state.ts';
-import { firstTask, scopesOfQueue, type Bucket, type Queue, type Queues } from './queues.ts';
+import { scopesOfQueue, type Entry, type Queue, type Queues } from './queues.ts';
 
 interface Reservation {
   readonly task: Task;
@@ -32,7 +32,7 @@ interface Reservation {
 }
 
 interface Wakeup {
-  /** The group. */
+  /** A group or another scope. */
   readonly key: string;
   readonly at: number;
 }
@@ -45,6 +45,8 @@ export class Limiter {
   /** By scope. One reservation covers a group's own window and the one that it has under the limit of its kind. */
   readonly #reservations = new Map<string, Reservation>();
   readonly #wakeups = new KeyedHeap<Wakeup>((a, b) => a.at < b.at);
+  /** The scopes whose window has turned a task away, until a pass has ended at a time when it had capacity for that task. */
+  readonly #refusals = new KeyedHeap<Wakeup>((a, b) => a.at < b.at);
   /** When the earliest queue that a window held in this pass has capacity. */
   #queueCapacityAt = Infinity;
   /** Pending tasks that are in no queue, because they cost more than a limit allows. */
@@ -112,6 +114,30 @@ export class Limiter {
     }
   }
 
+  /** Call when no further task can start. The tasks that a window has capacity for, and that are still there, wait for something else. */
+  endPass(): void {
+    while ((this.#refusals.peek()?.at ?? Infinity) <= this.#now)
+      this.#refusals.remove((this.#refusals.peek() as Wakeup).key);
+  }
+
+  /** Whether a rate limit of the queue, or of this group, is what its tasks wait for, rather than slots or places. */
+  isRateBound(queue: Queue, group: string | null = null): boolean {
+    if (this.#refusals.size === 0) return false;
+    const hasRefused = (scope: string): boolean => this.#refusals.get(scope) !== undefined;
+    return scopesOfQueue(queue).some(hasRefused) || (group !== null && hasRefused(group));
+  }
+
+  /** Whether one limit counts this task and those of its group in the other queue. */
+  sharesLimit({ bucket }: Entry, other: Queue): boolean {
+    const { limits } = this.#state;
+    const { name, kindScope } = bucket.group;
+    if (limits.size === 0) return false;
+    if (name !== null && kindScope !== null && (limits.has(name) || limits.has(kindScope))) return true;
+    return scopesOfQueue(bucket.level.queue).some(
+      (scope) => limits.has(scope) && scopesOfQueue(other).includes(scope),
+    );
+  }
+
   /** Whether every `running` limit of the queue has capacity. */
   hasPlace(queue: Queue): boolean {
     if (this.#running === null) return true;
@@ -119,14 +145,14 @@ export class Limiter {
     return true;
   }
 
-  /** Whether the bucket's group has capacity for its first task. If not, parks the bucket. */
-  admitGroup(bucket: Bucket): boolean {
+  /** Whether the bucket's group has capacity for this task, its next. If not, parks the bucket. */
+  admitGroup({ bucket, task }: Entry): boolean {
     const { name, kindScope } = bucket.group;
     if (name === null || kindScope === null) return true;
     const { pauses } = this.#state;
     const isPaused = pauses.size > 0 && (pauses.has(name) || pauses.has(kindScope));
     const isStopped = isPaused || this.#isFull(name, name) || this.#isFull(kindScope, name);
-    const at = isStopped ? Infinity : this.#groupCapacityAt(name, kindScope, firstTask(bucket));
+    const at = isStopped ? Infinity : this.#groupCapacityAt(name, kindScope, task);
     if (at <= this.#now) return true;
     this.#queues.park(bucket);
     if (at < (this.#wakeups.get(name)?.at ?? Infinity)) this.#wakeups.set({ key: name, at });
@@ -159,10 +185,10 @@ export class Limiter {
     });
   }
 
-  /** Whether a limit holds the first task of the bucket. Changes nothing. */
-  holds(bucket: Bucket): boolean {
+  /** Whether a limit holds this task. Changes nothing. */
+  holds({ bucket, task }: Entry): boolean {
     const { name, kindScope } = bucket.group;
-    const cost = costOf(firstTask(bucket).spec);
+    const cost = costOf(task.spec);
     const isHeld = (scope: string, counted: string): boolean => this.#isHeld(scope, counted, cost);
     if (scopesOfQueue(bucket.level.queue).some((scope) => isHeld(scope, scope))) return true;
     return name !== null && kindScope !== null && (isHeld(name, name) || isHeld(kindScope, name));
@@ -208,10 +234,12 @@ export class Limiter {
   /** When to look at the task again, given that it fits at `fitsAt`. Reserves the scope if the task must wait for its cost. */
   #reserve(scope: string, task: Task, fitsAt: number): number {
     const other = this.#reservationOf(scope);
-    if (other !== undefined && other.task.spec.priority >= task.spec.priority) return other.until;
-    if (fitsAt > this.#now && fitsAt < Infinity && costOf(task.spec) > 1)
-      this.#reservations.set(scope, { task, until: fitsAt });
-    return fitsAt;
+    const isReserved = other !== undefined && other.task.spec.priority >= task.spec.priority;
+    const at = isReserved ? other.until : fitsAt;
+    if (at <= this.#now || at === Infinity) return at;
+    if (!isReserved && costOf(task.spec) > 1) this.#reservations.set(scope, { task, until: at });
+    if (this.#refusals.get(scope)?.at !== at) this.#refusals.set({ key: scope, at });
+    return at;
   }
 
   #reservationOf(scope: string): Reservation | undefined {

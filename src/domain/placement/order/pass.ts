@@ -3,13 +3,14 @@
  * a limit, drops out of the pass, and blocks no other.
  *
  * A group's turn ends in every queue that could have used the slot. So a group gains nothing from having many types, and does not lose
- * its place for one kind of agent by being served on another.
+ * its place for one kind of agent by being served on another. A group's start may go to a task that is promoted (`stalls.ts`).
  */
 import { Heap } from '../../../lib/heap.ts';
 import type { AgentId } from '../../base/ids.ts';
-import type { Task } from '../../base/state.ts';
-import { firstTask, MAIN_LANE, nextBucket, type Bucket, type Queue } from './queues.ts';
 import type { TaskOrder } from './task-order.ts';
+import { isOlder } from './ages.ts';
+import { firstEntry, MAIN_LANE, nextBucket, type Entry, type Queue } from './queues.ts';
+import type { Start } from './stalls.ts';
 
 /** What a pass asks of `choice/`. */
 interface FreeAgents<Agent> {
@@ -20,21 +21,22 @@ interface FreeAgents<Agent> {
 }
 
 export interface Next<Agent> {
-  readonly task: Task;
+  readonly entry: Entry;
   readonly queue: Queue;
-  readonly bucket: Bucket;
   readonly best: Agent;
+  /** Only for a promoted task: the queue whose task would have been next. */
+  readonly insteadOf: Queue | null;
 }
 
-/** A queue's next bucket, with the values by which it was sorted among the other queues. */
+/** A queue's next task, with the values by which it was sorted among the other queues. */
 interface Head {
-  readonly bucket: Bucket;
+  readonly entry: Entry;
   readonly priority: number;
+  readonly givesWay: boolean;
   readonly turn: number;
-  readonly ordinal: number;
 }
 
-export class Pass<Agent> {
+export class Pass<Agent extends { readonly key: AgentId }> {
   readonly #order: TaskOrder;
   readonly #agents: FreeAgents<Agent>;
   readonly #heads = new Heap(isAhead);
@@ -45,10 +47,14 @@ export class Pass<Agent> {
   /** The queues whose next task would exceed its share (`replay-shares.ts`). Null in the rounds in which they get the slots that are left. */
   #postponed: Queue[] | null = [];
   #hasNewWaits = false;
+  /** The queues that `admits` has turned away in this round. */
+  #refused: Queue[] = [];
+  readonly #now: number;
 
   constructor(order: TaskOrder, agents: FreeAgents<Agent>, now: number) {
     this.#order = order;
     this.#agents = agents;
+    this.#now = now;
     this.#hasTurns = order.queues.hasGroups;
     this.#isOthersTurn = order.isOthersTurn;
     order.limiter.begin(now);
@@ -62,53 +68,116 @@ export class Pass<Agent> {
       const head = this.#heads.pop();
       if (head === undefined) {
         if (this.#beginRound()) continue;
+        limiter.endPass();
         return undefined;
       }
-      const { bucket } = head;
-      const { queue } = bucket.level;
+      const { entry } = head;
+      const { queue } = entry.bucket.level;
       const best = this.#agents.best(queue);
       if (best === undefined || !limiter.hasPlace(queue)) continue;
-      // Its group may have ended its turn in another queue since it was sorted.
-      const isCurrent = !this.#hasTurns || (nextBucket(queue) === bucket && bucket.turn === head.turn);
-      if (
-        isCurrent &&
-        !bucket.isDropped &&
-        !this.#order.setAsideIfBlocked(bucket) &&
-        limiter.admitGroup(bucket)
-      )
-        return { task: firstTask(bucket), queue, bucket, best };
+      if (this.#isCurrent(head)) {
+        const next = (entry.bucket.group.stalls > 0 ? this.#promoted(entry, best) : undefined) ?? {
+          entry,
+          queue,
+          best,
+          insteadOf: null,
+        };
+        if (!this.#order.setAsideIfBlocked(next.entry.task) && limiter.admitGroup(next.entry)) return next;
+      }
       this.#enter(queue);
     }
   }
 
   /** Call when the task has got another lane instead of an agent. */
-  changeLane({ task, queue }: Next<Agent>): void {
-    this.#order.update(task);
+  changeLane({ entry, queue, insteadOf }: Next<Agent>): void {
+    this.#order.update(entry.task);
     this.#hasNewWaits = true;
-    this.#enter(queue);
+    this.#enter(insteadOf ?? queue);
   }
 
   /** Whether the task may start on this agent now, by the shares of replays and the rate limits. */
-  admits({ task, queue }: Next<Agent>, agent: AgentId): boolean {
-    if (this.#postponed !== null && this.#order.replayShares?.wouldExceed(agent, task) === true) {
+  admits({ entry: { task }, queue, insteadOf }: Next<Agent>, agent: AgentId): boolean {
+    if (this.#postponed !== null && this.#order.replayShares?.wouldExceed(agent, task) === true)
       this.#postponed.push(queue);
-      return false;
-    }
-    return this.#order.limiter.admitStart(queue, task);
+    else if (this.#order.limiter.admitStart(queue, task)) return true;
+    this.#refused.push(queue);
+    if (insteadOf !== null && insteadOf !== queue) this.#enter(insteadOf);
+    return false;
   }
 
   /** `assign` must take the task out of `pending`. */
-  start({ queue, bucket }: Next<Agent>, agent: AgentId, assign: () => void): void {
+  start({ entry, queue, insteadOf }: Next<Agent>, agent: AgentId, assign: () => void): void {
+    const { queues, stalls } = this.#order;
+    const start = { entry, agent, isPromoted: insteadOf !== null };
+    if (entry.task.attempt > 0 || entry.bucket.group.stalls > 0)
+      stalls.noteStart(start, this.#now, (other) => this.#competes(start, other));
+    if (this.#hasTurns) this.#endTurn(entry, agent);
+    queues.take(entry, assign);
+    if (start.isPromoted) stalls.noteRunning(start);
+    this.#enter(insteadOf ?? queue);
+  }
+
+  /** Since the head was sorted, its task may have left, and its group may have ended its turn in another queue. */
+  #isCurrent({ entry, turn, givesWay }: Head): boolean {
+    if (!this.#hasTurns) return firstEntry(entry.bucket) === entry;
+    const current = this.#headOf(entry.bucket.level.queue);
+    return current?.entry === entry && current.turn === turn && current.givesWay === givesWay;
+  }
+
+  /** The task that gets this start instead of the ordinary one, if any. `best` is the agent for the ordinary one. */
+  #promoted(ordinary: Entry, best: Agent): Next<Agent> | undefined {
+    const { limiter, stalls } = this.#order;
+    const insteadOf = ordinary.bucket.level.queue;
+    for (const bucket of stalls.due(ordinary.bucket, this.#now)) {
+      const [entry, { queue }] = [bucket.tasks.longestReady, bucket.level];
+      if (entry === ordinary) return undefined;
+      const isLeftOut =
+        bucket.isParked || this.#refused.includes(queue) || (this.#isOthersTurn && queue.isAlone);
+      const own =
+        isLeftOut || !this.#order.mayStart(queue) || !limiter.hasPlace(queue)
+          ? undefined
+          : this.#agents.best(queue);
+      if (own === undefined || !this.#contends({ entry: ordinary, agent: best.key }, queue)) continue;
+      const isInUse = stalls.runningBeside(bucket).some((start) => this.#contends(start, queue));
+      if (!isInUse || limiter.isRateBound(queue, bucket.group.name))
+        return { entry, queue, best: own, insteadOf };
+    }
+    return undefined;
+  }
+
+  /** Whether the tasks of the other queue need the slot or the limit that this start uses. */
+  #contends({ entry, agent }: Omit<Start, 'isPromoted'>, other: Queue): boolean {
+    const isOwn = entry.bucket.level.queue === other;
+    return isOwn || this.#agents.couldRunOn(agent, other) || this.#order.limiter.sharesLimit(entry, other);
+  }
+
+  /** Whether a task of the other queue could have had this start. */
+  #competes({ entry, agent }: Start, other: Queue): boolean {
+    if (!this.#order.isOpen(other)) return false;
+    return (
+      this.#agents.couldRunOn(agent, other) ||
+      (this.#order.limiter.sharesLimit(entry, other) && this.#agents.best(other) !== undefined)
+    );
+  }
+
+  #endTurn({ bucket }: Entry, agent: AgentId): void {
     const order = this.#order;
-    if (this.#hasTurns)
-      order.queues.endTurn(bucket, (other) => this.#agents.couldRunOn(agent, other) && order.isOpen(other));
-    order.queues.take(bucket, assign);
-    this.#enter(queue);
+    const couldHaveRun = (other: Queue): boolean =>
+      !other.isAlone && this.#agents.couldRunOn(agent, other) && order.isOpen(other);
+    if (order.latestTasks !== null) {
+      for (const queue of order.queues.all()) {
+        const level = queue.levels.find(({ priority }) => priority === bucket.level.priority);
+        if (level === bucket.level || (level !== undefined && couldHaveRun(queue)))
+          level.line.noteStart(bucket.turn, this.#now);
+      }
+    }
+    order.queues.endTurn(bucket, couldHaveRun);
   }
 
   /** Gives the slots that are left to the queues that have stood back. Returns false if there are none. */
   #beginRound(): boolean {
     const postponed = this.#postponed;
+    if (this.#refused.length > 0) this.#refused = [];
     if (this.#hasNewWaits) {
       // One of the retries that have begun to wait may be due as a probe.
       this.#hasNewWaits = false;
@@ -129,14 +198,24 @@ export class Pass<Agent> {
   }
 
   #enter(queue: Queue): void {
-    const bucket = nextBucket(queue);
-    if (bucket === undefined) return;
-    const turn = this.#hasTurns ? bucket.turn : 0;
-    this.#heads.push({ bucket, priority: bucket.level.priority, turn, ordinal: firstTask(bucket).ordinal });
+    const head = this.#headOf(queue);
+    if (head !== undefined) this.#heads.push(head);
+  }
+
+  /** Where tenants share a rate limit, starts are scarce and slots are not. A group that gave way would lose its share of them. */
+  #headOf(queue: Queue): Head | undefined {
+    const sharesSlots =
+      this.#hasTurns && this.#order.latestTasks !== null && !this.#order.limiter.isRateBound(queue);
+    const bucket = nextBucket(queue, sharesSlots ? this.#now : null);
+    if (bucket === undefined) return undefined;
+    const { priority, line } = bucket.level;
+    const givesWay = sharesSlots && line.givesWay(bucket, this.#now);
+    return { entry: firstEntry(bucket), priority, givesWay, turn: this.#hasTurns ? bucket.turn : 0 };
   }
 }
 
 function isAhead(a: Head, b: Head): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
-  return a.turn === b.turn ? a.ordinal < b.ordinal : a.turn < b.turn;
+  if (a.givesWay !== b.givesWay) return b.givesWay;
+  return a.turn === b.turn ? isOlder(a.entry, b.entry) : a.turn < b.turn;
 }

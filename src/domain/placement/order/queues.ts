@@ -1,21 +1,19 @@
 /**
  * The index of pending tasks. Tasks with the same requirement share a queue, so a queue that no agent can serve blocks no other.
  * Tasks that must run alone have separate queues, and so has each lane (`choice/failing/lanes.ts`).
- * Within a queue, the tasks of one priority and group form a bucket, oldest first,
- * and the buckets of one priority take turns. Tasks without a group count as one group.
+ * Within a queue, the tasks of one priority and group form a bucket (`ready-tasks.ts`),
+ * and the buckets of one priority take turns (`group-line.ts`). Tasks without a group count as one group.
  *
  * A bucket whose group has no capacity is parked: it keeps its turn, but is not visited until the group is woken.
- *
- * The entry of a task that has left is skipped when it reaches the top of its bucket. A bucket is compacted after many such
- * removals, so it holds at most about twice as many tasks as are pending.
  */
-import { Heap } from '../../../lib/heap.ts';
 import { groupOf, isGroupScope, isKindScope, kindScopeOf, sharedScopesOf } from '../../limits/scopes.ts';
 import { mustRunAlone } from '../../tasks/running-alone.ts';
-import { Turns, type TurnTaker } from './turns.ts';
-import type { Task } from '../../base/state.ts';
+import type { FleetState, Task } from '../../base/state.ts';
 import type { SignedRequirement } from '../eligibility/class-index.ts';
 import { requirementOf, signatureOf } from '../eligibility/requirement.ts';
+import { backdatedTo } from './ages.ts';
+import { GroupLine, type InLine } from './group-line.ts';
+import { ReadyTasks, type ReadyTask } from './ready-tasks.ts';
 
 /** The lane of every task that no failure has set apart. */
 export const MAIN_LANE = 0;
@@ -34,10 +32,8 @@ export interface Queue extends QueueNeeds {
   scopes: readonly string[] | null;
 }
 
-interface Entry {
-  readonly task: Task;
+export interface Entry extends ReadyTask {
   readonly bucket: Bucket;
-  isStale: boolean;
 }
 
 /** The buckets of one priority in a queue. */
@@ -45,19 +41,26 @@ interface Level {
   readonly queue: Queue;
   readonly priority: number;
   readonly buckets: Map<Group, Bucket>;
-  /** The buckets that are not parked. */
-  readonly turns: Turns<Bucket>;
+  readonly line: GroupLine<Bucket>;
 }
 
-export interface Bucket extends TurnTaker {
+export interface Bucket extends InLine {
   readonly level: Level;
   readonly group: Group;
-  readonly entries: Heap<Entry>;
-  /** Its index in `group.buckets`. */
+  readonly tasks: ReadyTasks<Entry>;
+  /** Its index in `group.buckets`, or -1 once it has been dropped. */
   index: number;
   isParked: boolean;
-  /** Removals since the last compaction: an upper bound on the stale entries in the heap. */
-  removals: number;
+  /** Change it only with `setStall`. */
+  stall: Stall | null;
+}
+
+/** See `stalls.ts`. */
+export interface Stall {
+  /** Ledger time. */
+  readonly since: number;
+  /** The starts that have passed the bucket since the stall began, or since the latest promotion. */
+  readonly passes: number;
 }
 
 export interface Group {
@@ -68,6 +71,10 @@ export interface Group {
   readonly buckets: Bucket[];
   /** How many of its buckets are parked. */
   parked: number;
+  /** How many of its buckets are stalled. */
+  stalls: number;
+  /** See `group-line.ts`. */
+  isBusy: boolean;
 }
 
 /** A group with more buckets than this gets a turn in each, because sharing one costs a visit to all of them per task. */
@@ -76,15 +83,28 @@ export const SHARING_BUCKETS_MAX = 64;
 export class Queues {
   readonly #queues = new Map<string, Queue>();
   readonly #entries = new Map<Task, Entry>();
-  readonly #ungrouped: Group = { name: null, kindScope: null, buckets: [], parked: 0 };
+  readonly #ungrouped: Group = {
+    name: null,
+    kindScope: null,
+    buckets: [],
+    parked: 0,
+    stalls: 0,
+    isBusy: false,
+  };
   readonly #groups = new Map<string, Group>();
   /** One string per kind, so that lookups by it need no hashing. */
   readonly #kindScopes = new Map<string, string>();
   #turn = 0;
+  readonly #state: FleetState;
   readonly #laneOf: (task: Task) => number;
+  /** Includes the groups that have no pending task. */
+  readonly #busyGroups = new Set<string>();
+  /** The task with `maxDelayMs` that has just left, and the stall of its bucket. Its replacement may be added next. */
+  #replaced: { readonly entry: Entry; readonly stall: Stall | null } | null = null;
 
   /** When the lane of a queued task changes, `add` it again. */
-  constructor(laneOf: (task: Task) => number = () => MAIN_LANE) {
+  constructor(state: FleetState, laneOf: (task: Task) => number = () => MAIN_LANE) {
+    this.#state = state;
     this.#laneOf = laneOf;
   }
 
@@ -92,7 +112,7 @@ export class Queues {
   get size(): number {
     let size = 0;
     for (const { buckets } of [this.#ungrouped, ...this.#groups.values()])
-      for (const { entries } of buckets) size += entries.size;
+      for (const { tasks } of buckets) size += tasks.byAge.size;
     return size;
   }
 
@@ -108,7 +128,7 @@ export class Queues {
 
   *tasksIn(scope: string): Iterable<Task> {
     for (const bucket of this.#bucketsIn(scope))
-      for (const { task, isStale } of bucket.entries.values()) if (!isStale) yield task;
+      for (const { task, isStale } of bucket.tasks.byAge.values()) if (!isStale) yield task;
   }
 
   /** Whether a lane between the main lane and this one has a task with the same requirement that is not parked. */
@@ -120,20 +140,29 @@ export class Queues {
     return false;
   }
 
-  /** Moves a task that is queued already, if it now belongs elsewhere. Returns whether it was queued. */
-  add(task: Task): boolean {
+  /** Moves a task that is queued already, if it now belongs elsewhere. Returns whether it was queued. `readyAt` is a ledger time. */
+  add(task: Task, readyAt = this.#state.at): boolean {
     const level = levelOf(this.#queueOf(task), task.spec.priority);
     const group = this.#groupOf(groupOf(task.spec));
-    const bucket = level.buckets.get(group) ?? this.#open(level, group);
+    const backdated = task.spec.options === undefined ? undefined : backdatedTo(this.#state, task);
+    const bucket =
+      level.buckets.get(group) ?? this.#open(level, group, backdated === undefined ? undefined : task);
     const before = this.#entries.get(task);
-    if (before?.bucket !== bucket) {
-      if (before !== undefined) this.remove(task);
-      const entry = { task, bucket, isStale: false };
+    this.#replaced = null;
+    if (before?.bucket !== bucket || before.backdatedTo !== backdated) {
+      const entry = {
+        task,
+        bucket,
+        backdatedTo: backdated,
+        readyAt: backdated ?? before?.readyAt ?? readyAt,
+        isStale: false,
+      };
       this.#entries.set(task, entry);
-      bucket.entries.push(entry);
+      bucket.tasks.add(entry);
+      if (before !== undefined) this.#leave(before);
     }
     // The bucket may have been parked for the cost of its former first task.
-    if (before !== undefined || (bucket.isParked && firstTask(bucket) === task)) unpark(group);
+    if (before !== undefined || (bucket.isParked && firstEntry(bucket).task === task)) unpark(group);
     return before !== undefined;
   }
 
@@ -141,47 +170,49 @@ export class Queues {
   remove(task: Task): boolean {
     const entry = this.#entries.get(task);
     if (entry === undefined) return false;
-    const { bucket } = entry;
+    if (task.spec.options?.maxDelayMs !== undefined) this.#replaced = { entry, stall: entry.bucket.stall };
     this.#entries.delete(task);
-    entry.isStale = true;
-    unpark(bucket.group);
-    bucket.removals += 1;
-    if (2 * bucket.removals > bucket.entries.size) {
-      bucket.entries.keep(({ isStale }) => !isStale);
-      bucket.removals = 0;
-    }
-    this.#skipStale(bucket);
+    unpark(entry.bucket.group);
+    this.#leave(entry);
     return true;
   }
 
-  /** Removes the bucket's first task, and calls `assign`. The bucket keeps its turn for any task that is added meanwhile. */
-  take(bucket: Bucket, assign: () => void): void {
-    this.#entries.delete((bucket.entries.pop() as Entry).task);
+  /** Removes the task, and calls `assign`. The bucket keeps its turn for any task that is added meanwhile. */
+  take(entry: Entry, assign: () => void): void {
+    const { task, bucket } = entry;
+    this.#entries.delete(task);
+    bucket.tasks.remove(entry);
     assign();
     // If `assign` ended the task instead, and others with it, `remove` may have dropped the bucket.
-    if (!bucket.isDropped) this.#skipStale(bucket);
+    if (bucket.tasks.count === 0 && bucket.index >= 0) this.#drop(bucket);
   }
 
   /** Sends the bucket to the back, with those of its group and priority for whose queue `couldHaveRun` holds. */
   endTurn(bucket: Bucket, couldHaveRun: (queue: Queue) => boolean): void {
     this.#turn += 1;
-    bucket.turn = this.#turn;
     const { buckets } = bucket.group;
-    if (buckets.length > SHARING_BUCKETS_MAX) return;
-    for (const other of buckets)
-      if (
-        other !== bucket &&
-        other.level.priority === bucket.level.priority &&
-        couldHaveRun(other.level.queue)
-      )
-        other.turn = this.#turn;
+    for (const each of buckets.length > SHARING_BUCKETS_MAX ? [bucket] : buckets) {
+      const { priority, queue } = each.level;
+      if (each !== bucket && (priority !== bucket.level.priority || !couldHaveRun(queue))) continue;
+      each.turn = this.#turn;
+      if (each.group.isBusy) file(each);
+    }
   }
 
-  /** Parks the bucket that `nextBucket` returned. */
   park(bucket: Bucket): void {
-    bucket.level.turns.shift();
     bucket.isParked = true;
     bucket.group.parked += 1;
+    file(bucket);
+  }
+
+  /** `name` is undefined for the tasks without a group. */
+  setBusy(name: string | undefined, isBusy: boolean): void {
+    if (name !== undefined && isBusy) this.#busyGroups.add(name);
+    else if (name !== undefined) this.#busyGroups.delete(name);
+    const group = name === undefined ? this.#ungrouped : this.#groups.get(name);
+    if (group === undefined || group.isBusy === isBusy) return;
+    group.isBusy = isBusy;
+    for (const bucket of group.buckets) file(bucket);
   }
 
   /** Returns the group's parked buckets to their places. */
@@ -207,7 +238,9 @@ export class Queues {
 
   #queueOf(task: Task): Queue {
     const requirement = requirementOf(task);
-    const [signature, lane, isAlone] = [signatureOf(requirement), this.#laneOf(task), mustRunAlone(task)];
+    const signature = signatureOf(requirement);
+    const lane = this.#laneOf(task);
+    const isAlone = mustRunAlone(task);
     const key = keyOf(signature, lane, isAlone);
     let queue = this.#queues.get(key);
     if (queue === undefined) {
@@ -221,7 +254,14 @@ export class Queues {
     if (name === undefined) return this.#ungrouped;
     let group = this.#groups.get(name);
     if (group === undefined) {
-      group = { name, kindScope: this.#kindScopeOf(name), buckets: [], parked: 0 };
+      group = {
+        name,
+        kindScope: this.#kindScopeOf(name),
+        buckets: [],
+        parked: 0,
+        stalls: 0,
+        isBusy: this.#busyGroups.has(name),
+      };
       this.#groups.set(name, group);
     }
     return group;
@@ -236,44 +276,52 @@ export class Queues {
     return kindScope;
   }
 
-  #open(level: Level, group: Group): Bucket {
+  /** An overdue `replacement` would otherwise send its bucket to the back of the line each time, and end its stall. */
+  #open(level: Level, group: Group, replacement: Task | undefined): Bucket {
+    const former =
+      replacement && this.#replaced && isReplacedBy(this.#replaced.entry, replacement, level)
+        ? this.#replaced
+        : null;
     this.#turn += 1;
     const bucket: Bucket = {
+      key: group.name ?? '',
       level,
       group,
-      entries: new Heap(isOlder),
+      tasks: new ReadyTasks(),
       index: group.buckets.length,
-      turn: this.#turn,
-      sortedTurn: this.#turn,
-      isDropped: false,
+      turn: former?.entry.bucket.turn ?? this.#turn,
+      sortedTurn: null,
+      isAway: true,
       isParked: false,
-      removals: 0,
+      stall: null,
     };
+    if (former !== null) setStall(bucket, former.stall);
     group.buckets.push(bucket);
     level.buckets.set(group, bucket);
-    level.turns.add(bucket);
+    file(bucket);
     return bucket;
   }
 
-  /** Restores the rule that a bucket's top task is pending, and that an empty bucket does not exist. */
-  #skipStale(bucket: Bucket): void {
-    const { entries } = bucket;
-    while (entries.peek()?.isStale === true) entries.pop();
-    if (entries.size === 0) this.#drop(bucket);
+  /** An empty bucket does not exist. */
+  #leave(entry: Entry): void {
+    entry.bucket.tasks.remove(entry);
+    if (entry.bucket.tasks.count === 0) this.#drop(entry.bucket);
   }
 
   #drop(bucket: Bucket): void {
     const { level, group } = bucket;
-    bucket.isDropped = true;
+    if (bucket.stall !== null) setStall(bucket, null);
     const last = group.buckets.pop() as Bucket;
     if (last !== bucket) {
       group.buckets[bucket.index] = last;
       last.index = bucket.index;
     }
+    bucket.index = -1;
     if (group.name !== null && group.buckets.length === 0) this.#groups.delete(group.name);
     level.buckets.delete(group);
     if (level.buckets.size > 0) {
-      if (level.turns.size > 2 * level.buckets.size) level.turns.compact();
+      file(bucket);
+      level.line.compact(level.buckets.size);
       return;
     }
     const { levels, isAlone, signature, lane } = level.queue;
@@ -282,17 +330,22 @@ export class Queues {
   }
 }
 
-/** The bucket whose turn it is, or undefined if all are parked. */
-export function nextBucket({ levels }: Queue): Bucket | undefined {
-  for (const { turns } of levels) {
-    const bucket = turns.first();
+/** The bucket whose turn it is, or undefined if all are parked. Busy groups give way only if the ledger time `now` is given. */
+export function nextBucket({ levels }: Queue, now: number | null = null): Bucket | undefined {
+  for (const { line } of levels) {
+    const bucket = line.first(now);
     if (bucket !== undefined) return bucket;
   }
   return undefined;
 }
 
-export function firstTask({ entries }: Bucket): Task {
-  return (entries.peek() as Entry).task;
+export function firstEntry({ tasks }: Bucket): Entry {
+  return tasks.byAge.peek() as Entry;
+}
+
+export function setStall(bucket: Bucket, stall: Stall | null): void {
+  bucket.group.stalls += Number(stall !== null) - Number(bucket.stall !== null);
+  bucket.stall = stall;
 }
 
 /** What the task would ask for in the main lane, if it need not run alone. */
@@ -315,7 +368,7 @@ function levelOf(queue: Queue, priority: number): Level {
   let i = 0;
   while (i < levels.length && (levels[i] as Level).priority > priority) i += 1;
   if (levels[i]?.priority !== priority)
-    levels.splice(i, 0, { queue, priority, buckets: new Map(), turns: new Turns() });
+    levels.splice(i, 0, { queue, priority, buckets: new Map(), line: new GroupLine() });
   return levels[i] as Level;
 }
 
@@ -325,10 +378,17 @@ function unpark(group: Group): void {
   for (const bucket of group.buckets) {
     if (!bucket.isParked) continue;
     bucket.isParked = false;
-    bucket.level.turns.add(bucket);
+    file(bucket);
   }
 }
 
-function isOlder(a: Entry, b: Entry): boolean {
-  return a.task.ordinal < b.task.ordinal;
+function file(bucket: Bucket): void {
+  const { level, group, isParked, index } = bucket;
+  level.line.file(bucket, isParked || index < 0 ? 'away' : group.isBusy ? 'busy' : 'waiting');
+}
+
+function isReplacedBy({ task, bucket }: Entry, { spec }: Task, { queue, priority }: Level): boolean {
+  const isNamesake = task.spec.type === spec.type && task.spec.options?.name === spec.options?.name;
+  const isSameLine = bucket.level.queue.signature === queue.signature && bucket.level.priority === priority;
+  return isNamesake && isSameLine && groupOf(task.spec) === groupOf(spec);
 }

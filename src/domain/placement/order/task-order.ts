@@ -14,10 +14,12 @@ import { CleanupHolds } from './cleanup-holds.ts';
 import { HookWaits } from './hook-waits.ts';
 import { Limiter } from './limiter.ts';
 import { Offers } from './offers.ts';
-import { firstTask, nextBucket, Queues, type Bucket, type Queue } from './queues.ts';
+import { firstEntry, nextBucket, Queues, type Queue } from './queues.ts';
 import { ReplayShares } from './replay-shares.ts';
+import { LatestTasks } from './latest-tasks.ts';
+import { Stalls } from './stalls.ts';
 
-interface TaskOrderOptions extends Pick<PlacementOptions, 'canRecall' | 'isUnreadable'> {
+interface TaskOrderOptions extends Pick<PlacementOptions, 'canRecall' | 'isUnreadable' | 'groupsShareSlots'> {
   readonly laneOf: (task: Task) => number;
   /** The agent's ability, if it has a free slot and takes new tasks. */
   readonly freeAbilityOf: (agent: AgentId) => Ability | undefined;
@@ -28,6 +30,9 @@ export class TaskOrder {
   readonly limiter: Limiter;
   readonly offers: Offers;
   readonly cleanupHolds: CleanupHolds;
+  readonly stalls = new Stalls();
+  /** Null without the setting `groupsShareSlots`. */
+  readonly latestTasks: LatestTasks | null;
   /** Null until a task has diverged. Until then, offers and shares have nothing to follow. */
   replayShares: ReplayShares | null = null;
   /** Set when a task that ran alone has ended, so that ordinary tasks go first. */
@@ -42,7 +47,8 @@ export class TaskOrder {
   constructor(state: FleetState, options: TaskOrderOptions) {
     this.#state = state;
     this.#options = options;
-    this.queues = new Queues(options.laneOf);
+    this.queues = new Queues(state, options.laneOf);
+    this.latestTasks = options.groupsShareSlots === true ? new LatestTasks(this.queues) : null;
     this.limiter = new Limiter(state, this.queues);
     this.cleanupHolds = new CleanupHolds(state, (task) => this.limiter.admits(task));
     this.offers = new Offers(state, {
@@ -65,6 +71,8 @@ export class TaskOrder {
     }
     this.#hookWaits?.observe(event);
     if (changed !== undefined) {
+      this.latestTasks?.observe(event, changed);
+      if (this.stalls.running.size > 0) this.stalls.observe(changed);
       // After an offer, the next event assigns the task, so it enters no queue.
       if (type !== 'task.woken' || event.cause !== 'offer') this.update(changed);
       // A child's large result changes what its parent requires, without an event of the parent.
@@ -78,16 +86,22 @@ export class TaskOrder {
       if (task?.status === 'pending' && changesRequirement(task, event)) this.update(task);
     } else if (type === 'segments.written') {
       for (const { id, add } of event.tasks) if (add.some(({ kind }) => kind === 'core')) this.#requeue(id);
+    } else if (type === 'limit.set' || type === 'limit.removed') {
+      // The limit decides whether an overdue replacement keeps its own place. Queueing a task changes the queues, so they are read first.
+      const replacements: Task[] = [];
+      for (const task of this.queues.tasksIn(event.id))
+        if (task.spec.options?.maxDelayMs !== undefined) replacements.push(task);
+      for (const task of replacements) this.update(task);
     } else if (type === 'member.joined') {
       // A rejoining agent's losses may have been excused, in which case their tasks no longer need to run alone.
       for (const key of this.#state.members.get(event.id)?.lingering ?? []) this.#requeue(partsOfKey(key).id);
     }
   }
 
-  /** Puts a pending task into the queue where it belongs now, and takes any other task out of its queue. */
-  update(task: Task): void {
+  /** Puts a pending task into the queue where it belongs now, and takes any other task out of its queue. `readyAt` defaults to now. */
+  update(task: Task, readyAt?: number): void {
     const isPending = task.status === 'pending';
-    const wasQueued = isPending ? this.queues.add(task) : this.queues.remove(task);
+    const wasQueued = isPending ? this.queues.add(task, readyAt) : this.queues.remove(task);
     if (wasQueued) this.limiter.release(task);
     this.limiter.checkCost(task);
   }
@@ -96,7 +110,8 @@ export class TaskOrder {
   *heads(isMeant: (queue: Queue) => boolean): Iterable<Task> {
     for (const queue of this.queues.all()) {
       const bucket = isMeant(queue) ? nextBucket(queue) : undefined;
-      if (bucket !== undefined && !this.limiter.holds(bucket)) yield firstTask(bucket);
+      const entry = bucket && firstEntry(bucket);
+      if (entry !== undefined && !this.limiter.holds(entry)) yield entry.task;
     }
   }
 
@@ -122,9 +137,8 @@ export class TaskOrder {
     return (requirementOf(task).isCold !== true || canRecall?.() !== false) && isUnreadable?.(task) !== true;
   }
 
-  /** Takes the bucket's first task out of its queue if it must wait for its data or for its failure hook. */
-  setAsideIfBlocked(bucket: Bucket): boolean {
-    const task = firstTask(bucket);
+  /** Takes the task out of its queue if it must wait for its data or for its failure hook. */
+  setAsideIfBlocked(task: Task): boolean {
     if (this.#options.isUnreadable?.(task) === true) this.#unreadable.add(task.spec.id);
     else if (!waitsForHook(this.#state, task.spec)) return false;
     else (this.#hookWaits ??= new HookWaits(this.#state, (each) => this.update(each))).add(task);
@@ -153,11 +167,6 @@ export class TaskOrder {
     const task = { type, requiredCapabilities: capabilities, ...(source !== undefined && { source }) };
     return pauseOfTask(this.#state, task) !== undefined;
   }
-}
-
-/** Whether `a` is to be placed before `b`, leaving aside the turns of groups. */
-export function goesFirst(a: Task, b: Task): boolean {
-  return a.spec.priority === b.spec.priority ? a.ordinal < b.ordinal : a.spec.priority > b.spec.priority;
 }
 
 /** A task needs the feature `durable` from its first message on, and any message may need more, or raise its version. */

@@ -2,15 +2,16 @@
  * A queue of items ordered by their `turn`, lowest first. Nearly every item arrives with the highest turn so far and costs O(1)
  * in a list. The others, such as a group that regains capacity and keeps its place, go into a heap.
  *
- * An item's turn may grow while it is queued, and an item may be dropped. Both take effect when it reaches the front.
+ * An item's turn may grow while it is queued, and an item may be marked as away. Both take effect when it reaches the front.
  */
 import { Heap } from '../../../lib/heap.ts';
 
 export interface TurnTaker {
   turn: number;
-  /** The turn by which it is sorted. Only `Turns` writes it. */
-  sortedTurn: number;
-  isDropped: boolean;
+  /** The turn by which it is sorted, or null if it is not in the queue. Only `Turns` writes it. */
+  sortedTurn: number | null;
+  /** Set it to remove the item. `add` clears it. */
+  isAway: boolean;
 }
 
 /** The consumed part of the list is cut off when it is this long, and longer than the rest. */
@@ -21,29 +22,31 @@ export class Turns<T extends TurnTaker> {
   #front = 0;
   readonly #early = new Heap<T>(isEarlier);
 
-  /** Includes dropped items that have not been removed yet. */
+  /** Includes the items that are away and have not been removed yet. */
   get size(): number {
     return this.#list.length - this.#front + this.#early.size;
   }
 
   add(item: T): void {
+    item.isAway = false;
+    if (item.sortedTurn !== null) return;
     item.sortedTurn = item.turn;
     const last = this.#front < this.#list.length ? this.#list.at(-1) : undefined;
-    if (last === undefined || last.sortedTurn <= item.turn) this.#list.push(item);
+    if (last === undefined || !isEarlier(item, last)) this.#list.push(item);
     else this.#early.push(item);
   }
 
   first(): T | undefined {
     for (;;) {
       const item = this.#top();
-      if (item === undefined || (!item.isDropped && item.sortedTurn === item.turn)) return item;
-      this.shift();
-      if (!item.isDropped) this.add(item);
+      if (item === undefined || (!item.isAway && item.sortedTurn === item.turn)) return item;
+      this.#shift();
+      item.sortedTurn = null;
+      if (!item.isAway) this.add(item);
     }
   }
 
-  /** Removes the item that `first` returned. */
-  shift(): void {
+  #shift(): void {
     if (this.#top() === this.#early.peek()) {
       this.#early.pop();
       return;
@@ -54,11 +57,15 @@ export class Turns<T extends TurnTaker> {
     this.#front = 0;
   }
 
-  /** Removes the dropped items, in linear time. */
+  /** Removes the items that are away, in linear time. */
   compact(): void {
-    this.#list = this.#list.filter((item, i) => i >= this.#front && !item.isDropped);
+    const stays = (item: T): boolean => {
+      if (item.isAway) item.sortedTurn = null;
+      return !item.isAway;
+    };
+    this.#list = this.#list.slice(this.#front).filter(stays);
     this.#front = 0;
-    this.#early.keep((item) => !item.isDropped);
+    this.#early.keep(stays);
   }
 
   #top(): T | undefined {
@@ -69,5 +76,5 @@ export class Turns<T extends TurnTaker> {
 }
 
 function isEarlier(a: TurnTaker, b: TurnTaker): boolean {
-  return a.sortedTurn < b.sortedTurn;
+  return (a.sortedTurn as number) < (b.sortedTurn as number);
 }

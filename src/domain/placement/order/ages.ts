@@ -1,0 +1,36 @@
+/** The age of a pending task, which orders it among the tasks of its group and priority. It is the time of its submission, with one exception. */
+import type { FleetState, Task } from '../../base/state.ts';
+import { limitsOf } from '../../limits/limits.ts';
+import { nameRecordOf } from '../../workflows/names.ts';
+
+export interface Aged {
+  readonly task: Task;
+  /** The result of `backdatedTo`. */
+  readonly backdatedTo: number | undefined;
+}
+
+/**
+ * The ledger time at which the `maxDelayMs` of a replacement ran out, if that was before its submission. It queues from then, because
+ * otherwise each replacement would go to the back again, and none would run behind a backlog. A limit of one running task promises the
+ * order of submission, so there the replacement keeps its own place: a later save must not overtake a delete.
+ */
+export function backdatedTo(state: FleetState, { spec, attempt, submittedAt }: Task): number | undefined {
+  if (spec.options?.maxDelayMs === undefined || attempt > 0) return undefined;
+  const at = (nameRecordOf(state, spec)?.burstAt ?? Infinity) + spec.options.maxDelayMs;
+  return at < submittedAt && limitsOf(state, spec).every(({ running }) => running !== 1) ? at : undefined;
+}
+
+export function isOlder(a: Aged, b: Aged): boolean {
+  if (a.backdatedTo === undefined && b.backdatedTo === undefined) return a.task.ordinal < b.task.ordinal;
+  const [first, second] = [a.backdatedTo ?? a.task.submittedAt, b.backdatedTo ?? b.task.submittedAt];
+  return first === second ? a.task.ordinal < b.task.ordinal : first < second;
+}
+
+/** Whether `a` is to be placed before `b`, leaving aside the turns of groups and stalls. */
+export function goesFirst(state: FleetState, a: Task, b: Task): boolean {
+  if (a.spec.priority !== b.spec.priority) return a.spec.priority > b.spec.priority;
+  return isOlder(
+    { task: a, backdatedTo: backdatedTo(state, a) },
+    { task: b, backdatedTo: backdatedTo(state, b) },
+  );
+}

@@ -1,0 +1,60 @@
+/** A debounced task whose `maxDelayMs` has run out keeps its place, however often it is replaced. */
+import { expect, test } from 'vitest';
+import { BusyFleet, TICK_MS } from '../support/busy-fleet.ts';
+
+/** Replaces the task every second, beside what `others` submits each time. Returns when one of the replacements first started. */
+function debounce(fleet: BusyFleet, others: (second: number) => void, options = {}): number | undefined {
+  const [startedAt, ids] = [fleet.at, []];
+  const debounced = { name: 'document', replaces: true, maxDelayMs: 5_000, ...options };
+  for (let second = 0; second < 30; second += 1) {
+    others(second);
+    ids.push(...fleet.work({ runMs: TICK_MS }, { type: 'index', delayMs: 2_000, options: debounced }));
+    fleet.run(1_000);
+  }
+  const first = fleet.starts.find(({ id }) => ids.includes(id));
+  return first && first.at - startedAt;
+}
+
+/** Keeps a queue of four seconds. */
+const backlogOf =
+  (fleet: BusyFleet, given = {}) =>
+  (second: number) =>
+    void fleet.work({ runMs: 1_000 }, given, second === 0 ? 5 : 1);
+
+test('it queues behind the tasks that were submitted by then, and before the later ones', () => {
+  const fleet = new BusyFleet(1);
+  expect(debounce(fleet, backlogOf(fleet))).toBe(10_000);
+});
+
+test('a new leader gives it the same place', () => {
+  const fleet = new BusyFleet(1);
+  const others = (second: number) => {
+    fleet.failOver();
+    backlogOf(fleet)(second);
+  };
+  expect(debounce(fleet, others)).toBe(10_000);
+});
+
+test('its group keeps its turn', () => {
+  const fleet = new BusyFleet(1);
+  for (const name of 'abcd') fleet.work({ runMs: 1_000 }, { group: `tenant:${name}` }, 30);
+  expect(debounce(fleet, () => undefined, { group: 'tenant:editor' })).toBe(9_000);
+});
+
+test('it gets its start from tasks that keep coming back', () => {
+  const fleet = new BusyFleet(1);
+  fleet.work({ runMs: TICK_MS, returns: 'poll' });
+  expect(debounce(fleet, () => undefined)).toBe(15_000 + TICK_MS);
+});
+
+test.each([
+  ['is set before', 0],
+  ['is set while it is overdue', 8],
+])('under a limit of one running task that %s, it keeps its own place', (_, limitedAt) => {
+  const fleet = new BusyFleet(1);
+  const others = (second: number) => {
+    if (second === limitedAt) fleet.limit('customer:*', { running: 1 });
+    backlogOf(fleet, { group: 'customer:1' })(second);
+  };
+  expect(debounce(fleet, others, { group: 'customer:1' })).toBeUndefined();
+});
