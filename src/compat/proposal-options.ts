@@ -8,7 +8,6 @@ export function checkProposalOptions(
   { votes = [], children = [], starts = [] }: Changes,
   reachableFormat: number,
 ): void {
-  if (votes.length + children.length + starts.length === 0) return;
   const required = requirementOfRequests([
     ...votes.map(({ proposal }) => proposal),
     ...[...children, ...starts].flatMap(({ task }) => task.approval ?? []),

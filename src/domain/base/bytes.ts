@@ -23,8 +23,10 @@ export function valuesIn({ spec, result }: Pick<Task, 'spec' | 'result'>): numbe
 export function taskBytes(task: Task): number {
   const { spec, valueBytes: values, attempts, error, output, durable } = task;
   let bytes = bytesInSnapshot.task + values + spec.type.length + (spec.target?.length ?? 0);
-  for (const each of spec.requiredCapabilities) bytes += each.length;
-  for (const attempt of attempts) bytes += attemptBytes(attempt);
+  // A task is measured at every event, and these lists are often empty, so no iterator is made for them.
+  if (spec.requiredCapabilities.length > 0)
+    for (const each of spec.requiredCapabilities) bytes += each.length;
+  if (attempts.length > 0) for (const attempt of attempts) bytes += attemptBytes(attempt);
   if (output !== undefined) bytes += outputBytes(output);
   if (spec.parent !== undefined) bytes += valueBytes(spec.parent);
   if (spec.source !== undefined) bytes += valueBytes({ source: spec.source });

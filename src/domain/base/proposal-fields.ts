@@ -46,7 +46,7 @@ const FIXED_BYTES = bytesInSnapshot.proposal + valueBytes([null, null, null, nul
 
 function ballotsBytes(ballots: ReadonlyMap<string, Ballot>): number {
   let bytes = 0;
-  for (const [voter, ballot] of ballots) bytes += ballotBytes(voter, ballot);
+  if (ballots.size > 0) for (const [voter, ballot] of ballots) bytes += ballotBytes(voter, ballot);
   return bytes;
 }
 
@@ -94,16 +94,18 @@ const progressTable = {
 /** The fields of a request that give an option. */
 export type OptionRequestField = (typeof specTable)[OptionName]['requestFields'][number];
 
-type Rows<Name, Each> = readonly (readonly [Name, Each])[];
-const specRows = Object.entries(specTable) as Rows<keyof ProposalSpec, SpecRow<never>>;
-const progressRows = Object.entries(progressTable) as Rows<keyof Progress, Row<never>>;
+type Rows<Name, Each> = readonly (Each & { readonly name: Name })[];
+const withNames = (table: object): object[] =>
+  Object.entries(table).map(([name, row]: [string, object]) => ({ name, ...row }));
+const specRows = withNames(specTable) as Rows<keyof ProposalSpec, SpecRow<never>>;
+const progressRows = withNames(progressTable) as Rows<keyof Progress, Row<never>>;
 export const proposalOptionRows = Object.entries(specTable).filter(([, row]) => 'requestFields' in row) as [
   OptionName,
   (typeof specTable)[OptionName],
 ][];
 
 export const publicProposalFields: Readonly<Record<string, boolean>> = Object.fromEntries(
-  specRows.map(([name, { isPublic }]) => [name, isPublic]),
+  specRows.map(({ name, isPublic }) => [name, isPublic]),
 );
 
 /** Bytes of a proposal, including its ballots. */
@@ -113,7 +115,7 @@ export function proposalBytes(proposal: Omit<Proposal, 'bytes'>): number {
 
 function fieldBytes<Fields>(rows: Rows<keyof Fields, Row<never>>, fields: Fields): number {
   let sum = 0;
-  for (const [name, { bytes }] of rows)
+  for (const { name, bytes } of rows)
     if (bytes !== null && fields[name] !== undefined) sum += bytes(fields[name] as never);
   return sum;
 }
@@ -123,10 +125,12 @@ export function fieldsNewerThan(
   format: number,
   proposal: Pick<Proposal, 'spec'> & Partial<Progress>,
 ): string[] {
-  return [
-    ...specRows.filter(([name]) => proposal.spec[name] !== undefined),
-    ...progressRows.filter(([name]) => proposal[name] !== undefined),
-  ].flatMap(([name, row]) => (row.format > format ? [name] : []));
+  const names: string[] = [];
+  for (const row of specRows)
+    if (row.format > format && proposal.spec[row.name] !== undefined) names.push(row.name);
+  for (const row of progressRows)
+    if (row.format > format && proposal[row.name] !== undefined) names.push(row.name);
+  return names;
 }
 
 /** The options that are present, in their stored order. */

@@ -312,9 +312,8 @@ export class Timers {
 
 /** The task's expiry or the deadline of its cleanup, unless `timer` comes before it. */
 function orExpiry(state: FleetState, task: Task, timer: Timer | null, now = state.at): Timer | null {
-  if (isCleanupPaused(task)) return timer;
   const at = expiryOf(state, task) ?? cleanupDeadlineOf(task, now) ?? abortDeadlineOf(state, task);
-  return at === null || (timer !== null && timer.at < at)
+  return at === null || (timer !== null && timer.at < at) || isCleanupPaused(task)
     ? timer
     : { kind: 'task.expiry', at, id: task.spec.id };
 }

@@ -89,6 +89,8 @@ export class Placement {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
+    // What comes of a vote reaches its task as an event of that task.
+    if (event.type.startsWith('proposal.') || event.type.startsWith('ballot.')) return;
     const id = keepsStatus(event) ? null : taskOf(event);
     const changed = id === null ? undefined : this.#state.tasks.get(id);
     this.#choice.observe(event, changed);

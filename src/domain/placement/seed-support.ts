@@ -3,7 +3,6 @@ import { getOrMake } from '../../lib/get-or-make.ts';
 import type { TaskSpec } from '../base/events.ts';
 import type { AgentId } from '../base/ids.ts';
 import { isPresent, type Member } from '../base/state.ts';
-import type { FeaturesOf } from '../formats/agent-features.ts';
 
 export class SeedSupport {
   /** The agents that lack the feature, by each entry of their `handles`. No set is empty. */
@@ -19,9 +18,8 @@ export class SeedSupport {
    * A member that has not been heard does not count. A restored ledger lists the agents from the time of its backup, and their silence
    * must not take the seeds from the very work that is being repeated.
    */
-  update(id: AgentId, member: Member | undefined, featuresOf: FeaturesOf | undefined): void {
-    const lacks =
-      member !== undefined && isPresent(member) && featuresOf?.(member)?.includes('causalKeys') === false;
+  update(id: AgentId, member: Member | undefined, features: readonly string[] | undefined): void {
+    const lacks = features?.includes('causalKeys') === false && member !== undefined && isPresent(member);
     const [before, now] = [this.#handles.get(id), lacks ? member.profile.handles : undefined];
     if (before === now) return;
     for (const type of before ?? []) {

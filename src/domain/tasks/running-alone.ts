@@ -27,6 +27,7 @@ const PATIENCE_MS = 60_000;
 type Lost = Pick<Attempt, 'loss' | 'startedAt'>;
 
 export function mustRunAlone({ attempts }: { readonly attempts: readonly Lost[] }): boolean {
+  if (attempts.length < LOST_BESIDE_MAX) return false;
   let started = 0;
   let unstarted = 0;
   for (const { loss, startedAt } of attempts) {

@@ -203,7 +203,6 @@ export class Leader {
       randomness: () => random.next(),
       healthOf: (id) => roster.healthOf(id),
       announcedFormat: (member) => roster.formatOf(member),
-      ...this.#announcements,
       emit: this.gate.check.emit,
       refusalOfArchived: this.gate.refusalOf,
       isAccepted: (agent, task) => this.dispatch.isDelivered(agent, task),
@@ -224,6 +223,8 @@ export class Leader {
       countFailure: this.placement.avoidance.memory.count,
       logDropped: this.#logDropped,
       reportUnfinished: this.#reportUnfinished,
+      // A spread makes the fields after it slow to add, so it comes last.
+      ...this.#announcements,
     };
   }
 

@@ -47,7 +47,8 @@ export class AgentChoice {
   /** Call after the event has been applied. `changed` is the task whose status the event has changed. */
   observe(event: LedgerEvent, changed: Task | undefined): void {
     const { type } = event;
-    this.avoidance.memory.observe(event);
+    // A submit or a start tells nothing of failures.
+    if (type !== 'task.submitted' && type !== 'task.started') this.avoidance.memory.observe(event);
     if (this.#mayHaveDaemons || changed?.daemon !== undefined) {
       this.daemons.observe(event);
       this.#mayHaveDaemons = !this.daemons.isEmpty;
@@ -56,7 +57,8 @@ export class AgentChoice {
     else if (changed !== undefined) {
       if (changed.spec.parent !== undefined) this.#siblings.forget(changed.spec.parent.id, changed);
       // Neither status changes free capacity: the slot was taken at assignment.
-      if (changed.status !== 'running' && changed.status !== 'cancelling') this.#touchAgentOf(changed);
+      if (changed.attempt > 0 && changed.status !== 'running' && changed.status !== 'cancelling')
+        this.#touchAgentOf(changed);
     } else if (type === 'task.cleanupStarted') this.#siblings.note(this.#state.tasks.get(event.id) as Task);
     else if (type === 'task.saved') {
       if (event.freesSlot === true) this.#touchAgentOf(this.#state.tasks.get(event.id) as Task);
@@ -74,7 +76,8 @@ export class AgentChoice {
   }
 
   best(queue: Queue): FreeAgent | undefined {
-    return this.slots.best(queue, this.avoidance.barsOf(queue));
+    const hasStreaks = this.avoidance.memory.streaks.long.size > 0;
+    return this.slots.best(queue, hasStreaks ? this.avoidance.barsOf(queue) : undefined);
   }
 
   /** Changes nothing. Undefined means that the task is a retry which must wait for a sound agent. */

@@ -87,7 +87,7 @@ export class FreeSlots {
     const member = this.#state.members.get(id);
     const agentClass = this.classes.of(id);
     if (member?.apart !== null || agentClass === undefined || fullRolesOf(member).length > 0) this.touch(id);
-    else this.#enter(member, agentClass);
+    else this.#enter(member, agentClass, this.isOpen(member));
   }
 
   /** Whether the member takes new tasks. */
@@ -149,17 +149,18 @@ export class FreeSlots {
     const before = this.classes.of(id);
     const agentClass = member && this.classes.update(member);
     if (before !== undefined && before !== agentClass) close(before, id);
-    this.#isolation.update(id, member, member !== undefined && this.isOpen(member));
+    const isOpen = member !== undefined && this.isOpen(member);
+    this.#isolation.update(id, member, isOpen);
     this.#forDaemons.delete(id);
-    this.seedSupport.update(id, member, this.#options.featuresOf);
-    if (member !== undefined && agentClass !== undefined) this.#enter(member, agentClass);
+    this.seedSupport.update(id, member, agentClass?.ability.features);
+    if (member !== undefined && agentClass !== undefined) this.#enter(member, agentClass, isOpen);
     else this.classes.forget(id);
   }
 
-  #enter(member: Member, agentClass: AgentClass): void {
+  #enter(member: Member, agentClass: AgentClass, isOpen: boolean): void {
     const { id, profile } = member;
     const used = usedSlots(member) + Number(this.#keptOn === id);
-    const isFree = used < profile.slots && this.isOpen(member);
+    const isFree = used < profile.slots && isOpen;
     if (!isFree || member.apart !== null) close(agentClass, id);
     if (!isFree) return;
     const load = Math.max(this.#options.loadOf(id), used / profile.slots);

@@ -27,6 +27,8 @@ const changesOfRules: ReadonlySet<EventType> = new Set([
 ]);
 
 export class CleanupHolds {
+  /** While it is false, only `task.cleanupStarted` needs to be observed. */
+  mayHaveCleanups = false;
   readonly #state: FleetState;
   readonly #admits: (task: Scoped) => boolean;
   /** The tasks that are cleaning up, each with its keys in `#dependants`. */
@@ -48,7 +50,8 @@ export class CleanupHolds {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     if (event.type === 'task.cleanupStarted') this.#follow(event.id);
-    if (this.#cleanups.size === 0 || event.type === 'task.cleanupHeld') return;
+    this.mayHaveCleanups = this.#cleanups.size > 0;
+    if (!this.mayHaveCleanups || event.type === 'task.cleanupHeld') return;
     if (changesOfRules.has(event.type)) for (const id of this.#cleanups.keys()) this.#toExamine.add(id);
     const task = taskOf(event);
     if (task !== null) this.#examineDependants(task);
@@ -71,6 +74,7 @@ export class CleanupHolds {
   }
 
   #follow(id: TaskId): void {
+    this.mayHaveCleanups = true;
     this.#dependOn(id, id);
     this.#toExamine.add(id);
   }

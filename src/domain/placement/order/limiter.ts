@@ -116,8 +116,9 @@ export class Limiter {
 
   /** Call when no further task can start. The tasks that a window has capacity for, and that are still there, wait for something else. */
   endPass(): void {
-    while ((this.#refusals.peek()?.at ?? Infinity) <= this.#now)
-      this.#refusals.remove((this.#refusals.peek() as Wakeup).key);
+    const refusals = this.#refusals;
+    for (let next = refusals.peek(); next !== undefined && next.at <= this.#now; next = refusals.peek())
+      refusals.remove(next.key);
   }
 
   /** Whether a rate limit of the queue, or of this group, is what its tasks wait for, rather than slots or places. */

@@ -62,8 +62,9 @@ export class TaskOrder {
   /** Call after the event has been applied. `changed` is the task whose status the event has changed. */
   observe(event: LedgerEvent, changed: Task | undefined): void {
     const { type } = event;
-    this.limiter.observe(event);
-    this.cleanupHolds.observe(event);
+    // Every event passes here, so the observers of features that are not in use are not called.
+    if (this.#state.limits.size > 0 || !type.startsWith('task.')) this.limiter.observe(event);
+    if (this.cleanupHolds.mayHaveCleanups || type === 'task.cleanupStarted') this.cleanupHolds.observe(event);
     if (this.#state.diverged.size > 0) this.replayShares ??= new ReplayShares(this.#state);
     if (this.replayShares !== null) {
       this.offers.observe(event);
@@ -79,11 +80,15 @@ export class TaskOrder {
       const parent = this.#state.values.size > 0 ? changed.spec.parent?.id : undefined;
       if (parent !== undefined && this.#state.tasks.get(parent)?.durable?.large !== undefined)
         this.#requeue(parent);
-    } else if (type === 'task.saved' || type === 'task.lowered' || type === 'task.callDropped')
-      this.#requeue(event.id);
-    else if (type === 'task.messaged') {
+    } else if (
+      type === 'task.saved' ||
+      type === 'task.messaged' ||
+      type === 'task.lowered' ||
+      type === 'task.callDropped'
+    ) {
       const task = this.#state.tasks.get(event.id);
-      if (task?.status === 'pending' && changesRequirement(task, event)) this.update(task);
+      if (task?.status === 'pending' && (type !== 'task.messaged' || changesRequirement(task, event)))
+        this.update(task);
     } else if (type === 'segments.written') {
       for (const { id, add } of event.tasks) if (add.some(({ kind }) => kind === 'core')) this.#requeue(id);
     } else if (type === 'limit.set' || type === 'limit.removed') {
@@ -103,7 +108,7 @@ export class TaskOrder {
     const isPending = task.status === 'pending';
     const wasQueued = isPending ? this.queues.add(task, readyAt) : this.queues.remove(task);
     if (wasQueued) this.limiter.release(task);
-    this.limiter.checkCost(task);
+    if (task.spec.options !== undefined) this.limiter.checkCost(task);
   }
 
   /** The next task of each queue that is meant, unless a limit holds it. */

@@ -389,7 +389,8 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
   }
 
   #stored(changes: Changes): Changes {
-    checkProposalOptions(changes, this.reachableFormat);
+    if ((changes.votes ?? changes.children ?? changes.starts) !== undefined)
+      checkProposalOptions(changes, this.reachableFormat);
     const largeBytesMax = this.reachableFormat >= formatFor.valueStream ? this.#host.largeBytesMax : 0;
     return storedChanges(changes, Math.max(SAVED_VALUE_BYTES_MAX, largeBytesMax));
   }

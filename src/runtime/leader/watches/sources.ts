@@ -26,7 +26,7 @@ export class LeaderSources implements SourceKeeper {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     if (event.type === 'source.removed') this.#backlogs.forget(event.id);
-    if (this.#leader.state.sources.size === 0) return;
+    if (event.type.startsWith('task.') || this.#leader.state.sources.size === 0) return;
     if (event.type === 'format.raised') this.#isFormatRaised = true;
     else if (memberOf(event) !== null) this.#haveMembersChanged = true;
   }
