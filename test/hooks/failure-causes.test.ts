@@ -62,7 +62,7 @@ const causes = {
     error: /not approved/,
   },
   'a cost above a limit': {
-    after: ({ fleet }) => fleet.limit('type:job', { starts: 1, perMs: SECOND }),
+    before: ({ fleet }) => fleet.limit('type:job', { starts: 1, perMs: SECOND }),
     options: { cost: 5 },
     error: /exceeds the limit/,
   },
@@ -114,7 +114,6 @@ describe.each(Object.keys(conditions))('onFailure runs once %s', (name) => {
       ...cause.options,
     });
     if (kind === 'actor') await task.send({ type: 'poke' });
-    await cause.after?.(site);
     if (condition.fills) await fleet.submitMany(Array.from({ length: 19 }, () => ({ type: 'unhandled' })));
     // A task that awaits its approval stays in memory.
     if (condition.isCold && cause.options?.approval === undefined)

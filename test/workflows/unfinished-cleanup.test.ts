@@ -36,7 +36,7 @@ async function ended(how: string, cause: string): Promise<{ warnings: string[]; 
   const fleet = await connectFleet();
   const task = await fleet.submit(sale, how, { expiresMs: 2 * MINUTE });
   await pass(MINUTE);
-  if (how === 'never runs') await fleet.pause('type:sale');
+  if (how === 'never runs') await fleet.drain('ada');
   if (cause === 'cancellation') await task.cancel();
   await pass(DAY);
   return {

@@ -4,10 +4,14 @@ import type { SeededRandom } from '../../../src/simulation/index.ts';
 
 const scopes = ['tenant:*', 'tenant:*', 'tenant:0', 'type:work', '*'];
 
-/** A cost of 9 exceeds some of the limits. */
-export function groupAndCost(random: SeededRandom): Pick<TaskInput, 'group' | 'cost'> {
+/** A cost of 9 exceeds some of the limits. Such a task waits if it was accepted before the limit, so it expires in the end. */
+export function groupAndCost(random: SeededRandom): Pick<TaskInput, 'group' | 'cost' | 'expiresMs'> {
   const [group, cost] = [random.below(4), [1, 1, 1, 1, 1, 2, 3, 9][random.below(8)] ?? 1];
-  return { ...(group === 3 ? {} : { group: `tenant:${group}` }), ...(cost === 1 ? {} : { cost }) };
+  return {
+    ...(group === 3 ? {} : { group: `tenant:${group}` }),
+    ...(cost === 1 ? {} : { cost }),
+    ...(cost === 9 && { expiresMs: 10_000 }),
+  };
 }
 
 export function changeLimit(client: Fleet, random: SeededRandom): Promise<void> {
