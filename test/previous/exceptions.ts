@@ -26,4 +26,21 @@ export const exceptions: readonly TestException[] = [
     reason:
       "`in` on a stored response's text is false and warns. Its AttributeError kept a handler from compensating.",
   },
+  ...['in a calm fleet', 'through an election', 'in a full fleet', 'for a cold task'].flatMap((condition) =>
+    ['task', 'workflow', 'actor', 'machine'].map((kind): TestException => ({
+      file: 'test/hooks/failure-causes.test.ts',
+      test: `onFailure runs once ${condition} > after a cost above a limit: ${kind}`,
+      error: 'never true',
+      kind: 'corrected result',
+      reason:
+        'It sets the limit after the submit. Such a task now waits for a higher limit, and does not fail.',
+    })),
+  ),
+  ...['cancellation', 'expiry'].map((cause): TestException => ({
+    file: 'test/workflows/unfinished-cleanup.test.ts',
+    test: `a cleanup that 'never runs' after the '${cause}' is reported`,
+    error: 'expected [] to deeply equal',
+    kind: 'corrected result',
+    reason: 'A pause holds the cleanup, which now runs after the resume instead of being given up.',
+  })),
 ];
