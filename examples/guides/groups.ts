@@ -3,7 +3,13 @@ import { defineTask, joinFleet } from 'conclave';
 
 const render = defineTask('render');
 const handler = render.handle(({ group }) => console.log(group));
-const agent = await joinFleet({ servers: process.env['NATS_URL'], id: 'renderer', tasks: [handler] });
+const agent = await joinFleet({
+  servers: process.env['NATS_URL'],
+  id: 'renderer',
+  tasks: [handler],
+  // The leader's settings count, so give them to every agent that can lead.
+  settings: { groupsShareSlots: true },
+});
 
 // However many agents you add, each tenant runs at most two tasks at once.
 await agent.fleet.limit('tenant:*', { running: 2 });

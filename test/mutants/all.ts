@@ -28,6 +28,7 @@ import { leaderWork } from './leader-work.ts';
 import { failingAgents } from './failing-agents.ts';
 import { groups } from './groups.ts';
 import { lifetime } from './lifetime.ts';
+import { order } from './order.ts';
 import { transfers } from './transfers.ts';
 import { values } from './values.ts';
 import { limits } from './limits.ts';
@@ -102,6 +103,7 @@ export const mutants: readonly Mutant[] = [
   ...waiting,
   ...repairs,
   ...lifetime,
+  ...order,
   ...values,
   ...cold,
   ...archiveBlocks,

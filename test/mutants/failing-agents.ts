@@ -49,7 +49,7 @@ export const failingAgents: readonly Mutant[] = [
     rule: 'tasks, failing agents',
     breaks: 'a cleanup stays in its former queue too',
     file: 'src/domain/placement/order/queues.ts',
-    find: 'if (before !== undefined) this.remove(task);',
+    find: 'if (before !== undefined) this.#leave(before);',
     replace: '',
     tests: of(rules),
   },

@@ -1,0 +1,64 @@
+/** No work starves, and the cures harm no other work. */
+import { of, type Mutant } from './mutant.ts';
+
+export const order: readonly Mutant[] = [
+  {
+    rule: 'order',
+    breaks: 'returning tasks shut out newer ones',
+    file: 'src/domain/placement/order/stalls.ts',
+    find: 'now - stall.since >= STALL_MS',
+    replace: 'now < stall.since',
+    tests: of('unit/placement/stalls', 'tasks on different agents compete for a limit'),
+  },
+  {
+    rule: 'order',
+    breaks: 'a stall outlasts an ordinary start',
+    file: 'src/domain/placement/order/stalls.ts',
+    find: 'isPromoted ? { since',
+    replace: 'isNews ? { since',
+    tests: of(
+      'unit/placement/stalls',
+      'a stall ends when the longest-ready task starts in its ordinary turn',
+    ),
+  },
+  {
+    rule: 'order',
+    breaks: 'long tasks take every slot from busy actors',
+    file: 'src/domain/placement/order/pass.ts',
+    find: 'if (start.isPromoted) stalls.noteRunning(start);',
+    replace: '',
+    tests: of('unit/placement/stalls', 'one runs at a time, also if they come one by one'),
+  },
+  {
+    rule: 'order',
+    breaks: 'a later save overtakes a delete',
+    file: 'src/domain/placement/order/ages.ts',
+    find: 'running !== 1',
+    replace: 'running !== 0',
+    tests: of('unit/placement/replacements', 'under a limit of one running task that is set before, it keeps its own place'),
+  },
+  {
+    rule: 'order',
+    breaks: 'a replacement sends its group to the back',
+    file: 'src/domain/placement/order/queues.ts',
+    find: 'former?.entry.bucket.turn ?? this.#turn',
+    replace: 'this.#turn',
+    tests: of('unit/placement/replacements', 'its group keeps its turn'),
+  },
+  {
+    rule: 'order',
+    breaks: 'a group gives way for ever',
+    file: 'src/domain/placement/order/group-line.ts',
+    find: 'item.turn >= this.#passedTurn',
+    replace: 'item.turn >= 0',
+    tests: of('unit/placement/sharing-slots', 'keeps it for 10 s after it has first gone ahead'),
+  },
+  {
+    rule: 'order',
+    breaks: 'a slow tenant loses its share of a rate limit',
+    file: 'src/domain/placement/order/pass.ts',
+    find: ' && !this.#order.limiter.isRateBound(queue)',
+    replace: '',
+    tests: of('unit/placement/sharing-slots', 'no group gives way while a shared rate limit holds the queue'),
+  },
+];
