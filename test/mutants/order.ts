@@ -35,7 +35,10 @@ export const order: readonly Mutant[] = [
     file: 'src/domain/placement/order/ages.ts',
     find: 'running !== 1',
     replace: 'running !== 0',
-    tests: of('unit/placement/replacements', 'under a limit of one running task that is set before, it keeps its own place'),
+    tests: of(
+      'unit/placement/replacements',
+      'under a limit of one running task that is set before, it keeps its own place',
+    ),
   },
   {
     rule: 'order',
