@@ -23,7 +23,7 @@ import type { LedgerEvent } from '../../base/events.ts';
 import { chainOf, timeIn } from '../../base/ids.ts';
 import { originOf } from '../../workflows/chains.ts';
 import type { FleetState, Task } from '../../base/state.ts';
-import { scopesOfQueue, type Entry, type Queue, type Queues } from './queues.ts';
+import { scopesOfQueue, type QueueEntry, type Queue, type Queues } from './queues.ts';
 
 interface Reservation {
   readonly task: Task;
@@ -129,7 +129,7 @@ export class Limiter {
   }
 
   /** Whether one limit counts this task and those of its group in the other queue. */
-  sharesLimit({ bucket }: Entry, other: Queue): boolean {
+  sharesLimit({ bucket }: QueueEntry, other: Queue): boolean {
     const { limits } = this.#state;
     const { name, kindScope } = bucket.group;
     if (limits.size === 0) return false;
@@ -147,7 +147,7 @@ export class Limiter {
   }
 
   /** Whether the bucket's group has capacity for this task, its next. If not, parks the bucket. */
-  admitGroup({ bucket, task }: Entry): boolean {
+  admitGroup({ bucket, task }: QueueEntry): boolean {
     const { name, kindScope } = bucket.group;
     if (name === null || kindScope === null) return true;
     const { pauses } = this.#state;
@@ -187,7 +187,7 @@ export class Limiter {
   }
 
   /** Whether a limit holds this task. Changes nothing. */
-  holds({ bucket, task }: Entry): boolean {
+  holds({ bucket, task }: QueueEntry): boolean {
     const { name, kindScope } = bucket.group;
     const cost = costOf(task.spec);
     const isHeld = (scope: string, counted: string): boolean => this.#isHeld(scope, counted, cost);

@@ -9,8 +9,8 @@ import { Heap } from '../../../lib/heap.ts';
 import type { AgentId } from '../../base/ids.ts';
 import type { TaskOrder } from './task-order.ts';
 import { isOlder } from './ages.ts';
-import { firstEntry, MAIN_LANE, nextBucket, type Entry, type Queue } from './queues.ts';
-import type { Start } from './stalls.ts';
+import { firstEntry, MAIN_LANE, nextBucket, type QueueEntry, type Queue } from './queues.ts';
+import type { QueueStart } from './stalls.ts';
 
 /** What a pass asks of `choice/`. */
 interface FreeAgents<Agent> {
@@ -21,7 +21,7 @@ interface FreeAgents<Agent> {
 }
 
 export interface Next<Agent> {
-  readonly entry: Entry;
+  readonly entry: QueueEntry;
   readonly queue: Queue;
   readonly best: Agent;
   /** Only for a promoted task: the queue whose task would have been next. */
@@ -30,7 +30,7 @@ export interface Next<Agent> {
 
 /** A queue's next task, with the values by which it was sorted among the other queues. */
 interface Head {
-  readonly entry: Entry;
+  readonly entry: QueueEntry;
   readonly priority: number;
   readonly givesWay: boolean;
   readonly turn: number;
@@ -125,7 +125,7 @@ export class Pass<Agent extends { readonly key: AgentId }> {
   }
 
   /** The task that gets this start instead of the ordinary one, if any. `best` is the agent for the ordinary one. */
-  #promoted(ordinary: Entry, best: Agent): Next<Agent> | undefined {
+  #promoted(ordinary: QueueEntry, best: Agent): Next<Agent> | undefined {
     const { limiter, stalls } = this.#order;
     const insteadOf = ordinary.bucket.level.queue;
     for (const bucket of stalls.due(ordinary.bucket, this.#now)) {
@@ -146,13 +146,13 @@ export class Pass<Agent extends { readonly key: AgentId }> {
   }
 
   /** Whether the tasks of the other queue need the slot or the limit that this start uses. */
-  #contends({ entry, agent }: Omit<Start, 'isPromoted'>, other: Queue): boolean {
+  #contends({ entry, agent }: Omit<QueueStart, 'isPromoted'>, other: Queue): boolean {
     const isOwn = entry.bucket.level.queue === other;
     return isOwn || this.#agents.couldRunOn(agent, other) || this.#order.limiter.sharesLimit(entry, other);
   }
 
   /** Whether a task of the other queue could have had this start. */
-  #competes({ entry, agent }: Start, other: Queue): boolean {
+  #competes({ entry, agent }: QueueStart, other: Queue): boolean {
     if (!this.#order.isOpen(other)) return false;
     return (
       this.#agents.couldRunOn(agent, other) ||
@@ -160,7 +160,7 @@ export class Pass<Agent extends { readonly key: AgentId }> {
     );
   }
 
-  #endTurn({ bucket }: Entry, agent: AgentId): void {
+  #endTurn({ bucket }: QueueEntry, agent: AgentId): void {
     const order = this.#order;
     const couldHaveRun = (other: Queue): boolean =>
       !other.isAlone && this.#agents.couldRunOn(agent, other) && order.isOpen(other);

@@ -1,7 +1,7 @@
 /**
  * The index of pending tasks. Tasks with the same requirement share a queue, so a queue that no agent can serve blocks no other.
  * Tasks that must run alone have separate queues, and so has each lane (`choice/failing/lanes.ts`).
- * Within a queue, the tasks of one priority and group form a bucket (`ready-tasks.ts`),
+ * Within a queue, the tasks of one priority and group form a bucket (`bucket-tasks.ts`),
  * and the buckets of one priority take turns (`group-line.ts`). Tasks without a group count as one group.
  *
  * A bucket whose group has no capacity is parked: it keeps its turn, but is not visited until the group is woken.
@@ -13,7 +13,7 @@ import type { SignedRequirement } from '../eligibility/class-index.ts';
 import { requirementOf, signatureOf } from '../eligibility/requirement.ts';
 import { backdatedTo } from './ages.ts';
 import { GroupLine, type InLine } from './group-line.ts';
-import { ReadyTasks, type ReadyTask } from './ready-tasks.ts';
+import { BucketTasks, type ReadyTask } from './bucket-tasks.ts';
 
 /** The lane of every task that no failure has set apart. */
 export const MAIN_LANE = 0;
@@ -32,7 +32,7 @@ export interface Queue extends QueueNeeds {
   scopes: readonly string[] | null;
 }
 
-export interface Entry extends ReadyTask {
+export interface QueueEntry extends ReadyTask {
   readonly bucket: Bucket;
 }
 
@@ -47,16 +47,16 @@ interface Level {
 export interface Bucket extends InLine {
   readonly level: Level;
   readonly group: Group;
-  readonly tasks: ReadyTasks<Entry>;
+  readonly tasks: BucketTasks<QueueEntry>;
   /** Its index in `group.buckets`, or -1 once it has been dropped. */
   index: number;
   isParked: boolean;
   /** Change it only with `setStall`. */
-  stall: Stall | null;
+  stall: QueueStall | null;
 }
 
 /** See `stalls.ts`. */
-export interface Stall {
+export interface QueueStall {
   /** Ledger time. */
   readonly since: number;
   /** The starts that have passed the bucket since the stall began, or since the latest promotion. */
@@ -82,7 +82,7 @@ export const SHARING_BUCKETS_MAX = 64;
 
 export class Queues {
   readonly #queues = new Map<string, Queue>();
-  readonly #entries = new Map<Task, Entry>();
+  readonly #entries = new Map<Task, QueueEntry>();
   readonly #ungrouped: Group = {
     name: null,
     kindScope: null,
@@ -100,7 +100,7 @@ export class Queues {
   /** Includes the groups that have no pending task. */
   readonly #busyGroups = new Set<string>();
   /** The task with `maxDelayMs` that has just left, and the stall of its bucket. Its replacement may be added next. */
-  #replaced: { readonly entry: Entry; readonly stall: Stall | null } | null = null;
+  #replaced: { readonly entry: QueueEntry; readonly stall: QueueStall | null } | null = null;
 
   /** When the lane of a queued task changes, `add` it again. */
   constructor(state: FleetState, laneOf: (task: Task) => number = () => MAIN_LANE) {
@@ -178,7 +178,7 @@ export class Queues {
   }
 
   /** Removes the task, and calls `assign`. The bucket keeps its turn for any task that is added meanwhile. */
-  take(entry: Entry, assign: () => void): void {
+  take(entry: QueueEntry, assign: () => void): void {
     const { task, bucket } = entry;
     this.#entries.delete(task);
     bucket.tasks.remove(entry);
@@ -287,7 +287,7 @@ export class Queues {
       key: group.name ?? '',
       level,
       group,
-      tasks: new ReadyTasks(),
+      tasks: new BucketTasks(),
       index: group.buckets.length,
       turn: former?.entry.bucket.turn ?? this.#turn,
       sortedTurn: null,
@@ -303,7 +303,7 @@ export class Queues {
   }
 
   /** An empty bucket does not exist. */
-  #leave(entry: Entry): void {
+  #leave(entry: QueueEntry): void {
     entry.bucket.tasks.remove(entry);
     if (entry.bucket.tasks.count === 0) this.#drop(entry.bucket);
   }
@@ -339,11 +339,11 @@ export function nextBucket({ levels }: Queue, now: number | null = null): Bucket
   return undefined;
 }
 
-export function firstEntry({ tasks }: Bucket): Entry {
-  return tasks.byAge.peek() as Entry;
+export function firstEntry({ tasks }: Bucket): QueueEntry {
+  return tasks.byAge.peek() as QueueEntry;
 }
 
-export function setStall(bucket: Bucket, stall: Stall | null): void {
+export function setStall(bucket: Bucket, stall: QueueStall | null): void {
   bucket.group.stalls += Number(stall !== null) - Number(bucket.stall !== null);
   bucket.stall = stall;
 }
@@ -387,7 +387,7 @@ function file(bucket: Bucket): void {
   level.line.file(bucket, isParked || index < 0 ? 'away' : group.isBusy ? 'busy' : 'waiting');
 }
 
-function isReplacedBy({ task, bucket }: Entry, { spec }: Task, { queue, priority }: Level): boolean {
+function isReplacedBy({ task, bucket }: QueueEntry, { spec }: Task, { queue, priority }: Level): boolean {
   const isNamesake = task.spec.type === spec.type && task.spec.options?.name === spec.options?.name;
   const isSameLine = bucket.level.queue.signature === queue.signature && bucket.level.priority === priority;
   return isNamesake && isSameLine && groupOf(task.spec) === groupOf(spec);

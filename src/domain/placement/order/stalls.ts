@@ -13,21 +13,21 @@ import type { AgentId } from '../../base/ids.ts';
 import { isSourceTask } from '../../base/source.ts';
 import { currentAttempt, type Task } from '../../base/state.ts';
 import { groupOf } from '../../limits/scopes.ts';
-import { setStall, type Bucket, type Entry, type Queue } from './queues.ts';
-import { hasWaitedLonger } from './ready-tasks.ts';
+import { setStall, type Bucket, type QueueEntry, type Queue } from './queues.ts';
+import { hasWaitedLonger } from './bucket-tasks.ts';
 
 const STALL_MS = 10_000;
 const STARTS_PER_PROMOTION = 8;
 
-export interface Start {
-  readonly entry: Entry;
+export interface QueueStart {
+  readonly entry: QueueEntry;
   readonly agent: AgentId;
   readonly isPromoted: boolean;
 }
 
 export class Stalls {
   /** The promoted tasks that still run, by their group. */
-  readonly running = new Map<string | undefined, Map<Task, Start>>();
+  readonly running = new Map<string | undefined, Map<Task, QueueStart>>();
 
   /** Call after an event has changed the task's status. */
   observe(task: Task): void {
@@ -51,13 +51,13 @@ export class Stalls {
   }
 
   /** The starts of the promoted tasks of this bucket's group and priority that still run. */
-  runningBeside({ group, level }: Bucket): Start[] {
+  runningBeside({ group, level }: Bucket): QueueStart[] {
     const starts = [...(this.running.get(group.name ?? undefined)?.values() ?? [])];
     return starts.filter(({ entry }) => entry.task.spec.priority === level.priority);
   }
 
   /** Call before the task leaves its queue. `competes` tells whether the tasks of another queue could have had this start. */
-  noteStart({ entry, isPromoted }: Start, now: number, competes: (other: Queue) => boolean): void {
+  noteStart({ entry, isPromoted }: QueueStart, now: number, competes: (other: Queue) => boolean): void {
     const { group, level } = entry.bucket;
     for (const other of group.buckets) {
       const isPassed = other.tasks.longestReady.readyAt < entry.readyAt;
@@ -72,13 +72,13 @@ export class Stalls {
   }
 
   /** Call after a promoted task has been assigned. Tasks that never end, or that take no slot, would hold up the next one for nothing. */
-  noteRunning(start: Start): void {
+  noteRunning(start: QueueStart): void {
     const { task, bucket } = start.entry;
     const isExempt =
       task.daemon !== undefined ||
       isSourceTask(task.spec) ||
       bucket.level.queue.requirement.role !== undefined;
     if (!isExempt && currentAttempt(task)?.end === null)
-      getOrMake(this.running, groupOf(task.spec), () => new Map<Task, Start>()).set(task, start);
+      getOrMake(this.running, groupOf(task.spec), () => new Map<Task, QueueStart>()).set(task, start);
   }
 }

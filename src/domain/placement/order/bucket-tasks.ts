@@ -14,25 +14,25 @@ export interface ReadyTask extends Aged {
   isStale: boolean;
 }
 
-export class ReadyTasks<Entry extends ReadyTask> {
+export class BucketTasks<Item extends ReadyTask> {
   count = 0;
-  readonly byAge = new Heap<Entry>(isOlder);
-  #byWait: Heap<Entry> | null = null;
-  #latest: Entry | null = null;
+  readonly byAge = new Heap<Item>(isOlder);
+  #byWait: Heap<Item> | null = null;
+  #latest: Item | null = null;
 
   /** Call only while there is a task. */
-  get longestReady(): Entry {
-    return (this.#byWait ?? this.byAge).peek() as Entry;
+  get longestReady(): Item {
+    return (this.#byWait ?? this.byAge).peek() as Item;
   }
 
-  add(entry: Entry): void {
+  add(entry: Item): void {
     const latest = this.#latest;
     if (
       this.#byWait === null &&
       latest !== null &&
       (entry.readyAt < latest.readyAt || isOlder(entry, latest))
     ) {
-      this.#byWait = new Heap<Entry>(hasWaitedLonger);
+      this.#byWait = new Heap<Item>(hasWaitedLonger);
       for (const each of this.byAge.values()) if (!each.isStale) this.#byWait.push(each);
     }
     this.count += 1;
@@ -41,7 +41,7 @@ export class ReadyTasks<Entry extends ReadyTask> {
     this.#byWait?.push(entry);
   }
 
-  remove(entry: Entry): void {
+  remove(entry: Item): void {
     entry.isStale = true;
     this.count -= 1;
     skipStale(this.byAge, this.count);
@@ -53,7 +53,7 @@ export function hasWaitedLonger(a: ReadyTask, b: ReadyTask): boolean {
   return a.readyAt === b.readyAt ? isOlder(a, b) : a.readyAt < b.readyAt;
 }
 
-function skipStale<Entry extends ReadyTask>(heap: Heap<Entry>, count: number): void {
+function skipStale<Item extends ReadyTask>(heap: Heap<Item>, count: number): void {
   while (heap.peek()?.isStale === true) heap.pop();
   if (heap.size > 2 * count) heap.keep(({ isStale }) => !isStale);
 }
