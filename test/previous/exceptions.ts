@@ -19,6 +19,13 @@ export const exceptions: readonly TestException[] = [
       'The page showed an error although the handler could still decide in a later turn. The warning stays.',
   },
   {
+    file: 'test/ai/other-versions.test.ts',
+    test: 'conclave/ai works with version 7.1.5 of the AI SDK on Node 22: unfinished, providers',
+    error: 'Tests  1 failed | 35 passed',
+    kind: 'corrected result',
+    reason: 'It runs the test above with another version of the AI SDK.',
+  },
+  {
     file: 'test/python/test_errors.py',
     test: 'test_the_body_of_a_response_is_empty_and_cannot_be_searched_or_parsed',
     error: 'DID NOT RAISE',
