@@ -12,3 +12,18 @@ type Keyable<T> = T extends string | number | boolean | null | undefined
 export function valueKey<T>(value: T & Keyable<T>): string {
   return JSON.stringify(value);
 }
+
+/**
+ * A quick test that spares `valueKey`: if it holds, the two have the same key. It compares the fields of `a`, and the items of those that are
+ * arrays, by identity.
+ */
+export function hasSameFields<T extends object>(a: T, b: T): boolean {
+  for (const field in a) {
+    const ours = a[field];
+    const theirs = b[field];
+    if (ours === theirs) continue;
+    if (!Array.isArray(ours) || !Array.isArray(theirs) || ours.length !== theirs.length) return false;
+    for (let i = 0; i < ours.length; i += 1) if (ours[i] !== theirs[i]) return false;
+  }
+  return true;
+}

@@ -1,6 +1,6 @@
 /** What an agent offers: all that the rules of eligibility (`rules.ts`) may read of it. */
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import { valueKey } from '../../../lib/value-key.ts';
+import { hasSameFields, valueKey } from '../../../lib/value-key.ts';
 import { fullRolesOf } from '../../base/actor-tasks.ts';
 import { isPresent, type FleetState, type Member } from '../../base/state.ts';
 import type { HoldingOf } from '../../capacity/holding.ts';
@@ -54,14 +54,10 @@ const latestAbilities = new WeakMap<Member, Ability>();
 export function abilityOf(member: Member, announcements: Announcements): Ability {
   const fields = readAbility(member, announcements);
   const latest = latestAbilities.get(member);
-  let field: keyof typeof fields;
-  for (field in fields) {
-    if (latest !== undefined && fields[field] === latest[field]) continue;
-    const ability = { ...fields, key: valueKey(fields) };
-    latestAbilities.set(member, ability);
-    return ability;
-  }
-  return latest as Ability;
+  if (latest !== undefined && hasSameFields(fields, latest)) return latest;
+  const ability = { ...fields, key: valueKey(fields) };
+  latestAbilities.set(member, ability);
+  return ability;
 }
 
 export interface PresentAbility extends Ability {

@@ -14,6 +14,7 @@ import { requirementOf, signatureOf } from '../eligibility/requirement.ts';
 import { backdatedTo } from './ages.ts';
 import { GroupLine, type InLine } from './group-line.ts';
 import { BucketTasks, type ReadyTask } from './bucket-tasks.ts';
+import { hasSameFields } from '../../../lib/value-key.ts';
 
 /** The lane of every task that no failure has set apart. */
 export const MAIN_LANE = 0;
@@ -82,7 +83,10 @@ export const SHARING_BUCKETS_MAX = 64;
 
 export class Queues {
   readonly #queues = new Map<string, Queue>();
-  readonly #entries = new Map<Task, QueueEntry>();
+  /** By the task's ordinal. */
+  readonly #entries = new Map<number, QueueEntry>();
+  /** That of the task added last. Tasks often come in runs, and comparing two requirements costs less than a signature. */
+  #latest: SignedRequirement | null = null;
   readonly #ungrouped: Group = {
     name: null,
     kindScope: null,
@@ -147,7 +151,7 @@ export class Queues {
     const backdated = task.spec.options === undefined ? undefined : backdatedTo(this.#state, task);
     const bucket =
       level.buckets.get(group) ?? this.#open(level, group, backdated === undefined ? undefined : task);
-    const before = this.#entries.get(task);
+    const before = this.#entries.get(task.ordinal);
     this.#replaced = null;
     if (before?.bucket !== bucket || before.backdatedTo !== backdated) {
       const entry = {
@@ -157,7 +161,7 @@ export class Queues {
         readyAt: backdated ?? before?.readyAt ?? readyAt,
         isStale: false,
       };
-      this.#entries.set(task, entry);
+      this.#entries.set(task.ordinal, entry);
       bucket.tasks.add(entry);
       if (before !== undefined) this.#leave(before);
     }
@@ -168,10 +172,10 @@ export class Queues {
 
   /** Returns whether the task was queued. */
   remove(task: Task): boolean {
-    const entry = this.#entries.get(task);
+    const entry = this.#entries.get(task.ordinal);
     if (entry === undefined) return false;
     if (task.spec.options?.maxDelayMs !== undefined) this.#replaced = { entry, stall: entry.bucket.stall };
-    this.#entries.delete(task);
+    this.#entries.delete(task.ordinal);
     unpark(entry.bucket.group);
     this.#leave(entry);
     return true;
@@ -180,7 +184,7 @@ export class Queues {
   /** Removes the task, and calls `assign`. The bucket keeps its turn for any task that is added meanwhile. */
   take(entry: QueueEntry, assign: () => void): void {
     const { task, bucket } = entry;
-    this.#entries.delete(task);
+    this.#entries.delete(task.ordinal);
     bucket.tasks.remove(entry);
     assign();
     // If `assign` ended the task instead, and others with it, `remove` may have dropped the bucket.
@@ -237,8 +241,10 @@ export class Queues {
   }
 
   #queueOf(task: Task): Queue {
-    const requirement = requirementOf(task);
-    const signature = signatureOf(requirement);
+    const own = requirementOf(task);
+    if (this.#latest === null || !hasSameFields(own, this.#latest.requirement))
+      this.#latest = { requirement: own, signature: signatureOf(own) };
+    const { requirement, signature } = this.#latest;
     const lane = this.#laneOf(task);
     const isAlone = mustRunAlone(task);
     const key = keyOf(signature, lane, isAlone);

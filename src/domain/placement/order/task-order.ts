@@ -63,7 +63,8 @@ export class TaskOrder {
   observe(event: LedgerEvent, changed: Task | undefined): void {
     const { type } = event;
     // Every event passes here, so the observers of features that are not in use are not called.
-    if (this.#state.limits.size > 0 || !type.startsWith('task.')) this.limiter.observe(event);
+    if (this.#state.limits.size > 0 || type === 'limit.removed' || type === 'work.resumed')
+      this.limiter.observe(event);
     if (this.cleanupHolds.mayHaveCleanups || type === 'task.cleanupStarted') this.cleanupHolds.observe(event);
     if (this.#state.diverged.size > 0) this.replayShares ??= new ReplayShares(this.#state);
     if (this.replayShares !== null) {
