@@ -44,6 +44,7 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     hasLeader: () => true,
     fault: () => ledgerFaultText(leader.fault),
     problems: () => leader.workHealth.check(),
+    isLeader: true,
     failingAgents: () => leader.placement.avoidance.failingAgents(),
     capacity: () => leader.capacityWatch.capacity,
     streamCapacity: () => leader.values.keeper.capacity,

@@ -14,6 +14,8 @@ import type { StreamCapacity } from '../../domain/values/stream-capacity.ts';
 import type { RunArchive } from '../values/kept-tasks.ts';
 
 export interface QueriesSource {
+  /** The heartbeats in `roster` are those by which tasks are placed. */
+  readonly isLeader?: true;
   readonly fleet: string;
   /** The current state. It is a new object after a replica restarts. */
   readonly state: () => FleetState;

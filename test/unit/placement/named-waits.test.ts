@@ -51,3 +51,22 @@ test('a failing agent, also when the one that failed the retry has gone', () => 
   const { agents } = explained(fleet, id, { failingAgents: fleet.placement.avoidance.failingAgents() });
   expect(agents.filter(({ canTake }) => canTake)).toEqual([]);
 });
+
+test('a leader that has heard no agent says so, and another process does not guess', () => {
+  const featuresOf = () => null;
+  const fleet = new LimitedFleet({ loadOf: () => 0, isEligible: () => true, featuresOf });
+  fleet.join('a');
+  const [id] = fleet.add({ options: { daemon: true } });
+  expect(fleet.place()).toEqual([]);
+  const facts = {
+    featuresOf,
+    now: fleet.at,
+    stateOf: () => 'alive',
+    progress: null,
+    pending: [],
+    pendingTotal: 1,
+  };
+  const textOf = (isLeader) => explain(fleet.state, fleet.task(id), { ...facts, isLeader }).text;
+  expect(textOf(true)).toContain('a has not yet announced what it accepts');
+  expect(textOf(false)).toContain('a can take it');
+});

@@ -55,7 +55,7 @@ class Comparison {
     expect(reference.wouldStartAt((fleet.placement.roomAt ?? fleet.at + 5_000) - 1)).toBe(false);
     for (const task of reference.ready()) this.#checkHungRetry(task);
     const pending = reference.ready();
-    // A leader hears at least its own agent. Without any heartbeat, `explain` assumes that it reads the past.
+    // Without any heartbeat, a process other than the leader assumes that it reads the past.
     const hearsAgents = [...fleet.state.members.values()].some(
       (each) => isPresent(each) && fleet.roster.featuresOf(each) !== null,
     );

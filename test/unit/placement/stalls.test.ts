@@ -76,10 +76,12 @@ test('starts on other agents do not end a stall', () => {
 test('tasks on different agents compete for a limit', () => {
   const fleet = new BusyFleet(1);
   fleet.join('gpu', { slots: 1, handles: ['train'], capabilities: ['gpu'] });
-  fleet.limit('tenant:*', { running: 1 });
-  fleet.work(poller, { group: 'tenant:a' });
-  const starved = fleet.work(quick, { group: 'tenant:a', type: 'train', requiredCapabilities: ['gpu'] });
-  fleet.run(11_000);
+  fleet.limit('*', { running: 1 });
+  fleet.work(poller);
+  const starved = fleet.work(quick, { type: 'train', requiredCapabilities: ['gpu'] });
+  fleet.run(10_000);
+  expect(fleet.positionsOf(starved)).toHaveLength(0);
+  fleet.run(1_000);
   expect(fleet.positionsOf(starved)).toHaveLength(1);
 });
 

@@ -29,6 +29,7 @@ export interface CodedVerdict extends AgentVerdict {
 export interface AgentFacts extends Announcements {
   /** A member's state as this process sees it, including suspicion. */
   readonly stateOf: (member: Member) => MemberStatus;
+  readonly isLeader?: boolean;
   readonly failingAgents?: readonly FailingAgent[] | undefined;
 }
 
@@ -69,8 +70,8 @@ const textOrder = Object.keys(ruleTexts);
 export function judgeAgents(fleet: FleetState, demand: Demand, facts: AgentFacts): CodedVerdict[] {
   const { task, abilities } = demand;
   const requirement = withPreferences(fleet, demand.requirement, () => abilities);
-  // A process that hears no heartbeats at all, such as a reader of the past, cannot tell whom the leader has heard.
-  const hearsAgents = abilities.some(({ isUnheard }) => !isUnheard);
+  // Another process that hears no heartbeats at all, such as a reader of the past, cannot tell whom the leader has heard.
+  const hearsAgents = facts.isLeader === true || abilities.some(({ isUnheard }) => !isUnheard);
   const destination = destinationOfMove(fleet);
   const judged = [...fleet.members.values()].flatMap((member) => {
     const hasHandler = canHandle(abilityOf(member, facts), requirement);

@@ -48,6 +48,7 @@ export function explanationOf(
       now: source.ledgerNow(),
       ...announcements,
       stateOf,
+      isLeader: source.isLeader === true,
       progress: progressOf(each, source.roster, source.now()),
       runningSteps: isInNoStep(state, each, source.roster)
         ? { names: [], total: 0 }
