@@ -173,7 +173,7 @@ export const onRealServer: Readonly<Record<string, string>> = {
 };
 
 /** These check the whole source, so almost any change can fail them. `make test` runs them too. */
-const overviews = ['test/archive/addresses.test.ts', 'test/tidy.test.ts', 'test/unit/docs/costs.test.ts'];
+const overviews = ['test/archive/addresses.test.ts', 'test/tidy.test.ts'];
 
 /** The cheapest files of features that would otherwise have no quick test. */
 const samples = [
