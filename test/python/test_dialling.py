@@ -150,6 +150,25 @@ def test_only_given_servers_are_dialled_and_searched(tmp_path, dead, dials, monk
     assert set(dials) == {urlsplit(server.url).netloc}
 
 
+def test_reconnecting_ends_if_it_is_cancelled_just_as_a_dial_fails(tmp_path, monkeypatch):
+    async def check():
+        async def refuse(**_):
+            refusals.append(reconnecting := connection.nats._reconnection_task)
+            if len(refusals) == 1:
+                asyncio.get_running_loop().call_soon(reconnecting.cancel)
+            raise ConnectionRefusedError
+
+        async with opened(server.url) as connection:
+            monkeypatch.setattr(asyncio, "open_connection", refuse)
+            server.close()
+            await eventually(lambda: len(refusals) > 1 or (refusals and refusals[0].done()))
+
+    refusals = []
+    with Cluster(tmp_path) as server:
+        asyncio.run(check())
+    assert len(refusals) == 1
+
+
 @pytest.mark.parametrize("flags", [[], ["--only-given-servers"]])
 def test_the_worker_has_a_flag_for_it(monkeypatch, flags):
     workers = []

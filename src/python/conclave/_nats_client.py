@@ -171,10 +171,6 @@ class NatsClient(Client):
 
     async def _select_next_server(self) -> None:
         """nats-py shuffles the pool when a connection is lost, and then dials its servers in rotation."""
-        # In Python 3.11, `wait_for` can lose a cancellation as a dial fails. Reconnecting would then outlive `close`.
-        task = asyncio.current_task()
-        if task is not None and task.cancelling():
-            raise asyncio.CancelledError
         if self._is_pool_shuffled:
             self._server_pool.sort(key=lambda each: (each is not self._destination, self._dial_rank(each)))
             self._destination, self._is_pool_shuffled = None, False
@@ -185,7 +181,12 @@ class NatsClient(Client):
         if self._is_withdrawn(s):
             # A dead address costs a whole timeout, so all listed ones are dialled again before the next withdrawn one.
             self._server_pool.sort(key=self._is_withdrawn)
-        await super()._connect_to_server(s)
+        try:
+            await super()._connect_to_server(s)
+        finally:
+            # In Python 3.11, `wait_for` loses a cancellation that comes as a dial ends. Dials would outlive `close`.
+            if (task := asyncio.current_task()) is not None and task.cancelling():
+                raise asyncio.CancelledError
 
     async def _release_writers(self) -> None:
         """With 2 MB unsent, each writer waits for a flush, and its request's timeout has not begun."""
