@@ -1,5 +1,5 @@
 /** Child machines and delayed events in one instance, compared with a live XState actor where that is possible. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import {
   assign,
   cancel,
@@ -80,6 +80,9 @@ describe('child machines', () => {
   });
 
   test('children without ids are reached through references, also after one is stopped', async () => {
+    // XState warns of the event to the stopped child.
+    const warn = vi.spyOn(console, 'warn').mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
     const root = machine(
       {
         context: { all: [] },

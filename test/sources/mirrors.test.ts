@@ -160,7 +160,7 @@ test("a change of a restored stream's leader does not stop a source, but a recre
   await site.reaches(2);
   await first.leave();
   await changeCreated();
-  await site.read(options);
+  const second = await site.read(options);
   await site.publish([3]);
   await site.reaches(3);
 
@@ -171,11 +171,12 @@ test("a change of a restored stream's leader does not stop a source, but a recre
   await site.reaches(4);
   await until(() => site.booked.length === 2);
 
-  await site.fleet.pause('type:sales');
+  // A reader that saw the new stream while it was short would stop for that reason.
+  await second.leave();
   await streams.delete('SALES');
   await eventually(() => streams.add(config));
   await site.publish(range(1, 6));
-  await site.fleet.resume('type:sales');
+  await site.read(options);
   await until(async () => {
     const { state, position } = await site.status();
     return state === 'stopped' || position > 4;

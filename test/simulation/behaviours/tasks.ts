@@ -90,6 +90,17 @@ export const tasks: Behaviours = {
     await stage.becomes(id, 'completed');
   }),
 
+  'a retry asks again for an approval whose vote has expired': play({}, async (stage) => {
+    await fleetOf(stage);
+    const id = await stage.submit({}, { approval: { people: ['alice'], timeoutMs: 3_000 } });
+    await stage.becomes(id, 'failed');
+    await stage.ask(stage.client.retry(id, { askAgain: true }));
+    await stage.becomes(id, 'awaiting_approval');
+    const proposal = stage.task(id).spec.proposal ?? '';
+    await stage.ask(stage.client.vote({ proposal, person: 'alice', decision: 'approve' }));
+    await stage.becomes(id, 'completed');
+  }),
+
   'a daemon starts again after a loss': play({}, async (stage) => {
     await fleetOf(stage);
     const id = await stage.submit({ ms: 60_000 }, { daemon: true, agent: 'c', backoff: { firstMs: 2_000 } });
