@@ -8,7 +8,7 @@ import { given } from '../../domain/base/fields.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { ConnectOptions } from '../../index.ts';
 import { configurationOf, type Configuration } from '../config/configuration.ts';
-import { keyAt, keys, logLevels, type KeyPath, type ValueOf } from '../config/keys.ts';
+import { keyAt, logLevels, type KeyPath, type ValueOf } from '../config/keys.ts';
 import { layersOfLine, readLayers, type CommandLine } from '../config/layers.ts';
 import { sourceText, type Given } from '../config/source.ts';
 import { remark } from '../output/terminal.ts';
@@ -229,7 +229,7 @@ function optionValues(command: Command | null): [KeyPath, Given][] {
     if (path === undefined || command.getOptionValueSource(name) !== 'cli') return [];
     // `--no-http` shares its name with `--http <n>`, but its boolean value is not a port.
     const isSwitch = typeof value === 'boolean';
-    if (isSwitch && typeof keys[path].fallback !== 'boolean') return [];
+    if (isSwitch && keyAt(path).shape.schema['type'] !== 'boolean') return [];
     return [[path, { value, source: { kind: 'option', option: option.long ?? name } }]];
   });
 }
