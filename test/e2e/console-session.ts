@@ -94,8 +94,9 @@ export function withReader(): Reader {
       const at = heard.findIndex((each) => each.endsWith(ending));
       if (at >= 0) heard.splice(at, 1);
     }
-    [complaints, excused, excusedOnce] = [[], [], []];
     await Promise.all(pages.splice(0).map((page) => page.close()));
+    // What a page reports until it has closed must not count against the next test.
+    [complaints, excused, excusedOnce] = [[], [], []];
     expect(heard).toEqual([]);
   });
 

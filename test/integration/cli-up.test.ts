@@ -90,35 +90,6 @@ describe('with a fleet that `up` has started', () => {
     },
   );
 
-  test('an agent warns once of the sample agents that can do its work', async () => {
-    const join = async (id: string, options: object) => {
-      const { warnings, log } = warningLog(/sample agents|data is missing/);
-      const agent = await joinFleet({
-        servers: fleet().document.servers,
-        id,
-        log,
-        electable: false,
-        ...options,
-      });
-      onTestFinished(() => agent.leave());
-      return { warnings, fleet: agent.fleet };
-    };
-    const [vote, tasks] = [() => 'approve', { echo: () => 'mine' }];
-    const seated = await join('seated', { vote, capabilities: ['dns'], tasks: { order: () => null } });
-    const apart = await join('apart', { fleet: 'shop', electable: true, vote, tasks });
-    const [sharing, voting] = [await join('sharing', { tasks }), await join('voting', { vote })];
-    await seated.fleet.propose({ type: 'quarantine', panel: ['dns'] });
-    await vi.waitFor(() => expect(sharing.warnings.length * voting.warnings.length).toBe(1), PATIENCE_MS);
-    expect([sharing, voting, seated, apart].map(({ warnings }) => warnings)).toEqual([
-      [expect.stringMatching(/also handle echo.*a fleet of their own/)],
-      [expect.stringContaining('vote beside this agent')],
-      [],
-      [],
-    ]);
-    await seated.fleet.propose({ type: 'quarantine', quorum: 1 });
-    expect([seated.warnings.length, voting.warnings.length]).toEqual([1, 1]);
-  });
-
   test('what is not found over HTTP names the fleet', async () => {
     const response = await fetch(`${fleet().document.http}/coordination/tasks/nothing`);
     expect(await response.text()).toContain('no task nothing in fleet default');
@@ -257,6 +228,36 @@ describe('with a fleet that `up` has started', () => {
       exitCode: 1,
       stderr: 'conclave: fleet typo has no ledger yet: it has never had a leader\n',
     });
+  });
+
+  // This comes last, because its agents stay in the fleet's list.
+  test('an agent warns once of the sample agents that can do its work', async () => {
+    const join = async (id: string, options: object) => {
+      const { warnings, log } = warningLog(/sample agents|data is missing/);
+      const agent = await joinFleet({
+        servers: fleet().document.servers,
+        id,
+        log,
+        electable: false,
+        ...options,
+      });
+      onTestFinished(() => agent.leave());
+      return { warnings, fleet: agent.fleet };
+    };
+    const [vote, tasks] = [() => 'approve', { echo: () => 'mine' }];
+    const seated = await join('seated', { vote, capabilities: ['dns'], tasks: { order: () => null } });
+    const apart = await join('apart', { fleet: 'shop', electable: true, vote, tasks });
+    const [sharing, voting] = [await join('sharing', { tasks }), await join('voting', { vote })];
+    await seated.fleet.propose({ type: 'quarantine', panel: ['dns'] });
+    await vi.waitFor(() => expect(sharing.warnings.length * voting.warnings.length).toBe(1), PATIENCE_MS);
+    expect([sharing, voting, seated, apart].map(({ warnings }) => warnings)).toEqual([
+      [expect.stringMatching(/also handle echo.*a fleet of their own/)],
+      [expect.stringContaining('vote beside this agent')],
+      [],
+      [],
+    ]);
+    await seated.fleet.propose({ type: 'quarantine', quorum: 1 });
+    expect([seated.warnings.length, voting.warnings.length]).toEqual([1, 1]);
   });
 });
 
