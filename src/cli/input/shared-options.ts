@@ -10,6 +10,7 @@ import type { ConnectOptions } from '../../index.ts';
 import { configurationOf, type Configuration } from '../config/configuration.ts';
 import { keyAt, logLevels, type KeyPath, type ValueOf } from '../config/keys.ts';
 import { layersOfLine, readLayers, type CommandLine } from '../config/layers.ts';
+import { flag as booleanShape } from '../config/shapes.ts';
 import { sourceText, type Given } from '../config/source.ts';
 import { remark } from '../output/terminal.ts';
 import { repeated, text, type Parser } from './values.ts';
@@ -229,7 +230,7 @@ function optionValues(command: Command | null): [KeyPath, Given][] {
     if (path === undefined || command.getOptionValueSource(name) !== 'cli') return [];
     // `--no-http` shares its name with `--http <n>`, but its boolean value is not a port.
     const isSwitch = typeof value === 'boolean';
-    if (isSwitch && keyAt(path).shape.schema['type'] !== 'boolean') return [];
+    if (isSwitch && keyAt(path).shape !== booleanShape) return [];
     return [[path, { value, source: { kind: 'option', option: option.long ?? name } }]];
   });
 }
