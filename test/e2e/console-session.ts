@@ -89,13 +89,13 @@ export function withReader(): Reader {
   });
   afterAll(() => browser?.close());
   afterEach(async () => {
+    // The pages close first, so that all they report counts against this test, and not the next.
+    await Promise.all(pages.splice(0).map((page) => page.close()));
     const heard = complaints.filter((serverError) => !excused.some((each) => each.test(serverError)));
     for (const ending of excusedOnce) {
       const at = heard.findIndex((each) => each.endsWith(ending));
       if (at >= 0) heard.splice(at, 1);
     }
-    await Promise.all(pages.splice(0).map((page) => page.close()));
-    // What a page reports until it has closed must not count against the next test.
     [complaints, excused, excusedOnce] = [[], [], []];
     expect(heard).toEqual([]);
   });

@@ -19,10 +19,7 @@ const fresh = withServer();
 /** How many tasks an example fails on purpose. */
 const failuresOf = { 'approval-gated': 2, webhooks: 1 };
 
-/** A new fleet gets the first. The second comes if a slow machine takes 5 s for the first election. */
-const startWarnings = /created an empty ledger|"waitedMs":\d+,"code":"NO_LEADER"/;
-
-/** What it prints. Apart from the warnings of a start, standard error has only one for each failed task. */
+/** What it prints. Standard error has only the warning that a new fleet gets, and one for each failed task. */
 async function outputOf(name: string, on = server, more: NodeJS.ProcessEnv = {}): Promise<string> {
   const program = join(root, 'dist', 'examples', `${name}.js`);
   expect(existsSync(program), 'examples are compiled by `make build`').toBe(true);
@@ -31,7 +28,9 @@ async function outputOf(name: string, on = server, more: NodeJS.ProcessEnv = {})
     env,
     timeout: PATIENCE_MS,
   });
-  const warnings = stderr.split('\n').filter((line) => line !== '' && !startWarnings.test(line));
+  const warnings = stderr
+    .split('\n')
+    .filter((line) => line !== '' && !line.includes('created an empty ledger'));
   expect(warnings).toEqual(Array(failuresOf[name] ?? 0).fill(expect.stringContaining('a task has failed')));
   return stdout;
 }
