@@ -44,9 +44,20 @@ export const order: readonly Mutant[] = [
     rule: 'order',
     breaks: 'a replacement sends its group to the back',
     file: 'src/domain/placement/order/queues.ts',
-    find: 'former?.entry.bucket.turn ?? this.#turn',
+    find: 'keepsTurn ? replaced.entry.bucket.turn : this.#turn',
     replace: 'this.#turn',
     tests: of('unit/placement/replacements', 'its group keeps its turn'),
+  },
+  {
+    rule: 'order',
+    breaks: 'under a limit of one running task, a replacement passes its group by keeping its turn',
+    file: 'src/domain/placement/order/queues.ts',
+    find: 'group.buckets.length === 0 && overdueSince',
+    replace: 'overdueSince',
+    tests: of(
+      'unit/placement/replacements',
+      'under that limit, it does not pass an older task of its group that has another type',
+    ),
   },
   {
     rule: 'order',

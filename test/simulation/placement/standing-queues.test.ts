@@ -82,6 +82,45 @@ test('handlers that ignore their timeout are named as hung', async () => {
   expect(await why(task)).toMatch(cause);
 });
 
+/** For twelve minutes, replaces the task twice a minute, beside a backlog that never shrinks. Returns the last replacement. */
+async function debounce({ submit, pass }, type, options = {}) {
+  const debounced = { name: 'document', replaces: true, delayMs: MINUTE, maxDelayMs: MINUTE, ...options };
+  let task;
+  await submit(3, work);
+  for (let edit = 0; edit < 24; edit += 1) {
+    await submit(1, work);
+    [task] = await submit(1, type, debounced);
+    await pass(MINUTE / 2);
+  }
+  return task;
+}
+
+test('a debounced task that keeps its own place on a single slot is reported, although each replacement is new', async () => {
+  const stage = await scene({ slots: 1 });
+  const task = await debounce(stage, mail);
+  expect(await stage.why(task)).toMatch(/ready for at least 11 min.*an older backlog of `work`/);
+  expect(await stage.rows()).toMatchObject([{ text: expect.stringContaining('`mail`') }]);
+});
+
+test('so is one behind the backlog of its own type, under a limit of one running task', async () => {
+  const stage = await scene();
+  await stage.fleet.limit('type:work', { running: 1 });
+  const task = await debounce(stage, work);
+  expect(await stage.why(task)).toMatch(/ready for at least 11 min.*the places of the limit type:work/);
+});
+
+// A run takes a minute of delay, the rest of the running task, and in a group the turn of one more.
+test.each([
+  [{ priority: 6 }, 5],
+  [{ group: 'editor:1' }, 4],
+])('with %o it runs on a single slot', async (options, runs) => {
+  const stage = await scene({ slots: 1 });
+  const task = await debounce(stage, mail, options);
+  const { tasks } = await stage.fleet.tasks({ type: 'mail', status: 'completed' });
+  expect(tasks.length).toBeGreaterThanOrEqual(runs);
+  expect(await stage.why(task)).not.toContain('To fix');
+});
+
 test('a task behind the turns of many groups is told so', async () => {
   const { fleet, submit, pass, why } = await scene();
   await fleet.submitMany(Array.from({ length: 40 }, (_, i) => work.task(null, { group: `tenant:t${i}` })));

@@ -50,6 +50,31 @@ test('its group keeps its turn', () => {
   expect(debounce(fleet, () => undefined, { group: 'tenant:editor' })).toBe(9_000);
 });
 
+test.each([
+  ['with a single slot', () => new BusyFleet(1)],
+  ['under a limit of one running task for each group', withOneFreeSlot],
+])('its group keeps its turn %s', (name, fleetOf) => {
+  const fleet = fleetOf();
+  if (name.includes('limit')) fleet.limit('tenant:*', { running: 1 });
+  for (const each of 'abcd') fleet.work({ runMs: 1_000 }, { group: `tenant:${each}` }, 30);
+  expect(debounce(fleet, () => undefined, { group: 'tenant:editor' })).toBe(9_000);
+});
+
+test('under that limit, it does not pass an older task of its group that has another type', () => {
+  const fleet = new BusyFleet(2);
+  const group = 'customer:1';
+  const options = { group, name: 'document', replaces: true, maxDelayMs: 1_000 };
+  const save = () => fleet.work({ runMs: TICK_MS }, { type: 'index', delayMs: 500, options });
+  fleet.limit('customer:*', { running: 1 });
+  const blocker = fleet.work({ runMs: 5_000 }, { group });
+  save();
+  fleet.run(2_000);
+  const deletion = fleet.work({ runMs: TICK_MS }, { group });
+  const latest = save();
+  fleet.run(5_000);
+  expect(fleet.starts.map(({ id }) => id)).toEqual([...blocker, ...deletion, ...latest]);
+});
+
 test('it gets its start from tasks that keep coming back', () => {
   const fleet = withOneFreeSlot();
   fleet.work({ runMs: TICK_MS, returns: 'poll' });

@@ -298,8 +298,14 @@ export class ReferenceScheduler {
     }
     if (vacated === undefined || event.type !== 'task.submitted') return [];
     const task = this.#state.tasks.get(event.task.id)!;
-    if (this.#progress.ageOf(task) === task.submittedAt) this.#progress.observe(null);
-    else if (!this.#bucketTurns.has(vacated.bucket)) this.#bucketTurns.set(vacated.bucket, vacated.turn);
+    const isBackdated = this.#progress.ageOf(task) < task.submittedAt;
+    const isAloneInGroup = [...this.#buckets.keys()].every(
+      (other) => other.spec.options?.group !== task.spec.options?.group,
+    );
+    if (!isBackdated) this.#progress.observe(null);
+    const keepsTurn = isBackdated || (isAloneInGroup && this.#progress.overdueAt(task) < task.submittedAt);
+    if (keepsTurn && !this.#bucketTurns.has(vacated.bucket))
+      this.#bucketTurns.set(vacated.bucket, vacated.turn);
     return [];
   }
 

@@ -70,19 +70,24 @@ export class ProgressReference {
     this.#latest.set(groupOf(assigned), assigned);
   }
 
+  /** When the task's `maxDelayMs` runs out, or infinity. */
+  overdueAt({ spec: { type, options }, attempt }: Task): number {
+    const burstAt = attempt === 0 ? this.#state.names.get(`${type} ${options?.name}`)?.burstAt : undefined;
+    return (burstAt ?? Infinity) + (options?.maxDelayMs ?? Infinity);
+  }
+
   /** The time from which the task queues. */
   ageOf(task: Task): number {
-    const { type, options } = task.spec;
-    const burstAt =
-      task.attempt === 0 ? this.#state.names.get(`${type} ${options?.name}`)?.burstAt : undefined;
+    const { type } = task.spec;
+    const overdueAt = this.overdueAt(task);
+    if (overdueAt >= task.submittedAt) return task.submittedAt;
     const handlers = [...this.#state.members.values()].filter(
       (member) => isPresent(member) && member.profile.handles.some((each) => each === type || each === '*'),
     );
-    const keepsOrder = () =>
+    const keepsOrder =
       sumOf(handlers, ({ profile }) => profile.slots) <= 1 ||
       this.#rules.scopesOf(task).some((scope) => this.#state.limits.get(scope)?.running === 1);
-    if (burstAt === undefined || keepsOrder()) return task.submittedAt;
-    return Math.min(task.submittedAt, burstAt + (options?.maxDelayMs ?? Infinity));
+    return keepsOrder ? task.submittedAt : overdueAt;
   }
 
   /** With the setting `groupsShareSlots`. */

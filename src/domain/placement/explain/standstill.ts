@@ -18,6 +18,7 @@ import type { PresentAbility } from '../eligibility/ability.ts';
 import { withPreferences } from '../eligibility/preferences.ts';
 import { requirementOf } from '../eligibility/requirement.ts';
 import { takesNow } from '../eligibility/rules.ts';
+import { overdueSince } from '../order/ages.ts';
 import type { AgentId } from '../../base/ids.ts';
 
 export const STANDSTILL_MS = 10 * MINUTE_MS;
@@ -82,9 +83,15 @@ interface Holder {
   readonly task?: Task;
 }
 
+/** Like `readySince`, but an overdue replacement continues the wait of the tasks that it has replaced. */
+export function waitStartedAt(state: FleetState, task: Task): number {
+  const since = readySince(state, task);
+  return since === task.submittedAt ? (overdueSince(state, task) ?? since) : since;
+}
+
 /** Whether the task alone leaves a standstill possible. This is cheap, and spares most tasks the diagnosis. */
 export function mayStandStill(state: FleetState, task: Task, now: number): boolean {
-  if (task.status !== 'pending' || now - readySince(state, task) < STANDSTILL_MS) return false;
+  if (task.status !== 'pending' || now - waitStartedAt(state, task) < STANDSTILL_MS) return false;
   // These waits have explanations of their own.
   return (
     pauseOfTask(state, task.spec) === undefined && !waitsForHook(state, task.spec) && !mustRunAlone(task)
@@ -106,8 +113,9 @@ export function standstillOf(task: Task, facts: StandstillFacts): Standstill | n
       : holdersOn(state, state.members.values(), (spec) => scopesOf(spec).includes(hold.scope));
   const main = mainCause(task, holders, now);
   if (main === undefined) return null;
-  // A limit that works through a backlog in order does what it was set for.
-  const isInOrder = main.cause === 'turns' || (main.cause === 'backlog' && main.type === task.spec.type);
+  // A limit that works through a backlog in order does what it was set for. But a task that keeps being replaced may never reach the front.
+  const isOwnBacklog = main.cause === 'backlog' && main.type === task.spec.type;
+  const isInOrder = main.cause === 'turns' || (isOwnBacklog && overdueSince(state, task) === undefined);
   if (hold !== undefined && isInOrder) return null;
   const since = provenReadySince(task, holders, facts);
   return now - since < STANDSTILL_MS ? null : { ...main, since, limit: hold?.name ?? null };
@@ -188,7 +196,9 @@ function largestGroup<T>(items: readonly T[], keyOf: (item: T) => string): reado
  */
 function provenReadySince(task: Task, holders: readonly Holder[], facts: StandstillFacts): number {
   const { state, endedEarlier } = facts;
-  const since = readySince(state, task);
+  const since = waitStartedAt(state, task);
+  // The name's record has the exact time at which a replacement became overdue.
+  if (since < task.submittedAt) return since;
   const attempts = [...holders.map((holder) => holder.task), endedEarlier?.()].flatMap(
     (other) => other?.attempts ?? [],
   );

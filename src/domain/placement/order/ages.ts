@@ -9,16 +9,22 @@ export interface Aged {
   readonly backdatedTo: number | undefined;
 }
 
-/**
- * The ledger time at which the `maxDelayMs` of a replacement ran out, if that was before its submission. It queues from then, because
- * otherwise each replacement would go to the back again, and none would run behind a backlog. Where tasks run one at a time, programs
- * rely on the order of submission, so there the replacement keeps its own place: a later save must not overtake a delete.
- */
-export function backdatedTo(state: FleetState, { spec, attempt, submittedAt }: Task): number | undefined {
+/** The ledger time at which the `maxDelayMs` of a replacement ran out, if that was before its submission. */
+export function overdueSince(state: FleetState, { spec, attempt, submittedAt }: Task): number | undefined {
   if (spec.options?.maxDelayMs === undefined || attempt > 0) return undefined;
   const at = (nameRecordOf(state, spec)?.burstAt ?? Infinity) + spec.options.maxDelayMs;
-  if (at >= submittedAt || !hasSeveralSlots(state, spec.type)) return undefined;
-  return limitsOf(state, spec).every(({ running }) => running !== 1) ? at : undefined;
+  return at < submittedAt ? at : undefined;
+}
+
+/**
+ * An overdue replacement queues from the time at which it became overdue. Otherwise each replacement would go to the back again, and none
+ * would run behind a backlog. Where tasks run one at a time, programs rely on the order of submission, so there the replacement keeps its
+ * own place: a later save must not overtake a delete.
+ */
+export function backdatedTo(state: FleetState, task: Task): number | undefined {
+  const at = overdueSince(state, task);
+  if (at === undefined || !hasSeveralSlots(state, task.spec.type)) return undefined;
+  return limitsOf(state, task.spec).every(({ running }) => running !== 1) ? at : undefined;
 }
 
 /** Whether the present agents that handle the type have more than one slot together. */

@@ -10,7 +10,7 @@ import { groupOf, isGroupScope, isKindScope, kindScopeOf, sharedScopesOf } from 
 import { mustRunAlone } from '../../tasks/running-alone.ts';
 import type { FleetState, Task } from '../../base/state.ts';
 import { signedRequirementOf, type SignedRequirement } from '../eligibility/requirement.ts';
-import { backdatedTo } from './ages.ts';
+import { backdatedTo, overdueSince } from './ages.ts';
 import { Backlogs } from './backlogs.ts';
 import { GroupLine, type InLine } from './group-line.ts';
 import { BucketTasks, type ReadyTask } from './bucket-tasks.ts';
@@ -164,8 +164,7 @@ export class Queues {
     const level = levelOf(this.#queueOf(task), task.spec.priority);
     const group = this.#groupOf(groupOf(task.spec));
     const backdated = task.spec.options === undefined ? undefined : backdatedTo(this.#state, task);
-    const bucket =
-      level.buckets.get(group) ?? this.#open(level, group, backdated === undefined ? undefined : task);
+    const bucket = level.buckets.get(group) ?? this.#open(level, group, task, backdated !== undefined);
     const before = this.#entries.get(task.ordinal) ?? this.#enterFromBacklog(task);
     this.#replaced = null;
     if (before?.bucket !== bucket || before.backdatedTo !== backdated) {
@@ -296,12 +295,17 @@ export class Queues {
     return kindScope;
   }
 
-  /** An overdue `replacement` would otherwise send its bucket to the back of the line each time, and end its stall. */
-  #open(level: Level, group: Group, replacement: Task | undefined): Bucket {
-    const former =
-      replacement && this.#replaced && isReplacedBy(this.#replaced.entry, replacement, level)
-        ? this.#replaced
-        : null;
+  /**
+   * An overdue replacement takes over the turn and the stall of the bucket that its predecessor has left. Otherwise each replacement would
+   * go to the back of the line. One that is not backdated must pass no task of its group, so it takes only the turn, and only if it is the
+   * group's one ready task.
+   */
+  #open(level: Level, group: Group, task: Task, isBackdated: boolean): Bucket {
+    const replaced = this.#replaced;
+    const keepsTurn =
+      replaced !== null &&
+      isReplacedBy(replaced.entry, task, level) &&
+      (isBackdated || (group.buckets.length === 0 && overdueSince(this.#state, task) !== undefined));
     this.#turn += 1;
     const bucket: Bucket = {
       key: group.name ?? '',
@@ -309,13 +313,13 @@ export class Queues {
       group,
       tasks: new BucketTasks(),
       index: group.buckets.length,
-      turn: former?.entry.bucket.turn ?? this.#turn,
+      turn: keepsTurn ? replaced.entry.bucket.turn : this.#turn,
       sortedTurn: null,
       isAway: true,
       isParked: false,
       stall: null,
     };
-    if (former !== null) setStall(bucket, former.stall);
+    if (keepsTurn && isBackdated) setStall(bucket, replaced.stall);
     group.buckets.push(bucket);
     level.buckets.set(group, bucket);
     file(bucket);
