@@ -14,6 +14,14 @@ export const daemons: readonly Mutant[] = [
   },
   {
     rule: 'daemons',
+    breaks: 'daemons avoid an agent that stays up without them',
+    file: 'src/domain/placement/choice/failing/departures.ts',
+    find: 'LOSSES_BEFORE_SEPARATION && hasStayedUp',
+    replace: 'Infinity && hasStayedUp',
+    tests: of(tests, 'a daemon that one agent has lost four times %s'),
+  },
+  {
+    rule: 'daemons',
     breaks: 'a daemon that is down keeps its slot for ever',
     file: 'src/domain/placement/choice/daemons/kept-slots.ts',
     find: '?? 0) + STABLE_MS',

@@ -327,6 +327,24 @@ describe('agents that keep dying', () => {
     expect(neighbours.length).toBeLessThanOrEqual(11);
     expect(Object.values(spread()).reduce((sum, count) => sum + count)).toBe(11);
   });
+
+  test.each([
+    ['returns there if that agent has stayed up without it', false, 'a'],
+    ['goes to another agent if that one has also died without it', true, 'b'],
+  ])('a daemon that one agent has lost four times %s', async (_, diesAgain, expected) => {
+    const { submit, pass, join, hostOf, starts } = await scene('a');
+    const restart = () => (hostOf('a').crash(), join('a', { slots: 20 }));
+    await submit(1, { daemon: { rebalance: false }, backoff: { firstMs: 10_000 } });
+    for (let losses = 0; losses < 4; losses += 1) {
+      while (starts.length === losses) await pass(1_000);
+      await restart();
+    }
+    await pass(2_000);
+    if (diesAgain) await restart();
+    await join('b', { slots: 1 });
+    await pass(120_000);
+    expect(starts.slice(4).map(({ agent }) => agent)).toEqual([expected]);
+  });
 });
 
 describe('in a full fleet', () => {

@@ -535,14 +535,19 @@ export class ReferenceScheduler {
     return failuresOf(task).filter(({ end }) => end !== 'lost' || countsLosses);
   }
 
-  /** A daemon that was lost on several agents, none of which has died without it since. */
+  /** A daemon that was lost on several agents, or four times on one that has then been up for 30 s. None has died without it since. */
   #mayKillAgents(task: Task): boolean {
     const losses = failuresOf(task).filter(({ end }) => end === 'lost');
     const agents = [...new Set(losses.map(({ agent }) => agent))];
     const lastDead = agents.flatMap((agent) => this.#lastDead.get(agent) ?? []);
+    const hasStayedUp = (agent: AgentId) => {
+      const member = this.#state.members.get(agent);
+      const isRestarted = member?.status === 'alive' && member.incarnation !== losses.at(-1)!.incarnation;
+      return isRestarted && this.#now - member.joinedAt >= 30_000;
+    };
     return (
       isDaemon(task) &&
-      agents.length > 1 &&
+      (agents.length > 1 || (losses.length >= 4 && agents.every(hasStayedUp))) &&
       lastDead.every((dead) => losses.some(({ incarnation }) => incarnation === dead))
     );
   }

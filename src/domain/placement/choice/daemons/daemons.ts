@@ -7,6 +7,7 @@ import { STABLE_MS, type DaemonMove } from '../../../base/daemon.ts';
 import { memberOf, taskOf, type LedgerEvent } from '../../../base/events.ts';
 import type { AgentId, TaskId } from '../../../base/ids.ts';
 import { currentAttempt, type FleetState, type Member, type Task } from '../../../base/state.ts';
+import { UPTIME_MS_MIN } from '../failing/departures.ts';
 import { failedAttemptsOf } from '../failing/outcomes.ts';
 import { needsOf, type QueueNeeds } from '../../order/queues.ts';
 import { isLessLoaded, type FreeAgent } from '../free-agent.ts';
@@ -15,8 +16,6 @@ import { DaemonIndex } from './daemon-index.ts';
 import { KeptSlots, type DaemonsOptions } from './kept-slots.ts';
 import { UpgradeGate } from './upgrades.ts';
 
-/** An agent that crashes soon after each start must not attract working daemons. */
-const UPTIME_MS_MIN = 30_000;
 /** The balance also depends on limits, probation and free slots, so it is reviewed periodically. Heartbeats cause the passes. */
 const REVIEW_MS = 1_000;
 /** A review may compare each requirement with each agent. Where there are very many such pairs, it is less frequent. */
@@ -244,6 +243,7 @@ export class Daemons {
   }
 }
 
+/** An agent that crashes soon after each start must not attract working daemons. */
 function readyAt({ joinedAt }: Member): number {
   return joinedAt + UPTIME_MS_MIN;
 }

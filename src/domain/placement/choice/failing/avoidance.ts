@@ -186,7 +186,7 @@ export class Avoidance {
     if (task.daemon === undefined) return false;
     const { probation, outcomes, departures } = this.memory;
     const failures = outcomes.failuresOf(task);
-    return departures.mayKillItsAgents(failures)
+    return departures.mayKillItsAgents(this.#state, failures, this.#now)
       ? runsDaemonLostWith(this.#state, member, failures)
       : probation.isChosenLast(member, task.spec.type, this.#now);
   }
@@ -283,7 +283,9 @@ export class Avoidance {
     const failures = outcomes.failuresOf(task);
     const errors = withoutLosses(failures);
     const ignoresLosses =
-      task.daemon === undefined ? failures.length - errors.length < 2 : departures.mayKillItsAgents(failures);
+      task.daemon === undefined
+        ? failures.length - errors.length < 2
+        : departures.mayKillItsAgents(this.#state, failures, this.#now);
     return ignoresLosses ? errors : failures;
   }
 

@@ -6,6 +6,9 @@ import type { Attempt, FleetState, Member } from '../../../base/state.ts';
 /** An exclusion outlasts the absence of the sound agents for this long. */
 export const ABSENCE_MS_MAX = 600_000;
 
+/** An agent that has been up for this long does not crash soon after each start. */
+export const UPTIME_MS_MIN = 30_000;
+
 /** Separating daemons may move the one that kills its agents. After this many losses, their backoffs cost more than such a move. */
 const LOSSES_BEFORE_SEPARATION = 4;
 
@@ -29,16 +32,25 @@ export class Departures {
   }
 
   /**
-   * Whether the losses among a daemon's failures point to the daemon itself: they were on several agents, and none of those has died without it since.
+   * Whether the losses among a daemon's failures point to the daemon itself. They were on several agents, or on one that lost it again and
+   * again and has then stayed up without it. None of those agents has died without it since.
    * If such a daemon avoided the agents that lost it, it would take down one after another.
    */
-  mayKillItsAgents(failures: readonly Attempt[]): boolean {
+  mayKillItsAgents({ members }: FleetState, failures: readonly Attempt[], now: number): boolean {
     const losses = failures.filter(({ end }) => end === 'lost');
     const hasDiedWithoutIt = ({ agent }: Attempt): boolean => {
       const dead = this.#lastDead.get(agent);
       return dead !== undefined && losses.every(({ incarnation }) => incarnation !== dead);
     };
-    return losses.some(({ agent }) => agent !== losses[0]?.agent) && !losses.some(hasDiedWithoutIt);
+    const [latest] = losses;
+    if (latest === undefined) return false;
+    const member = members.get(latest.agent);
+    const hasRestarted = member?.status === 'alive' && member.incarnation !== latest.incarnation;
+    const hasStayedUp = hasRestarted && member.joinedAt + UPTIME_MS_MIN <= now;
+    const isSuspect =
+      losses.some(({ agent }) => agent !== latest.agent) ||
+      (losses.length >= LOSSES_BEFORE_SEPARATION && hasStayedUp);
+    return isSuspect && !losses.some(hasDiedWithoutIt);
   }
 }
 
