@@ -17,7 +17,7 @@ import { completed, recordsIn, snapshotOf, type Restored } from './snapshot.ts';
 import { isAnonymous } from './task-models.ts';
 import { idOf, readable, TaskTable, type StoredTask } from './task-table.ts';
 import { formatFor } from '../base/format-table.ts';
-import { taskIn } from './task-rows.ts';
+import { takeTaskFrom } from './task-rows.ts';
 
 /** A request key also counts its tasks and receipts, and a compressed task each of these lengths of its difference. */
 const PAGE_ITEMS = 5_000;
@@ -57,7 +57,7 @@ export function pagedSnapshotOf(state: FleetState, point: { readonly lastHash: s
 
 /**
  * Like `restore`, and yields after each page. With `isCheck`, the records in the pages are read and counted but not kept, so the state only
- * says where the snapshot belongs.
+ * says where the snapshot belongs. It empties the tasks' rows in `main`.
  */
 export function* restorePaged(
   main: unknown,
@@ -67,7 +67,7 @@ export function* restorePaged(
   const rows = Fields.named(main, 'it')('tasks').list((row) => row);
   const { records, lastHash } = recordsIn({ ...(main as object), tasks: [] });
   const others: Task[] = [];
-  for (const row of rows) if (others.push(taskIn(row, records.format)) % ROWS_PER_STEP === 0) yield;
+  for (const row of rows) if (others.push(takeTaskFrom(row, records.format)) % ROWS_PER_STEP === 0) yield;
   others.reverse();
   const tasks = new TaskTable();
   let count = others.length;

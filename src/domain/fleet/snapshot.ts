@@ -115,20 +115,26 @@ export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash:
   } satisfies SnapshotFields;
 }
 
-/** Throws `LEDGER_BROKEN` when the value is not a snapshot of a known version, or contradicts itself. */
-export function restore(value: unknown): Restored {
-  const { records, lastHash } = recordsIn(value);
+/**
+ * Throws `LEDGER_BROKEN` when the value is not a snapshot of a known version, or contradicts itself. A caller that has no further use for
+ * the value passes `takeTaskFrom`.
+ */
+export function restore(value: unknown, readTask = taskIn): Restored {
+  const { records, lastHash } = recordsIn(value, readTask);
   return { state: completed(records), lastHash };
 }
 
 /** The first half of `restore`. */
-export function recordsIn(value: unknown): { readonly records: Records; readonly lastHash: string } {
+export function recordsIn(
+  value: unknown,
+  readTask = taskIn,
+): { readonly records: Records; readonly lastHash: string } {
   const field = Fields.named(value, 'it');
   const version = field('v').count();
   const format = version - VERSION_OFFSET;
   if (format > FORMAT_LATEST) throw new NewerFormat(`a snapshot of version ${version}`);
   if (format < FORMAT_BASE) throw broken(`its version is ${version}, which no release reads`);
-  return { lastHash: field('lastHash').text(), records: stateIn(field, format) };
+  return { lastHash: field('lastHash').text(), records: stateIn(field, format, readTask) };
 }
 
 /** The second half: checks the records, and adds what follows from them. */
@@ -139,7 +145,7 @@ export function completed(records: Records, bytes?: KeptBytes): FleetState {
   return { ...records, bytes: bytes ?? measured(records) };
 }
 
-function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Records {
+function stateIn(field: (name: keyof Snapshot) => Fields, format: number, readTask: typeof taskIn): Records {
   return {
     genesis: field('genesis').text(),
     format,
@@ -158,7 +164,7 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Recor
     members: membersById(field('members').list(memberIn)),
     unlisted: membersById(format >= formatFor.unlistedMembers ? field('unlisted').list(memberIn) : []),
     removed: new Map(field('removed').list(removedIn)),
-    tasks: new TaskTable(field('tasks').list((row) => taskIn(row, format))),
+    tasks: new TaskTable(field('tasks').list((row) => readTask(row, format))),
     requests: new Map(field('requests').list(rememberedIn)),
     keys: new Map(field('keys').list(rememberedIn)),
     keysByWork: new IdMap(),

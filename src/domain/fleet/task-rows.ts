@@ -220,6 +220,13 @@ export function taskIn(row: unknown, format: number): Task {
   return task;
 }
 
+/** Like `taskIn`, but empties the row. A row takes as much memory as its task, and a process has no room for both beside its own state. */
+export function takeTaskFrom(row: unknown, format: number): Task {
+  const task = taskIn(row, format);
+  (row as unknown[]).length = 0;
+  return task;
+}
+
 function optionsIn(value: unknown): StoredOptions {
   return Fields.row([value], 1, 'the options of a task').record();
 }

@@ -6,6 +6,7 @@ import { fromFormat1Snapshot, isFormat1Snapshot } from '../../compat/format-1/sn
 import { NewerFormat } from '../../domain/formats/format.ts';
 import { unreadableText } from '../../domain/health/ledger-fault-text.ts';
 import { restore, type Restored } from '../../domain/fleet/snapshot.ts';
+import { takeTaskFrom } from '../../domain/fleet/task-rows.ts';
 import type { Clock, Ledger, Snapshots, StoredSnapshot, Unavailable } from '../../ports.ts';
 import { Abandoned, answerTo, attempt, available, run, type Coroutine } from '../../coroutine.ts';
 import { decodeTrusted } from '../../wire/encoding/codec.ts';
@@ -164,7 +165,7 @@ function* readSteps(
 function* restoreAnyFormat(snapshot: unknown, isCheck: boolean): Steps<Restored> {
   const { pages } = (snapshot ?? {}) as { readonly pages?: readonly Uint8Array[] };
   if (pages !== undefined) return yield* restorePaged(snapshot, decoded(pages), isCheck);
-  if (!isFormat1Snapshot(snapshot)) return restore(snapshot);
+  if (!isFormat1Snapshot(snapshot)) return restore(snapshot, takeTaskFrom);
   const restored = restore(fromFormat1Snapshot(snapshot));
   restored.state.format = 1;
   return restored;

@@ -3,6 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInThisContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
+import { takeTaskFrom } from '../../../src/domain/fleet/task-rows.ts';
 import { Harness } from '../support/harness.ts';
 
 test('restored tasks share one hidden class', () => {
@@ -16,4 +17,14 @@ test('restored tasks share one hidden class', () => {
   const { state } = restore(snapshotOf(fleet.state, { lastHash: 'a' }));
   const [a, b] = [...state.tasks.values()].slice(-2);
   expect(haveSameClass(a, b)).toBe(true);
+});
+
+test('the rows of a snapshot can be released as they are read, and the state is the same', () => {
+  const fleet = new Harness();
+  for (let i = 0; i < 3; i += 1) fleet.submit();
+  const point = { lastHash: 'a' };
+  const snapshot = snapshotOf(fleet.state, point);
+  const { state } = restore(snapshot, takeTaskFrom);
+  expect(snapshot.tasks).toEqual([[], [], []]);
+  expect(snapshotOf(state, point)).toEqual(snapshotOf(fleet.state, point));
 });
