@@ -41,6 +41,7 @@ const added = [
   'groupsShareSlots',
   'lastRetryWaits',
   'leadNearLedger',
+  'overtakeOnSingleSlot',
 ] as const;
 type Added = (typeof added)[number];
 

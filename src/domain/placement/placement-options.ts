@@ -18,6 +18,8 @@ export interface PlacementOptions {
   readonly groupsShareSlots?: boolean;
   /** The setting of that name. Default: false. */
   readonly lastRetryWaits?: boolean;
+  /** The setting of that name. Default: false. */
+  readonly overtakeOnSingleSlot?: boolean | undefined;
   /** The health that the agent reported, 0–1. Default 1. */
   readonly healthOf?: (id: AgentId) => number;
   /** Default: every agent can receive every task. Call `touch` when it changes. */
@@ -38,10 +40,15 @@ export function placementSettings({
   excludeAfterFailures,
   groupsShareSlots,
   lastRetryWaits,
-}: Settings): Pick<PlacementOptions, 'excludeAfterFailures' | 'groupsShareSlots' | 'lastRetryWaits'> {
+  overtakeOnSingleSlot,
+}: Settings): Pick<
+  PlacementOptions,
+  'excludeAfterFailures' | 'groupsShareSlots' | 'lastRetryWaits' | 'overtakeOnSingleSlot'
+> {
   return {
     excludeAfterFailures,
     groupsShareSlots: groupsShareSlots === 1,
     lastRetryWaits: lastRetryWaits === 1,
+    overtakeOnSingleSlot: overtakeOnSingleSlot === 1,
   };
 }

@@ -70,6 +70,11 @@ export interface DescribedSettings {
    */
   readonly groupsShareSlots: number;
   /**
+   * With `true` or 1, an overdue replacement passes later tasks even if its type has only one slot. Tasks there may then run out of
+   * order. Default 0.
+   */
+  readonly overtakeOnSingleSlot: number;
+  /**
    * Maximum size of a value in the ledger: a payload, a result, a message or a proposal's data. A larger one, other than a proposal's
    * data, goes to the value stream. Default 262,144 bytes.
    */

@@ -147,6 +147,11 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'With `true` or 1, a group whose latest task still runs gives way to other groups, for up to 10 s. That slows long tasks.',
   },
+  overtakeOnSingleSlot: {
+    unit: 'switch',
+    reason:
+      'With `true` or 1, an overdue replacement passes later tasks even if its type has only one slot. Tasks there may then run out of order.',
+  },
   payloadBytesMax: {
     unit: 'bytes',
     reason:

@@ -36,6 +36,7 @@ const defaults = {
   excludeAfterFailures: 5,
   lastRetryWaits: 0,
   groupsShareSlots: 0,
+  overtakeOnSingleSlot: 0,
   payloadBytesMax: 262_144,
   valueBytesMax: VALUE_BYTES_MAX as number,
   valueStreamBytesMax: 4_294_967_296,
@@ -101,6 +102,7 @@ export const mayBeZero: ReadonlySet<string> = new Set<Key>([
   'leadNearLedger',
   'ledgerKeptMs',
   'maxRetries',
+  'overtakeOnSingleSlot',
   'preemptMargin',
   'warmBytesMax',
 ]);
@@ -110,6 +112,7 @@ export const switches = [
   'groupsShareSlots',
   'lastRetryWaits',
   'leadNearLedger',
+  'overtakeOnSingleSlot',
 ] as const satisfies readonly Key[];
 export type Switch = (typeof switches)[number];
 

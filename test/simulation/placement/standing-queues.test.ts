@@ -10,7 +10,7 @@ const log = { debug() {}, info() {}, warn() {}, error() {} };
 const [mail, work, hang, poll] = ['mail', 'work', 'hang', 'poll'].map((type) => defineTask(type));
 const report = defineWorkflow('report');
 
-async function scene({ slots = 2 } = {}) {
+async function scene({ slots = 2, settings = {} } = {}) {
   const sim = simulateFleet({ seed: 1 });
   const tasks = [
     mail.handle(({ payload, attempt }) => {
@@ -24,7 +24,7 @@ async function scene({ slots = 2 } = {}) {
       throw new RetryLater({ afterMs: 1 });
     }),
   ];
-  const join = (id, more) => sim.joinFleet({ id, log, slots, tasks, ...more });
+  const join = (id, more) => sim.joinFleet({ id, log, slots, settings, tasks, ...more });
   await join('ada');
   const fleet = await sim.connectFleet();
   // A schedule lets the simulation skip idle time.
@@ -119,6 +119,19 @@ test.each([
   const { tasks } = await stage.fleet.tasks({ type: 'mail', status: 'completed' });
   expect(tasks.length).toBeGreaterThanOrEqual(runs);
   expect(await stage.why(task)).not.toContain('To fix');
+});
+
+test('with overtakeOnSingleSlot it runs there too, and later tasks do not count as ahead of it', async () => {
+  const stage = await scene({ slots: 1, settings: { overtakeOnSingleSlot: true } });
+  const debounced = { name: 'report', replaces: true, delayMs: MINUTE, maxDelayMs: 1_000 };
+  await stage.submit(2, work);
+  await stage.submit(1, mail, debounced);
+  await stage.pass(10_000);
+  await stage.submit(5, work);
+  const [task] = await stage.submit(1, mail, debounced);
+  expect((await stage.fleet.explain(task.id)).ahead).toMatchObject({ tasks: 1 });
+  await stage.pass(2.5 * MINUTE);
+  expect(await stage.fleet.task(task.id)).toMatchObject({ status: 'completed' });
 });
 
 test('a task behind the turns of many groups is told so', async () => {

@@ -104,7 +104,7 @@ describe('a long queue', () => {
     fc.assert(
       fc.property(fc.array(change, { minLength: 4, maxLength: 16 }), (changes) => {
         const [all, readyAt, lanes] = [[], new Map(), new Map()];
-        const index = new Queues(emptyState(), (task) => ({ lane: lanes.get(task) ?? 0 }));
+        const index = new Queues(emptyState(), { laneOf: (task) => ({ lane: lanes.get(task) ?? 0 }) });
         const add = (task, at) => {
           if (index.add(task, at) !== readyAt.has(task)) expect.fail(`add of task ${task.ordinal}`);
           if (!readyAt.has(task)) readyAt.set(task, at);
@@ -182,7 +182,7 @@ it('tasks are totally ordered', () => {
     fc.property(fc.nat(9), fc.nat(9), fc.nat(3), fc.nat(3), (p, q, i, j) => {
       fc.pre(i !== j);
       const [a, b] = [waiting(i, { priority: p }), waiting(j, { priority: q })];
-      expect(goesFirst(emptyState(), a, b)).toBe(!goesFirst(emptyState(), b, a));
+      expect(goesFirst(emptyState(), a, b, {})).toBe(!goesFirst(emptyState(), b, a, {}));
     }),
   );
 });

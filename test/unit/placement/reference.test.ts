@@ -187,9 +187,9 @@ const situations = [
 test('every assignment and every explanation agrees with the reference scheduler', () => {
   const fleets = new Map(situations.map((name) => [name, 0]));
   fc.assert(
-    fc.property(mixedHistories, ([agents, steps, groupsShareSlots]) => {
+    fc.property(mixedHistories, ([agents, steps, settings]) => {
       const seen = new Set<string>();
-      const comparison = new Comparison(new MixedFleet(agents, groupsShareSlots), seen);
+      const comparison = new Comparison(new MixedFleet(agents, settings), seen);
       for (const step of steps) comparison.take(step);
       for (const name of seen) fleets.set(name, (fleets.get(name) ?? 0) + 1);
     }),

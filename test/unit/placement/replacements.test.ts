@@ -107,3 +107,12 @@ test.each([
   };
   expect(debounce(fleet, others)).toBeUndefined();
 });
+
+test.each([
+  ['it queues as it does with several slots', false, 10_000],
+  ['a limit of one running task still keeps the order', true, undefined],
+])('on a single slot with overtakeOnSingleSlot, %s', (_, isLimited, startsAt) => {
+  const fleet = new BusyFleet(1, { overtakeOnSingleSlot: true });
+  if (isLimited) fleet.limit('*', { running: 1 });
+  expect(debounce(fleet, backlogOf(fleet))).toBe(startsAt);
+});

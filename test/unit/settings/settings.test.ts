@@ -45,6 +45,7 @@ describe('a value must be a number above 0', () => {
       'leadNearLedger',
       'ledgerKeptMs',
       'maxRetries',
+      'overtakeOnSingleSlot',
       'preemptMargin',
       'warmBytesMax',
     ]);

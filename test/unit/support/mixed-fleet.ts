@@ -169,7 +169,7 @@ const episode = fc
     return [...onlyThere(deploy, tasks), ...toAll('retire', [id]), { kind: 'fail', nth: 0 }, wait, place];
   });
 
-/** The agents that the fleet begins with, what then happens, and the setting `groupsShareSlots`. */
+/** The agents that the fleet begins with, what then happens, and its settings. */
 export const mixedHistories = fc.tuple(
   fc.array(start, { minLength: names.length, maxLength: names.length }),
   fc
@@ -178,12 +178,13 @@ export const mixedHistories = fc.tuple(
       size: 'max',
     })
     .map((steps) => steps.flat()),
-  fc.boolean(),
+  fc.record({ groupsShareSlots: fc.boolean(), overtakeOnSingleSlot: fc.boolean() }),
 );
 
 /** What a leader knows beyond the state. */
 class Roster implements PlacementOptions {
   groupsShareSlots = false;
+  overtakeOnSingleSlot = false;
   readonly heartbeats = new Map<AgentId, Start['heartbeat']>();
   readonly suspects = new Set<AgentId>();
   readonly loadOf = (id: AgentId) => this.heartbeats.get(id)?.load ?? 0;
@@ -200,8 +201,8 @@ export class MixedFleet extends LimitedFleet {
   readonly maxPayloadOf: Roster['maxPayloadOf'];
   #processes = 0;
 
-  constructor(agents: readonly Start[], groupsShareSlots = false) {
-    const roster = Object.assign(new Roster(), { groupsShareSlots });
+  constructor(agents: readonly Start[], settings = {}) {
+    const roster = Object.assign(new Roster(), settings);
     super(roster);
     this.roster = roster;
     ({ featuresOf: this.featuresOf, versionsOf: this.versionsOf, maxPayloadOf: this.maxPayloadOf } = roster);

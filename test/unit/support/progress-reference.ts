@@ -10,6 +10,7 @@ const areRivals = (a: Task, b: Task) => groupOf(a) === groupOf(b) && a.spec.prio
 
 /** What these rules need of the others. */
 export interface OtherRules {
+  readonly overtakeOnSingleSlot: boolean;
   readonly ready: () => Task[];
   /** The tasks with the same needs, priority and group form a bucket, and those with the same needs and priority a line. */
   readonly bucketOf: (task: Task) => string;
@@ -85,7 +86,7 @@ export class ProgressReference {
       (member) => isPresent(member) && member.profile.handles.some((each) => each === type || each === '*'),
     );
     const keepsOrder =
-      sumOf(handlers, ({ profile }) => profile.slots) <= 1 ||
+      (!this.#rules.overtakeOnSingleSlot && sumOf(handlers, ({ profile }) => profile.slots) <= 1) ||
       this.#rules.scopesOf(task).some((scope) => this.#state.limits.get(scope)?.running === 1);
     return keepsOrder ? task.submittedAt : overdueAt;
   }

@@ -38,6 +38,7 @@ export class AgentChoice {
     this.slots = new FreeSlots(state, options, this.#isolation);
     this.avoidance = new Avoidance(state, { ...options, order, slots: this.slots });
     this.daemons = new Daemons(state, {
+      ...options,
       avoidance: this.avoidance,
       slots: this.slots,
       couldStart: (task) => order.admits(task.spec) && order.isReadable(task),

@@ -10,14 +10,14 @@ import { countPeople } from '../../votes/people.ts';
 import { presentAbilities } from '../eligibility/ability.ts';
 import { requirementOf, signatureOf } from '../eligibility/requirement.ts';
 import { canTake, lackOf } from '../eligibility/rules.ts';
-import { goesFirst } from '../order/ages.ts';
+import { goesFirst, type AgeOptions } from '../order/ages.ts';
 import { awaitedVote } from './blockers.ts';
 import { explanationText, type TextFacts } from './explain-text.ts';
 import type { Ahead, AskedPeople, BallotCounts, Explanation, Run, RunProgress } from './explanation.ts';
 import { judgeAgents, type AgentFacts, type Demand } from './verdicts.ts';
 
 /** Facts that are not in the replicated state. */
-export interface LiveFacts extends AgentFacts, TextFacts {
+export interface LiveFacts extends AgentFacts, TextFacts, AgeOptions {
   readonly progress: RunProgress | null;
   /** All pending tasks, or only the oldest if there are too many. */
   readonly pending: readonly Task[];
@@ -40,7 +40,7 @@ export function explain(state: FleetState, task: Task, liveFacts: LiveFacts): Ex
   // A task that waits beside a free agent may also be held by the reservation of a later task of its priority.
   const hasTaker = verdicts.some((verdict) => verdict.canTake);
   const mayReserve = (other: Task): boolean =>
-    hasTaker ? other.spec.priority >= task.spec.priority : goesFirst(state, other, task);
+    hasTaker ? other.spec.priority >= task.spec.priority : goesFirst(state, other, task, liveFacts);
   const limits =
     task.status === 'pending'
       ? holdsOf(state, task, liveFacts.now, liveFacts.pending.filter(mayReserve))
@@ -100,16 +100,13 @@ function runOf(task: Task, { progress }: LiveFacts): Run | null {
   return { agent, attempt, since: startedAt ?? assignedAt, retriesLeft, progress };
 }
 
-function aheadOf(
-  state: FleetState,
-  { task, requirement, abilities }: Demand,
-  { pending, pendingTotal }: LiveFacts,
-): Ahead {
+function aheadOf(state: FleetState, { task, requirement, abilities }: Demand, liveFacts: LiveFacts): Ahead {
+  const { pending, pendingTotal } = liveFacts;
   const able = abilities.filter((each) => canTake(each, requirement));
   const rivals = new Map<string, boolean>();
   let tasks = 0;
   for (const other of pending) {
-    if (other === task || !goesFirst(state, other, task)) continue;
+    if (other === task || !goesFirst(state, other, task, liveFacts)) continue;
     // Groups take turns, so the age of another group's tasks does not matter.
     if (other.spec.priority === task.spec.priority && groupOf(other.spec) !== groupOf(task.spec)) continue;
     const theirs = requirementOf(other);

@@ -2,6 +2,9 @@
 import { isPresent, type FleetState, type Task } from '../../base/state.ts';
 import { limitsOf } from '../../limits/limits.ts';
 import { nameRecordOf } from '../../workflows/names.ts';
+import type { PlacementOptions } from '../placement-options.ts';
+
+export type AgeOptions = Pick<PlacementOptions, 'overtakeOnSingleSlot'>;
 
 export interface Aged {
   readonly task: Task;
@@ -19,11 +22,12 @@ export function overdueSince(state: FleetState, { spec, attempt, submittedAt }: 
 /**
  * An overdue replacement queues from the time at which it became overdue. Otherwise each replacement would go to the back again, and none
  * would run behind a backlog. Where tasks run one at a time, programs rely on the order of submission, so there the replacement keeps its
- * own place: a later save must not overtake a delete.
+ * own place: a later save must not overtake a delete. `overtakeOnSingleSlot` says that a single slot is not meant to keep that order.
  */
-export function backdatedTo(state: FleetState, task: Task): number | undefined {
+export function backdatedTo(state: FleetState, task: Task, options: AgeOptions): number | undefined {
   const at = overdueSince(state, task);
-  if (at === undefined || !hasSeveralSlots(state, task.spec.type)) return undefined;
+  if (at === undefined) return undefined;
+  if (options.overtakeOnSingleSlot !== true && !hasSeveralSlots(state, task.spec.type)) return undefined;
   return limitsOf(state, task.spec).every(({ running }) => running !== 1) ? at : undefined;
 }
 
@@ -45,10 +49,10 @@ export function isOlder(a: Aged, b: Aged): boolean {
 }
 
 /** Whether `a` is to be placed before `b`, leaving aside the turns of groups and stalls. */
-export function goesFirst(state: FleetState, a: Task, b: Task): boolean {
+export function goesFirst(state: FleetState, a: Task, b: Task, options: AgeOptions): boolean {
   if (a.spec.priority !== b.spec.priority) return a.spec.priority > b.spec.priority;
   return isOlder(
-    { task: a, backdatedTo: backdatedTo(state, a) },
-    { task: b, backdatedTo: backdatedTo(state, b) },
+    { task: a, backdatedTo: backdatedTo(state, a, options) },
+    { task: b, backdatedTo: backdatedTo(state, b, options) },
   );
 }

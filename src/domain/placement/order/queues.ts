@@ -10,7 +10,7 @@ import { groupOf, isGroupScope, isKindScope, kindScopeOf, sharedScopesOf } from 
 import { mustRunAlone } from '../../tasks/running-alone.ts';
 import type { FleetState, Task } from '../../base/state.ts';
 import { signedRequirementOf, type SignedRequirement } from '../eligibility/requirement.ts';
-import { backdatedTo, overdueSince } from './ages.ts';
+import { backdatedTo, overdueSince, type AgeOptions } from './ages.ts';
 import { Backlogs } from './backlogs.ts';
 import { GroupLine, type InLine } from './group-line.ts';
 import { BucketTasks, type ReadyTask } from './bucket-tasks.ts';
@@ -93,6 +93,11 @@ export const SHARING_BUCKETS_MAX = 64;
 /** A bucket with this many entries keeps further tasks in a backlog (`backlogs.ts`). */
 export const BACKLOG_FROM = 128;
 
+export interface QueuesOptions extends AgeOptions {
+  /** Default: the main lane. When the lane of a queued task changes, `add` it again. */
+  readonly laneOf?: (task: Task) => InLane | undefined;
+}
+
 export class Queues {
   readonly #queues = new Map<string, Queue>();
   /** By the task's ordinal. */
@@ -111,16 +116,15 @@ export class Queues {
   readonly #kindScopes = new Map<string, string>();
   #turn = 0;
   readonly #state: FleetState;
-  readonly #laneOf: (task: Task) => InLane | undefined;
+  readonly #options: QueuesOptions;
   /** Includes the groups that have no pending task. */
   readonly #busyGroups = new Set<string>();
   /** The task with `maxDelayMs` that has just left, and the stall of its bucket. Its replacement may be added next. */
   #replaced: { readonly entry: QueueEntry; readonly stall: QueueStall | null } | null = null;
 
-  /** When the lane of a queued task changes, `add` it again. */
-  constructor(state: FleetState, laneOf: (task: Task) => InLane | undefined = () => undefined) {
+  constructor(state: FleetState, options: QueuesOptions = {}) {
     this.#state = state;
-    this.#laneOf = laneOf;
+    this.#options = options;
   }
 
   /** Number of queued tasks, including stale ones that have not been removed yet. */
@@ -163,7 +167,8 @@ export class Queues {
   add(task: Task, readyAt = this.#state.at): boolean {
     const level = levelOf(this.#queueOf(task), task.spec.priority);
     const group = this.#groupOf(groupOf(task.spec));
-    const backdated = task.spec.options === undefined ? undefined : backdatedTo(this.#state, task);
+    const backdated =
+      task.spec.options === undefined ? undefined : backdatedTo(this.#state, task, this.#options);
     const bucket = level.buckets.get(group) ?? this.#open(level, group, task, backdated !== undefined);
     const before = this.#entries.get(task.ordinal) ?? this.#enterFromBacklog(task);
     this.#replaced = null;
@@ -258,7 +263,7 @@ export class Queues {
 
   #queueOf(task: Task): Queue {
     const { requirement, signature } = signedRequirementOf(task);
-    const { lane, lastRetry } = this.#laneOf(task) ?? inMainLane;
+    const { lane, lastRetry } = this.#options.laneOf?.(task) ?? inMainLane;
     const isAlone = mustRunAlone(task);
     const key = keyOf(signature, lane, isAlone, lastRetry);
     let queue = this.#queues.get(key);

@@ -15,13 +15,13 @@ import { CleanupHolds } from './cleanup-holds.ts';
 import { HookWaits } from './hook-waits.ts';
 import { Limiter } from './limiter.ts';
 import { Offers } from './offers.ts';
-import { firstEntry, nextBucket, Queues, type InLane, type Queue } from './queues.ts';
+import { firstEntry, nextBucket, Queues, type Queue, type QueuesOptions } from './queues.ts';
 import { ReplayShares } from './replay-shares.ts';
 import { LatestTasks } from './latest-tasks.ts';
 import { Stalls } from './stalls.ts';
 
-interface TaskOrderOptions extends Pick<PlacementOptions, 'canRecall' | 'isUnreadable' | 'groupsShareSlots'> {
-  readonly laneOf: (task: Task) => InLane | undefined;
+interface TaskOrderOptions
+  extends QueuesOptions, Pick<PlacementOptions, 'canRecall' | 'isUnreadable' | 'groupsShareSlots'> {
   /** The agent's ability, if it has a free slot and takes new tasks. */
   readonly freeAbilityOf: (agent: AgentId) => Ability | undefined;
 }
@@ -50,7 +50,7 @@ export class TaskOrder {
   constructor(state: FleetState, options: TaskOrderOptions) {
     this.#state = state;
     this.#options = options;
-    this.queues = new Queues(state, options.laneOf);
+    this.queues = new Queues(state, options);
     this.latestTasks = options.groupsShareSlots === true ? new LatestTasks(this.queues) : null;
     this.limiter = new Limiter(state, this.queues);
     this.cleanupHolds = new CleanupHolds(state, (task) => this.limiter.admits(task));

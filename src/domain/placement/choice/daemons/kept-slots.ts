@@ -12,7 +12,7 @@ import type { AgentId, TaskId } from '../../../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../../../base/state.ts';
 import { RETRY_LATER } from '../../../capacity/capacity-wait.ts';
 import { canTake } from '../../eligibility/rules.ts';
-import { goesFirst } from '../../order/ages.ts';
+import { goesFirst, type AgeOptions } from '../../order/ages.ts';
 import { needsOf, type QueueNeeds } from '../../order/queues.ts';
 import type { Avoidance } from '../failing/avoidance.ts';
 import type { Penalty } from '../free-agent.ts';
@@ -25,7 +25,7 @@ const SAME_PRIORITY_MS = 5_000;
 const CONTESTED_PENALTY = 100;
 
 /** What the rules of daemons need of placement. */
-export interface DaemonsOptions {
+export interface DaemonsOptions extends AgeOptions {
   readonly avoidance: Avoidance;
   readonly slots: FreeSlots;
   /** False if a pause, a limit or the value stream would delay the task's next attempt. */
@@ -109,7 +109,7 @@ export class KeptSlots {
 
   #holds(daemon: Task, task: Task, now: number): boolean {
     if (daemon.spec.priority === task.spec.priority && !holdsItsPriority(daemon, now)) return false;
-    return goesFirst(this.#state, daemon, task);
+    return goesFirst(this.#state, daemon, task, this.#options);
   }
 
   #inOrder(now: number): Task[] {
@@ -124,7 +124,7 @@ export class KeptSlots {
       (a, b) =>
         a.spec.priority - b.spec.priority ||
         Number(holdsItsPriority(a, now)) - Number(holdsItsPriority(b, now)) ||
-        (goesFirst(this.#state, a, b) ? 1 : -1),
+        (goesFirst(this.#state, a, b, this.#options) ? 1 : -1),
     );
   }
 
