@@ -14,16 +14,23 @@ export function valueKey<T>(value: T & Keyable<T>): string {
 }
 
 /**
- * A quick test that spares `valueKey`: if it holds, the two have the same key. It compares the fields of `a`, and the items of those that are
+ * A quick test that spares `valueKey`: if it holds, the two have the same key. It compares their fields, and the items of those that are
  * arrays, by identity.
+ *
+ * V8 reads a field of the object that a loop enumerates much faster than that field of another object. Most fields are undefined, so `b` is
+ * searched only for the others, and a count shows that it has no more.
  */
 export function hasSameFields<T extends object>(a: T, b: T): boolean {
+  let unmatched = 0;
+  for (const field in b) if (b[field] !== undefined) unmatched += 1;
   for (const field in a) {
     const ours = a[field];
+    if (ours === undefined) continue;
+    unmatched -= 1;
     const theirs = b[field];
     if (ours === theirs) continue;
     if (!Array.isArray(ours) || !Array.isArray(theirs) || ours.length !== theirs.length) return false;
     for (let i = 0; i < ours.length; i += 1) if (ours[i] !== theirs[i]) return false;
   }
-  return true;
+  return unmatched === 0;
 }

@@ -2,8 +2,12 @@
  * An insertion-ordered `Map` and `Set` for large numbers of task ids (Tyler Close's deterministic hash table, as in V8).
  *
  * An id's hash is the counter in its last characters. Tasks are created, ended and dropped in nearly that order, so accesses have
- * good locality. The built-in collections scatter them, which costs a busy fleet about a tenth of its time in cache misses. Unlike
- * the built-in ones, these must not gain keys during iteration. `test/unit/base/id-map.test.ts` compares the two.
+ * good locality. The built-in collections scatter them, which costs a busy fleet about a tenth of its time in cache misses.
+ *
+ * They also suit tasks that stay only briefly. Once a built-in `Map` is in V8's old generation, each table that it discards keeps its values
+ * alive until the next full collection, so tasks that would have died young are copied to the old generation.
+ *
+ * Unlike the built-in ones, these must not gain keys during iteration. `test/unit/base/id-map.test.ts` compares the two.
  */
 import { tailOf } from './ids.ts';
 

@@ -8,6 +8,8 @@
  */
 import { groupOf, isGroupScope, isKindScope, kindScopeOf, sharedScopesOf } from '../../limits/scopes.ts';
 import { mustRunAlone } from '../../tasks/running-alone.ts';
+import { IdMap } from '../../base/id-map.ts';
+import type { TaskId } from '../../base/ids.ts';
 import type { FleetState, Task } from '../../base/state.ts';
 import { signedRequirementOf, type SignedRequirement } from '../eligibility/requirement.ts';
 import { backdatedTo, overdueSince, type AgeOptions } from './ages.ts';
@@ -100,8 +102,7 @@ export interface QueuesOptions extends AgeOptions {
 
 export class Queues {
   readonly #queues = new Map<string, Queue>();
-  /** By the task's ordinal. */
-  readonly #entries = new Map<number, QueueEntry>();
+  readonly #entries = new IdMap<TaskId, QueueEntry>();
   readonly #backlogs = new Backlogs<Bucket>();
   readonly #ungrouped: Group = {
     name: null,
@@ -170,13 +171,13 @@ export class Queues {
     const backdated =
       task.spec.options === undefined ? undefined : backdatedTo(this.#state, task, this.#options);
     const bucket = level.buckets.get(group) ?? this.#open(level, group, task, backdated !== undefined);
-    const before = this.#entries.get(task.ordinal) ?? this.#enterFromBacklog(task);
+    const before = this.#entries.get(task.spec.id) ?? this.#enterFromBacklog(task);
     this.#replaced = null;
     if (before?.bucket !== bucket || before.backdatedTo !== backdated) {
       const since = backdated ?? before?.readyAt ?? readyAt;
       const isPlain = backdated === undefined && since === task.submittedAt;
       if (isPlain && bucket.tasks.count >= BACKLOG_FROM && this.#backlogs.add(bucket, task))
-        this.#entries.delete(task.ordinal);
+        this.#entries.delete(task.spec.id);
       else this.#enter(task, bucket, since, backdated);
       if (before !== undefined) this.#leave(before);
     }
@@ -187,10 +188,10 @@ export class Queues {
 
   /** Returns whether the task was queued. */
   remove(task: Task): boolean {
-    const entry = this.#entries.get(task.ordinal) ?? this.#enterFromBacklog(task);
+    const entry = this.#entries.get(task.spec.id) ?? this.#enterFromBacklog(task);
     if (entry === undefined) return false;
     if (task.spec.options?.maxDelayMs !== undefined) this.#replaced = { entry, stall: entry.bucket.stall };
-    this.#entries.delete(task.ordinal);
+    this.#entries.delete(task.spec.id);
     unpark(entry.bucket.group);
     this.#leave(entry);
     return true;
@@ -199,7 +200,7 @@ export class Queues {
   /** Removes the task, and calls `assign`. The bucket keeps its turn for any task that is added meanwhile. */
   take(entry: QueueEntry, assign: () => void): void {
     const { task, bucket } = entry;
-    this.#entries.delete(task.ordinal);
+    this.#entries.delete(task.spec.id);
     bucket.tasks.remove(entry);
     this.#advanceBacklog(bucket);
     assign();
@@ -333,7 +334,7 @@ export class Queues {
 
   #enter(task: Task, bucket: Bucket, readyAt = task.submittedAt, backdated?: number): QueueEntry {
     const entry = { task, bucket, backdatedTo: backdated, readyAt, isStale: false };
-    this.#entries.set(task.ordinal, entry);
+    this.#entries.set(task.spec.id, entry);
     bucket.tasks.add(entry);
     return entry;
   }

@@ -43,10 +43,10 @@ interface Wanted extends SignedRequirement {
 
 export class Statistics {
   readonly #state: FleetState;
-  /** Each pending task, with the requirement under which it is counted. */
-  readonly #pending = new Map<TaskId, { readonly task: Task; readonly wanted: Wanted }>();
+  /** The requirement under which each pending task is counted. These maps hold no tasks, for the reason that `id-map.ts` gives. */
+  readonly #pending = new Map<TaskId, { readonly ordinal: number; readonly wanted: Wanted }>();
   /** The pending tasks that have waited since their submission, by ordinal, with a bitmap to find the oldest. */
-  readonly #byOrdinal = new Map<number, Task>();
+  readonly #byOrdinal = new Map<number, TaskId>();
   readonly #ordinals = new Bitmap();
   /** The other pending tasks, whose ordinals say nothing of when they woke. */
   readonly #woken = new KeyedHeap<{ readonly key: TaskId; readonly since: number }>(
@@ -129,7 +129,8 @@ export class Statistics {
   }
 
   #oldestWaitingMs(now: number): number | null {
-    const oldest = this.#byOrdinal.get(this.#ordinals.first() ?? -1);
+    const id = this.#byOrdinal.get(this.#ordinals.first() ?? -1);
+    const oldest = id === undefined ? undefined : this.#state.tasks.get(id);
     const since = Math.min(oldest?.submittedAt ?? Infinity, this.#woken.peek()?.since ?? Infinity);
     return since === Infinity ? null : Math.max(0, Math.round(now - since));
   }
@@ -159,10 +160,10 @@ export class Statistics {
     const isCurrent = (this.#woken.get(id)?.since ?? task.submittedAt) === since;
     if (isCurrent && this.#pending.get(id)?.wanted.signature === signed.signature) return;
     this.#unpend(id);
-    this.#pending.set(id, { task, wanted: this.#want(signed) });
+    this.#pending.set(id, { ordinal: task.ordinal, wanted: this.#want(signed) });
     if (since > task.submittedAt) this.#woken.set({ key: id, since });
     else {
-      this.#byOrdinal.set(task.ordinal, task);
+      this.#byOrdinal.set(task.ordinal, id);
       this.#ordinals.set(task.ordinal);
     }
   }
@@ -171,9 +172,9 @@ export class Statistics {
   #unpend(id: TaskId): void {
     const pending = this.#pending.get(id);
     if (pending === undefined) return;
-    const { task, wanted } = pending;
+    const { ordinal, wanted } = pending;
     this.#pending.delete(id);
-    if (this.#byOrdinal.delete(task.ordinal)) this.#ordinals.clear(task.ordinal);
+    if (this.#byOrdinal.delete(ordinal)) this.#ordinals.clear(ordinal);
     else this.#woken.remove(id);
     this.#unwant(wanted);
   }
