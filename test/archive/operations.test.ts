@@ -25,7 +25,7 @@ import { tally } from '../support/tally-machine.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 import { eager } from './support/fleet.ts';
 import { surfaces, unlisted } from './support/operations.ts';
-import { handlers, purchased, tallied } from './support/records.ts';
+import { confirm, handlers, purchased, tallied } from './support/records.ts';
 
 const FLEET = 'shop';
 const python = join(root, '.cache/python/bin/python');
@@ -210,6 +210,17 @@ test(
       expect.soft(row.expected, `${row.name}, in memory`).toMatch(row.shows);
     }
     expect(readReplica.state.blocksCreated).toBe(0);
+
+    // A command exits without confirming its answer, whose key would then stay in memory for two minutes. Any `send` can confirm it.
+    await catchUp();
+    const { byTicket: unconfirmed } = readReplica.state.dueAnswers;
+    await clients.wire.client('send', {
+      id: shared.id,
+      message: confirm,
+      delivered: [...unconfirmed.keys()],
+    });
+    await catchUp();
+    expect(unconfirmed.size).toBe(0);
 
     await first.leave();
     await lead(eager);
