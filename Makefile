@@ -105,7 +105,7 @@ test-long: build dist/lib/index.d.cts ## run the other tests of CI: chaos, long 
 test-previous: build $(venv)/.conclave-stamp ## run the previous release's tests of TypeScript and Python programs against the working tree (minutes; FILES)
 	node --import ./test/support/typescript.mjs test/previous/run.ts $(VITEST_FLAGS) $(FILES)
 
-test-release: build ## run what CI leaves to a release: the package, commands, browsers, other versions, limits, deployment files, test-previous, schemathesis and bench-short
+test-release: build $(venv)/.conclave-stamp ## run what CI leaves to a release: the package, commands, browsers, other versions, limits, deployment files, test-previous, schemathesis and bench-short
 	$(MAKE) -j1 --keep-going release-tests test-previous python-release schemathesis bench-short
 
 # The tools come first, because on two cores a build beside the tests starves them. A test whose tool cannot be had prints SKIPPED.

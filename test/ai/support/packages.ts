@@ -1,18 +1,33 @@
 /** Packages that need Node 22, and so cannot be among the locked ones. They are kept in `.local`. */
 import { execa, ExecaError } from 'execa';
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../support/docs.ts';
 import { makeOnce } from '../../support/make-once.ts';
 
+/** Two tries fit into the time limit of a test. */
+const TRY_MS = 120_000;
+
+/** npm can hang after its downloads, and would then hold the folder's lock for ever. A second try finds the downloads in npm's cache. */
+async function install(packages: string[], cwd: string): Promise<void> {
+  const flags = ['--prefer-offline', '--ignore-scripts', '--engine-strict=false', '--no-audit'];
+  const tryOnce = () => execa('npm', ['install', ...flags, ...packages], { cwd, timeout: TRY_MS });
+  try {
+    await tryOnce();
+  } catch (error) {
+    if (!(error instanceof ExecaError && error.timedOut)) throw error;
+    rmSync(join(cwd, 'node_modules'), { recursive: true, force: true });
+    await tryOnce();
+  }
+}
+
 /** A folder with these packages. Prints `SKIPPED` and returns null if they cannot be installed. */
 export async function folderWith(...packages: string[]): Promise<string | null> {
   const folder = join(root, '.local/packages', packages.join('+').replaceAll('/', '-'));
-  const flags = ['--prefer-offline', '--ignore-scripts', '--engine-strict=false', '--no-audit'];
   try {
     await makeOnce(folder, async (cwd) => {
       writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }');
-      await execa('npm', ['install', ...flags, ...packages], { cwd });
+      await install(packages, cwd);
       return cwd;
     });
     return folder;
