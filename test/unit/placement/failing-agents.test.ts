@@ -168,6 +168,15 @@ describe('after a streak', () => {
     expect(fleet.place()).toEqual({});
   });
 
+  it.each([
+    [600_000, 5],
+    [600_001, 0],
+  ])('under a rate limit over %d ms, %d of those first retries start', (perMs, count) => {
+    const { fleet } = withStreak({ maxRetries: 3 });
+    fleet.emit({ type: 'limit.set', id: 'type:scan', running: null, rate: { starts: 100, perMs } });
+    expect(agentsOf(fleet.place())).toHaveLength(count);
+  });
+
   it('each such retry that fails takes the place of one probe', () => {
     const { fleet, ids } = withStreak({ maxRetries: 3 });
     fleet.place();
@@ -375,17 +384,32 @@ describe('an exclusion', () => {
     ['drains', (fleet) => decideDrain(fleet, 'good')],
     ['leaves', (fleet) => decideLeave(fleet, fleet.member('good'))],
     ['dies', (fleet) => decideDeath(fleet, fleet.member('good'), 'fell silent')],
-  ])('lasts ten minutes after the sound agent %s, which brings a probe forward', (_, go) => {
+  ])('holds retries for ten minutes after the sound agent %s, but no first attempt', (_, go) => {
     const fleet = withExclusion();
     go(fleet);
-    const ids = fleet.submitAll(Array(5).fill({ maxRetries: 0 }));
-    expect(fleet.place(0)).toEqual({ [ids[0]]: 'bad' });
+    const ids = fleet.submitAll(Array(5).fill({ maxRetries: 3 }));
+    expect(agentsOf(fleet.place(0))).toEqual(Array(5).fill('bad'));
+    for (const id of ids) fleet.failed(id);
+    // One of those attempts was the probe that the departure brought forward.
     expect(fleet.place(59_999)).toEqual({});
     // The end of a drain does not start the time again.
     decideLeave(fleet, fleet.member('good'));
-    expect(fleet.place(540_000)).toEqual({ [ids[1]]: 'bad' });
+    expect(fleet.place(540_000)).toEqual({ [ids[0]]: 'bad' });
     expect(fleet.placement.roomAt).toBe(fleet.at + 1);
-    expect(agentsOf(fleet.place(1))).toHaveLength(3);
+    expect(agentsOf(fleet.place(1))).toHaveLength(4);
+  });
+
+  it('delays no new task on an agent that is repaired while the sound one is away, and ends with its success', () => {
+    const fleet = withExclusion();
+    decideLeave(fleet, fleet.member('good'));
+    const retry = fleet.submit();
+    fleet.place(0);
+    fleet.failed(retry);
+    expect(fleet.place(10_000)).toEqual({});
+    const fresh = fleet.submit();
+    expect(fleet.place(0)).toEqual({ [fresh]: 'bad' });
+    fleet.completed(fresh);
+    expect(fleet.place(0)).toEqual({ [retry]: 'bad' });
   });
 
   it('has no early probe when one of two sound agents leaves', () => {

@@ -91,12 +91,14 @@ test('an exclusion that outlasts the sound agent', () => {
   const fleet = new FailingFleet({ bad: 2, good: 1 });
   for (const count of [5, 1]) fleet.finishOn('good', fleet.failOn('bad', count));
   decideDeath(fleet, fleet.member('good'), 'fell silent');
-  const [probe, id] = fleet.submitAll([{}, {}]);
-  expect(fleet.place()).toEqual({ [probe]: 'bad' });
+  const id = fleet.submit();
+  expect(fleet.place()).toEqual({ [id]: 'bad' });
+  fleet.failed(id);
+  expect(fleet.place(10_000)).toEqual({});
   expect(judged(fleet, id)).toEqual({
     bad: ['soundAgentAbsent'],
     good: ['dead'],
-    text: expect.stringContaining('while the sound agents are away'),
+    text: expect.stringContaining('retries wait for the sound agents'),
   });
 });
 

@@ -114,7 +114,7 @@ export function judgeAgents(
       facts.now - since < ABSENCE_MS_MAX &&
       obstacles.every(({ kind }) => kind !== 'handler' && kind !== 'capability'),
   );
-  const barred = barredAgents(task, { able, absent }, facts.failingAgents);
+  const barred = barredAgents(fleet, task, { able, absent }, facts.failingAgents);
   for (const each of judged) {
     const failing = barred.find(({ agent }) => agent === each.id);
     if (failing === undefined) continue;
@@ -125,7 +125,7 @@ export function judgeAgents(
         ? {
             code: 'soundAgentAbsent',
             kind: 'slots',
-            text: `${text}, and stays so for up to ${duration(ABSENCE_MS_MAX)} while the sound agents are away`,
+            text: `${text}, so retries wait for the sound agents, which are away, for up to ${duration(ABSENCE_MS_MAX)}`,
             remedy: `start or resume a sound agent; or ${remedy}`,
           }
         : { code: 'failing', kind: 'slots', text, remedy },

@@ -4,7 +4,9 @@
  * 1. A retry goes to the free agent that has failed or lost it least often. A daemon goes to an agent on probation last (`probation.ts`).
  * 2. A last retry may be barred from the agents that have failed or lost it twice (`last-retry.ts`).
  * 3. The retry of a task that an agent with a streak has failed is barred from all such agents, if a sound agent could take it.
- * 4. Every task but a cleanup is barred from an excluded agent, if an agent that is not excluded could take it, or has lately gone.
+ * 4. Every task but a cleanup is barred from an excluded agent, if an agent that is not excluded could take it.
+ * 5. If such an agent has lately gone, only the retries that an excluded agent has failed stay barred. That agent may have been repaired, and
+ *    the leader cannot see how long a caller waits, so every other task gets its attempt at once.
  *
  * A probe is one task that passes a bar. `streaks.ts` decides on streaks, exclusions and the times of probes, and `lanes.ts` limits the wait.
  * `deadlines.ts` asks for earlier probes.
@@ -17,7 +19,7 @@ import { isPresent, type Attempt, type FleetState, type Member, type Task } from
 import type { PlacementOptions } from '../../placement-options.ts';
 import { mustRunAlone } from '../../../tasks/running-alone.ts';
 import { canTake } from '../../eligibility/rules.ts';
-import { MAIN_LANE, type InLane, type QueueNeeds } from '../../order/queues.ts';
+import { MAIN_LANE, needsOf, type InLane, type QueueNeeds } from '../../order/queues.ts';
 import { ABSENCE_MS_MAX, runsDaemonLostWith } from './departures.ts';
 import type { FailingAgent } from './failing-agent.ts';
 import { FailureMemory } from './failure-memory.ts';
@@ -54,8 +56,9 @@ interface AvoidanceOptions extends Pick<
 /** The agents that could take the tasks of one requirement. */
 interface Candidates {
   readonly excluded: readonly FailureStreak[];
-  /** A sound agent that has lately gone counts too. */
   readonly hasUnexcluded: boolean;
+  /** All of them are excluded, and a sound agent has lately gone. */
+  readonly awaitsAbsent: boolean;
   /** One of them has no streak, and has lately run the type. */
   readonly hasSound: boolean;
 }
@@ -154,8 +157,9 @@ export class Avoidance {
     const candidates = this.#candidatesFor(queue);
     const isWaiting = queue.lane > MAIN_LANE;
     const hasBarringStreak =
-      candidates?.hasUnexcluded === true &&
-      (candidates.excluded.length > 0 || (isWaiting && candidates.hasSound));
+      candidates?.hasUnexcluded === true
+        ? candidates.excluded.length > 0 || (isWaiting && candidates.hasSound)
+        : isWaiting && candidates?.awaitsAbsent === true;
     if (!hasBarringStreak && queue.lastRetry === undefined) return undefined;
     return (agent) => {
       if (this.#isLastRetryBarred(agent, queue, queue.lastRetry)) return Infinity;
@@ -233,7 +237,8 @@ export class Avoidance {
     this.memory.recentTypes.note(agent, type, this.#now);
     const candidates = this.#candidatesFor(queue);
     if (candidates === null) return;
-    const bar = this.#barOf(agent, queue, queue.lane > MAIN_LANE);
+    // While the sound agents are away, a task that was not barred serves as a probe too.
+    const bar = this.#barOf(agent, queue, queue.lane > MAIN_LANE || candidates.awaitsAbsent);
     if (bar !== undefined && bar.probeAt <= this.#now) noteProbe(bar, this.#now);
     // The agent has now run the type, so the next retry may wait for it.
     if (!candidates.hasSound && this.memory.streaks.longOf(agent, type) === undefined)
@@ -311,7 +316,8 @@ export class Avoidance {
     const errors = withoutLosses(failures);
     return (
       errors.some(({ agent }) => streaks.longOf(agent, task.spec.type) !== undefined) &&
-      mayHoldRetry(errors.length, outcomes.retriesLeft(task)) &&
+      (mayHoldRetry(this.#state, task, errors.length, outcomes.retriesLeft(task)) ||
+        this.#candidatesFor(needsOf(task))?.awaitsAbsent === true) &&
       !mustRunAlone(task) &&
       lanes.allowanceOf(this.#state, task, this.#now) > 0
     );
@@ -322,7 +328,7 @@ export class Avoidance {
     if (retry === undefined) return false;
     const member = this.#state.members.get(agent);
     if (member === undefined || !hasFailedTwice(member, retry)) return false;
-    if (this.#barOf(agent, queue, false) !== undefined) return true;
+    if (this.#barOf(agent, queue, true)?.stage === 'excluded') return true;
     const { type } = queue.requirement;
     for (const other of this.#state.members.values()) {
       const isUsable =
@@ -338,8 +344,14 @@ export class Avoidance {
   #barOf(agent: AgentId, queue: QueueNeeds, isWaiting: boolean): FailureStreak | undefined {
     const streak = this.memory.streaks.longOf(agent, queue.requirement.type);
     if (streak === undefined || queue.lane === CLEANUP_LANE) return undefined;
-    const { hasUnexcluded = false, hasSound = false } = this.#candidatesFor(queue) ?? {};
-    return (streak.stage === 'excluded' ? hasUnexcluded : isWaiting && hasSound) ? streak : undefined;
+    const {
+      hasUnexcluded = false,
+      awaitsAbsent = false,
+      hasSound = false,
+    } = this.#candidatesFor(queue) ?? {};
+    const isBarred =
+      streak.stage === 'excluded' ? hasUnexcluded || (isWaiting && awaitsAbsent) : isWaiting && hasSound;
+    return isBarred ? streak : undefined;
   }
 
   #mayProbe({ probeAt }: FailureStreak, queue: QueueNeeds): boolean {
@@ -365,10 +377,10 @@ export class Avoidance {
       if (!isWorthWaitingFor(member) || !this.#options.slots.classes.isAble(member.id, wanted)) continue;
       hasUnexcluded = true;
       if (stage === undefined && recentTypes.has(this.#state, member, type, this.#now))
-        return { excluded, hasUnexcluded, hasSound: true };
+        return { excluded, hasUnexcluded, awaitsAbsent: false, hasSound: true };
     }
-    if (excluded.length > 0) hasUnexcluded ||= this.#awaitsAbsent(wanted, excluded);
-    return { excluded, hasUnexcluded, hasSound: false };
+    const awaitsAbsent = !hasUnexcluded && excluded.length > 0 && this.#awaitsAbsent(wanted, excluded);
+    return { excluded, hasUnexcluded, awaitsAbsent, hasSound: false };
   }
 
   /**

@@ -1,12 +1,12 @@
 /** Tells `explain` which agents `avoidance.ts` keeps a task from. It uses only what every process knows: the state, and the leader's list. */
-import type { Task } from '../../../base/state.ts';
+import type { FleetState, Task } from '../../../base/state.ts';
 import { pausedStepsOf } from '../../../workflows/failing-steps.ts';
 import type { FailingAgent } from './failing-agent.ts';
 import { failedAttemptsOf, retriesLeftOf, withoutLosses } from './outcomes.ts';
 import { mayHoldRetry } from './streaks.ts';
 
 interface BarredAgent extends FailingAgent {
-  /** Only excluded agents could take the task now, and the exclusion holds because a sound agent has lately gone. */
+  /** Only excluded agents could take this retry now, and it waits because a sound agent has lately gone. */
   readonly awaitsAbsent: boolean;
 }
 
@@ -14,6 +14,7 @@ type Agents = readonly { readonly id: string }[];
 
 /** `able` has the agents that could take the task if they had a free slot, and `absent` those that could until they lately went. */
 export function barredAgents(
+  state: FleetState,
   task: Task,
   { able, absent }: { readonly able: Agents; readonly absent: Agents },
   failing: readonly FailingAgent[] = [],
@@ -28,9 +29,11 @@ export function barredAgents(
     (task.cold?.failing ?? pausedStepsOf(task)[0]) !== undefined;
   // A waiting retry is kept from every failing agent, also after the one that failed it has recovered or gone.
   const isWaiting =
-    (isStepRetry || mayHoldRetry(errors, retriesLeftOf(task))) && able.some(({ id }) => !ofType.has(id));
+    (isStepRetry || mayHoldRetry(state, task, errors, retriesLeftOf(task))) &&
+    able.some(({ id }) => !ofType.has(id));
   const hasUnexcluded = able.some(({ id }) => ofType.get(id)?.isExcluded !== true);
-  const awaitsAbsent = !hasUnexcluded && absent.some(({ id }) => !ofType.has(id));
+  const awaitsAbsent =
+    (errors > 0 || isStepRetry) && !hasUnexcluded && absent.some(({ id }) => !ofType.has(id));
   return [...ofType.values()]
     .filter(({ isExcluded }) => (isExcluded ? hasUnexcluded || awaitsAbsent : isWaiting))
     .map((each) => ({ ...each, awaitsAbsent }));

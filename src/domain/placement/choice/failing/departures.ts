@@ -3,7 +3,7 @@ import { isStableDaemon } from '../../../tasks/decide-daemons.ts';
 import type { AgentId, Incarnation } from '../../../base/ids.ts';
 import type { Attempt, FleetState, Member } from '../../../base/state.ts';
 
-/** An exclusion outlasts the absence of the sound agents for this long. */
+/** An exclusion holds retries for this long after the sound agents have gone. */
 export const ABSENCE_MS_MAX = 600_000;
 
 /** An agent that has been up for this long does not crash soon after each start. */

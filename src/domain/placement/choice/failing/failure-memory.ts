@@ -40,7 +40,7 @@ export class FailureMemory {
   /** Counts the task's current attempt as a failure of its agent. */
   readonly count = (task: Task, error: TaskError, at: number): void => {
     this.#mayHaveRecords = true;
-    this.streaks.failed(task, currentAttempt(task) as Attempt, errorText(error), at);
+    this.streaks.failed(this.#state, task, currentAttempt(task) as Attempt, errorText(error), at);
   };
 
   beginWait(place: LanePlace): void {

@@ -13,7 +13,7 @@ import type { InLane } from '../../order/queues.ts';
 
 /** Its tasks accept even an excluded agent, because their time is running out. */
 export const CLEANUP_LANE = -1;
-const WAIT_MS_MAX = 600_000;
+export const WAIT_MS_MAX = 600_000;
 
 export interface LanePlace extends InLane {
   readonly key: TaskId;

@@ -7,8 +7,10 @@
 import { truncated } from '../../../../lib/cut-text.ts';
 import { getOrMake } from '../../../../lib/get-or-make.ts';
 import type { AgentId, Incarnation, TaskId } from '../../../base/ids.ts';
-import type { Attempt, Task } from '../../../base/state.ts';
+import type { Attempt, FleetState, Task } from '../../../base/state.ts';
+import { limitsOf } from '../../../limits/limits.ts';
 import { FAILING_ERROR_MAX } from './failing-agent.ts';
+import { WAIT_MS_MAX } from './lanes.ts';
 import { failedAttemptsOf, withoutLosses } from './outcomes.ts';
 
 const PROBE_MS = 30_000;
@@ -69,7 +71,7 @@ export class Streaks {
     return streak?.stage === 'short' ? undefined : streak;
   }
 
-  failed(task: Task, attempt: Attempt, error: string, at: number): void {
+  failed(state: FleetState, task: Task, attempt: Attempt, error: string, at: number): void {
     const { id, type, maxRetries } = task.spec;
     if (this.#length === 0) return;
     const peers = this.#renew(type);
@@ -77,7 +79,7 @@ export class Streaks {
     streak.error = truncated(error, FAILING_ERROR_MAX);
     if (streak.stage === 'failing') {
       const isFirstRetry = withoutLosses(failedAttemptsOf(task, 1)).length === 1;
-      if (isFirstRetry && !mayHoldRetry(1, maxRetries - 1)) streak.probesInAdvance += 1;
+      if (isFirstRetry && !mayHoldRetry(state, task, 1, maxRetries - 1)) streak.probesInAdvance += 1;
       if (attempt.assignedAt >= (streak.finished[FINISHED_MIN - 1]?.at ?? Infinity)) exclude(streak, at);
     } else if (streak.stage === 'short' && streak.tasks.add(id).size >= this.#length) {
       streak.stage = 'failing';
@@ -166,9 +168,13 @@ function newStreak({ agent, incarnation }: Attempt, type: string, since: number)
   };
 }
 
-/** Bad payloads cause streaks too, so a streak holds no first retry that has two more. */
-export function mayHoldRetry(failures: number, retriesLeft: number): boolean {
-  return failures > 1 || (failures === 1 && retriesLeft < 2);
+/**
+ * Bad payloads cause streaks too, so a streak holds no first retry that has two more. The exception is a task under a quota, which is a rate
+ * limit whose period is longer than any wait. There a wasted start would delay the work for longer than waiting does.
+ */
+export function mayHoldRetry(state: FleetState, task: Task, failures: number, retriesLeft: number): boolean {
+  if (failures !== 1) return failures > 1;
+  return retriesLeft < 2 || limitsOf(state, task.spec).some(({ rate }) => (rate?.perMs ?? 0) > WAIT_MS_MAX);
 }
 
 export function exclude(streak: FailureStreak, at: number): void {
