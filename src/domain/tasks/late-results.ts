@@ -38,10 +38,15 @@ export function isResumable(state: FleetState, from: Reporter, { id, attempt }: 
   return (latest.endedAt ?? 0) > member.joinedAt;
 }
 
-/** The attempts among `keys` that continue when their agent joins again: those that are known to have started. */
+/**
+ * The attempts among `keys` that continue when their agent joins again: those that are known to have started. A daemon starts afresh if the
+ * agent is no longer listed. A restart repeats none of its work, and so long an outage may have left its handler with a dead connection.
+ */
 export function resumableOf(state: FleetState, from: Reporter, keys: readonly string[]): AttemptId[] {
   return keys.map(partsOfKey).filter((each) => {
-    const startedAt = state.tasks.get(each.id)?.attempts.at(-1)?.startedAt ?? null;
+    const task = state.tasks.get(each.id);
+    if (task?.daemon !== undefined && !state.members.has(from.agent)) return false;
+    const startedAt = task?.attempts.at(-1)?.startedAt ?? null;
     return startedAt !== null && isResumable(state, from, each);
   });
 }

@@ -7,7 +7,7 @@ import { valueFleet } from '../support/value-fleet.ts';
 const print = defineTask('print');
 const ship = defineWorkflow('ship');
 
-async function cutOffSite(type = 'print') {
+async function cutOffSite(type = 'print', options = {}) {
   const site = await valueFleet({ machines: [], settings: { formatDelayMs: 1, forgetMembersMs: 2_000 } });
   const lines = [];
   const note = (_, text) => /reache\w+ (no|a) leader/.test(text) && lines.push(text);
@@ -21,8 +21,8 @@ async function cutOffSite(type = 'print') {
     return runs.length;
   };
   const tasks = [print.handle(work), ship.handle((_, { step }) => step('label', work))];
-  await site.join('site', { electable: false, log, tasks });
-  const run = await site.fleet.submit({ type });
+  await site.join('site', { electable: false, log, tasks, slots: 2 });
+  const run = await site.fleet.submit({ type, ...options });
   await site.pass(2_000);
   site.hostOf('site').cut();
   await site.pass(15_000);
@@ -42,6 +42,13 @@ test.each([
   finish();
   expect(await run.result()).toBe(1);
   expect([runs.length, site.state.tasks.get(run.id).attempt, site.state.unlisted.size]).toEqual([1, 1, 0]);
+});
+
+test('a daemon starts afresh, since its handler may be stuck on a dead connection', async () => {
+  const { site, run, runs, heal } = await cutOffSite('print', { daemon: true });
+  heal();
+  await site.pass(10_000);
+  expect([runs.length, site.state.tasks.get(run.id).attempt]).toEqual([2, 2]);
 });
 
 test('`remove` ends the attempt of an agent that is no longer listed', async () => {
