@@ -1,6 +1,7 @@
 /** A pause or a limit delays a cleanup, and does not use up its `cleanupMs`. */
 import { describe, expect, test } from 'vitest';
 import { defineActor, defineTask, defineWorkflow } from '../../../src/index.ts';
+import { silentLog } from '../../../src/runtime/messaging/log.ts';
 import { delayedWork, times } from '../support/delayed-work.ts';
 import { DAY, HOUR, MINUTE } from '../support/schedule-fleet.ts';
 
@@ -43,6 +44,18 @@ async function shop(how, { orders = 1, ...options } = {}) {
 }
 
 describe('a pause', () => {
+  test('that holds cleanups gets one warning for their type, with the remedy', async () => {
+    const lines = [];
+    const log = { ...silentLog, warn: (_, text) => lines.push(text), child: () => log };
+    const { fleet, pass, cancel } = await shop('step', { orders: 3, log });
+    await fleet.pause('tenant:a');
+    await cancel();
+    await pass(MINUTE);
+    expect(lines.filter((text) => text.includes('cleanup'))).toEqual([
+      expect.stringMatching(/a pause holds the cleanup of a run of order.*cancel \S+ --force/),
+    ]);
+  });
+
   test.each([
     ['slowly', 'tenant:a', 9 * MINUTE],
     ['slowly', '*', 3 * DAY],

@@ -22,6 +22,7 @@ import type { FailingAgent } from '../../../domain/placement/choice/failing/fail
 import { FailingTypes } from './failing-types.ts';
 import { FullMailboxes } from './full-mailboxes.ts';
 import { HungHandlers } from './hung-handlers.ts';
+import { PausedCleanups } from './paused-cleanups.ts';
 import { SkipWarnings } from './skip-warnings.ts';
 import { stalledSources } from './stalled-sources.ts';
 import { sourceViews } from '../../reads/views/source-views.ts';
@@ -87,6 +88,7 @@ export class WorkHealth {
   readonly #unfinished: UnfinishedWork;
   readonly #mailboxes: FullMailboxes;
   readonly #skipped: SkipWarnings;
+  readonly #pausedCleanups: PausedCleanups;
   /** The latest warning for each cause. */
   readonly #warnings = new Map<string, Warning>();
 
@@ -101,6 +103,7 @@ export class WorkHealth {
     this.#unfinished = new UnfinishedWork(options.fleet, options.state);
     this.#mailboxes = new FullMailboxes(options.fleet, options.state);
     this.#skipped = new SkipWarnings(options.fleet, options.log);
+    this.#pausedCleanups = new PausedCleanups(options.fleet, options.state, options.log);
     for (const name of options.state.schedules.keys()) this.#warnOfZone(name);
   }
 
@@ -109,6 +112,8 @@ export class WorkHealth {
     this.#failing.observe(event);
     this.#options.stream?.observe(event);
     if (event.type === 'schedule.set') this.#warnOfZone(event.id);
+    else if (event.type === 'task.cleanupHeld') this.#pausedCleanups.held(event);
+    else if (event.type === 'work.resumed') this.#pausedCleanups.resumed();
   }
 
   /** Call once the end of the work is committed. */
