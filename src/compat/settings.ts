@@ -41,7 +41,8 @@ const added = [
   'groupsShareSlots',
   'lastRetryWaits',
   'leadNearLedger',
-  'overtakeOnSingleSlot',
+  'limitGraceMs',
+  'replacementsOvertake',
 ] as const;
 type Added = (typeof added)[number];
 

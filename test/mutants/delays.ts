@@ -24,6 +24,22 @@ export const delays: readonly Mutant[] = [
   },
   {
     rule: 'limits, rate',
+    breaks: 'a task that costs too much waits for ever',
+    file: 'src/domain/placement/order/overpriced.ts',
+    find: 'next.at > now',
+    replace: 'next.at > -Infinity',
+    tests: changes('ends after ten minutes, and the task fails (fail-over: %s)'),
+  },
+  {
+    rule: 'limits, rate',
+    breaks: 'a task that costs too much waits until its deadline',
+    file: 'src/domain/placement/order/overpriced.ts',
+    find: 'Math.min(halfway, ',
+    replace: 'Math.min(',
+    tests: changes('lets a parent fall back %s'),
+  },
+  {
+    rule: 'limits, rate',
     breaks: 'a task that costs too much holds back those behind it',
     file: 'src/domain/placement/order/limiter.ts',
     find: '    this.#queues.remove(task);\n',

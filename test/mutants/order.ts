@@ -31,6 +31,17 @@ export const order: readonly Mutant[] = [
   },
   {
     rule: 'order',
+    breaks: 'a replacement passes earlier tasks without the setting',
+    file: 'src/domain/placement/order/ages.ts',
+    find: 'options.replacementsOvertake === true',
+    replace: 'true',
+    tests: of(
+      'unit/placement/replacements',
+      'without the setting, the last replacement starts after the tasks that were submitted before it',
+    ),
+  },
+  {
+    rule: 'order',
     breaks: 'a later save overtakes a delete',
     file: 'src/domain/placement/order/ages.ts',
     find: 'running !== 1',

@@ -62,7 +62,7 @@ export const exceptions: readonly TestException[] = [
       error: 'never true',
       kind: 'corrected result',
       reason:
-        'It sets the limit after the submit. Such a task now waits for a higher limit, and does not fail.',
+        'It sets the limit after the submit. Such a task now fails after a grace period of ten minutes, which the test does not wait for.',
     })),
   ),
   ...['cancellation', 'expiry'].map((cause): TestException => ({

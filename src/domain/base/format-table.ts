@@ -199,7 +199,7 @@ export const formatTable = [
       reopenedVotes: 'a retry that asks again for an approval whose vote expired',
       stepRetriesLeft: 'how many retries a pausing step has left',
       keptWindows: 'the starts of a rate that was dropped from its limit',
-      loweredLimits: 'when a limit fell below the cost of tasks, which then wait',
+      loweredLimits: 'when a limit fell below the cost of tasks, and how long they then wait',
       distinctPanels: 'panels in which an agent fills at most one seat',
       progressTimeouts: 'daemons that must report progress, and when their attempts become stable',
       daemonUpgrades: 'the former version of a daemon that has yet to be stable on a higher one',

@@ -61,8 +61,10 @@ export function decideLimit(
       : requireFormat(context, formatFor.taskCounts, "a limit with counts: 'tasks'")) ??
     requireFormatOfScope(context, name, 'a limit');
   if (refusal !== null) return refusal;
-  context.emit({ type: 'limit.set', id: name, ...rule, ...context.asked });
-  return accepted([...warningsOfChange(name, known, rule), ...warningsOfCosts(context.state, name, rule)]);
+  const hasGrace = rule.rate !== null && context.state.format >= formatFor.loweredLimits;
+  const grace = hasGrace && { graceMs: context.settings.limitGraceMs };
+  context.emit({ type: 'limit.set', id: name, ...rule, ...grace, ...context.asked });
+  return accepted([...warningsOfChange(name, known, rule), ...warningsOfCosts(context.state, name)]);
 }
 
 /** `what` names the limit or pause in the refusal. */

@@ -1,10 +1,11 @@
 /** What the caller who sets a limit may not have intended. */
 import { counted } from '../../lib/counted.ts';
-import { formatFor } from '../base/format-table.ts';
+import { duration } from '../../lib/duration.ts';
 import type { FleetState } from '../base/state.ts';
 import { isExceededBy } from './limits.ts';
+import { graceEndOf } from './lowerings.ts';
 import { costOf, scopesOf } from './scopes.ts';
-import { rateText, ruleText, type LimitRule } from './limits-model.ts';
+import { rateText, ruleText, type FleetLimit, type LimitRule } from './limits-model.ts';
 
 /** A call replaces the whole limit. A rate with another period or unit is not a new value of the earlier rate, so that one is dropped. */
 export function warningsOfChange(name: string, before: LimitRule | undefined, after: LimitRule): string[] {
@@ -26,19 +27,23 @@ export function warningsOfChange(name: string, before: LimitRule | undefined, af
   return warnings;
 }
 
-/** Compressed tasks are not examined, since there may be millions. The same holds for them when they wake. */
-export function warningsOfCosts({ tasks, format }: FleetState, name: string, rule: LimitRule): string[] {
-  if (rule.rate === null) return [];
-  const waiting = tasks
+/** Call after the limit has been set. Compressed tasks are not examined, since there may be millions. The same holds for them when they wake. */
+export function warningsOfCosts(state: FleetState, name: string): string[] {
+  const limit = state.limits.get(name) as FleetLimit;
+  if (limit.rate === null) return [];
+  const costly = state.tasks
     .uncompressed()
     .filter(
-      ({ spec, endedAt }) => endedAt === null && isExceededBy(rule, spec) && scopesOf(spec).includes(name),
+      ({ spec, endedAt }) => endedAt === null && isExceededBy(limit, spec) && scopesOf(spec).includes(name),
     );
-  if (waiting.length === 0) return [];
-  const costMax = waiting.reduce((most, { spec }) => Math.max(most, costOf(spec)), 0);
+  if (costly.length === 0) return [];
+  const costMax = costly.reduce((most, { spec }) => Math.max(most, costOf(spec)), 0);
+  const endsAt = costly.reduce((last, task) => Math.max(last, graceEndOf(state, limit, task)), -Infinity);
   const effect =
-    format >= formatFor.loweredLimits ? 'wait until it is raised or removed, and new ones fail' : 'fail';
+    endsAt > state.at
+      ? `fail unless it is raised or removed within ${duration(endsAt - state.at)} (limitGraceMs), and new ones fail at once`
+      : 'fail';
   return [
-    `the limit ${name} of ${rateText(rule.rate)} is below the cost of at least ${counted(waiting.length, 'open task')} (up to ${costMax}); such tasks ${effect}; to ignore costs, give it counts: 'tasks'`,
+    `the limit ${name} of ${rateText(limit.rate)} is below the cost of at least ${counted(costly.length, 'open task')} (up to ${costMax}); such tasks ${effect}; to ignore costs, give it counts: 'tasks'`,
   ];
 }

@@ -41,7 +41,8 @@ export const limitsFeature: Feature<'limits'> = {
 };
 
 /** A changed rate keeps its windows, so that changing a limit lets no burst through. So does a dropped rate, for its period. */
-function applySet(state: FleetState, { type: _, id: name, ...rest }: EventOf<'limit.set'>): void {
+function applySet(state: FleetState, event: EventOf<'limit.set'>): void {
+  const { type: _, id: name, graceMs = 0, ...rest } = event;
   const before = state.limits.get(name);
   const keepsDropped = state.format >= formatFor.keptWindows;
   const droppedPerMs =
@@ -53,7 +54,10 @@ function applySet(state: FleetState, { type: _, id: name, ...rest }: EventOf<'li
   const sweepAt = Math.min(state.at + (perMs ?? 0), (keepsDropped ? kept?.sweepAt : undefined) ?? Infinity);
   const lowerings =
     state.format >= formatFor.loweredLimits
-      ? loweringsAfter(before, rest.rate, state.tasksCreated)
+      ? loweringsAfter(before, rest.rate, {
+          tasksCreated: state.tasksCreated,
+          graceEndsAt: state.at + graceMs,
+        })
       : undefined;
   state.limits.set(name, {
     name,

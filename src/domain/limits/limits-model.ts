@@ -27,6 +27,8 @@ export interface Lowering {
   readonly from: number | null;
   /** Tasks with a lower ordinal existed then. */
   readonly tasksCreated: number;
+  /** Ledger time until which those tasks wait, if they cost too much. */
+  readonly graceEndsAt: number;
 }
 
 export interface FleetLimit extends LimitRule, Asked {
@@ -55,7 +57,8 @@ export interface DroppedHandler {
 
 /** `id` is the name of the limit. */
 export interface LimitEvents {
-  'limit.set': { readonly id: string } & LimitRule & Asked;
+  /** `graceMs` is the leader's setting `limitGraceMs`. Format 9. */
+  'limit.set': { readonly id: string; readonly graceMs?: number } & LimitRule & Asked;
   'limit.removed': { readonly id: string } & Asked;
 }
 

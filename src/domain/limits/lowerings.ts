@@ -1,7 +1,10 @@
 /**
- * Which tasks wait, rather than fail, when they cost more than a limit allows: those that existed when the limit fell below their cost,
- * and the later children of a workflow run that existed then. Actors, machines and chains of successors may never end, so what they
+ * Which tasks get a grace period before they fail for costing more than a limit allows: those that existed when the limit fell below their
+ * cost, and the later children of a workflow run that existed then. Actors, machines and chains of successors may never end, so what they
  * create later is new work.
+ *
+ * The period lets an operator correct a mistaken limit. It must end, because the limit may be deliberate, and programs handle the failure:
+ * a parent falls back to a cheaper child, or a failure hook refunds.
  */
 import { chainOf } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
@@ -16,22 +19,28 @@ const LOWERINGS_MAX = 16;
 export function loweringsAfter(
   before: FleetLimit | undefined,
   rate: Rate | null,
-  tasksCreated: number,
+  change: Omit<Lowering, 'from'>,
 ): readonly Lowering[] | undefined {
   const [from, to] = [costMaxOf(before?.rate ?? null), costMaxOf(rate)];
   if (to === null) return undefined;
-  const all = [...(before?.lowerings ?? []), { from, tasksCreated }];
+  const all = [...(before?.lowerings ?? []), { from, ...change }];
   const inForce = all.filter((each) => each.from === null || each.from > to);
   if (inForce.length <= LOWERINGS_MAX) return inForce;
   const [oldest, next, ...rest] = inForce as [Lowering, Lowering, ...Lowering[]];
-  return [{ from: oldest.from, tasksCreated: next.tasksCreated }, ...rest];
+  return [
+    { ...next, from: oldest.from, graceEndsAt: Math.max(oldest.graceEndsAt, next.graceEndsAt) },
+    ...rest,
+  ];
 }
 
-/** Whether this task, which costs more than the limit allows, waits for a higher limit. */
-export function waitsForRaise({ tasks }: FleetState, { lowerings }: FleetLimit, task: Task): boolean {
+/** Ledger time until which this task, which costs more than the limit allows, may wait for a higher limit. Negative infinity if it may not. */
+export function graceEndOf(state: FleetState, { lowerings }: FleetLimit, task: Task): number {
   const cost = costOf(task.spec);
   const lowering = lowerings?.findLast(({ from }) => from === null || from >= cost);
-  if (lowering === undefined) return false;
+  return lowering !== undefined && isEarlierWork(state, task, lowering) ? lowering.graceEndsAt : -Infinity;
+}
+
+function isEarlierWork({ tasks }: FleetState, task: Task, lowering: Lowering): boolean {
   let current = task;
   while (current.ordinal >= lowering.tasksCreated) {
     const { spec, durable } = current;

@@ -61,7 +61,7 @@ function assign(context: DecisionContext, { seedSupport }: Placement, task: Task
 
 function failOverpriced(context: DecisionContext, placement: Placement, capacity: () => number): void {
   while (capacity() > 0) {
-    const task = placement.takeOverpriced();
+    const task = placement.takeOverpriced(context.at);
     if (task === undefined) return;
     failIfOverpriced(context, task);
   }

@@ -19,7 +19,7 @@ export interface PlacementOptions {
   /** The setting of that name. Default: false. */
   readonly lastRetryWaits?: boolean;
   /** The setting of that name. Default: false. */
-  readonly overtakeOnSingleSlot?: boolean | undefined;
+  readonly replacementsOvertake?: boolean | undefined;
   /** The health that the agent reported, 0–1. Default 1. */
   readonly healthOf?: (id: AgentId) => number;
   /** Default: every agent can receive every task. Call `touch` when it changes. */
@@ -40,15 +40,15 @@ export function placementSettings({
   excludeAfterFailures,
   groupsShareSlots,
   lastRetryWaits,
-  overtakeOnSingleSlot,
+  replacementsOvertake,
 }: Settings): Pick<
   PlacementOptions,
-  'excludeAfterFailures' | 'groupsShareSlots' | 'lastRetryWaits' | 'overtakeOnSingleSlot'
+  'excludeAfterFailures' | 'groupsShareSlots' | 'lastRetryWaits' | 'replacementsOvertake'
 > {
   return {
     excludeAfterFailures,
     groupsShareSlots: groupsShareSlots === 1,
     lastRetryWaits: lastRetryWaits === 1,
-    overtakeOnSingleSlot: overtakeOnSingleSlot === 1,
+    replacementsOvertake: replacementsOvertake === 1,
   };
 }

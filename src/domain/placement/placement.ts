@@ -72,6 +72,7 @@ export class Placement {
     const { limiter } = this.#order;
     const at = Math.min(
       limiter.roomAt ?? Infinity,
+      limiter.overpriced.nextAt,
       this.offers.nextAt ?? Infinity,
       this.avoidance.nextAt,
       this.daemons.nextAt,
@@ -91,8 +92,8 @@ export class Placement {
   }
 
   /** Removes and returns a pending task that must fail, because it costs more than a rate limit allows. */
-  takeOverpriced(): Task | undefined {
-    return this.#order.limiter.takeOverpriced();
+  takeOverpriced(now: number): Task | undefined {
+    return this.#order.limiter.overpriced.takeDue(now);
   }
 
   /** Call after the event has been applied. */

@@ -70,10 +70,15 @@ export interface DescribedSettings {
    */
   readonly groupsShareSlots: number;
   /**
-   * With `true` or 1, an overdue replacement passes later tasks even if its type has only one slot. Tasks there may then run out of
-   * order. Default 0.
+   * With `true` or 1, an overdue replacement keeps its place in the queue, and so runs behind a backlog. It may then pass tasks that
+   * were submitted before it. Default 0.
    */
-  readonly overtakeOnSingleSlot: number;
+  readonly replacementsOvertake: number;
+  /**
+   * How long accepted tasks wait for a limit to be corrected after it has fallen below their cost. They then fail. May be 0. Default
+   * 600,000 ms.
+   */
+  readonly limitGraceMs: number;
   /**
    * Maximum size of a value in the ledger: a payload, a result, a message or a proposal's data. A larger one, other than a proposal's
    * data, goes to the value stream. Default 262,144 bytes.

@@ -147,10 +147,15 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'With `true` or 1, a group whose latest task still runs gives way to other groups, for up to 10 s. That slows long tasks.',
   },
-  overtakeOnSingleSlot: {
+  replacementsOvertake: {
     unit: 'switch',
     reason:
-      'With `true` or 1, an overdue replacement passes later tasks even if its type has only one slot. Tasks there may then run out of order.',
+      'With `true` or 1, an overdue replacement keeps its place in the queue, and so runs behind a backlog. It may then pass tasks that were submitted before it.',
+  },
+  limitGraceMs: {
+    unit: 'ms',
+    reason:
+      'How long accepted tasks wait for a limit to be corrected after it has fallen below their cost. They then fail. May be 0.',
   },
   payloadBytesMax: {
     unit: 'bytes',

@@ -36,7 +36,8 @@ const defaults = {
   excludeAfterFailures: 5,
   lastRetryWaits: 0,
   groupsShareSlots: 0,
-  overtakeOnSingleSlot: 0,
+  replacementsOvertake: 0,
+  limitGraceMs: 600_000,
   payloadBytesMax: 262_144,
   valueBytesMax: VALUE_BYTES_MAX as number,
   valueStreamBytesMax: 4_294_967_296,
@@ -101,8 +102,9 @@ export const mayBeZero: ReadonlySet<string> = new Set<Key>([
   'lastRetryWaits',
   'leadNearLedger',
   'ledgerKeptMs',
+  'limitGraceMs',
   'maxRetries',
-  'overtakeOnSingleSlot',
+  'replacementsOvertake',
   'preemptMargin',
   'warmBytesMax',
 ]);
@@ -112,7 +114,7 @@ export const switches = [
   'groupsShareSlots',
   'lastRetryWaits',
   'leadNearLedger',
-  'overtakeOnSingleSlot',
+  'replacementsOvertake',
 ] as const satisfies readonly Key[];
 export type Switch = (typeof switches)[number];
 

@@ -5,6 +5,7 @@
  */
 import { isDiverged } from '../workflows/workflow-state.ts';
 import { fullDuration } from '../../lib/duration.ts';
+import { ancestorsOf, nextExpiryInLineage } from '../base/ancestors.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import { errorText } from '../base/error-text.ts';
 import { expiryTimeOf } from '../base/expiry-time.ts';
@@ -87,4 +88,15 @@ function circumstancesOf(task: Task): string {
   if (task.status === 'scheduled') return 'before it was due';
   const agent = task.spec.options?.agent;
   return agent === undefined ? 'while waiting for an agent' : `while waiting for agent ${agent}`;
+}
+
+/** The first ledger time at which the task expires, or an ancestor may stop waiting for it; or infinity. */
+export function nextDeadlineOf(state: FleetState, task: Task, now: number): number {
+  // The timer of an ancestor may be the time limit of its wait for this task.
+  const timers = ancestorsOf(state, task).map(({ durable }) => durable?.wake?.at ?? Infinity);
+  return Math.min(
+    expiryOf(state, task) ?? Infinity,
+    nextExpiryInLineage(state, task, now),
+    ...timers.filter((at) => at > now),
+  );
 }

@@ -51,7 +51,7 @@ export interface QueriesSource {
   /** The retention in force, which only the leader knows. */
   readonly retention?: TaskRetentionSettings;
   /** The leader's setting of that name. Default: false. */
-  readonly overtakeOnSingleSlot?: boolean;
+  readonly replacementsOvertake?: boolean;
   /** Default: cold tasks are shown without what has moved to the value stream. */
   readonly segments?: SegmentReader | undefined;
   /** Default: only the tasks in memory are found. */

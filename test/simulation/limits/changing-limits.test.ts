@@ -19,8 +19,10 @@ const tasks = () => [
 const perMinute = (starts, more = {}) => ({ starts, perMs: MINUTE, ...more });
 
 describe('a limit below the cost of accepted tasks', () => {
+  const patient = { settings: { limitGraceMs: DAY } };
+
   test('lets them wait, and the others pass, until it allows them', async () => {
-    const { fleet, pass, count, warnings, failOver } = await delayedWork(tasks);
+    const { fleet, pass, count, warnings, failOver } = await delayedWork(tasks, patient);
     await fleet.limit('type:ask', perMinute(6_000));
     const costly = await fleet.submitMany(times(5, () => ask.task(null, { cost: 3_000, group: 'tenant:a' })));
     await fleet.limit('tenant:*', perMinute(60), { reason: 'requests' });
@@ -50,7 +52,7 @@ describe('a limit below the cost of accepted tasks', () => {
   test.each([false, true])(
     'lets the later children of an earlier run wait (fail-over: %s)',
     async (failsOver) => {
-      const { fleet, pass, count, failOver } = await delayedWork(tasks);
+      const { fleet, pass, count, failOver } = await delayedWork(tasks, patient);
       const earlier = await fleet.submit(chat.task(1));
       await pass(1_000);
       await fleet.limit('type:ask', perMinute(60));
@@ -70,7 +72,7 @@ describe('a limit below the cost of accepted tasks', () => {
     ['a change of running', perMinute(1_000, { running: 8 })],
     ['a further lowering', perMinute(500)],
   ])('neither spares nor fails a run because of %s', async (_, change) => {
-    const { fleet, pass, failOver } = await delayedWork(tasks);
+    const { fleet, pass, failOver } = await delayedWork(tasks, patient);
     const earlier = await fleet.submit(chat.task(0));
     await fleet.limit('type:ask', perMinute(1_000));
     const later = await fleet.submit(chat.task(0));
@@ -83,7 +85,7 @@ describe('a limit below the cost of accepted tasks', () => {
   });
 
   test('lets a run wait through many lowerings', async () => {
-    const { fleet, pass, count } = await delayedWork(tasks);
+    const { fleet, pass, count } = await delayedWork(tasks, patient);
     await fleet.limit('type:ask', perMinute(3_000));
     await fleet.submit(chat.task(0));
     for (let starts = 40; starts > 0; starts -= 1) await fleet.limit('type:ask', perMinute(starts));
@@ -116,12 +118,10 @@ describe('a limit below the cost of accepted tasks', () => {
           },
         }),
       );
-      const { fleet, pass, count, failOver } = await delayedWork(() => [
-        ...tasks(),
-        actor.handle(),
-        poll,
-        machine.handle(),
-      ]);
+      const { fleet, pass, count, failOver } = await delayedWork(
+        () => [...tasks(), actor.handle(), poll, machine.handle()],
+        patient,
+      );
       await fleet.actor(actor, 'old').call('greet');
       for (const name of ['old', 'new']) await fleet.actor(actor, name).send('say');
       await fleet.submitMany([{ type: 'poll', payload: true }, { type: 'machine' }]);
@@ -139,6 +139,56 @@ describe('a limit below the cost of accepted tasks', () => {
     await fleet.limit('type:ask', perMinute(60));
     expect(warnings).toEqual([expect.stringContaining('such tasks fail')]);
     expect(await task.outcome()).toMatchObject({ error: { code: 'COST_EXCEEDS_LIMIT' } });
+  });
+});
+
+describe('the grace period of such a limit', () => {
+  const summary = defineWorkflow('summary');
+  /** The payload has the options of the costly child. A parent that cannot have it falls back to a cheap one. */
+  const withFallback = () => [
+    ...tasks(),
+    summary.handle(async ({ payload: { timeoutMs, ...options } }, { sleep, call }) => {
+      await sleep('think', 10_000);
+      try {
+        const timers = timeoutMs === undefined ? [] : [sleep('timeout', timeoutMs)];
+        return await Promise.race([call('large', ask.task(null, { cost: 3_000, ...options })), ...timers]);
+      } catch (error) {
+        return [await call('small', ask.task(null)), error.cause?.code ?? error.code];
+      }
+    }),
+  ];
+
+  test.each([false, true])(
+    'ends after ten minutes, and the task fails (fail-over: %s)',
+    async (failsOver) => {
+      const { fleet, pass, warnings, failOver } = await delayedWork(tasks);
+      const task = await fleet.submit(ask.task(null, { cost: 3_000, delayMs: 1_000 }));
+      await fleet.limit('type:ask', perMinute(60));
+      expect(warnings).toEqual([
+        expect.stringContaining('fail unless it is raised or removed within 10 min'),
+      ]);
+      await pass(5 * MINUTE);
+      if (failsOver) await failOver();
+      await fleet.limit('type:ask', perMinute(50));
+      await pass(4.5 * MINUTE);
+      expect((await fleet.explain(task.id)).text).toMatch(/it fails within [\d.]+ s unless/);
+      await pass(MINUTE);
+      expect(await fleet.task(task.id)).toMatchObject({ error: { code: 'COST_EXCEEDS_LIMIT' } });
+    },
+  );
+
+  test.each([
+    ['without a deadline', {}, {}, 10.1 * MINUTE],
+    ['before its child expires', {}, { expiresMs: MINUTE }, 45_000],
+    ['before its call times out', {}, { timeoutMs: MINUTE }, 45_000],
+    ['at once with a limitGraceMs of 0', { limitGraceMs: 0 }, {}, 11_000],
+  ])('lets a parent fall back %s', async (_, settings, options, ms) => {
+    const { fleet, pass } = await delayedWork(withFallback, { settings });
+    const run = await fleet.submit(summary.task(options));
+    await fleet.limit('type:ask', perMinute(60));
+    await pass(ms);
+    expect(await fleet.task(run.id)).toMatchObject({ status: 'completed' });
+    expect(await run.result()).toEqual(['answer', 'COST_EXCEEDS_LIMIT']);
   });
 });
 

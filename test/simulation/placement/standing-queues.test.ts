@@ -95,10 +95,12 @@ async function debounce({ submit, pass }, type, options = {}) {
   return task;
 }
 
-test('a debounced task that keeps its own place on a single slot is reported, although each replacement is new', async () => {
+test('a debounced task that goes to the back is reported with the setting, although each replacement is new', async () => {
   const stage = await scene({ slots: 1 });
   const task = await debounce(stage, mail);
-  expect(await stage.why(task)).toMatch(/ready for at least 11 min.*an older backlog of `work`/);
+  expect(await stage.why(task)).toMatch(
+    /ready for at least 11 min.*an older backlog of `work`.*`replacementsOvertake`/,
+  );
   expect(await stage.rows()).toMatchObject([{ text: expect.stringContaining('`mail`') }]);
 });
 
@@ -121,8 +123,8 @@ test.each([
   expect(await stage.why(task)).not.toContain('To fix');
 });
 
-test('with overtakeOnSingleSlot it runs there too, and later tasks do not count as ahead of it', async () => {
-  const stage = await scene({ slots: 1, settings: { overtakeOnSingleSlot: true } });
+test('with replacementsOvertake it runs there too, and later tasks do not count as ahead of it', async () => {
+  const stage = await scene({ slots: 1, settings: { replacementsOvertake: true } });
   const debounced = { name: 'report', replaces: true, delayMs: MINUTE, maxDelayMs: 1_000 };
   await stage.submit(2, work);
   await stage.submit(1, mail, debounced);

@@ -1,11 +1,10 @@
-/** A debounced task whose `maxDelayMs` has run out keeps its place, however often it is replaced. */
+/** With `replacementsOvertake`, a debounced task whose `maxDelayMs` has run out keeps its place, however often it is replaced. */
 import { expect, test } from 'vitest';
-import { decideDeath } from '../../../src/domain/members/decide-members.ts';
 import { BusyFleet, TICK_MS } from '../support/busy-fleet.ts';
 
 /** The other slot stays in use. */
-function withOneFreeSlot(): BusyFleet {
-  const fleet = new BusyFleet(2);
+function withOneFreeSlot(settings = { replacementsOvertake: true }): BusyFleet {
+  const fleet = new BusyFleet(2, settings);
   fleet.work({ runMs: Infinity });
   fleet.tick();
   return fleet;
@@ -51,7 +50,7 @@ test('its group keeps its turn', () => {
 });
 
 test.each([
-  ['with a single slot', () => new BusyFleet(1)],
+  ['without the setting', () => new BusyFleet(1)],
   ['under a limit of one running task for each group', withOneFreeSlot],
 ])('its group keeps its turn %s', (name, fleetOf) => {
   const fleet = fleetOf();
@@ -61,7 +60,7 @@ test.each([
 });
 
 test('under that limit, it does not pass an older task of its group that has another type', () => {
-  const fleet = new BusyFleet(2);
+  const fleet = new BusyFleet(2, { replacementsOvertake: true });
   const group = 'customer:1';
   const options = { group, name: 'document', replaces: true, maxDelayMs: 1_000 };
   const save = () => fleet.work({ runMs: TICK_MS }, { type: 'index', delayMs: 500, options });
@@ -93,26 +92,18 @@ test.each([
   expect(debounce(fleet, others, { group: 'customer:1' })).toBeUndefined();
 });
 
-test.each([
-  ['from the start', 0],
-  ['since it is overdue', 8],
-])('with a single slot %s, it keeps its own place', (_, singleAt) => {
-  const fleet = new BusyFleet(1);
-  fleet.join('b', { slots: 1 });
-  fleet.work({ runMs: Infinity }, { options: { agent: 'b' } });
-  fleet.tick();
-  const others = (second: number) => {
-    if (second === singleAt) decideDeath(fleet, fleet.member('b'), 'fell silent');
-    backlogOf(fleet)(second);
-  };
-  expect(debounce(fleet, others)).toBeUndefined();
+test('without the setting, the last replacement starts after the tasks that were submitted before it', () => {
+  const fleet = withOneFreeSlot({ replacementsOvertake: false });
+  expect(debounce(fleet, backlogOf(fleet))).toBeUndefined();
+  fleet.run(10_000);
+  expect(fleet.task(fleet.starts.at(-1).id).spec.type).toBe('index');
 });
 
 test.each([
   ['it queues as it does with several slots', false, 10_000],
   ['a limit of one running task still keeps the order', true, undefined],
-])('on a single slot with overtakeOnSingleSlot, %s', (_, isLimited, startsAt) => {
-  const fleet = new BusyFleet(1, { overtakeOnSingleSlot: true });
+])('on a single slot, %s', (_, isLimited, startsAt) => {
+  const fleet = new BusyFleet(1, { replacementsOvertake: true });
   if (isLimited) fleet.limit('*', { running: 1 });
   expect(debounce(fleet, backlogOf(fleet))).toBe(startsAt);
 });

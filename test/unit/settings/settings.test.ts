@@ -44,9 +44,10 @@ describe('a value must be a number above 0', () => {
       'lastRetryWaits',
       'leadNearLedger',
       'ledgerKeptMs',
+      'limitGraceMs',
       'maxRetries',
-      'overtakeOnSingleSlot',
       'preemptMargin',
+      'replacementsOvertake',
       'warmBytesMax',
     ]);
   });

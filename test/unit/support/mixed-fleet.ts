@@ -178,13 +178,14 @@ export const mixedHistories = fc.tuple(
       size: 'max',
     })
     .map((steps) => steps.flat()),
-  fc.record({ groupsShareSlots: fc.boolean(), overtakeOnSingleSlot: fc.boolean() }),
+  // Few fleets have an overdue replacement, so most have its setting.
+  fc.record({ groupsShareSlots: fc.boolean(), replacementsOvertake: fc.nat(7).map((n) => n > 0) }),
 );
 
 /** What a leader knows beyond the state. */
 class Roster implements PlacementOptions {
   groupsShareSlots = false;
-  overtakeOnSingleSlot = false;
+  replacementsOvertake = false;
   readonly heartbeats = new Map<AgentId, Start['heartbeat']>();
   readonly suspects = new Set<AgentId>();
   readonly loadOf = (id: AgentId) => this.heartbeats.get(id)?.load ?? 0;

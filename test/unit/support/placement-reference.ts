@@ -132,7 +132,7 @@ export class ReferenceScheduler {
     this.#options = options;
     this.#follow();
     this.#progress = new ProgressReference(state, {
-      overtakeOnSingleSlot: options.overtakeOnSingleSlot === true,
+      replacementsOvertake: options.replacementsOvertake === true,
       ready: () => this.ready(),
       bucketOf: (task) => this.#buckets.get(task)!,
       lineOf,

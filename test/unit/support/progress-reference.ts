@@ -1,8 +1,7 @@
 /** The part of the reference scheduler that keeps work from starving: stalls, overdue replacements, and groups that give way. */
 import type { LedgerEvent } from '../../../src/domain/base/events.ts';
-import { isPresent, type FleetState, type Member, type Task } from '../../../src/domain/base/state.ts';
+import type { FleetState, Member, Task } from '../../../src/domain/base/state.ts';
 import { mustRunAlone } from '../../../src/domain/tasks/running-alone.ts';
-import { sumOf } from '../../../src/lib/sum.ts';
 
 const groupOf = ({ spec }: Task) => spec.options?.group;
 const isRunning = (task: Task) => task.attempts.at(-1)?.end === null;
@@ -10,7 +9,7 @@ const areRivals = (a: Task, b: Task) => groupOf(a) === groupOf(b) && a.spec.prio
 
 /** What these rules need of the others. */
 export interface OtherRules {
-  readonly overtakeOnSingleSlot: boolean;
+  readonly replacementsOvertake: boolean;
   readonly ready: () => Task[];
   /** The tasks with the same needs, priority and group form a bucket, and those with the same needs and priority a line. */
   readonly bucketOf: (task: Task) => string;
@@ -79,14 +78,10 @@ export class ProgressReference {
 
   /** The time from which the task queues. */
   ageOf(task: Task): number {
-    const { type } = task.spec;
     const overdueAt = this.overdueAt(task);
     if (overdueAt >= task.submittedAt) return task.submittedAt;
-    const handlers = [...this.#state.members.values()].filter(
-      (member) => isPresent(member) && member.profile.handles.some((each) => each === type || each === '*'),
-    );
     const keepsOrder =
-      (!this.#rules.overtakeOnSingleSlot && sumOf(handlers, ({ profile }) => profile.slots) <= 1) ||
+      !this.#rules.replacementsOvertake ||
       this.#rules.scopesOf(task).some((scope) => this.#state.limits.get(scope)?.running === 1);
     return keepsOrder ? task.submittedAt : overdueAt;
   }

@@ -64,6 +64,8 @@ export interface Standstill {
   readonly type: string;
   /** The name of the `running` limit whose places are taken, or null if the agents are full. */
   readonly limit: string | null;
+  /** The task is an overdue replacement, and tasks that were submitted since it became overdue have passed it. */
+  readonly losesItsPlace: boolean;
 }
 
 export interface StandstillFacts {
@@ -118,17 +120,24 @@ export function standstillOf(task: Task, facts: StandstillFacts): Standstill | n
   const isInOrder = main.cause === 'turns' || (isOwnBacklog && overdueSince(state, task) === undefined);
   if (hold !== undefined && isInOrder) return null;
   const since = provenReadySince(task, holders, facts);
-  return now - since < STANDSTILL_MS ? null : { ...main, since, limit: hold?.name ?? null };
+  if (now - since < STANDSTILL_MS) return null;
+  const overdueAt = overdueSince(state, task) ?? Infinity;
+  const losesItsPlace =
+    main.cause === 'backlog' && holders.some((holder) => (holder.task?.submittedAt ?? 0) > overdueAt);
+  return { ...main, since, limit: hold?.name ?? null, losesItsPlace };
 }
 
 /** The cause and its remedy. */
-export function standstillText({ cause, type, limit }: Standstill): string {
+export function standstillText({ cause, type, limit, losesItsPlace }: Standstill): string {
   const [what, more] =
     limit === null
       ? ['the slots', 'add agents or slots']
       : [`the places of the limit ${limit}`, 'raise the limit'];
   const [holders, remedy] = causes[cause](`\`${type}\``, more);
-  return `${what} go to ${holders}. To fix: ${remedy}`;
+  const setting = losesItsPlace
+    ? '. Each replacement goes to the back of the queue; with the setting `replacementsOvertake` it keeps its place, except under `running: 1`'
+    : '';
+  return `${what} go to ${holders}. To fix: ${remedy}${setting}`;
 }
 
 function capableAgents(task: Task, { state, abilities }: StandstillFacts): Member[] {

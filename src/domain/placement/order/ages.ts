@@ -1,10 +1,10 @@
 /** The age of a pending task, which orders it among the tasks of its group and priority. It is the time of its submission, with one exception. */
-import { isPresent, type FleetState, type Task } from '../../base/state.ts';
+import type { FleetState, Task } from '../../base/state.ts';
 import { limitsOf } from '../../limits/limits.ts';
 import { nameRecordOf } from '../../workflows/names.ts';
 import type { PlacementOptions } from '../placement-options.ts';
 
-export type AgeOptions = Pick<PlacementOptions, 'overtakeOnSingleSlot'>;
+export type AgeOptions = Pick<PlacementOptions, 'replacementsOvertake'>;
 
 export interface Aged {
   readonly task: Task;
@@ -20,26 +20,14 @@ export function overdueSince(state: FleetState, { spec, attempt, submittedAt }: 
 }
 
 /**
- * An overdue replacement queues from the time at which it became overdue. Otherwise each replacement would go to the back again, and none
- * would run behind a backlog. Where tasks run one at a time, programs rely on the order of submission, so there the replacement keeps its
- * own place: a later save must not overtake a delete. `overtakeOnSingleSlot` says that a single slot is not meant to keep that order.
+ * With the setting `replacementsOvertake`, an overdue replacement queues from the time at which it became overdue. Otherwise each replacement
+ * goes to the back again, and none runs behind a backlog. It is a setting because the last replacement then passes tasks that were submitted
+ * before it, such as the writes that it is meant to count. A limit of one running task asks for that order, so it always keeps it.
  */
 export function backdatedTo(state: FleetState, task: Task, options: AgeOptions): number | undefined {
-  const at = overdueSince(state, task);
+  const at = options.replacementsOvertake === true ? overdueSince(state, task) : undefined;
   if (at === undefined) return undefined;
-  if (options.overtakeOnSingleSlot !== true && !hasSeveralSlots(state, task.spec.type)) return undefined;
   return limitsOf(state, task.spec).every(({ running }) => running !== 1) ? at : undefined;
-}
-
-/** Whether the present agents that handle the type have more than one slot together. */
-export function hasSeveralSlots({ members }: FleetState, type: string): boolean {
-  let slots = 0;
-  for (const member of members.values()) {
-    const { handles } = member.profile;
-    if (isPresent(member) && (handles.includes(type) || handles.includes('*'))) slots += member.profile.slots;
-    if (slots > 1) return true;
-  }
-  return false;
 }
 
 export function isOlder(a: Aged, b: Aged): boolean {

@@ -4,11 +4,10 @@
  * A task that costs more than a window has left reserves the window until it fits. Otherwise cheaper tasks would use up all capacity
  * as it appears, and the task would never start. Tasks of higher priority ignore a reservation.
  *
- * A task that costs more than a limit ever allows is set aside until the limit changes, or fails: see `limits/lowerings.ts`.
+ * A task that costs more than a limit ever allows is set aside: see `overpriced.ts`.
  */
 import { KeyedHeap } from '../../../lib/heap.ts';
 import { exceededLimitOf, isExceededBy, limitsOf, capacityAtIn } from '../../limits/limits.ts';
-import { waitsForRaise } from '../../limits/lowerings.ts';
 import { RunningCounts } from '../../limits/running-counts.ts';
 import {
   costOf,
@@ -21,6 +20,7 @@ import {
 } from '../../limits/scopes.ts';
 import type { LedgerEvent } from '../../base/events.ts';
 import type { FleetState, Task } from '../../base/state.ts';
+import { OverpricedTasks } from './overpriced.ts';
 import { scopesOfQueue, type QueueEntry, type Queue, type Queues } from './queues.ts';
 
 interface Reservation {
@@ -36,6 +36,7 @@ interface Wakeup {
 }
 
 export class Limiter {
+  readonly overpriced: OverpricedTasks;
   readonly #state: FleetState;
   readonly #queues: Queues;
   /** Null while there is no `running` limit. */
@@ -47,15 +48,12 @@ export class Limiter {
   readonly #refusals = new KeyedHeap<Wakeup>((a, b) => a.at < b.at);
   /** When the earliest queue that a window held in this pass has capacity. */
   #queueCapacityAt = Infinity;
-  /** Pending tasks that are in no queue, because they cost more than a limit allows. */
-  readonly #aside = new Set<Task>();
-  /** Those of them that had to fail when they were checked. */
-  readonly #overpriced: Task[] = [];
   #now = 0;
 
   constructor(state: FleetState, queues: Queues) {
     this.#state = state;
     this.#queues = queues;
+    this.overpriced = new OverpricedTasks(state);
     this.#countIfNeeded();
   }
 
@@ -77,12 +75,11 @@ export class Limiter {
   /** Call for each task that has been queued, or is no longer pending. */
   checkCost(task: Task): void {
     if (costOf(task.spec) === 1) return;
-    this.#aside.delete(task);
+    this.overpriced.delete(task);
     if (task.status !== 'pending' || exceededLimitOf(this.#state, task.spec) === undefined) return;
     this.release(task);
     this.#queues.remove(task);
-    this.#aside.add(task);
-    if (this.#isRefused(task)) this.#overpriced.push(task);
+    this.overpriced.add(task);
   }
 
   /** Call when a pending task has ended or resumed. */
@@ -90,14 +87,6 @@ export class Limiter {
     if (costOf(task.spec) === 1) return;
     for (const scope of scopesOf(task.spec))
       if (this.#reservations.get(scope)?.task === task) this.#reservations.delete(scope);
-  }
-
-  /** Removes and returns a pending task that must fail for its cost. */
-  takeOverpriced(): Task | undefined {
-    for (;;) {
-      const task = this.#overpriced.pop();
-      if (task === undefined || (task.status === 'pending' && this.#isRefused(task))) return task;
-    }
   }
 
   /** Starts a pass of placement at this ledger time. */
@@ -191,13 +180,6 @@ export class Limiter {
     return name !== null && kindScope !== null && (isHeld(name, name) || isHeld(kindScope, name));
   }
 
-  /** Whether the task costs more than a limit for which it does not wait. */
-  #isRefused(task: Task): boolean {
-    return limitsOf(this.#state, task.spec).some(
-      (limit) => isExceededBy(limit, task.spec) && !waitsForRaise(this.#state, limit, task),
-    );
-  }
-
   #isHeld(scope: string, counted: string, cost: number): boolean {
     return (
       this.#isFull(scope, counted) ||
@@ -265,19 +247,11 @@ export class Limiter {
         if (kindScopeOf(each) === scope) this.#reservations.delete(each);
     this.#wake(scope);
     const limit = this.#state.limits.get(scope);
-    this.#putBackFitting();
+    for (const task of this.overpriced.takeFitting()) this.#queues.add(task);
     if (limit === undefined || limit.rate === null) return;
     // Setting a task aside changes the queues, so they are read first.
     const exceeding = [...this.#queues.tasksIn(scope)].filter(({ spec }) => isExceededBy(limit, spec));
     for (const task of exceeding) this.checkCost(task);
-  }
-
-  #putBackFitting(): void {
-    const fitting = [...this.#aside].filter(({ spec }) => exceededLimitOf(this.#state, spec) === undefined);
-    for (const task of fitting.sort((a, b) => a.ordinal - b.ordinal)) {
-      this.#aside.delete(task);
-      this.#queues.add(task);
-    }
   }
 
   #wake(scope: string): void {

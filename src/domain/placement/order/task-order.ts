@@ -1,6 +1,6 @@
 /** Which work is next? This keeps the queues in step with the events, and knows what holds a task back. `pass.ts` goes through them. */
 import { isXStateType } from '../../base/actor-tasks.ts';
-import { memberOf, type EventOf, type LedgerEvent } from '../../base/events.ts';
+import type { EventOf, LedgerEvent } from '../../base/events.ts';
 import type { AgentId, TaskId } from '../../base/ids.ts';
 import { partsOfKey, type FleetState, type Task } from '../../base/state.ts';
 import { waitsForHook } from '../../failure-hooks/announced-hooks.ts';
@@ -10,7 +10,6 @@ import { neededVersion } from '../../versions/task-versions.ts';
 import type { Ability } from '../eligibility/ability.ts';
 import { requirementOf } from '../eligibility/requirement.ts';
 import type { PlacementOptions } from '../placement-options.ts';
-import { hasSeveralSlots } from './ages.ts';
 import { CleanupHolds } from './cleanup-holds.ts';
 import { HookWaits } from './hook-waits.ts';
 import { Limiter } from './limiter.ts';
@@ -42,8 +41,6 @@ export class TaskOrder {
   readonly #options: TaskOrderOptions;
   /** Tasks that have left their queues because of `isUnreadable`, so that those behind them go on. */
   readonly #unreadable = new Set<TaskId>();
-  /** For each type with `maxDelayMs`, what `hasSeveralSlots` returned when its latest such task was queued. */
-  readonly #hadSeveralSlots = new Map<string, boolean>();
   /** Null until a task has had to wait for its hook. */
   #hookWaits: HookWaits | null = null;
 
@@ -102,13 +99,6 @@ export class TaskOrder {
       // A rejoining agent's losses may have been excused, in which case their tasks no longer need to run alone.
       for (const key of this.#state.members.get(event.id)?.lingering ?? []) this.#requeue(partsOfKey(key).id);
     }
-    if (this.#hadSeveralSlots.size > 0 && memberOf(event) !== null) {
-      for (const [replaced, had] of this.#hadSeveralSlots) {
-        if (hasSeveralSlots(this.#state, replaced) === had) continue;
-        this.#hadSeveralSlots.delete(replaced);
-        this.#requeueReplacements(`type:${replaced}`);
-      }
-    }
   }
 
   /** Puts a pending task into the queue where it belongs now, and takes any other task out of its queue. `readyAt` defaults to now. */
@@ -116,11 +106,7 @@ export class TaskOrder {
     const isPending = task.status === 'pending';
     const wasQueued = isPending ? this.queues.add(task, readyAt) : this.queues.remove(task);
     if (wasQueued) this.limiter.release(task);
-    const { type, options } = task.spec;
-    if (options === undefined) return;
-    this.limiter.checkCost(task);
-    if (isPending && options.maxDelayMs !== undefined)
-      this.#hadSeveralSlots.set(type, hasSeveralSlots(this.#state, type));
+    if (task.spec.options !== undefined) this.limiter.checkCost(task);
   }
 
   /** The next task of each queue that is meant, unless a limit holds it. */
@@ -175,8 +161,9 @@ export class TaskOrder {
     return this.#unreadable.size < before;
   }
 
-  /** Limits and slots decide whether an overdue replacement keeps its own place. Queueing a task changes the queues, so they are read first. */
+  /** Limits decide whether an overdue replacement keeps its own place. Queueing a task changes the queues, so they are read first. */
   #requeueReplacements(scope: string): void {
+    if (this.#options.replacementsOvertake !== true) return;
     const replacements: Task[] = [];
     for (const task of this.queues.tasksIn(scope))
       if (task.spec.options?.maxDelayMs !== undefined) replacements.push(task);

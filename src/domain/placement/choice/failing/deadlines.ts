@@ -3,10 +3,9 @@
  * nobody has looked. So a task asks for a probe each time that half of its remaining time has passed.
  */
 import { KeyedHeap } from '../../../../lib/heap.ts';
-import { ancestorsOf, nextExpiryInLineage } from '../../../base/ancestors.ts';
 import type { TaskId } from '../../../base/ids.ts';
 import type { FleetState, Task } from '../../../base/state.ts';
-import { expiryOf } from '../../../tasks/expiry.ts';
+import { nextDeadlineOf } from '../../../tasks/expiry.ts';
 
 /** The halving ends with this much time left. */
 const LEFT_MS_MIN = 1_000;
@@ -33,14 +32,7 @@ export class Deadlines {
   watch(state: FleetState, task: Task, now: number): void {
     const { id: key, type, options } = task.spec;
     if (options?.agent !== undefined) return;
-    // The timer of an ancestor may be the time limit of its wait for this task.
-    const timers = ancestorsOf(state, task).map(({ durable }) => durable?.wake?.at ?? Infinity);
-    const deadline = Math.min(
-      expiryOf(state, task) ?? Infinity,
-      nextExpiryInLineage(state, task, now),
-      ...timers.filter((at) => at > now),
-    );
-    this.#halve({ key, type, deadline }, now);
+    this.#halve({ key, type, deadline: nextDeadlineOf(state, task, now) }, now);
   }
 
   /** Returns the type of one task that asks for a probe now, if any does. */
