@@ -34,8 +34,16 @@ export const delays: readonly Mutant[] = [
     rule: 'limits, rate',
     breaks: 'a task that costs too much waits until its deadline',
     file: 'src/domain/placement/order/overpriced.ts',
-    find: 'Math.min(halfway, ',
-    replace: 'Math.min(',
+    find: 'at, halfway, ',
+    replace: 'at, ',
+    tests: changes('lets a parent fall back %s'),
+  },
+  {
+    rule: 'limits, rate',
+    breaks: 'a task that costs too much misses a timer that its parent sets later',
+    file: 'src/domain/placement/order/limiter.ts',
+    find: 'this.overpriced.suspended(event.id)',
+    replace: 'void 0',
     tests: changes('lets a parent fall back %s'),
   },
   {

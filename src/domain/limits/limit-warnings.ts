@@ -3,7 +3,7 @@ import { counted } from '../../lib/counted.ts';
 import { duration } from '../../lib/duration.ts';
 import type { FleetState } from '../base/state.ts';
 import { isExceededBy } from './limits.ts';
-import { graceEndOf } from './lowerings.ts';
+import { loweringFor } from './lowerings.ts';
 import { costOf, scopesOf } from './scopes.ts';
 import { rateText, ruleText, type FleetLimit, type LimitRule } from './limits-model.ts';
 
@@ -38,10 +38,13 @@ export function warningsOfCosts(state: FleetState, name: string): string[] {
     );
   if (costly.length === 0) return [];
   const costMax = costly.reduce((most, { spec }) => Math.max(most, costOf(spec)), 0);
-  const endsAt = costly.reduce((last, task) => Math.max(last, graceEndOf(state, limit, task)), -Infinity);
+  const endsAt = costly.reduce(
+    (last, task) => Math.max(last, loweringFor(state, limit, task)?.graceEndsAt ?? 0),
+    0,
+  );
   const effect =
     endsAt > state.at
-      ? `fail unless it is raised or removed within ${duration(endsAt - state.at)} (limitGraceMs), and new ones fail at once`
+      ? `fail unless it is raised or removed within ${duration(endsAt - state.at)} (limitGraceMs), those with a deadline sooner, and new ones fail at once`
       : 'fail';
   return [
     `the limit ${name} of ${rateText(limit.rate)} is below the cost of at least ${counted(costly.length, 'open task')} (up to ${costMax}); such tasks ${effect}; to ignore costs, give it counts: 'tasks'`,

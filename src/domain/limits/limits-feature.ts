@@ -56,6 +56,7 @@ function applySet(state: FleetState, event: EventOf<'limit.set'>): void {
     state.format >= formatFor.loweredLimits
       ? loweringsAfter(before, rest.rate, {
           tasksCreated: state.tasksCreated,
+          at: state.at,
           graceEndsAt: state.at + graceMs,
         })
       : undefined;

@@ -27,7 +27,8 @@ export interface Lowering {
   readonly from: number | null;
   /** Tasks with a lower ordinal existed then. */
   readonly tasksCreated: number;
-  /** Ledger time until which those tasks wait, if they cost too much. */
+  /** Ledger time of the change, and the time until which those tasks wait if they cost too much. */
+  readonly at: number;
   readonly graceEndsAt: number;
 }
 

@@ -33,11 +33,11 @@ export function loweringsAfter(
   ];
 }
 
-/** Ledger time until which this task, which costs more than the limit allows, may wait for a higher limit. Negative infinity if it may not. */
-export function graceEndOf(state: FleetState, { lowerings }: FleetLimit, task: Task): number {
+/** The lowering whose grace period covers this task, which costs more than the limit allows. Undefined if the task is new work. */
+export function loweringFor(state: FleetState, { lowerings }: FleetLimit, task: Task): Lowering | undefined {
   const cost = costOf(task.spec);
   const lowering = lowerings?.findLast(({ from }) => from === null || from >= cost);
-  return lowering !== undefined && isEarlierWork(state, task, lowering) ? lowering.graceEndsAt : -Infinity;
+  return lowering !== undefined && isEarlierWork(state, task, lowering) ? lowering : undefined;
 }
 
 function isEarlierWork({ tasks }: FleetState, task: Task, lowering: Lowering): boolean {

@@ -11,7 +11,6 @@ import {
   startedIn,
   weightIn,
 } from '../limits/limits.ts';
-import { graceEndOf } from '../limits/lowerings.ts';
 import { RunningCounts } from '../limits/running-counts.ts';
 import { costOf, countedScopeOf, scopesOf } from '../limits/scopes.ts';
 
@@ -78,15 +77,13 @@ export function holdsOf(
 }
 
 /** Completes "waits: …". */
-export function holdText(state: FleetState, task: Task, hold: Hold, now: number): string {
+export function holdText({ limits }: FleetState, task: Task, hold: Hold, now: number): string {
   const { name, scope, used, roomAt } = hold;
-  const limit = state.limits.get(name) as FleetLimit;
+  const limit = limits.get(name) as FleetLimit;
   const { running, rate } = limit;
   const who = scope === name ? '' : ` by ${scope}`;
-  if (isExceededBy(limit, task.spec)) {
-    const leftMs = Math.max(0, graceEndOf(state, limit, task) - now);
-    return `its cost of ${costOf(task.spec)} exceeds the limit ${name} of ${ruleText({ running: null, rate })}, and it fails within ${duration(leftMs)} unless that is raised or removed${originText(limit, now)}`;
-  }
+  if (isExceededBy(limit, task.spec))
+    return `its cost of ${costOf(task.spec)} exceeds the limit ${name} of ${ruleText({ running: null, rate })}${originText(limit, now)}`;
   if (roomAt === null)
     return `the limit ${name} of ${ruleText({ running, rate: null })} is reached${who}, with ${used} running; there is room when ${used > hold.max ? `${used - hold.max + 1} of them end` : 'one of them ends'}${originText(limit, now)}`;
   const cost = weightIn(rate, costOf(task.spec));

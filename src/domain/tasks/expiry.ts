@@ -90,7 +90,7 @@ function circumstancesOf(task: Task): string {
   return agent === undefined ? 'while waiting for an agent' : `while waiting for agent ${agent}`;
 }
 
-/** The first ledger time at which the task expires, or an ancestor may stop waiting for it; or infinity. */
+/** The task's expiry, or an earlier ledger time after `now` at which an ancestor may stop waiting for it; or infinity. */
 export function nextDeadlineOf(state: FleetState, task: Task, now: number): number {
   // The timer of an ancestor may be the time limit of its wait for this task.
   const timers = ancestorsOf(state, task).map(({ durable }) => durable?.wake?.at ?? Infinity);

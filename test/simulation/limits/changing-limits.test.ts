@@ -145,13 +145,15 @@ describe('a limit below the cost of accepted tasks', () => {
 describe('the grace period of such a limit', () => {
   const summary = defineWorkflow('summary');
   /** The payload has the options of the costly child. A parent that cannot have it falls back to a cheap one. */
-  const withFallback = () => [
+  const withFallback = (sim) => [
     ...tasks(),
-    summary.handle(async ({ payload: { timeoutMs, ...options } }, { sleep, call }) => {
+    summary.handle(async ({ payload: { timeoutMs, stepMs, ...options } }, { sleep, call, step }) => {
       await sleep('think', 10_000);
       try {
+        const large = call('large', ask.task(null, { cost: 3_000, ...options }));
+        if (stepMs !== undefined) await step('prepare', () => sim.sleep(stepMs));
         const timers = timeoutMs === undefined ? [] : [sleep('timeout', timeoutMs)];
-        return await Promise.race([call('large', ask.task(null, { cost: 3_000, ...options })), ...timers]);
+        return await Promise.race([large, ...timers]);
       } catch (error) {
         return [await call('small', ask.task(null)), error.cause?.code ?? error.code];
       }
@@ -177,10 +179,24 @@ describe('the grace period of such a limit', () => {
     },
   );
 
+  test('is half of the time to an expiry, whatever other limits change, and `explain` says so', async () => {
+    const { fleet, pass } = await delayedWork(tasks);
+    const task = await fleet.submit(ask.task(null, { cost: 3_000, delayMs: 1_000, expiresMs: 2 * MINUTE }));
+    await fleet.limit('type:ask', perMinute(60));
+    for (let running = 1; running <= 5; running += 1) {
+      await pass(10_000);
+      await fleet.limit('type:other', { running });
+    }
+    expect((await fleet.explain(task.id)).text).toMatch(/fails within (9|10)(\.\d)? s unless/);
+    await pass(11_000);
+    expect(await fleet.task(task.id)).toMatchObject({ error: { code: 'COST_EXCEEDS_LIMIT' } });
+  });
+
   test.each([
     ['without a deadline', {}, {}, 10.1 * MINUTE],
     ['before its child expires', {}, { expiresMs: MINUTE }, 45_000],
     ['before its call times out', {}, { timeoutMs: MINUTE }, 45_000],
+    ['before a timer that it sets after a step', {}, { timeoutMs: MINUTE, stepMs: 2_000 }, 45_000],
     ['at once with a limitGraceMs of 0', { limitGraceMs: 0 }, {}, 11_000],
   ])('lets a parent fall back %s', async (_, settings, options, ms) => {
     const { fleet, pass } = await delayedWork(withFallback, { settings });

@@ -102,6 +102,16 @@ test('an exclusion that outlasts the sound agent', () => {
   });
 });
 
+test('no such exclusion for a retry that only the sound agent has failed', () => {
+  const fleet = new FailingFleet({ bad: 1, good: 1 });
+  for (let i = 0; i < 6; i += 1) fleet.finishOn('good', fleet.failOn('bad', 1));
+  fleet.runOn('bad', { type: 'other' });
+  const [id] = fleet.failOn('good', 1);
+  decideDeath(fleet, fleet.member('good'), 'fell silent');
+  expect([fleet.place(), fleet.isExcluded('bad')]).toEqual([{}, true]);
+  expect(judged(fleet, id)).toMatchObject({ bad: ['slots'] });
+});
+
 test('the slots of daemons that are down, which only work that goes before them gets', () => {
   const fleet = new FailingFleet({ box: 2 });
   const options = { daemon: true, backoff: { firstMs: 20_000 } };

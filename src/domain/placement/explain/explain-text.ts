@@ -14,6 +14,7 @@ import { currentAttempt, slotsBesideDaemons, type FleetState, type Task } from '
 import { expiryOf } from '../../tasks/expiry.ts';
 import { idleEndOf } from '../../tasks/idle-actors.ts';
 import { RETRY_LATER, capacityWaitOf, waitsForStream } from '../../capacity/capacity-wait.ts';
+import { costFailureTime } from '../order/overpriced.ts';
 import { cleanupDeadlineOf, isCleanupPaused } from '../../tasks/cleanup.ts';
 import { duration } from '../../../lib/duration.ts';
 import { counted } from '../../../lib/counted.ts';
@@ -237,7 +238,7 @@ function pendingText(facts: Facts): string {
   const [hold] = limits ?? [];
   // A task that no agent could ever take has the more urgent problem.
   if (hold !== undefined && verdicts.some(({ obstacles }) => obstacles.every(({ kind }) => isPassing(kind))))
-    return `waits: ${holdText(state, task, hold, now)}`;
+    return `waits: ${holdText(state, task, hold, now)}${costFailureText(state, task, now)}`;
   if (facts.isFullOfResults === true)
     return 'waits: outcomes that clients await fill keptBytesMax, so no task starts until some are fetched';
   const takers = verdicts.filter(({ canTake }) => canTake).map(({ id }) => id);
@@ -428,4 +429,12 @@ function messagesText({ wake }: WorkflowState): string | null {
   const types = wake?.messages ?? 'any';
   if (types === 'any') return 'on any message';
   return types.length === 0 ? null : `on a message of type ${namesAndRest(types)}`;
+}
+
+/** Empty unless the task costs more than a limit allows. */
+function costFailureText(state: FleetState, task: Task, now: number): string {
+  const at = costFailureTime(state, task);
+  return at === Infinity
+    ? ''
+    : `; it fails within ${span(Math.max(0, at - now))} unless the limit is raised or removed`;
 }

@@ -68,6 +68,7 @@ export class Limiter {
     const { type } = event;
     this.#running?.observe(event);
     if (type === 'limit.set' || type === 'limit.removed') this.#limitChanged(event.id);
+    else if (type === 'task.suspended') this.overpriced.suspended(event.id);
     else if (type === 'work.resumed') this.#wake(event.id);
     else if (type === 'work.paused') this.#releasePaused(event.id);
   }

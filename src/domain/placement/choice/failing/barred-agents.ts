@@ -23,17 +23,17 @@ export function barredAgents(
     failing.filter(({ type }) => type === task.spec.type).map((each) => [each.agent, each]),
   );
   if (ofType.size === 0 || task.durable?.cleanup !== undefined) return [];
-  const errors = withoutLosses(failedAttemptsOf(task)).length;
+  const errors = withoutLosses(failedAttemptsOf(task));
   const isStepRetry =
     task.attempts.some(({ end }) => end === 'suspended') &&
     (task.cold?.failing ?? pausedStepsOf(task)[0]) !== undefined;
   // A waiting retry is kept from every failing agent, also after the one that failed it has recovered or gone.
   const isWaiting =
-    (isStepRetry || mayHoldRetry(state, task, errors, retriesLeftOf(task))) &&
+    (isStepRetry || mayHoldRetry(state, task, errors.length, retriesLeftOf(task))) &&
     able.some(({ id }) => !ofType.has(id));
   const hasUnexcluded = able.some(({ id }) => ofType.get(id)?.isExcluded !== true);
-  const awaitsAbsent =
-    (errors > 0 || isStepRetry) && !hasUnexcluded && absent.some(({ id }) => !ofType.has(id));
+  const hasFailedThere = isStepRetry || errors.some(({ agent }) => ofType.has(agent));
+  const awaitsAbsent = hasFailedThere && !hasUnexcluded && absent.some(({ id }) => !ofType.has(id));
   return [...ofType.values()]
     .filter(({ isExcluded }) => (isExcluded ? hasUnexcluded || awaitsAbsent : isWaiting))
     .map((each) => ({ ...each, awaitsAbsent }));
