@@ -68,9 +68,10 @@ export const exceptions: readonly TestException[] = [
   ...['cancellation', 'expiry'].map((cause): TestException => ({
     file: 'test/workflows/unfinished-cleanup.test.ts',
     test: `a cleanup that 'never runs' after the '${cause}' is reported`,
-    error: 'expected [] to deeply equal',
+    error: 'expected [ Array(1) ] to deeply equal [ StringMatching',
     kind: 'corrected result',
-    reason: 'A pause holds the cleanup, which now runs after the resume instead of being given up.',
+    reason:
+      'A pause holds the cleanup, which now runs after the resume instead of being given up. The leader warns of the hold, not of an unfinished cleanup.',
   })),
   {
     file: 'test/machines/records.test.ts',
