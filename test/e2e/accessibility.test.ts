@@ -116,6 +116,9 @@ describe.skipIf(hasNoBrowser)('console accessibility', () => {
   test('passes the accessibility checker in overlays', async () => {
     const page = await enter();
     await show(page, [task('invoice_8841.iso'), 'Why is it waiting?']);
+    // An overlay fades in. At this rate the check begins during the fade in every run, and not only on a fast machine.
+    const devTools = await page.context().newCDPSession(page);
+    await devTools.send('Animation.setPlaybackRate', { playbackRate: 0.05 });
     for (const [open, role, name] of [
       [() => page.getByRole('button', { name: 'Cancel', exact: true }).click(), 'alertdialog', /Cancel/],
       [() => page.keyboard.press('/'), 'dialog', 'Find'],

@@ -6,6 +6,14 @@ import type { Page } from 'playwright-core';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
+/** Resolves when every running animation that has an end has ended or been cancelled. */
+const animationsEnded = `Promise.allSettled(
+  document
+    .getAnimations()
+    .filter(({ playState, effect }) => playState === 'running' && effect.getComputedTiming().endTime < Infinity)
+    .map(({ finished }) => finished),
+).then(() => undefined)`;
+
 /** The page's violations, as `light: rule: element`. In dark mode only colours are checked again. */
 export async function faultsOn(page: Page): Promise<readonly string[]> {
   // A view that is still loading has no heading yet.
@@ -17,6 +25,8 @@ export async function faultsOn(page: Page): Promise<readonly string[]> {
     ['light', undefined],
   ] as const) {
     await page.emulateMedia({ colorScheme });
+    // Text that is fading in has a low contrast for a moment.
+    await page.evaluate(animationsEnded);
     const options = JSON.stringify({ runOnly, resultTypes: ['violations'] });
     const violations = await page.evaluate<Result[]>(
       `axe.run(document, ${options}).then((all) => all.violations)`,
