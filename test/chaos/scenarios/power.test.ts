@@ -11,6 +11,7 @@ import type { AgentProcess } from '../../support/agent-process.ts';
 import { startCluster, type ServerName } from '../../support/nats-cluster.ts';
 import { binary } from '../../support/nats-server.ts';
 import { makePoweredDisk, whyNoPoweredDisk } from '../../support/powered-disk.ts';
+import { until } from '../../support/until.ts';
 import { untilWhole } from './ledger-replicas.ts';
 import { expectEachOnce, isLong, keepWorking, withStage, type Scene } from './stage.ts';
 
@@ -22,6 +23,20 @@ const hasty = { appendResignReplicatedMs: 3_000 };
 async function pair(scene: Scene, replicas: 1 | 3): Promise<readonly AgentProcess[]> {
   const first = await scene.start({ id: 'first', priority: 3, replicas });
   return [first, await scene.start({ id: 'second', replicas })];
+}
+
+/**
+ * Stops the agents once each has read the entries that the ledger has now. A standby lags, most of all after a reconnection. If it has read
+ * none of the entries that are then lost, its state matches the shorter ledger, and it may lead.
+ */
+async function freezeWhenRead(
+  agents: readonly AgentProcess[],
+  { fleet }: Scene,
+  servers: string,
+): Promise<void> {
+  const { lastSequence } = await verifyLedger({ servers, fleet });
+  for (const agent of agents) await until(async () => ((await agent.copy())?.sequence ?? 0) >= lastSequence);
+  for (const agent of agents) agent.signal('SIGSTOP');
 }
 
 /** Checks that every agent exits with the reason, and leaves the ledger unchanged. */
@@ -69,7 +84,7 @@ test('agents detect a power cut on a server with default sync, and exit without 
   disk.sync();
   const { lastSequence } = await verifyLedger({ servers: server.url, fleet: scene.fleet });
   await work.goesOn(40);
-  for (const agent of agents) agent.signal('SIGSTOP');
+  await freezeWhenRead(agents, scene, server.url);
   const before = await verifyLedger({ servers: server.url, fleet: scene.fleet });
   await server.kill('SIGKILL');
   disk.cutPower();
@@ -92,7 +107,7 @@ test('agents detect a server restored from an older store, and exit without writ
   cpSync(now, older, { recursive: true });
   await server.restart();
   await work.goesOn();
-  for (const agent of agents) agent.signal('SIGSTOP');
+  await freezeWhenRead(agents, scene, server.url);
   await server.kill('SIGKILL');
   rmSync(now, { recursive: true });
   cpSync(older, now, { recursive: true });
