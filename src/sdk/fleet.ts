@@ -300,7 +300,7 @@ export class Fleet {
    * if the task has not failed, was not approved, has lost its name, or was ended by a stored failure, which needs `only`, `from` or `fresh`.
    * If its vote expired without a rejecting ballot, `askAgain` opens a new one.
    * With `skip` and `call` it drops one call of an actor in any open status, and throws `CONFLICT` if that call has ended.
-   * A daemon that is in its backoff starts at once.
+   * With `now`, a daemon that is in its backoff starts at once.
    */
   retry(id: string, options: RetryOptions = {}): Promise<void> {
     return taskCalls.retryTask(this.#session, id, options);

@@ -244,6 +244,7 @@ const withOwnSubject = {
     since: '0.1.0',
     newerFields: [
       askAgainField,
+      { field: 'now', since: '0.9.0', feature: "ending a daemon's backoff" },
       { field: 'call', since: '0.6.0', feature: 'dropping a call' },
       { field: 'only', since: '0.5.0', feature: 'a retry of only one step' },
       { field: 'dryRun', since: '0.5.0', feature: 'the dry run of a retry' },

@@ -23,6 +23,7 @@ test.each([
   ['retry', 'from dryRun', 'the dry run of a retry'],
   ['retry', 'dryRun only', 'a retry of only one step'],
   ['retry', 'dryRun call', 'dropping a call'],
+  ['retry', 'now', "ending a daemon's backoff"],
   ['delete', 'delete', 'deleting a task'],
   ['deleteMany', 'delete', 'deleting tasks in bulk'],
   ['instancePoll', 'waitMs', 'waiting for the snapshots of an instance'],

@@ -84,6 +84,21 @@ describe.skipIf(hasNoBrowser)('the task panel', () => {
     expect((await whole.json()).result.of.page).toHaveLength(420_000);
   });
 
+  test('Retry starts a daemon that is in its backoff', async () => {
+    const poll = ({ attempt }) => (attempt === 1 ? Promise.reject(new Error('offline')) : 'done');
+    await join({ id: 'poller', capabilities: ['poller'], tasks: { poll } });
+    const { task_id: id } = await call<{ task_id: string }>('tasks', {
+      task_type: 'poll',
+      required_capabilities: ['poller'],
+      daemon: true,
+      backoff: { first_ms: 600_000 },
+    });
+    await expect.poll(() => call(`tasks/${id}`)).toMatchObject({ status: 'scheduled' });
+    const panel = (await open(`#/tasks/${id}`)).getByRole('complementary');
+    await panel.getByRole('button', { name: 'Retry', exact: true }).click();
+    await panel.getByRole('heading', { name: 'Result' }).waitFor();
+  });
+
   test("an agent's panel names its tasks and warns before a drain, and a type's page repeats its attention", async () => {
     const watch = ({ payload }, { signal }) => {
       if (payload === 'fails') throw new Error('the lens is covered');

@@ -6,6 +6,28 @@ const tests = 'simulation/placement/daemons';
 export const daemons: readonly Mutant[] = [
   {
     rule: 'daemons',
+    breaks: 'a plain retry ends the backoff',
+    file: 'src/domain/tasks/retry-refusals.ts',
+    find: 'now === true && ',
+    replace: '',
+    tests: of(
+      'simulation/placement/daemon-retries',
+      'a watchdog that retries every few seconds and ignores CONFLICT leaves the backoff alone',
+    ),
+  },
+  {
+    rule: 'daemons',
+    breaks: 'a retry with now is ignored after a retry of the parent',
+    file: 'src/domain/tasks/decide-retry.ts',
+    find: ' && !endsBackoff',
+    replace: '',
+    tests: of(
+      'simulation/placement/daemon-retries',
+      '`now` also ends the backoff of a daemon that was retried with its parent',
+    ),
+  },
+  {
+    rule: 'daemons',
     breaks: 'a daemon that kills its process is sent from agent to agent',
     file: 'src/domain/placement/choice/failing/departures.ts',
     find: '!losses.some(hasDiedWithoutIt)',
@@ -64,8 +86,8 @@ export const daemons: readonly Mutant[] = [
     rule: 'daemons',
     breaks: 'an agent that ends daemons gets one after another',
     file: 'src/domain/placement/choice/failing/probation.ts',
-    find: 'record.latest.forbidsTrial?.() === true',
-    replace: 'false',
+    find: 'areBothDown ?',
+    replace: 'false ?',
     tests: of(tests, 'an agent that ends daemons by a final error gets two, and its share after a restart'),
   },
   {

@@ -77,6 +77,25 @@ def test_a_daemon_that_blocks_without_progress_starts_again(cluster, fleet):
     assert (first["end"], first["error"]["message"]) == ("timedOut", "reported no progress for 500 ms")
 
 
+def test_only_a_retry_with_now_ends_the_backoff(cluster, fleet):
+    app = conclave.App()
+
+    @app.task("daemon-backs-off")
+    def watch(ctx):
+        if ctx.attempt == 1:
+            raise OSError("offline")
+        return "started again"
+
+    with cluster.worker(app):
+        run = fleet.submit(watch, daemon=True, backoff=600)
+        until_status(run, "scheduled")
+        with pytest.raises(conclave.ConclaveError, match="`now`") as refusal:
+            run.retry()
+        assert refusal.value.code == "CONFLICT"
+        run.retry(now=True)
+        assert result(run) == "started again"
+
+
 def test_a_workflow_cannot_be_a_daemon(cluster, fleet):
     app = conclave.App()
 

@@ -27,6 +27,7 @@ interface Options extends Omit<TaskSelection, 'ids'> {
   readonly skip?: true;
   readonly call?: number;
   readonly askAgain?: true;
+  readonly now?: true;
 }
 
 const filters = ['status', ...taskFilterNames, 'all'] as const;
@@ -74,8 +75,8 @@ export function addRetry(program: Command): void {
     program,
     'retry',
     "retry one failed or diverged task, or all that match a filter; or drop an actor's call",
-    async ({ fleet, print, shared }, id, { fresh, from, only, skip, call, askAgain, dryRun }) => {
-      const request = { fresh, from, only, skip, call, askAgain };
+    async ({ fleet, print, shared }, id, { fresh, from, only, skip, call, askAgain, now, dryRun }) => {
+      const request = { fresh, from, only, skip, call, askAgain, now };
       const actor = (skip === true ? await actorLabelOf(fleet, id) : null) ?? `actor ${id}`;
       const { retryWarnings } = await import('../output/retry-warnings.ts');
       const warnings = call !== undefined ? [] : await retryWarnings(fleet, id, request, dryRun === true);
@@ -97,6 +98,7 @@ export function addRetry(program: Command): void {
     },
   )
     .option('--ask-again', 'open a new vote for each task whose vote expired without a rejecting ballot')
+    .option('--now', 'with an id: start a daemon that is in its backoff at once')
     .option('--fresh', 'with an id: discard its saved steps and cancel its open children')
     .option(
       '--from <step>',
@@ -181,7 +183,7 @@ function checkChoice(id: string | undefined, options: object): void {
     throw invalidField(first, 'selects many tasks and cannot be combined with a task id');
   if ('force' in options && 'dryRun' in options)
     throw invalidField('force', 'must not be given with --dry-run');
-  const single = ['force', 'fresh', 'from', 'only', 'skip', 'call'].find((key) => key in options);
+  const single = ['force', 'fresh', 'from', 'only', 'skip', 'call', 'now'].find((key) => key in options);
   if (id === undefined && single !== undefined)
     throw invalidField(single, 'applies to one task: pass its id instead of a filter');
   if (id === undefined && !filters.some((key) => key in options))

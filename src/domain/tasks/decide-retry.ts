@@ -32,7 +32,7 @@ import { isInBackoff } from './decide-daemons.ts';
 import { emitRetry, refusalOfReopening, reopenableVotesOf } from '../votes/ask-again.ts';
 import { hookWarningsOf } from './hook-retries.ts';
 
-/** The task gets a fresh retry budget, and a daemon in its backoff starts at once. Returns warnings. */
+/** The task gets a fresh retry budget. With `now`, a daemon in its backoff starts at once. Returns warnings. */
 export function decideRetry(
   context: DecisionContext,
   id: TaskId,
@@ -42,8 +42,10 @@ export function decideRetry(
   const task = requestedTask(state, id);
   if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
   const { from, only, fresh = false, skip = false } = request;
+  const endsBackoff = request.now === true && isInBackoff(task);
+  const isPlain = (from ?? only ?? request.call) === undefined && !fresh && !skip && !endsBackoff;
   // An operator who retries a parent and then its child has asked for nothing else.
-  if (isRetriedWithParent(task) && (from ?? only ?? request.call) === undefined && !fresh && !skip)
+  if (isRetriedWithParent(task) && isPlain)
     return accepted([`task ${id} has already been retried with its parent, and is ${task.status}`]);
   const refusal =
     refusalOfRetry(state, task, request) ??
@@ -54,7 +56,7 @@ export function decideRetry(
     const call = callToDrop(state, task, request.call);
     return call.kind === 'refused' ? call : decideDrop(context, task, call.value);
   }
-  if (isInBackoff(task)) {
+  if (endsBackoff) {
     context.emit({ type: 'task.due', id });
     return accepted([]);
   }

@@ -18,6 +18,8 @@ import { callLabel, currentCallOf } from '../workflows/current-call.ts';
 export interface RetryRequest extends Omit<Discards, 'dropped'>, AskAgain {
   /** With `skip`: the number of the actor's call that is dropped. */
   readonly call?: number;
+  /** Starts a daemon that is in its backoff. It is an option so that a watchdog's plain retries cannot defeat the backoff. */
+  readonly now?: boolean;
 }
 
 /** What must come back from the value stream before this retry: the core, or the saved values that become unread messages again. */
@@ -43,7 +45,7 @@ export function lackedByRetry(
 
 export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequest): Refusal | null {
   const { status, spec } = task;
-  const { from, only, fresh, skip, call } = request;
+  const { from, only, fresh, skip, call, now } = request;
   if (lackedByRetry(task, request) !== null)
     return refused('LIMIT_REACHED', `task ${spec.id} has just moved to the value stream; retry later`);
   if (call !== undefined) {
@@ -60,7 +62,13 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
       'fresh',
       'would discard the state of this actor; use `from` to repeat steps of its call, or `skip` to drop that call',
     );
-  if (isInBackoff(task) && (from ?? only) === undefined && fresh !== true && skip !== true) return null;
+  if (isInBackoff(task)) {
+    if (now === true && (from ?? only) === undefined && fresh !== true && skip !== true) return null;
+    return refused(
+      'CONFLICT',
+      `task ${spec.id} is ${status}; only a failed one can be retried; to end this daemon's backoff, retry it with \`now\` (\`--now\`) alone`,
+    );
+  }
   if (isDiverged(task) && (status === 'assigned' || status === 'running'))
     return refused('LIMIT_REACHED', `an agent is just trying diverged task ${spec.id}; retry later`);
   if (

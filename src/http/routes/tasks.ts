@@ -245,13 +245,13 @@ export function addDelete(app: FastifyInstance, { writes, reads, freshKey }: Bac
 }
 
 export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
-  const { fresh, from, only, skip, call, askAgain, dryRun } = RetrySchema.properties;
+  const { fresh, from, only, skip, call, askAgain, now, dryRun } = RetrySchema.properties;
   // Other fields are allowed, because earlier releases ignored the body.
   const body = {
     anyOf: [
       {
         type: 'object',
-        properties: { fresh, from, only, skip, call, ask_again: askAgain, dry_run: dryRun },
+        properties: { fresh, from, only, skip, call, ask_again: askAgain, now, dry_run: dryRun },
         additionalProperties: true,
       },
       { type: 'null' },
@@ -283,8 +283,9 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
         only: asked.only,
         skip: asked.skip,
         call: asked.call,
-        // An older leader rejects the field even if it is false.
+        // An older leader rejects these two fields even if they are false.
         askAgain: asked.ask_again === true || undefined,
+        now: asked.now === true || undefined,
         dryRun: asked.dry_run,
       });
       const { warnings, plan } = await writes

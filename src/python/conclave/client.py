@@ -276,10 +276,14 @@ class Run(Recipient, Generic[R]):
         fresh: bool = False,
         skip: bool = False,
         ask_again: bool = False,
+        now: bool = False,
         dry_run: bool = False,
     ) -> dict[str, Any]:
-        """Queues a failed or diverged task again. The reply may have `warnings`, and has the `plan` of a dry run."""
-        flags = {"fresh": fresh, "skip": skip, "askAgain": ask_again, "dryRun": dry_run}
+        """Queues a failed or diverged task again. The reply may have `warnings`, and has the `plan` of a dry run.
+
+        With `now`, a daemon that is in its backoff starts at once.
+        """
+        flags = {"fresh": fresh, "skip": skip, "askAgain": ask_again, "now": now, "dryRun": dry_run}
         options = {"only": only, "from": from_step} | flags
         given = {name: value for name, value in options.items() if value is not None and value is not False}
         return await self._api.call("retry", {"id": self.id, "key": random_id()} | given)

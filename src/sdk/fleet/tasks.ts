@@ -163,14 +163,16 @@ function askForRetry(
     skip: flag,
     call: true,
     askAgain: flag,
+    now: flag,
     onWarning: callback,
   });
-  const { fresh, from, only, skip, call, askAgain } = options;
+  const { fresh, from, only, skip, call, askAgain, now } = options;
   // An older leader rejects the fields that it does not know.
   const discards = {
     ...(fresh === true && { fresh }),
     ...(skip === true && { skip }),
     ...(askAgain === true && { askAgain }),
+    ...(now === true && { now }),
     ...given({ from, only, call }),
   };
   return caller.call('retry', { ...request, ...discards });

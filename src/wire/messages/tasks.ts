@@ -96,6 +96,7 @@ export const RetrySchema = Closed({
     }),
   ),
   askAgain,
+  now: Type.Optional(Type.Boolean({ description: 'start a daemon that is in its backoff at once' })),
   dryRun: Type.Optional(Type.Boolean({ description: 'change nothing, and answer with a plan' })),
   key,
 });

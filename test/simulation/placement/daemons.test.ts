@@ -91,7 +91,7 @@ describe('its life', () => {
     expect(spread()).toEqual({ b: 1 });
   });
 
-  test('a retry starts a daemon that is in its backoff, but not one that is delayed or running', async () => {
+  test('a retry with `now` starts a daemon that is in its backoff, but not one that is delayed or running', async () => {
     const { submit, pass, fleet, spread } = await scene('a', {
       body: ({ task, signal }) => (task.attempt === 1 ? offline() : aborted(signal)),
     });
@@ -99,12 +99,13 @@ describe('its life', () => {
     const [delayed] = await submit(1, { delayMs: 600_000 });
     await pass(1_000);
     await expect(fleet.retry(id, { fresh: true })).rejects.toMatchObject({ code: 'CONFLICT' });
-    expect(await fleet.planRetry(id)).toMatchObject({ repeats: [], warnings: [] });
-    await fleet.retry(id);
+    expect(await fleet.planRetry(id, { now: true })).toMatchObject({ repeats: [], warnings: [] });
+    await fleet.retry(id, { now: true });
     await pass(1_000);
     expect(spread()).toEqual({ a: 1 });
     for (const each of [id, delayed.id])
-      await expect(fleet.retry(each)).rejects.toMatchObject({ code: 'CONFLICT' });
+      for (const options of [{}, { now: true }])
+        await expect(fleet.retry(each, options)).rejects.toMatchObject({ code: 'CONFLICT' });
   });
 
   test('only a plain task without time limits can be a daemon', async () => {
@@ -721,7 +722,7 @@ describe('a higher version', () => {
     await fleet.lowerVersion('watch', 1);
     const [{ id }] = events('task.moving');
     expect((await fleet.explain(id)).text).not.toContain('lower-version');
-    await fleet.retry(id);
+    await fleet.retry(id, { now: true });
     await pass(1_000);
     expect(await fleet.task(id)).toMatchObject({ status: 'running' });
   });

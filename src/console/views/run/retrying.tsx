@@ -23,6 +23,7 @@ export interface Retry {
     readonly skip?: true;
     readonly call?: number;
     readonly ask_again?: true;
+    readonly now?: true;
   };
   /** Such as `Retry from ship`. */
   readonly name: string;

@@ -263,10 +263,11 @@ export function Actions({ task, workflow }: { readonly task: Task; readonly work
     });
   const isStopping = task.cleanup !== undefined || task.status === 'cancelling';
   const advice = task.retry_advice;
-  const retry = (): void => act(() => retryTask(task, { request: {}, name: `Retry ${titleOf(task)}` }));
+  const isInBackoff = task.daemon !== undefined && task.status === 'scheduled' && task.attempts.length > 0;
+  const retry = (): void =>
+    act(() => retryTask(task, { request: isInBackoff ? { now: true } : {}, name: `Retry ${titleOf(task)}` }));
   // Cancelling a failed task stops only its children, but it ends a failed actor.
   const isFailedActor = task.status === 'failed' && isActor(task);
-  const isInBackoff = task.daemon !== undefined && task.status === 'scheduled' && task.attempts.length > 0;
   const button = (how: Change, name: string, press: () => void, isLeading = false) =>
     (canChange(how, task.status) ||
       (how === 'retry' ? task.diverged !== undefined || isInBackoff : isFailedActor)) && (

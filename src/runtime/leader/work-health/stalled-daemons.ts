@@ -29,7 +29,9 @@ export function stalledDaemons(
   const { id, type, options } = worst.spec;
   const { text } = explain(state, worst, { ...facts, progress: null, pending: [], pendingTotal: 0 });
   const others = count === 1 ? '' : ` (${counted(count, 'daemon')} are down)`;
-  const hasten = isInBackoff(worst) ? `, and end its backoff with ${commandText(fleet, `retry ${id}`)}` : '';
+  const hasten = isInBackoff(worst)
+    ? `, and end its backoff with ${commandText(fleet, `retry ${id} --now`)}`
+    : '';
   return {
     subject: id,
     count,

@@ -1,0 +1,27 @@
+/** The option `now` of a retry, over HTTP and in the command. */
+import { expect, test } from 'vitest';
+import { conclave } from '../support/command.ts';
+import { root, withSites } from './site.ts';
+
+const start = withSites();
+
+test("only a retry with now ends a daemon's backoff", async () => {
+  const watch = ({ attempt }) => (attempt < 3 ? Promise.reject(new Error('offline')) : 'done');
+  const site = await start({ agents: [{ id: 'a', tasks: { watch } }] });
+  const { fleet } = site.agents[0];
+  const daemon = await fleet.submit({ type: 'watch', daemon: true, backoff: { firstMs: 600_000 } });
+  const backsOffAfter = (attempt) =>
+    expect.poll(() => fleet.task(daemon.id)).toMatchObject({ status: 'scheduled', attempt });
+  const post = (json) => site.call(`${root}/tasks/${daemon.id}/retry`, { json });
+  const run = (...words) => conclave(['retry', ...words, '--servers', site.servers, '--fleet', site.fleet]);
+
+  await backsOffAfter(1);
+  for (const json of [{}, { now: false }]) expect((await post(json)).status).toBe(409);
+  expect((await post({ now: true })).status).toBe(200);
+
+  await backsOffAfter(2);
+  expect((await run(daemon.id)).stderr).toContain('--now');
+  expect((await run('--all', '--now')).stderr).toContain('applies to one task');
+  expect((await run(daemon.id, '--now')).stdout).toContain('is queued for retry');
+  expect(await daemon.result()).toBe('done');
+});
