@@ -211,7 +211,6 @@ export type { ExactPlainTaskContext, PlainTaskContext } from './sdk/tasks/plain-
 export type { ExactContext } from './sdk/tasks/handler.ts';
 export type { ExactMethodContext } from './plain-actors/types.ts';
 export type { AskBallot } from './wire/messages/workflows.ts';
-// oxlint-disable-next-line typescript/no-deprecated -- Only the overload without `strict` is deprecated.
 export { declareActor, defineActor } from './plain-actors/declare.ts';
 export type {
   ActorDeclaration,

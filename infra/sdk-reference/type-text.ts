@@ -121,7 +121,10 @@ function fieldAt({ objectType, indexType }: ts.IndexedAccessTypeNode): ts.TypeEl
 
 function referenceCode(name: ts.Node, given: readonly ts.TypeNode[] = []): LinkedCode {
   const [first] = given;
-  if (first !== undefined && ['Readonly', 'NoInfer', 'WithOpenValues', 'Brand'].includes(name.getText()))
+  if (
+    first !== undefined &&
+    ['Readonly', 'NoInfer', 'WithOpenValues', 'WithStrict', 'Brand'].includes(name.getText())
+  )
     return typeCode(first);
   const symbol = checker.getSymbolAtLocation(name);
   const bound = symbol?.declarations?.find(ts.isTypeParameterDeclaration)?.constraint;

@@ -15,11 +15,10 @@ import type {
   MethodDeclarations,
 } from './declaration-types.ts';
 import { actorTypeOf, defineActor } from './define.ts';
-import type { ActorType, ActorValues, AnyCaller, HeardEvent } from './types.ts';
+import type { ActorType, ActorValues, AnyCaller, HeardEvent, WithStrict } from './types.ts';
 import type { HasTemporal, TemporalOption, ValuesOption } from '../values/codec.ts';
 
 // The built package loads this file when a program first needs either function.
-// oxlint-disable-next-line typescript/no-deprecated -- Only the overload without `strict` is deprecated.
 export { defineActor };
 
 type Defined = ActorType<object, object>;
@@ -36,46 +35,21 @@ export function declareActor<
   Caller = AnyCaller,
   Event = unknown,
   Temporal extends TemporalOption = undefined,
-  Strict extends boolean = true,
+  Strict extends boolean = false,
 >(
   type: string,
-  declaration: ActorDeclaration<State, Declared, Values, Caller, Event, Temporal> & {
-    readonly strict: Strict;
-  },
+  declaration: WithStrict<ActorDeclaration<State, Declared, Values, Caller, Event, Temporal>, Strict, Values>,
 ): DeclaredActor<
   State,
   DeclaredMethods<Declared, ActorValues<Values, Strict>, HasTemporal<Temporal>>,
   ImplementedMethods<State, Declared, ActorValues<Values, Strict>, Caller, Event, HasTemporal<Temporal>>,
   HeardEvent<Event, ActorValues<Values, Strict>, HasTemporal<Temporal>>
->;
-/**
- * The same without `strict`, which then is false.
- * @deprecated Add `strict: true` to a new type. To keep the behaviour of an existing type, add `strict: false`.
- */
-export function declareActor<
-  State extends object,
-  Declared extends MethodDeclarations,
-  Values extends ValuesOption = undefined,
-  Caller = AnyCaller,
-  Event = unknown,
-  Temporal extends TemporalOption = undefined,
-  // oxlint-disable-next-line no-unused-vars, typescript/no-unnecessary-type-parameters -- Overloads type a wrapper's parameters only if their type parameters are equal.
-  Strict extends boolean = true,
->(
-  type: string,
-  declaration: ActorDeclaration<State, Declared, Values, Caller, Event, Temporal>,
-): DeclaredActor<
-  State,
-  DeclaredMethods<Declared, Values, HasTemporal<Temporal>>,
-  ImplementedMethods<State, Declared, Values, Caller, Event, HasTemporal<Temporal>>,
-  HeardEvent<Event, Values, HasTemporal<Temporal>>
->;
-export function declareActor(type: string, declaration: object): unknown {
+> {
   const declared = Object.entries(methodsIn(declaration));
   const schemas = given(Object.fromEntries(declared.map(([name, { argument }]) => [name, argument])));
   const definedWith = (methodOf: (name: string, method: MethodDeclaration) => Method): Defined => {
     const methods = Object.fromEntries(declared.map(([name, method]) => [name, methodOf(name, method)]));
-    return actorTypeOf(type, { ...declaration, methods, schemas } as never);
+    return actorTypeOf(type, { ...declaration, methods, schemas });
   };
   const handle = (methods: unknown, options?: HandleOptions): ActorHandler<object, object> => {
     const actor = definedWith((name, method) => implementationOf(methods, name, method));
@@ -85,7 +59,7 @@ export function declareActor(type: string, declaration: object): unknown {
   const withoutCode = definedWith((name) => () => {
     throw invalidField(`methods.${name}`, `is only declared: use what handle(methods) of ${type} returns`);
   });
-  return { ...withoutCode, handle };
+  return { ...withoutCode, handle } as never;
 }
 
 /** Throws `INVALID`. `defineActor` checks the other options. */

@@ -28,6 +28,7 @@ import type {
   AnyCaller,
   ExactMethods,
   HeardEvent,
+  WithStrict,
 } from './types.ts';
 import { actorDefaults } from '../wire/messages/calls.ts';
 import { classesCheck, classesIn } from '../values/errors/error-class.ts';
@@ -63,12 +64,14 @@ export function defineActor<
   Caller = AnyCaller,
   Event = unknown,
   Temporal extends TemporalOption = undefined,
-  Strict extends boolean = true,
+  Strict extends boolean = false,
 >(
   type: string,
   // As the constraint of `Methods`, this would give them their context before the compiler has inferred `State` from `(name) => …`.
-  definition: WithOpenValues<ActorDefinition<State, Methods, Values, Caller, Event, Temporal>, Values> & {
-    readonly strict: Strict;
+  definition: WithOpenValues<
+    WithStrict<ActorDefinition<State, Methods, Values, Caller, Event, Temporal>, Strict, Values>,
+    Values
+  > & {
     readonly methods: ActorMethods<
       NoInfer<State>,
       ActorValues<Values, Strict>,
@@ -81,38 +84,8 @@ export function defineActor<
   State,
   [ActorValues<Values, Strict>] extends ['exact'] ? ExactMethods<Methods, HasTemporal<Temporal>> : Methods,
   HeardEvent<Event, ActorValues<Values, Strict>, HasTemporal<Temporal>>
->;
-/**
- * The same without `strict`, which then is false.
- * @deprecated Add `strict: true` to a new type. To keep the behaviour of an existing type, add `strict: false`.
- */
-export function defineActor<
-  State extends object,
-  Methods extends object,
-  Values extends ValuesOption = undefined,
-  Caller = AnyCaller,
-  Event = unknown,
-  Temporal extends TemporalOption = undefined,
-  // oxlint-disable-next-line no-unused-vars, typescript/no-unnecessary-type-parameters -- Overloads type a wrapper's parameters only if their type parameters are equal.
-  Strict extends boolean = true,
->(
-  type: string,
-  definition: WithOpenValues<ActorDefinition<State, Methods, Values, Caller, Event, Temporal>, Values> & {
-    readonly methods: ActorMethods<
-      NoInfer<State>,
-      Values,
-      NoInfer<Caller>,
-      NoInfer<Event>,
-      HasTemporal<Temporal>
-    >;
-  },
-): ActorType<
-  State,
-  [Values] extends ['exact'] ? ExactMethods<Methods, HasTemporal<Temporal>> : Methods,
-  HeardEvent<Event, Values, HasTemporal<Temporal>>
->;
-export function defineActor(type: string, definition: object): unknown {
-  return actorTypeOf(type, definition as AnyDefinition);
+> {
+  return actorTypeOf(type, definition) as never;
 }
 
 /** `defineActor` without its types. Throws `INVALID`. */

@@ -157,7 +157,22 @@ export type HeardEvent<Event, Values, KeepsTemporal = false> = [Values] extends 
   : Stored<Event>;
 
 /** The `values` of an actor, which `strict` makes exact unless they are given. */
-export type ActorValues<Values, Strict> = [Values, Strict] extends [undefined, true] ? 'exact' : Values;
+export type ActorValues<Values, Strict> = [Strict] extends [true]
+  ? [Values] extends [undefined]
+    ? 'exact'
+    : Values
+  : Values;
+
+/**
+ * The options of an actor, as a parameter that infers `Strict`. In a call like `defineActor<State, Methods>(type, definition)`, the
+ * compiler infers nothing, so `Strict` is false. A literal with `strict: true` is then an error, unless `Values` is given. `object` admits
+ * options whose type leaves `strict` open. `Parameters` does not get that case, because an interface cannot extend a union.
+ */
+export type WithStrict<Options, Strict, Values> = Omit<Options, 'strict'> &
+  (
+    | { readonly strict?: Strict | (Values extends string ? boolean : never) | undefined }
+    | (true extends Strict ? never : object)
+  );
 
 export interface ActorDefinition<
   State,

@@ -46,8 +46,6 @@ const waits =
   'step, sleep, call, ask, receive, accept, request, start, send, outcome, cancel, cancelReminder';
 
 test.each([
-  ["defineActor('a', { state, methods: { add: ({ state }) => state.count } })", 'defineActor'],
-  ["declareActor('a', { state, methods: { add: {} } })", 'declareActor'],
   [`defineTask('a').handle((_, { ${waits} }) => null)`, waits],
   [`defineTask('a', { values: 'exact' }).handle((_, { ${waits} }) => null)`, waits],
   ["defineTask('a').handle((_, context) => [context.step])", 'step'],
@@ -58,6 +56,8 @@ test.each([
 });
 
 test.each([
+  "defineActor('a', { state, methods: { add: ({ state }) => state.count } })",
+  "declareActor('a', { state, methods: { add: {} } })",
   "defineActor('a', { strict: true, state, methods: { add: ({ state, step }) => step('a', () => state.count) } })",
   "defineActor('a', { strict: false, state, methods: { add: ({ state }) => state.count } })",
   "declareActor('a', { strict: true, state, methods: { add: {} } }).handle({ add: ({ step }) => step('a', () => 1) })",
@@ -157,7 +157,6 @@ test('TypeScript 7 also strikes out the keys that a program has written', async 
     '3: quorum',
     '4: voters',
     '5: proxyAuthenticates',
-    '6: defineActor',
     '7: step',
   ]);
 });

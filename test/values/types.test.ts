@@ -90,6 +90,56 @@ test('a strict actor has exact values, unless it asks for JSON', () => {
   expectTypeOf(define).toBeFunction();
 });
 
+test('strict decides the values through a wrapper, and must agree with explicit type arguments', () => {
+  const logged =
+    <A extends unknown[], R>(f: (...a: A) => R) =>
+    (...a: A): R =>
+      f(...a);
+  const [state, methods] = [() => ({}), { read: () => new Date(0) }];
+  type Methods = typeof methods;
+  const define = (fleet: Fleet, strict: boolean) => {
+    const wrapped = logged(defineActor)('a', { strict: true, state, methods });
+    const exact = defineActor<object, Methods, 'exact'>('a', { strict: true, state, methods });
+    const json = defineActor<object, Methods, 'json'>('a', { strict: true, values: 'json', state, methods });
+    const lenient = defineActor<object, Methods>('a', { strict: false, state, methods });
+    const open = defineActor('a', { strict, state, methods });
+    expectTypeOf(fleet.actor(wrapped, 'one').call('read')).resolves.toEqualTypeOf<Date>();
+    expectTypeOf(fleet.actor(exact, 'one').call('read')).resolves.toEqualTypeOf<Date>();
+    for (const each of [json, lenient, open])
+      expectTypeOf(fleet.actor(each, 'one').call('read')).resolves.toBeString();
+    // @ts-expect-error Its results would be typed as JSON.
+    defineActor<object, Methods>('a', { strict: true, state, methods });
+    // @ts-expect-error Its results would be typed as JSON.
+    declareActor<object, Record<string, never>>('a', { strict: true, state, methods: {} });
+    // @ts-expect-error The option is misspelt.
+    defineActor('a', { strcit: true, state, methods });
+    // @ts-expect-error It must be a boolean.
+    defineActor('a', { strict: 'yes', state, methods });
+  };
+  expectTypeOf(define).toBeFunction();
+});
+
+test('a call takes a time or false as cleanupMs', () => {
+  const logged =
+    <A extends unknown[], R>(f: (...a: A) => R) =>
+    (...a: A): R =>
+      f(...a);
+  const define = (cleanupMs: number | false | undefined) => {
+    defineTask('a', { cleanupMs: false });
+    defineTask('a', { cleanupMs });
+    defineTask<number>('a', { cleanupMs: false });
+    defineWorkflow('a', { cleanupMs: false });
+    defineWorkflow('a', { cleanupMs });
+    defineWorkflow<number>('a', { cleanupMs: false });
+    logged(defineWorkflow)('a', { cleanupMs: false });
+    // @ts-expect-error It gives no time.
+    defineTask('a', { cleanupMs: true });
+    // @ts-expect-error A time is a number.
+    defineWorkflow('a', { cleanupMs: '1h' });
+  };
+  expectTypeOf(define).toBeFunction();
+});
+
 test('the option temporal keeps the types of its classes', () => {
   interface Instant {
     readonly [Symbol.toStringTag]: 'Temporal.Instant';

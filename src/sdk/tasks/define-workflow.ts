@@ -1,7 +1,13 @@
 /** `defineTask` with the defaults that suit a workflow. */
 import { checkObject } from '../../wire/validation/unknown-name.ts';
 import { withWorkflowDefaults } from '../options/step-defaults.ts';
-import { defineTask, type ExactTaskType, type JsonWorkflowType, type TaskTypeOptions } from './task-type.ts';
+import {
+  defineTask,
+  type CleanupOption,
+  type ExactTaskType,
+  type JsonWorkflowType,
+  type TaskTypeOptions,
+} from './task-type.ts';
 import type { HasTemporal, TemporalOption, ValuesOption } from '../../values/codec.ts';
 
 /**
@@ -24,6 +30,7 @@ export function defineWorkflow<
   Answers = unknown,
   Values extends ValuesOption = 'exact',
   Temporal extends TemporalOption = undefined,
+  Usage extends string = 'call',
 >(
   type: string,
   options: TaskTypeOptions<
@@ -36,7 +43,7 @@ export function defineWorkflow<
     Answers,
     Values,
     Temporal,
-    number | false
+    CleanupOption<Usage>
   > = {},
 ): [Values] extends ['json']
   ? JsonWorkflowType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers>

@@ -68,6 +68,17 @@ export interface TaskDefaults extends TaskOptions {
 /** An editor strikes out a deprecated key only if each case of a union has it. The key is optional, so any function fits. */
 type StruckDefaults = Pick<TaskDefaults, 'approval'>;
 
+/**
+ * `number | false` in a call, where `Usage` has its default. A type that is derived from the function, as by `Parameters`, gets the
+ * constraint `string` instead, so programs can read its `cleanupMs` as a number. The outer condition makes the compiler also use that
+ * constraint inside a wrapper of the type `typeof defineTask`.
+ */
+export type CleanupOption<Usage> = Usage extends unknown
+  ? string extends Usage
+    ? number
+    : number | false
+  : never;
+
 export interface TaskTypeOptions<
   PayloadInput,
   Payload,
@@ -292,6 +303,7 @@ export function defineTask<
   Answers = unknown,
   Values extends ValuesOption = undefined,
   Temporal extends TemporalOption = undefined,
+  Usage extends string = 'call',
 >(
   type: string,
   options: WithOpenValues<
@@ -305,7 +317,7 @@ export function defineTask<
       Answers,
       Values,
       Temporal,
-      number | false
+      CleanupOption<Usage>
     >,
     Values
   > = {},
