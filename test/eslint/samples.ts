@@ -50,11 +50,11 @@ const seen = [
   `joinFleet({ tasks: { order: ${handler} } })`,
   `joinFleet({ tasks: [{ type: 'order', handler: ${handler} }] })`,
   `const order = ${handler}; export const tasks = { order }`,
-  `defineActor('cart', { methods: { async pay({ step }) { ${lose()} } } })`,
-  `declareActor('cart', { methods: { pay: {} } }).handle({ async pay(c) { ${lose('c.step')} } })`,
+  `defineActor('cart', { strict: true, methods: { async pay({ step }) { ${lose()} } } })`,
+  `declareActor('cart', { strict: true, methods: { pay: {} } }).handle({ async pay(c) { ${lose('c.step')} } })`,
   `import { cart } from './cart.js'; cart.handle({ pay: (c) => c.step('a', () => { c.state.isPaid = true }) })`,
-  `const methods = { pay: async (c) => { ${lose('c.step')} } }; defineActor('cart', { methods })`,
-  `defineActor('cart', { methods: { pay: ({ state, step }) => step('a', () => { state.isPaid = true }) } })`,
+  `const methods = { pay: async (c) => { ${lose('c.step')} } }; defineActor('cart', { strict: true, methods })`,
+  `defineActor('cart', { strict: true, methods: { pay: ({ state, step }) => step('a', () => { state.isPaid = true }) } })`,
   `async function pay(order, s) { ${lose('s')} } defineTask('order').handle((task, { step }) => pay(task, step))`,
   `const pay = async (c) => { ${lose('c.step')} }; const run = (c) => pay(c); defineTask('order').handle((_, c) => run(c))`,
   `async function pay({ step }) { ${lose()} } defineTask('order').handle((task, { step }) => pay({ task, step }))`,
@@ -409,6 +409,21 @@ export const samples: readonly Sample[] = [
     ],
   ),
   ...modules(
+    ['no-implicit-strict'],
+    [
+      `declareActor('a', { state, methods: {} })`,
+      `import { defineActor as define } from 'conclave'; const definition = { state, methods }; define('a', definition)`,
+    ],
+  ),
+  ...modules(
+    [],
+    [
+      `declareActor('a', { strict: false, state, methods: {} })`,
+      `defineActor('a', { ...shared, methods })`,
+      `export const define = (definition) => defineActor('a', definition)`,
+    ],
+  ),
+  ...modules(
     ['no-skipped-cleanup'],
     [
       `defineWorkflow('a', { version: 2 }).handle(async (_, { step }) => { try { await step('a', a) } catch { await step('b', b) } })`,
@@ -423,7 +438,7 @@ export const samples: readonly Sample[] = [
       `defineWorkflow('a', { ...shared }).handle((_, { step }) => step('a', a).catch(() => step('b', b)))`,
       `defineWorkflow('a').handle(async (_, { step, sleep }) => { try { await step('a', a) } catch { await sleep('b', 1) } await step('c', c) })`,
       `defineWorkflow('a').handle((_, { step }) => step('a', () => a().catch(() => step('b', b))))`,
-      `defineActor('a', { methods: { pay: ({ step }) => step('a', a).catch(() => step('b', b)) } })`,
+      `defineActor('a', { strict: true, methods: { pay: ({ step }) => step('a', a).catch(() => step('b', b)) } })`,
       `defineTask('a').handle((_, context) => context.signal.aborted)`,
       `defineTask('a', { values: 'exact' }).handle(async (_, { step }) => (await step('a', a)) instanceof Date)`,
       `defineWorkflow('a').handle(async (_, { step }) => (await step('a', a)) === undefined)`,
