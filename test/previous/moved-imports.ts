@@ -5,6 +5,7 @@
  * Files in `src/python` are listed in the same way.
  */
 export const movedImports: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+  'src/cli/commands/tasks.ts': { 'src/cli/commands/task.ts': ['taskText'] },
   'src/domain/placement/pending-task.ts': {
     'src/domain/placement/eligibility/requirement.ts': ['requirementOf'],
   },

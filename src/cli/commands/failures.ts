@@ -15,7 +15,7 @@ import { withTaskFilters } from '../input/task-filter-options.ts';
 import { integer } from '../input/values.ts';
 import { ago, factsOf, tableOf, type Cell, type Fact } from '../output/output.ts';
 import { colors, paragraphs, type Printable } from '../output/styled.ts';
-import { describeError, taskText, thrownIn } from './tasks.ts';
+import { describeError, taskText, thrownIn } from './task.ts';
 
 export function addFailures(program: Command): void {
   withTaskFilters(program.command('failures'))

@@ -16,7 +16,7 @@ import { sharedOptionsOf, type SharedOptions } from '../input/shared-options.ts'
 import { idOrName, lookUpId } from '../input/task-argument.ts';
 import { integer, name, recordId, timestamp, withDate } from '../input/values.ts';
 import { statusText } from './status.ts';
-import { taskText } from './tasks.ts';
+import { taskText } from './task.ts';
 import { proposalOf } from '../../domain/fleet/event-table.ts';
 import { isRecordId } from '../../lib/parse/id.ts';
 import { removesTasks } from '../../domain/archive/moved-tasks.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { timeOfDayText } from '../../../src/cli/output/time-of-day.ts';
 import { statusText } from '../../../src/cli/commands/status.ts';
-import { taskText } from '../../../src/cli/commands/tasks.ts';
+import { taskText } from '../../../src/cli/commands/task.ts';
 import { logText } from '../../../src/cli/output/logger.ts';
 import { factsOf, tableOf } from '../../../src/cli/output/output.ts';
 import {
