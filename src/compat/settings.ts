@@ -43,6 +43,10 @@ const added = [
   'leadNearLedger',
   'limitGraceMs',
   'replacementsOvertake',
+  'cleanupsWait',
+  'canaryDaemons',
+  'daemonProbationMs',
+  'sourceWaitMs',
 ] as const;
 type Added = (typeof added)[number];
 

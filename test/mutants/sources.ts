@@ -159,6 +159,16 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     tests: of('sources/departures', 'the two minutes begin anew when a draining agent leaves'),
   },
   {
+    breaks: 'a source waits although the setting says otherwise',
+    file: 'src/domain/sources/departures.ts',
+    find: 'settings.sourceWaitMs',
+    replace: '120_000',
+    tests: of(
+      'compat/programs-0-8',
+      'with sourceWaitMs: 0, a rollback of a wider source cancels no paid order',
+    ),
+  },
+  {
     breaks: 'a new leader ends the wait before the wider version can join',
     file: 'src/domain/sources/departures.ts',
     find: 'Math.max(wait.until, leaderSince + REJOIN_MS)',

@@ -26,13 +26,6 @@ export const exceptions: readonly TestException[] = [
       'The former version still returns, but after two minutes, and the test waits for 100 s. Returning at once lost messages in a restart.',
   })),
   {
-    file: 'test/simulation/placement/daemons.test.ts',
-    test: 'balance > an agent that keeps daemons down by a higher version gets two, and its share after a restart',
-    error: 'expected { a: 11 } to deeply equal { a: 10 }',
-    kind: 'corrected result',
-    reason: 'A version that does not work now takes down one daemon instead of two.',
-  },
-  {
     file: 'test/ai/unfinished.test.ts',
     test: 'a hosted tool\'s approval > with the option undefined and the session {"history":[]}, ends the answer with error',
     error: "expected [ 'finish' ] to deeply equal [ 'error' ]",

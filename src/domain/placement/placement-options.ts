@@ -20,6 +20,12 @@ export interface PlacementOptions {
   readonly lastRetryWaits?: boolean;
   /** The setting of that name. Default: false. */
   readonly replacementsOvertake?: boolean | undefined;
+  /** The setting of that name. Default: true. */
+  readonly cleanupsWait?: boolean;
+  /** The setting of that name. Default: false. */
+  readonly canaryDaemons?: boolean;
+  /** The setting of that name, with its default. */
+  readonly daemonProbationMs?: number;
   /** The health that the agent reported, 0–1. Default 1. */
   readonly healthOf?: (id: AgentId) => number;
   /** Default: every agent can receive every task. Call `touch` when it changes. */
@@ -36,19 +42,16 @@ export interface PlacementOptions {
   readonly isUnreadable?: (task: Task) => boolean;
 }
 
-export function placementSettings({
-  excludeAfterFailures,
-  groupsShareSlots,
-  lastRetryWaits,
-  replacementsOvertake,
-}: Settings): Pick<
-  PlacementOptions,
-  'excludeAfterFailures' | 'groupsShareSlots' | 'lastRetryWaits' | 'replacementsOvertake'
-> {
+export function placementSettings(
+  settings: Settings,
+): Pick<PlacementOptions, keyof PlacementOptions & keyof Settings> {
   return {
-    excludeAfterFailures,
-    groupsShareSlots: groupsShareSlots === 1,
-    lastRetryWaits: lastRetryWaits === 1,
-    replacementsOvertake: replacementsOvertake === 1,
+    excludeAfterFailures: settings.excludeAfterFailures,
+    groupsShareSlots: settings.groupsShareSlots === 1,
+    lastRetryWaits: settings.lastRetryWaits === 1,
+    replacementsOvertake: settings.replacementsOvertake === 1,
+    cleanupsWait: settings.cleanupsWait === 1,
+    canaryDaemons: settings.canaryDaemons === 1,
+    daemonProbationMs: settings.daemonProbationMs,
   };
 }

@@ -80,6 +80,26 @@ export interface DescribedSettings {
    */
   readonly limitGraceMs: number;
   /**
+   * With `true` or 1, `cleanupMs` does not run out while a pause or a limit holds the cleanup. With `false` or 0, such a cleanup may
+   * be skipped. Default 1.
+   */
+  readonly cleanupsWait: number;
+  /**
+   * With `true` or 1, balance moves one daemon of a type to a higher version, and no other until that one has run for a minute.
+   * Default 0.
+   */
+  readonly canaryDaemons: number;
+  /**
+   * An agent that has failed or lost two moved daemons in a row gets the next one after this time. Each further failure quadruples
+   * it, up to eight hours. Default 60,000 ms.
+   */
+  readonly daemonProbationMs: number;
+  /**
+   * How long a source waits for the return of a version that has added subjects, before the former version reads again. May be 0.
+   * Default 120,000 ms.
+   */
+  readonly sourceWaitMs: number;
+  /**
    * Maximum size of a value in the ledger: a payload, a result, a message or a proposal's data. A larger one, other than a proposal's
    * data, goes to the value stream. Default 262,144 bytes.
    */

@@ -157,6 +157,26 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'How long accepted tasks wait for a limit to be corrected after it has fallen below their cost. They then fail. May be 0.',
   },
+  cleanupsWait: {
+    unit: 'switch',
+    reason:
+      'With `true` or 1, `cleanupMs` does not run out while a pause or a limit holds the cleanup. With `false` or 0, such a cleanup may be skipped.',
+  },
+  canaryDaemons: {
+    unit: 'switch',
+    reason:
+      'With `true` or 1, balance moves one daemon of a type to a higher version, and no other until that one has run for a minute.',
+  },
+  daemonProbationMs: {
+    unit: 'ms',
+    reason:
+      'An agent that has failed or lost two moved daemons in a row gets the next one after this time. Each further failure quadruples it, up to eight hours.',
+  },
+  sourceWaitMs: {
+    unit: 'ms',
+    reason:
+      'How long a source waits for the return of a version that has added subjects, before the former version reads again. May be 0.',
+  },
   payloadBytesMax: {
     unit: 'bytes',
     reason:

@@ -38,6 +38,10 @@ const defaults = {
   groupsShareSlots: 0,
   replacementsOvertake: 0,
   limitGraceMs: 600_000,
+  cleanupsWait: 1,
+  canaryDaemons: 0,
+  daemonProbationMs: 60_000,
+  sourceWaitMs: 120_000,
   payloadBytesMax: 262_144,
   valueBytesMax: VALUE_BYTES_MAX as number,
   valueStreamBytesMax: 4_294_967_296,
@@ -96,6 +100,8 @@ type Key = keyof Settings;
 const keys = Object.keys(defaultSettings) as Key[];
 /** Settings that may be 0, which means none or never. 0 has no meaning for any other setting. */
 export const mayBeZero: ReadonlySet<string> = new Set<Key>([
+  'canaryDaemons',
+  'cleanupsWait',
   'coldAfterMs',
   'excludeAfterFailures',
   'groupsShareSlots',
@@ -106,11 +112,14 @@ export const mayBeZero: ReadonlySet<string> = new Set<Key>([
   'maxRetries',
   'replacementsOvertake',
   'preemptMargin',
+  'sourceWaitMs',
   'warmBytesMax',
 ]);
 
 /** Settings that are on or off. They are given as `true` or `false`, and kept as 1 or 0, since programs take every setting for a number. */
 export const switches = [
+  'canaryDaemons',
+  'cleanupsWait',
   'groupsShareSlots',
   'lastRetryWaits',
   'leadNearLedger',

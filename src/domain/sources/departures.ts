@@ -15,7 +15,6 @@ import { takeBack } from '../tasks/decide-attempts.ts';
 import { ranVersion } from '../versions/task-versions.ts';
 import type { DepartureWait } from './sources-model.ts';
 
-const WAIT_MS = 120_000;
 /** No agent can join without a leader, so a wait does not end this soon after the start of a term. */
 const REJOIN_MS = 15_000;
 
@@ -30,7 +29,7 @@ export function decideDeparture(context: DecisionContext, task: Task, version: n
   const wait = wasDismissed(state, task, version)
     ? undefined
     : [...state.members.values()]
-        .flatMap((member) => waitFor(member, id, version) ?? [])
+        .flatMap((member) => waitFor(context, member, id, version) ?? [])
         .filter(({ until }) => until > at)
         .sort((a, b) => a.until - b.until)
         .at(-1);
@@ -43,7 +42,7 @@ export function reviewWait(context: DecisionContext, name: string): void {
   const { version, wait } = state.sources.get(name)?.departure ?? {};
   if (version === undefined || wait === undefined) return;
   const isBack = readersOf(state, name).some((each) => each.version >= version);
-  const current = isBack ? undefined : currentWait(state, name, version, wait);
+  const current = isBack ? undefined : currentWait(context, name, version, wait);
   if (current === undefined) endWait(context, name);
   else if (current.until !== wait.until)
     context.emit({ type: 'source.departed', id: name, version, wait: current });
@@ -84,19 +83,21 @@ function wasDismissed({ members, removed }: FleetState, task: Task, version: num
 }
 
 function currentWait(
-  { members, removed }: FleetState,
+  context: DecisionContext,
   name: string,
   version: number,
   wait: DepartureWait,
 ): DepartureWait | undefined {
+  const { members, removed } = context.state;
   const member = members.get(wait.agent);
-  if (member !== undefined) return waitFor(member, name, version);
+  if (member !== undefined) return waitFor(context, member, name, version);
   // An agent that has merely been forgotten may still return.
   return [...removed.values()].some(({ id }) => id === wait.agent) ? undefined : wait;
 }
 
 /** The wait for an agent that has this version and drains, has left or has died. One that has come back with other code is not awaited. */
 function waitFor(
+  { settings }: DecisionContext,
   { id, status, since, profile }: Member,
   name: string,
   version: number,
@@ -104,5 +105,5 @@ function waitFor(
   const code = profile.sources?.find((each) => each.name === name)?.code;
   const mayReturn =
     status !== 'alive' && profile.retired !== true && profile.slots > 0 && (code?.version ?? 0) >= version;
-  return mayReturn ? { agent: id, until: since + WAIT_MS } : undefined;
+  return mayReturn ? { agent: id, until: since + settings.sourceWaitMs } : undefined;
 }

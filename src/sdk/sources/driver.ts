@@ -112,7 +112,7 @@ class SourceDriver {
     const { departedVersion: version, awaitedAgent } = this.#run.stored;
     if (version === undefined) return;
     if (awaitedAgent !== undefined) {
-      const text = `version ${version} has added subjects, and its agent ${awaitedAgent} has up to two minutes to return`;
+      const text = `version ${version} has added subjects, and its agent ${awaitedAgent} may still return (sourceWaitMs)`;
       const isNearLimit = this.#cursor.watchLimits();
       while (!(await isNearLimit())) {
         await this.#condition.wait({ cause: 'version', text }, LIMIT_CHECK_MS);

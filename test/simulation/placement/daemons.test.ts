@@ -511,6 +511,8 @@ describe('leaving an agent', () => {
 });
 
 describe('balance', () => {
+  const longProbation = { settings: { daemonProbationMs: 600_000 } };
+
   test('new agents get their shares after 30 s, by the fewest moves, one at a time', async () => {
     const { submit, pass, join, spread, events, overlaps, ledger, starts } = await scene('a');
     await submit(12);
@@ -615,6 +617,7 @@ describe('balance', () => {
     let isBroken = true;
     const { submit, pass, join, events, spread } = await scene('a', {
       body: ({ agent, signal }) => (agent === 'bad' && isBroken ? offline() : aborted(signal)),
+      ...longProbation,
     });
     await submit(4);
     await join('bad');
@@ -632,7 +635,7 @@ describe('balance', () => {
   });
 
   test('an agent that keeps crashing after 45 s attracts working daemons only twice', async () => {
-    const { submit, pass, join, hostOf, events, spread } = await scene('a');
+    const { submit, pass, join, hostOf, events, spread } = await scene('a', longProbation);
     await submit(4);
     for (let i = 0; i < 4; i += 1) {
       await join('bad');
@@ -654,12 +657,13 @@ describe('balance', () => {
 });
 
 describe('a higher version', () => {
+  const canary = { settings: { canaryDaemons: true } };
   const second = defineTask('watch', { version: 2 });
   const works = (_, { signal }) => aborted(signal);
   const gone = () => Promise.reject(new DoNotRetry('bad credential'));
 
   test('gets one daemon, and the rest of its share once that one is stable', async () => {
-    const { submit, pass, join, events, spread } = await scene('a');
+    const { submit, pass, join, events, spread } = await scene('a', canary);
     await submit(6);
     await join('new', { tasks: [second.handle(works)] });
     await pass(200_000);
@@ -671,7 +675,7 @@ describe('a higher version', () => {
   });
 
   test('gets no further daemon while one is down on it, although another is stable there', async () => {
-    const { submit, pass, join, spread } = await scene('a');
+    const { submit, pass, join, spread } = await scene('a', canary);
     await submit(12);
     let starts = 0;
     const worksOnce = (task, context) => ((starts += 1) === 1 ? works(task, context) : gone());
@@ -684,7 +688,10 @@ describe('a higher version', () => {
     ['throws', offline],
     ['fails for good', gone],
   ])('that %s takes down one daemon, also under a new leader', async (_, fail) => {
-    const { submit, pass, join, spread, fleet, events } = await scene('a', { hubs: ['hub', 'spare'] });
+    const { submit, pass, join, spread, fleet, events } = await scene('a', {
+      ...canary,
+      hubs: ['hub', 'spare'],
+    });
     await submit(12, { backoff: { firstMs: 120_000 } });
     await join('new', { tasks: [second.handle(fail)] });
     await pass(900_000);
@@ -697,7 +704,7 @@ describe('a higher version', () => {
   });
 
   test('that has failed a daemon for good gets its share after a restart', async () => {
-    const { submit, pass, join, spread, agentOf } = await scene('a');
+    const { submit, pass, join, spread, agentOf } = await scene('a', canary);
     await submit(5);
     await join('new', { tasks: [second.handle(gone)] });
     await pass(100_000);
@@ -708,7 +715,7 @@ describe('a higher version', () => {
   });
 
   test('that keeps a daemon down is named in the status, and holds up no move to the former version', async () => {
-    const { submit, pass, join, spread, fleet, agentOf, events } = await scene('a');
+    const { submit, pass, join, spread, fleet, agentOf, events } = await scene('a', canary);
     await submit(5, { backoff: { firstMs: 600_000 } });
     await join('new', { tasks: [second.handle(offline)] });
     await pass(35_000);
@@ -729,6 +736,7 @@ describe('a higher version', () => {
 
   test('is not held up by a daemon that was failing before it got there', async () => {
     const { submit, pass, join, spread } = await scene('a', {
+      ...canary,
       body: ({ task, signal }) => (task.name === 'd1' ? offline() : aborted(signal)),
     });
     await submit(5, { backoff: { maxMs: 10_000 } });

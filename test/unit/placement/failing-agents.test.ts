@@ -451,7 +451,7 @@ describe('an exclusion', () => {
 describe('a probation', () => {
   const agent = { id: 'bad', incarnation: 'first' };
   function afterFailures(count, failure = {}) {
-    const probation = new Probation();
+    const probation = new Probation(600_000);
     for (let i = 0; i < count; i += 1) probation.failed(agent, 'watch', 0, failure);
     return probation;
   }

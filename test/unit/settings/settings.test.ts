@@ -38,6 +38,8 @@ describe('a value must be a number above 0', () => {
       (key) => !fieldsOf({ [key]: 0 }).includes(`settings.${key}`),
     );
     expect(zeroes.sort()).toEqual([
+      'canaryDaemons',
+      'cleanupsWait',
       'coldAfterMs',
       'excludeAfterFailures',
       'groupsShareSlots',
@@ -48,6 +50,7 @@ describe('a value must be a number above 0', () => {
       'maxRetries',
       'preemptMargin',
       'replacementsOvertake',
+      'sourceWaitMs',
       'warmBytesMax',
     ]);
   });

@@ -31,6 +31,7 @@ export class CleanupHolds {
   mayHaveCleanups = false;
   readonly #state: FleetState;
   readonly #admits: (task: Scoped) => boolean;
+  readonly #cleanupsWait: boolean;
   /** The tasks that are cleaning up, each with its keys in `#dependants`. */
   readonly #cleanups = new Map<TaskId, string[]>();
   /** The cleanups that depend on a task, by its id, or on a group of `#admitted`, by its key. */
@@ -39,10 +40,11 @@ export class CleanupHolds {
   readonly #admitted = new Map<string, Scoped>();
   readonly #toExamine = new Set<TaskId>();
 
-  /** `admits`: whether the limits have capacity for the task. */
-  constructor(state: FleetState, admits: (task: Scoped) => boolean) {
+  /** `admits`: whether the limits have capacity for the task. Without `cleanupsWait`, the holds of an earlier leader end, and none begins. */
+  constructor(state: FleetState, admits: (task: Scoped) => boolean, cleanupsWait: boolean) {
     this.#state = state;
     this.#admits = admits;
+    this.#cleanupsWait = cleanupsWait;
     // A task that is cleaning up is never compressed.
     for (const task of state.tasks.uncompressed()) if (isCleaningUp(task)) this.#follow(task.spec.id);
   }
@@ -84,7 +86,8 @@ export class CleanupHolds {
     const state = this.#state;
     const { id } = root.spec;
     this.#dependOn(id, id);
-    if (state.format < formatFor.heldCleanups || state.pauses.size + state.limits.size === 0) return null;
+    if (!this.#cleanupsWait || state.format < formatFor.heldCleanups) return null;
+    if (state.pauses.size + state.limits.size === 0) return null;
     let cause: CleanupHoldCause | null = null;
     // The loop also visits the tasks that it adds. Requests can form a cycle, which a set ends.
     const tasks = new Set([root]);

@@ -20,6 +20,8 @@ const REVIEW_MS = 1_000;
 const ASK_AGAIN_MS = 15_000;
 /** A vote may last a day for its people's sake. A voter that hangs must not hold its seat for half of that. */
 const PATIENCE_MS_MAX = 300_000;
+/** The time until an agent on probation gets its first trial of the seat. */
+const PROBATION_MS = 600_000;
 
 interface SeatingOptions extends Pick<ComposeOptions, 'state' | 'featuresOf' | 'maxPayloadOf'> {
   readonly clock: Clock;
@@ -55,7 +57,7 @@ export class Seating {
   readonly #panels = new Map<ProposalId, readonly OpenSeat[]>();
   readonly #timer: Timeout;
   /** By the name of the seat. */
-  readonly #probation = new Probation();
+  readonly #probation = new Probation(PROBATION_MS);
   #turn = 0;
 
   constructor(options: SeatingOptions) {

@@ -34,7 +34,7 @@ export class Daemons {
   readonly #state: FleetState;
   readonly #options: DaemonsOptions;
   readonly #index = new DaemonIndex();
-  readonly #upgrades = new UpgradeGate();
+  readonly #upgrades: UpgradeGate | null;
   /** The daemon that moves for balance, until its next attempt has started. */
   #moving: Task | undefined;
   /** The agent on which one slot is kept for it. */
@@ -48,6 +48,7 @@ export class Daemons {
     this.#state = state;
     this.#options = options;
     this.keptSlots = new KeptSlots(state, options);
+    this.#upgrades = options.canaryDaemons === true ? new UpgradeGate() : null;
   }
 
   get isEmpty(): boolean {
@@ -78,7 +79,7 @@ export class Daemons {
   }
 
   update(task: Task): void {
-    this.#upgrades.update(task);
+    this.#upgrades?.update(task);
     this.#index.update(task, this.#state.at);
     this.keptSlots.update(task);
     const to = task.daemon?.move?.to;
@@ -150,9 +151,15 @@ export class Daemons {
     probation.failed(agent, type, this.#state.at, {
       isLoss: attempt.end === 'lost',
       askedAt: attempt.assignedAt,
-      // After a final error, each trial could end one more daemon for good.
-      forbidsTrial: () => this.#state.tasks.peek(id)?.status === 'failed',
+      isStillDown: () => this.#isDownOrUnstable(id),
     });
+  }
+
+  /** After a final error, or on a higher version, a daemon cannot go back to a sound agent. Each trial could then take down one more. */
+  #isDownOrUnstable(id: TaskId): boolean {
+    const task = this.#state.tasks.peek(id);
+    if (task === undefined) return false;
+    return task.status === 'failed' || this.#index.down.has(id) || this.#index.young.has(task);
   }
 
   /** If the reserved agent can no longer take the daemon, it is placed like any other. */
@@ -192,7 +199,7 @@ export class Daemons {
 
   #rebalance(members: readonly Member[], now: number, { move }: DaemonActions): void {
     const { couldStart } = this.#options;
-    this.#upgrades.review(this.#state, now);
+    this.#upgrades?.review(this.#state, now);
     const rules: MoveRules = {
       members,
       isReady: (member) => readyAt(member) <= now,
@@ -217,7 +224,7 @@ export class Daemons {
       this.#nextAt = Math.min(this.#nextAt, trialAt);
       return false;
     }
-    if (this.#upgrades.bars(needs.requirement, slots.classes.of(id)?.ability)) return false;
+    if (this.#upgrades?.bars(needs.requirement, slots.classes.of(id)?.ability) === true) return false;
     if (slots.freeForDaemon(id, needs) !== undefined) return true;
     this.#awaited.set(id, needs);
     return false;

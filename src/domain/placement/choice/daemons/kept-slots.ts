@@ -28,6 +28,8 @@ const CONTESTED_PENALTY = 100;
 export interface DaemonsOptions extends AgeOptions {
   readonly avoidance: Avoidance;
   readonly slots: FreeSlots;
+  /** The setting of that name. */
+  readonly canaryDaemons?: boolean;
   /** False if a pause, a limit or the value stream would delay the task's next attempt. */
   readonly couldStart: (task: Task) => boolean;
 }

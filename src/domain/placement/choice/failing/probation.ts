@@ -4,13 +4,12 @@
  * Probation only ranks agents. It never makes work wait.
  */
 import { doubledMs } from '../../../../lib/backoff.ts';
-import { HOUR_MS, MINUTE_MS } from '../../../../lib/duration.ts';
+import { HOUR_MS } from '../../../../lib/duration.ts';
 import type { AgentId } from '../../../base/ids.ts';
 import type { Member } from '../../../base/state.ts';
 
 /** One failure may be the work's own, such as that of a camera which has just gone offline. */
 const FAILURES_MIN = 2;
-const FIRST_TRIAL_MS = 10 * MINUTE_MS;
 const TRIAL_MS_MAX = 8 * HOUR_MS;
 /** Beyond this many pairs of agent and kind, the one whose latest failure is oldest is forgotten. */
 const RECORDS_MAX = 10_000;
@@ -22,12 +21,13 @@ interface Failure {
   readonly isLoss?: boolean;
   /** When the agent got the work. If that was before its latest counted failure, one fault may explain both, and this one does not count. */
   readonly askedAt?: number;
-  /** While this holds, the agent gets no trial. */
-  readonly forbidsTrial?: () => boolean;
+  /** Whether the work has yet to recover. While that holds for both of its latest failures, the agent stays on probation, without a trial. */
+  readonly isStillDown?: () => boolean;
 }
 
 interface FailureRecord {
   latest: Failure & Process;
+  previous?: Failure;
   /** When the latest failure was counted. */
   failedAt: number;
   failures: number;
@@ -39,6 +39,11 @@ interface FailureRecord {
 
 export class Probation {
   readonly #records = new Map<string, FailureRecord>();
+  readonly #firstTrialMs: number;
+
+  constructor(firstTrialMs: number) {
+    this.#firstTrialMs = firstTrialMs;
+  }
 
   get isEmpty(): boolean {
     return this.#records.size === 0;
@@ -55,27 +60,29 @@ export class Probation {
       trialAt: 0,
     };
     if (failure.askedAt !== undefined && failure.askedAt <= record.failedAt) return;
+    if (record.failures > 0) record.previous = record.latest;
     record.latest = latest;
     record.failedAt = at;
     record.failures += 1;
     // Work that the agent got before its probation may still fail, and is no trial.
     if (record.isOnTrial) record.failedTrials += 1;
     record.isOnTrial = false;
-    record.trialAt = nextTrialAt(record, at);
-    this.succeeded(id, kind);
+    record.trialAt = this.#nextTrialAt(record, at);
+    this.#records.delete(keyOf(id, kind));
     if (this.#records.set(keyOf(id, kind), record).size > RECORDS_MAX)
       this.#records.delete(this.#records.keys().next().value as string);
   }
 
   succeeded(id: AgentId, kind: string): void {
-    this.#records.delete(keyOf(id, kind));
+    const record = this.#records.get(keyOf(id, kind));
+    if (record !== undefined && !areBothDown(record)) this.#records.delete(keyOf(id, kind));
   }
 
   /** Until this time the agent is chosen last, and then a trial is due. Negative infinity if it is not on probation. */
   trialAt(agent: Process, kind: string): number {
     const record = this.#recordOf(agent, kind);
     if (record === undefined || record.failures < FAILURES_MIN) return -Infinity;
-    return record.latest.forbidsTrial?.() === true ? Infinity : record.trialAt;
+    return areBothDown(record) ? Infinity : record.trialAt;
   }
 
   isChosenLast(agent: Process, kind: string, at: number): boolean {
@@ -87,7 +94,11 @@ export class Probation {
     const record = this.#recordOf(agent, kind);
     if (record === undefined || record.failures < FAILURES_MIN || record.trialAt > at) return;
     record.isOnTrial = true;
-    record.trialAt = nextTrialAt(record, at);
+    record.trialAt = this.#nextTrialAt(record, at);
+  }
+
+  #nextTrialAt({ failedTrials }: FailureRecord, now: number): number {
+    return now + doubledMs({ doublings: 2 * failedTrials, baseMs: this.#firstTrialMs, maxMs: TRIAL_MS_MAX });
   }
 
   #recordOf({ id, incarnation }: Process, kind: string): FailureRecord | undefined {
@@ -100,6 +111,6 @@ function keyOf(id: AgentId, kind: string): string {
   return `${id} ${kind}`;
 }
 
-function nextTrialAt({ failedTrials }: FailureRecord, now: number): number {
-  return now + doubledMs({ doublings: 2 * failedTrials, baseMs: FIRST_TRIAL_MS, maxMs: TRIAL_MS_MAX });
+function areBothDown({ latest, previous }: FailureRecord): boolean {
+  return latest.isStillDown?.() === true && previous?.isStillDown?.() === true;
 }

@@ -1,0 +1,150 @@
+/**
+ * Programs of 0.8.0 that meet a rule of a later release. Each expects what it got on 0.8.0. Where a setting is given, the default differs,
+ * because the former rule gave other programs a wrong result. The tests of that rule are in the folder of its feature.
+ */
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { defineSource, defineTask, defineWorkflow, DoNotRetry } from '../../src/index.ts';
+import { simulateFleet } from '../../src/simulation/index.ts';
+
+const MINUTE = 60_000;
+const log = { debug() {}, info() {}, warn() {}, error() {} };
+const times = (length, make) => Array.from({ length }, (_, i) => make(i));
+const aborted = (signal) => new Promise((resolve) => signal.addEventListener('abort', () => resolve(null)));
+
+async function site(settings = {}) {
+  const sim = simulateFleet({ seed: 1 });
+  onTestFinished(() => expect(sim.report().problems).toEqual([]));
+  const { fleet } = await sim.joinFleet({ id: 'leader', log, settings });
+  const join = (id, tasks) => sim.joinFleet({ id, log, electable: false, slots: 12, tasks });
+  return { ...sim, fleet, join };
+}
+
+describe('a script that waits for daemons to spread', () => {
+  async function cameras() {
+    const sim = await site();
+    const owners = new Map();
+    const join = (agent, { version = 1, open = () => undefined } = {}) =>
+      sim.join(agent, [
+        defineTask('watch', { version }).handle(async ({ name }, { signal }) => {
+          open();
+          owners.set(name, agent);
+          await aborted(signal);
+          owners.delete(name);
+        }),
+      ]);
+    await join('old');
+    await sim.fleet.submitMany(times(12, (i) => ({ type: 'watch', name: `camera-${i}`, daemon: true })));
+    await sim.pass(2 * MINUTE);
+    const on = (agent) => [...owners.values()].filter((each) => each === agent).length;
+    return { ...sim, join, on };
+  }
+
+  test('finds a higher version with its share after 40 s', async () => {
+    const { join, pass, on } = await cameras();
+    await join('new', { version: 2 });
+    await pass(40_000);
+    expect([on('old'), on('new')]).toEqual([6, 6]);
+  });
+
+  test('is not held up by one daemon that fails for good on that version', async () => {
+    const { join, pass, on } = await cameras();
+    let starts = 0;
+    const open = () => {
+      if ((starts += 1) === 1) throw new DoNotRetry('this camera has been removed');
+    };
+    await join('new', { version: 2, open });
+    await pass(40_000);
+    expect([on('old'), on('new')]).toEqual([6, 5]);
+  });
+
+  test.each([0, 1])('loses only two daemons to a version on which %d work', async (working) => {
+    const { join, pass, on } = await cameras();
+    let starts = 0;
+    const open = () => {
+      if ((starts += 1) > working) throw new Error('bad build');
+    };
+    await join('new', { version: 2, open });
+    await pass(12 * MINUTE);
+    expect([on('old'), on('new')]).toEqual([10 - working, working]);
+  });
+
+  test('ends within three minutes beside an agent that fails during its first', async () => {
+    const { join, pass, on, world } = await cameras();
+    const readyAt = world.now + MINUTE;
+    const open = () => {
+      if (world.now < readyAt) throw new Error('the driver is still loading');
+    };
+    await join('new', { open });
+    await pass(3 * MINUTE);
+    expect([on('old'), on('new')]).toEqual([6, 6]);
+  });
+
+  test('ends within three minutes after an agent has crashed twice and been repaired', async () => {
+    const { join, pass, on, hostOf } = await cameras();
+    for (let crash = 0; crash < 2; crash += 1) {
+      await join('new');
+      await pass(45_000);
+      hostOf('new').crash();
+    }
+    await join('new');
+    await pass(3 * MINUTE);
+    expect([on('old'), on('new')]).toEqual([6, 6]);
+  });
+});
+
+test('with sourceWaitMs: 0, a rollback of a wider source cancels no paid order', async () => {
+  const { fleet, join, pass, stream } = await site({ sourceWaitMs: 0 });
+  const order = defineWorkflow('order');
+  const handler = order.handle((_, { receive }) =>
+    receive('paid', { timeoutMs: MINUTE }).then(
+      (message) => (message ? 'shipped' : 'cancelled'),
+      () => 'cancelled',
+    ),
+  );
+  const route = ({ subject }) => ({
+    to: { type: order, name: subject.split('.')[2] },
+    message: { type: 'paid' },
+  });
+  const payments = (version, subjects) =>
+    defineSource('payments', { stream: 'PAYMENTS', version, subjects, route }).handle();
+  const events = stream('PAYMENTS');
+  await join('old', [handler, payments(1, ['payments.paid.*'])]);
+  await pass(5_000);
+  const canary = await join('new', [payments(2, ['payments.paid.*', 'payments.refunded.*'])]);
+  await pass(10_000);
+  await canary.leave();
+  const run = await fleet.submit(order, null, { name: 'o1' });
+  await pass(5_000);
+  events.publish('payments.paid.o1', null);
+  await pass(3 * MINUTE);
+  expect(await run.result()).toBe('shipped');
+});
+
+describe('with cleanupsWait: false, cleanupMs bounds the wait for a cancelled run', () => {
+  test.each([
+    ['a pause', (fleet) => fleet.pause('tenant:a')],
+    ['a used quota', (fleet) => fleet.limit('tenant:a', { starts: 1, perMs: 24 * 60 * MINUTE })],
+  ])('whose cleanup %s holds', async (_, hold) => {
+    const { fleet, join, pass } = await site({ cleanupsWait: false });
+    const order = defineWorkflow('order', { cleanupMs: MINUTE });
+    let releases = 0;
+    await join('worker', [
+      defineTask('mail').handle(() => null),
+      order.handle(async (__, { step, receive }) => {
+        try {
+          await receive('payment');
+        } finally {
+          await step('release', () => (releases += 1), { cancellable: false });
+        }
+      }),
+    ]);
+    const run = await fleet.submit(order, null, { group: 'tenant:a' });
+    await pass(5_000);
+    await hold(fleet);
+    await fleet.submit({ type: 'mail', group: 'tenant:a' });
+    await pass(1_000);
+    await run.cancel();
+    await pass(MINUTE + 5_000);
+    expect([(await fleet.task(run.id)).status, releases]).toEqual(['cancelled', 0]);
+  });
+});
