@@ -10,13 +10,6 @@ export const exceptions: readonly TestException[] = [
     reason:
       'Balance stops after two failed moves. It used to interrupt further working daemons until they had made a streak.',
   },
-  {
-    file: 'test/simulation/placement/daemons.test.ts',
-    test: 'balance > a broken agent interrupts too few daemons for a streak ever more rarely',
-    error: 'expected [ { a: 2 }, 6 ] to deeply equal [ { a: 2 }, 8 ]',
-    kind: 'corrected result',
-    reason: 'Each trial of the broken agent interrupts one daemon, and no longer both.',
-  },
   ...['leaves', 'crashes'].map((how): TestException => ({
     file: 'test/sources/deployments.test.ts',
     test: `a version that adds subjects takes over, and the former returns if it ${how}`,
