@@ -44,7 +44,7 @@ const added = [
   'limitGraceMs',
   'replacementsOvertake',
   'cleanupsWait',
-  'canaryDaemons',
+  'carefulBalance',
   'daemonProbationMs',
   'sourceWaitMs',
 ] as const;

@@ -20,8 +20,8 @@ async function site(settings = {}) {
 }
 
 describe('a script that waits for daemons to spread', () => {
-  async function cameras() {
-    const sim = await site();
+  async function cameras({ count = 12, settings = {} } = {}) {
+    const sim = await site(settings);
     const owners = new Map();
     const join = (agent, { version = 1, open = () => undefined } = {}) =>
       sim.join(agent, [
@@ -33,7 +33,7 @@ describe('a script that waits for daemons to spread', () => {
         }),
       ]);
     await join('old');
-    await sim.fleet.submitMany(times(12, (i) => ({ type: 'watch', name: `camera-${i}`, daemon: true })));
+    await sim.fleet.submitMany(times(count, (i) => ({ type: 'watch', name: `camera-${i}`, daemon: true })));
     await sim.pass(2 * MINUTE);
     const on = (agent) => [...owners.values()].filter((each) => each === agent).length;
     return { ...sim, join, on };
@@ -68,28 +68,50 @@ describe('a script that waits for daemons to spread', () => {
     expect([on('old'), on('new')]).toEqual([10 - working, working]);
   });
 
-  test('ends within three minutes beside an agent that fails during its first', async () => {
+  test.each([
+    [60, 100],
+    [90, 100],
+    [120, 170],
+  ])('finds an agent that fails for %d s with its share after %d s', async (failingSeconds, seconds) => {
     const { join, pass, on, world } = await cameras();
-    const readyAt = world.now + MINUTE;
+    const readyAt = world.now + failingSeconds * 1_000;
     const open = () => {
       if (world.now < readyAt) throw new Error('the driver is still loading');
     };
     await join('new', { open });
-    await pass(3 * MINUTE);
+    await pass(seconds * 1_000);
     expect([on('old'), on('new')]).toEqual([6, 6]);
   });
 
-  test('ends within three minutes after an agent has crashed twice and been repaired', async () => {
-    const { join, pass, on, hostOf } = await cameras();
-    for (let crash = 0; crash < 2; crash += 1) {
-      await join('new');
-      await pass(45_000);
-      hostOf('new').crash();
-    }
-    await join('new');
-    await pass(3 * MINUTE);
-    expect([on('old'), on('new')]).toEqual([6, 6]);
+  test('sees two daemons interrupted only once each by a broken agent', async () => {
+    const { join, pass } = await cameras({ count: 2 });
+    let interruptions = 0;
+    const open = () => {
+      interruptions += 1;
+      throw new Error('no driver');
+    };
+    await join('new', { open });
+    await pass(9 * MINUTE);
+    expect(interruptions).toBe(2);
   });
+
+  test.each([
+    [180, {}],
+    [40, { daemonProbationMs: 0 }],
+  ])(
+    'finds an agent that has crashed twice with its share after %d s, with %j',
+    async (seconds, settings) => {
+      const { join, pass, on, hostOf } = await cameras({ settings });
+      for (let crash = 0; crash < 2; crash += 1) {
+        await join('new');
+        await pass(45_000);
+        hostOf('new').crash();
+      }
+      await join('new');
+      await pass(seconds * 1_000);
+      expect([on('old'), on('new')]).toEqual([6, 6]);
+    },
+  );
 });
 
 test('with sourceWaitMs: 0, a rollback of a wider source cancels no paid order', async () => {

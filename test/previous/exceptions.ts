@@ -2,14 +2,6 @@
 import type { TestException } from './verdict.ts';
 
 export const exceptions: readonly TestException[] = [
-  {
-    file: 'test/simulation/placement/daemons.test.ts',
-    test: 'balance > a broken agent is excluded, and then gets no working daemon',
-    error: "expected '' to contain '`bad` is excluded'",
-    kind: 'corrected result',
-    reason:
-      'Balance stops after two failed moves. It used to interrupt further working daemons until they had made a streak.',
-  },
   ...['leaves', 'crashes'].map((how): TestException => ({
     file: 'test/sources/deployments.test.ts',
     test: `a version that adds subjects takes over, and the former returns if it ${how}`,

@@ -23,7 +23,7 @@ export interface PlacementOptions {
   /** The setting of that name. Default: true. */
   readonly cleanupsWait?: boolean;
   /** The setting of that name. Default: false. */
-  readonly canaryDaemons?: boolean;
+  readonly carefulBalance?: boolean;
   /** The setting of that name, with its default. */
   readonly daemonProbationMs?: number;
   /** The health that the agent reported, 0–1. Default 1. */
@@ -51,7 +51,7 @@ export function placementSettings(
     lastRetryWaits: settings.lastRetryWaits === 1,
     replacementsOvertake: settings.replacementsOvertake === 1,
     cleanupsWait: settings.cleanupsWait === 1,
-    canaryDaemons: settings.canaryDaemons === 1,
+    carefulBalance: settings.carefulBalance === 1,
     daemonProbationMs: settings.daemonProbationMs,
   };
 }

@@ -85,13 +85,13 @@ export interface DescribedSettings {
    */
   readonly cleanupsWait: number;
   /**
-   * With `true` or 1, balance moves one daemon of a type to a higher version, and no other until that one has run for a minute.
-   * Default 0.
+   * With `true` or 1, balance moves one daemon first, and waits until it is stable: to a higher version, and to an agent on which two
+   * have failed. Default 0.
    */
-  readonly canaryDaemons: number;
+  readonly carefulBalance: number;
   /**
-   * An agent that has failed or lost two moved daemons in a row gets the next one after this time. Each further failure quadruples
-   * it, up to eight hours. Default 60,000 ms.
+   * After an agent has lost two moved daemons, it gets no further one for at least this long. With `carefulBalance`, errors count
+   * too. May be 0. Default 60,000 ms.
    */
   readonly daemonProbationMs: number;
   /**

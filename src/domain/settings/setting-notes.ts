@@ -162,15 +162,15 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'With `true` or 1, `cleanupMs` does not run out while a pause or a limit holds the cleanup. With `false` or 0, such a cleanup may be skipped.',
   },
-  canaryDaemons: {
+  carefulBalance: {
     unit: 'switch',
     reason:
-      'With `true` or 1, balance moves one daemon of a type to a higher version, and no other until that one has run for a minute.',
+      'With `true` or 1, balance moves one daemon first, and waits until it is stable: to a higher version, and to an agent on which two have failed.',
   },
   daemonProbationMs: {
     unit: 'ms',
     reason:
-      'An agent that has failed or lost two moved daemons in a row gets the next one after this time. Each further failure quadruples it, up to eight hours.',
+      'After an agent has lost two moved daemons, it gets no further one for at least this long. With `carefulBalance`, errors count too. May be 0.',
   },
   sourceWaitMs: {
     unit: 'ms',

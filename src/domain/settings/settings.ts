@@ -39,7 +39,7 @@ const defaults = {
   replacementsOvertake: 0,
   limitGraceMs: 600_000,
   cleanupsWait: 1,
-  canaryDaemons: 0,
+  carefulBalance: 0,
   daemonProbationMs: 60_000,
   sourceWaitMs: 120_000,
   payloadBytesMax: 262_144,
@@ -100,9 +100,10 @@ type Key = keyof Settings;
 const keys = Object.keys(defaultSettings) as Key[];
 /** Settings that may be 0, which means none or never. 0 has no meaning for any other setting. */
 export const mayBeZero: ReadonlySet<string> = new Set<Key>([
-  'canaryDaemons',
+  'carefulBalance',
   'cleanupsWait',
   'coldAfterMs',
+  'daemonProbationMs',
   'excludeAfterFailures',
   'groupsShareSlots',
   'lastRetryWaits',
@@ -118,7 +119,7 @@ export const mayBeZero: ReadonlySet<string> = new Set<Key>([
 
 /** Settings that are on or off. They are given as `true` or `false`, and kept as 1 or 0, since programs take every setting for a number. */
 export const switches = [
-  'canaryDaemons',
+  'carefulBalance',
   'cleanupsWait',
   'groupsShareSlots',
   'lastRetryWaits',

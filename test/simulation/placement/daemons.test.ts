@@ -617,7 +617,7 @@ describe('balance', () => {
     let isBroken = true;
     const { submit, pass, join, events, spread } = await scene('a', {
       body: ({ agent, signal }) => (agent === 'bad' && isBroken ? offline() : aborted(signal)),
-      ...longProbation,
+      settings: { ...longProbation.settings, carefulBalance: true },
     });
     await submit(4);
     await join('bad');
@@ -657,7 +657,7 @@ describe('balance', () => {
 });
 
 describe('a higher version', () => {
-  const canary = { settings: { canaryDaemons: true } };
+  const canary = { settings: { carefulBalance: true } };
   const second = defineTask('watch', { version: 2 });
   const works = (_, { signal }) => aborted(signal);
   const gone = () => Promise.reject(new DoNotRetry('bad credential'));

@@ -450,16 +450,17 @@ describe('an exclusion', () => {
 
 describe('a probation', () => {
   const agent = { id: 'bad', incarnation: 'first' };
+  const error = { firstTrialMs: 600_000 };
   function afterFailures(count, failure = {}) {
-    const probation = new Probation(600_000);
-    for (let i = 0; i < count; i += 1) probation.failed(agent, 'watch', 0, failure);
+    const probation = new Probation();
+    for (let i = 0; i < count; i += 1) probation.failed(agent, 'watch', 0, { ...error, ...failure });
     return probation;
   }
 
   it('takes two failures in a row, of one kind of work', () => {
     const interrupted = afterFailures(1);
     interrupted.succeeded('bad', 'watch');
-    interrupted.failed(agent, 'watch', 0);
+    interrupted.failed(agent, 'watch', 0, error);
     const all = [afterFailures(1), interrupted, afterFailures(2)];
     expect(all.map((each) => each.isChosenLast(agent, 'watch', 0))).toEqual([false, false, true]);
     expect(afterFailures(2).isChosenLast(agent, 'other', 0)).toBe(false);
@@ -474,7 +475,7 @@ describe('a probation', () => {
       expect([isLast(at - 1), isLast(at)]).toEqual([true, false]);
       probation.assigned(agent, 'watch', at);
       expect(isLast(at)).toBe(true);
-      probation.failed(agent, 'watch', at);
+      probation.failed(agent, 'watch', at, error);
     }
   });
 

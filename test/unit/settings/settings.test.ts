@@ -38,9 +38,10 @@ describe('a value must be a number above 0', () => {
       (key) => !fieldsOf({ [key]: 0 }).includes(`settings.${key}`),
     );
     expect(zeroes.sort()).toEqual([
-      'canaryDaemons',
+      'carefulBalance',
       'cleanupsWait',
       'coldAfterMs',
+      'daemonProbationMs',
       'excludeAfterFailures',
       'groupsShareSlots',
       'lastRetryWaits',

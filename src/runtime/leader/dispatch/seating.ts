@@ -57,7 +57,7 @@ export class Seating {
   readonly #panels = new Map<ProposalId, readonly OpenSeat[]>();
   readonly #timer: Timeout;
   /** By the name of the seat. */
-  readonly #probation = new Probation(PROBATION_MS);
+  readonly #probation = new Probation();
   #turn = 0;
 
   constructor(options: SeatingOptions) {
@@ -177,7 +177,10 @@ export class Seating {
     if (voter !== undefined) this.#probation.succeeded(voter, seat.seat);
     for (const { askedAt, ...agent } of seat.overdue?.values() ?? [])
       if (agent.id !== voter)
-        this.#probation.failed(agent, seat.seat, this.#options.clock.now(), { askedAt });
+        this.#probation.failed(agent, seat.seat, this.#options.clock.now(), {
+          firstTrialMs: PROBATION_MS,
+          askedAt,
+        });
   }
 
   readonly #isOnProbation = (member: Member, { seat }: OpenSeat): boolean =>

@@ -20,7 +20,7 @@ export interface MoveRules {
   readonly members: readonly Member[];
   /** Called only for an agent that has less than its share. */
   readonly mayReceive: (member: Member, needs: QueueNeeds) => boolean;
-  readonly mayMove: (task: Task) => boolean;
+  readonly mayMove: (task: Task, to: Member) => boolean;
   /** False for an agent that has joined too recently. */
   readonly isReady: (member: Member) => boolean;
 }
@@ -36,7 +36,7 @@ export function nextMove(daemons: DaemonsOfType, rules: MoveRules): PlannedMove 
   if (bestMove(daemons, { ...rules, mayReceive }) === undefined) return undefined;
   const planned = { ...daemons, counts: new Map(daemons.counts), working: new Map(daemons.working) };
   const setAside = new Set<Task>();
-  const mayMove: MoveRules['mayMove'] = (task) => !setAside.has(task) && rules.mayMove(task);
+  const mayMove: MoveRules['mayMove'] = (task, to) => !setAside.has(task) && rules.mayMove(task, to);
   for (;;) {
     const move = bestMove(planned, { ...rules, mayMove });
     if (move === undefined || rules.isReady(move.to)) return move;
@@ -66,10 +66,18 @@ function bestMove({ counts, working, movable }: DaemonsOfType, rules: MoveRules)
       receivers =
         receivers?.filter(isLighter) ??
         lightestFirst.filter((each) => isLighter(each) && rules.mayReceive(each, needs));
-      const [to] = receivers;
-      const task = to && [...tasks].find(rules.mayMove);
-      if (to !== undefined && task !== undefined) [best, heaviest] = [{ task, from: donor.id, to }, weight];
+      const found = firstAllowed(tasks, receivers, rules);
+      if (found !== undefined) [best, heaviest] = [{ ...found, from: donor.id }, weight];
     }
   }
   return best;
+}
+
+function firstAllowed(
+  tasks: ReadonlySet<Task>,
+  receivers: readonly Member[],
+  { mayMove }: MoveRules,
+): Omit<PlannedMove, 'from'> | undefined {
+  for (const to of receivers) for (const task of tasks) if (mayMove(task, to)) return { task, to };
+  return undefined;
 }

@@ -7,12 +7,15 @@ import { STABLE_MS, type DaemonMove } from '../../../base/daemon.ts';
 import { memberOf, taskOf, type LedgerEvent } from '../../../base/events.ts';
 import type { AgentId, TaskId } from '../../../base/ids.ts';
 import { currentAttempt, type FleetState, type Member, type Task } from '../../../base/state.ts';
+import { defaultSettings } from '../../../settings/settings.ts';
 import { UPTIME_MS_MIN } from '../failing/departures.ts';
 import { failedAttemptsOf } from '../failing/outcomes.ts';
+import { noteProbe } from '../failing/streaks.ts';
 import { needsOf, type QueueNeeds } from '../../order/queues.ts';
 import { isLessLoaded, type FreeAgent } from '../free-agent.ts';
 import { nextMove, weightOf, type MoveRules } from './balance.ts';
 import { DaemonIndex } from './daemon-index.ts';
+import { hadMovedWorking, hasLatelyFailedOn } from './failed-moves.ts';
 import { KeptSlots, type DaemonsOptions } from './kept-slots.ts';
 import { UpgradeGate } from './upgrades.ts';
 
@@ -48,7 +51,7 @@ export class Daemons {
     this.#state = state;
     this.#options = options;
     this.keptSlots = new KeptSlots(state, options);
-    this.#upgrades = options.canaryDaemons === true ? new UpgradeGate() : null;
+    this.#upgrades = options.carefulBalance === true ? new UpgradeGate() : null;
   }
 
   get isEmpty(): boolean {
@@ -148,9 +151,14 @@ export class Daemons {
       event.type === 'task.attemptLost' ||
       (event.type === 'task.failed' && event.end !== null);
     if (!endsAttempt || failedAttemptsOf(task)[0] !== attempt || !hadMovedWorking(task)) return;
+    const { carefulBalance = false, daemonProbationMs = defaultSettings.daemonProbationMs } = this.#options;
+    const isLoss = attempt.end === 'lost';
+    // Streaks and `hasLatelyFailedOn` already slow the moves to an agent that throws errors. Neither counts losses.
+    const needsTrial = isLoss || carefulBalance;
     probation.failed(agent, type, this.#state.at, {
-      isLoss: attempt.end === 'lost',
-      askedAt: attempt.assignedAt,
+      isLoss,
+      firstTrialMs: needsTrial ? daemonProbationMs : 0,
+      ...(needsTrial && { askedAt: attempt.assignedAt }),
       isStillDown: () => this.#isDownOrUnstable(id),
     });
   }
@@ -183,7 +191,7 @@ export class Daemons {
     }
   }
 
-  /** A daemon does not complete, so a stable attempt is what ends its agent's streak of failures, and its probation. */
+  /** A daemon does not complete, so a stable attempt is what counts as a success of its agent. */
   #noteStable(now: number): void {
     for (const task of this.#index.young) {
       if (currentAttempt(task)?.awaitsProgress === true) continue;
@@ -198,27 +206,31 @@ export class Daemons {
   }
 
   #rebalance(members: readonly Member[], now: number, { move }: DaemonActions): void {
-    const { couldStart } = this.#options;
+    const { couldStart, avoidance } = this.#options;
     this.#upgrades?.review(this.#state, now);
     const rules: MoveRules = {
       members,
       isReady: (member) => readyAt(member) <= now,
       mayReceive: (member, needs) => this.#mayReceive(member, needs, now),
-      mayMove: couldStart,
+      mayMove: (task, to) => couldStart(task) && !hasLatelyFailedOn(task, to, now),
     };
-    for (const daemons of this.#index.types.values()) {
+    for (const [type, daemons] of this.#index.types) {
       const next = nextMove(daemons, rules);
       if (next === undefined) continue;
+      const streak = avoidance.memory.streaks.longOf(next.to.id, type);
+      if (streak !== undefined) noteProbe(streak, now);
       move(next.task, { cause: 'balance', to: next.to.id });
       return;
     }
   }
 
+  /** An agent with a streak of failures gets a working daemon only as a probe, and an excluded one never. */
   #mayReceive(member: Member, needs: QueueNeeds, now: number): boolean {
     const { id } = member;
     const { avoidance, slots } = this.#options;
     const { type } = needs.requirement;
     if (!slots.classes.isAble(id, needs) || avoidance.isExcluded(id, type)) return false;
+    if ((avoidance.memory.streaks.longOf(id, type)?.probeAt ?? now) > now) return false;
     const trialAt = avoidance.memory.probation.trialAt(member, type);
     if (trialAt > now) {
       this.#nextAt = Math.min(this.#nextAt, trialAt);
@@ -253,12 +265,4 @@ export class Daemons {
 /** An agent that crashes soon after each start must not attract working daemons. */
 function readyAt({ joinedAt }: Member): number {
   return joinedAt + UPTIME_MS_MIN;
-}
-
-/** Whether the daemon was working on another agent until it moved to that of its latest attempt. Call when that attempt has failed. */
-function hadMovedWorking({ attempts, failures, interruptions }: Task): boolean {
-  const [before, latest] = [attempts.at(-2), attempts.at(-1)];
-  const hasMoved = before?.end === 'returned' && before.startedAt !== null && before.agent !== latest?.agent;
-  // The counts include this failure, and a daemon that has been restarted once since it was stable still counts as working.
-  return hasMoved && failures + interruptions <= 2;
 }

@@ -14,6 +14,7 @@ import { RETRY_LATER } from '../../../capacity/capacity-wait.ts';
 import { canTake } from '../../eligibility/rules.ts';
 import { goesFirst, type AgeOptions } from '../../order/ages.ts';
 import { needsOf, type QueueNeeds } from '../../order/queues.ts';
+import type { PlacementOptions } from '../../placement-options.ts';
 import type { Avoidance } from '../failing/avoidance.ts';
 import type { Penalty } from '../free-agent.ts';
 import type { FreeSlots } from '../free-slots.ts';
@@ -25,11 +26,10 @@ const SAME_PRIORITY_MS = 5_000;
 const CONTESTED_PENALTY = 100;
 
 /** What the rules of daemons need of placement. */
-export interface DaemonsOptions extends AgeOptions {
+export interface DaemonsOptions
+  extends AgeOptions, Pick<PlacementOptions, 'carefulBalance' | 'daemonProbationMs'> {
   readonly avoidance: Avoidance;
   readonly slots: FreeSlots;
-  /** The setting of that name. */
-  readonly canaryDaemons?: boolean;
   /** False if a pause, a limit or the value stream would delay the task's next attempt. */
   readonly couldStart: (task: Task) => boolean;
 }

@@ -17,7 +17,6 @@ import { given } from '../../../base/fields.ts';
 import type { AgentId, TaskId } from '../../../base/ids.ts';
 import { isPresent, type Attempt, type FleetState, type Member, type Task } from '../../../base/state.ts';
 import type { PlacementOptions } from '../../placement-options.ts';
-import { defaultSettings } from '../../../settings/settings.ts';
 import { mustRunAlone } from '../../../tasks/running-alone.ts';
 import { canTake } from '../../eligibility/rules.ts';
 import { MAIN_LANE, needsOf, type InLane, type QueueNeeds } from '../../order/queues.ts';
@@ -48,7 +47,7 @@ const FAILURES_BEFORE_BARRED = 2;
 
 interface AvoidanceOptions extends Pick<
   PlacementOptions,
-  'healthOf' | 'excludeAfterFailures' | 'lastRetryWaits' | 'daemonProbationMs'
+  'healthOf' | 'excludeAfterFailures' | 'lastRetryWaits'
 > {
   readonly order: Pick<TaskOrder, 'queues' | 'update'>;
   readonly slots: FreeSlots;
@@ -77,8 +76,7 @@ export class Avoidance {
   constructor(state: FleetState, options: AvoidanceOptions) {
     this.#state = state;
     this.#options = options;
-    const { excludeAfterFailures = 0, daemonProbationMs = defaultSettings.daemonProbationMs } = options;
-    this.memory = new FailureMemory(state, excludeAfterFailures, daemonProbationMs);
+    this.memory = new FailureMemory(state, options.excludeAfterFailures ?? 0);
   }
 
   /** Ledger time of the next probe or end of a wait, or infinity. */

@@ -19,7 +19,7 @@ export class FailureMemory {
   readonly recentTypes = new RecentTypes();
   readonly departures = new Departures();
   /** By the type of the daemons. */
-  readonly probation: Probation;
+  readonly probation = new Probation();
   readonly streaks: Streaks;
   /** The tasks whose cleanup has begun since the last pass of placement. They may have to change their lane. */
   readonly newCleanups = new Set<TaskId>();
@@ -27,9 +27,8 @@ export class FailureMemory {
   /** False while `size` is known to be 0. The first record comes from `count`, `beginWait` or a saved value. */
   #mayHaveRecords = false;
 
-  constructor(state: FleetState, streakLength: number, probationMs: number) {
+  constructor(state: FleetState, streakLength: number) {
     this.#state = state;
-    this.probation = new Probation(probationMs);
     this.streaks = new Streaks(streakLength);
   }
 

@@ -17,6 +17,8 @@ const RECORDS_MAX = 10_000;
 type Process = Pick<Member, 'id' | 'incarnation'>;
 
 interface Failure {
+  /** The time until the first trial. With 0, the agent is on probation only while `isStillDown` holds. */
+  readonly firstTrialMs: number;
   /** The agent died or lost the work. A restart forgives only other failures. */
   readonly isLoss?: boolean;
   /** When the agent got the work. If that was before its latest counted failure, one fault may explain both, and this one does not count. */
@@ -39,17 +41,12 @@ interface FailureRecord {
 
 export class Probation {
   readonly #records = new Map<string, FailureRecord>();
-  readonly #firstTrialMs: number;
-
-  constructor(firstTrialMs: number) {
-    this.#firstTrialMs = firstTrialMs;
-  }
 
   get isEmpty(): boolean {
     return this.#records.size === 0;
   }
 
-  failed({ id, incarnation }: Process, kind: string, at: number, failure: Failure = {}): void {
+  failed({ id, incarnation }: Process, kind: string, at: number, failure: Failure): void {
     const latest = { ...failure, id, incarnation };
     const record = this.#recordOf(latest, kind) ?? {
       latest,
@@ -67,7 +64,7 @@ export class Probation {
     // Work that the agent got before its probation may still fail, and is no trial.
     if (record.isOnTrial) record.failedTrials += 1;
     record.isOnTrial = false;
-    record.trialAt = this.#nextTrialAt(record, at);
+    record.trialAt = nextTrialAt(record, at);
     this.#records.delete(keyOf(id, kind));
     if (this.#records.set(keyOf(id, kind), record).size > RECORDS_MAX)
       this.#records.delete(this.#records.keys().next().value as string);
@@ -93,12 +90,9 @@ export class Probation {
   assigned(agent: Process, kind: string, at: number): void {
     const record = this.#recordOf(agent, kind);
     if (record === undefined || record.failures < FAILURES_MIN || record.trialAt > at) return;
+    if (record.latest.firstTrialMs === 0) return;
     record.isOnTrial = true;
-    record.trialAt = this.#nextTrialAt(record, at);
-  }
-
-  #nextTrialAt({ failedTrials }: FailureRecord, now: number): number {
-    return now + doubledMs({ doublings: 2 * failedTrials, baseMs: this.#firstTrialMs, maxMs: TRIAL_MS_MAX });
+    record.trialAt = nextTrialAt(record, at);
   }
 
   #recordOf({ id, incarnation }: Process, kind: string): FailureRecord | undefined {
@@ -113,4 +107,8 @@ function keyOf(id: AgentId, kind: string): string {
 
 function areBothDown({ latest, previous }: FailureRecord): boolean {
   return latest.isStillDown?.() === true && previous?.isStillDown?.() === true;
+}
+
+function nextTrialAt({ latest, failedTrials }: FailureRecord, now: number): number {
+  return now + doubledMs({ doublings: 2 * failedTrials, baseMs: latest.firstTrialMs, maxMs: TRIAL_MS_MAX });
 }
