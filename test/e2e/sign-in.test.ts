@@ -281,12 +281,14 @@ describe.skipIf(hasNoBrowser)('behind a proxy that redirects', () => {
   test('a redirect from the API ends the sign-in', async () => {
     const page = await open('#/agents');
     await saysThat(page, /leads/);
-    await page.route('**/coordination/**', (route) =>
-      route.fulfill({ status: 302, headers: { location: '/login' } }),
-    );
+    // The open page refreshes by itself, and a redirect of that request would remove the link before the click.
+    await page.route('**/coordination/**', async (route) => {
+      const hasClicked = await page.evaluate(() => location.hash.startsWith('#/tasks'));
+      await (hasClicked ? route.fulfill({ status: 302, headers: { location: '/login' } }) : route.continue());
+    });
     await page.getByRole('link', { name: 'Tasks' }).click();
     await page.getByRole('heading', { name: 'Your sign-in has ended' }).waitFor();
-    await page.unrouteAll();
+    await page.unrouteAll({ behavior: 'wait' });
     await page.getByRole('button', { name: 'Sign in again' }).click();
     await page.getByRole('heading', { name: 'Tasks' }).waitFor({ state: 'attached' });
   });
