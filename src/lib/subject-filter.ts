@@ -33,3 +33,10 @@ export function commonFilter(a: string, b: string): string {
   const isOpen = left.length !== right.length || left.at(-1) === '>' || right.at(-1) === '>';
   return (isOpen ? tokens.with(-1, '>') : tokens).join('.');
 }
+
+/** The server refuses a filter that another one includes. */
+export function withoutCovered(subjects: readonly string[] = []): string[] {
+  return [...new Set(subjects)].filter(
+    (each) => !subjects.some((other) => other !== each && coversSubject(other, each)),
+  );
+}

@@ -114,10 +114,13 @@ describe('a script that waits for daemons to spread', () => {
   );
 });
 
-test('with sourceWaitMs: 0, a rollback of a wider source cancels no paid order', async () => {
-  const { fleet, join, pass, stream } = await site({ sourceWaitMs: 0 });
+test.each([
+  ['no message of an added subject', [], {}],
+  ['such a message and sourceWaitMs: 0', ['payments.refunded.o0'], { sourceWaitMs: 0 }],
+])('a rollback of a wider source cancels no paid order, with %s', async (_, earlier, settings) => {
+  const { fleet, join, pass, stream } = await site(settings);
   const order = defineWorkflow('order');
-  const handler = order.handle((_, { receive }) =>
+  const handler = order.handle((__, { receive }) =>
     receive('paid', { timeoutMs: MINUTE }).then(
       (message) => (message ? 'shipped' : 'cancelled'),
       () => 'cancelled',
@@ -137,7 +140,7 @@ test('with sourceWaitMs: 0, a rollback of a wider source cancels no paid order',
   await canary.leave();
   const run = await fleet.submit(order, null, { name: 'o1' });
   await pass(5_000);
-  events.publish('payments.paid.o1', null);
+  for (const subject of [...earlier, 'payments.paid.o1']) events.publish(subject, null);
   await pass(3 * MINUTE);
   expect(await run.result()).toBe('shipped');
 });

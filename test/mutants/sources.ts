@@ -153,10 +153,30 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'the former version reads while the wider one restarts',
-    file: 'src/sdk/sources/driver.ts',
-    find: 'while (!(await isNearLimit()))',
-    replace: 'while (false)',
+    file: 'src/domain/sources/departures.ts',
+    find: 'skipsAdded !== true || departure?.wait === undefined',
+    replace: 'true',
     tests: of('sources/departures', 'the two minutes begin anew when a draining agent leaves'),
+  },
+  {
+    breaks: "a commit of the former version's own subjects ends the wait",
+    file: 'src/domain/sources/missed-ranges.ts',
+    find: 'skipsAdded === false',
+    replace: 'false',
+    tests: of(
+      'sources/departures',
+      'the former version reads at once up to the first message of an added subject',
+    ),
+  },
+  {
+    breaks: 'a waiting source leaves its position among messages that the stream may drop',
+    file: 'src/sdk/sources/driver.ts',
+    find: ' > 0 || this.#isBeforeAdded',
+    replace: ' > 0',
+    tests: of(
+      'sources/departures',
+      'the former version reads at once up to the first message of an added subject',
+    ),
   },
   {
     breaks: 'a source waits although the setting says otherwise',
@@ -165,7 +185,7 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     replace: '120_000',
     tests: of(
       'compat/programs-0-8',
-      'with sourceWaitMs: 0, a rollback of a wider source cancels no paid order',
+      'a rollback of a wider source cancels no paid order, with such a message and sourceWaitMs: 0',
     ),
   },
   {

@@ -2,14 +2,6 @@
 import type { TestException } from './verdict.ts';
 
 export const exceptions: readonly TestException[] = [
-  ...['leaves', 'crashes'].map((how): TestException => ({
-    file: 'test/sources/deployments.test.ts',
-    test: `a version that adds subjects takes over, and the former returns if it ${how}`,
-    error: 'never true: () => source()?.position === position',
-    kind: 'corrected result',
-    reason:
-      'The former version still returns, but after two minutes, and the test waits for 100 s. Returning at once lost messages in a restart.',
-  })),
   {
     file: 'test/ai/unfinished.test.ts',
     test: 'a hosted tool\'s approval > with the option undefined and the session {"history":[]}, ends the answer with error',

@@ -11,7 +11,10 @@ import { PATIENCE_MS, patiently } from '../support/until.ts';
 const server = withServer();
 const HOUR_NANOS = 3_600e9;
 
-/** A fleet whose source waits for version 2, on a stream with this configuration that has 20 small messages, all of them read. */
+/**
+ * A fleet whose source has lost version 2, on a stream with this configuration that has 20 small messages, all of them read. `publish` uses
+ * the subject that only version 2 reads, unless it is given another.
+ */
 async function waiting(name, config, options, { onTestFinished }) {
   const connection = await connect({ servers: server().url });
   const agents = [];
@@ -21,9 +24,9 @@ async function waiting(name, config, options, { onTestFinished }) {
   });
   const { streams } = await connection.jetstreamManager({ timeout: PATIENCE_MS });
   await streams.add({ name, subjects: [`${name}.*`], storage: StorageType.Memory });
-  const publish = async (count, bytes = 1) => {
+  const publish = async (count, bytes = 1, subject = 'b') => {
     for (let i = 0; i < count; i += 1)
-      await connection.request(`${name}.a`, Buffer.alloc(bytes), { timeout: PATIENCE_MS });
+      await connection.request(`${name}.${subject}`, Buffer.alloc(bytes), { timeout: PATIENCE_MS });
   };
   const join = async (id, version, subject) => {
     const subjects = [`${name}.${subject}`];
@@ -41,7 +44,7 @@ async function waiting(name, config, options, { onTestFinished }) {
     agents.push(agent);
     return agent;
   };
-  await publish(20);
+  await publish(20, 1, 'a');
   const { fleet } = await join('old', 1, 'a');
   const shows = (expected) =>
     vi.waitFor(async () => expect((await fleet.status()).sources).toMatchObject([expected]), patiently);
@@ -50,13 +53,23 @@ async function waiting(name, config, options, { onTestFinished }) {
   await shows({ agent: 'canary', lag: 0 });
   await streams.update(name, config);
   await canary.leave();
-  await shows({ state: 'waiting', awaitedVersion: 2 });
-  return { publish, shows };
+  await shows({ agent: 'old', warnings: warned('version 2 have left') });
+  return { fleet, publish, shows };
 }
 
-const nearLimit = expect.arrayContaining([
-  expect.objectContaining({ text: expect.stringContaining('the stream is near a limit') }),
-]);
+const warned = (text) =>
+  expect.arrayContaining([expect.objectContaining({ text: expect.stringContaining(text) })]);
+const nearLimit = warned('the stream is near a limit');
+
+test.concurrent('the former version reads up to an added subject, and past it once the wait ends', async (context) => {
+  const { fleet, publish, shows } = await waiting('mixed', {}, {}, context);
+  await publish(3, 1, 'a');
+  await publish(1);
+  await publish(2, 1, 'a');
+  await shows({ state: 'waiting', awaitedVersion: 2, position: 23, lag: 3 });
+  await fleet.remove('canary');
+  await shows({ state: 'reading', position: 26, lag: 0, missed: [{ version: 2, first: 24, last: 26 }] });
+});
 
 test.concurrent.for([
   ['messages', { max_msgs: 20 }, 1],
@@ -67,7 +80,8 @@ test.concurrent.for([
   await publish(8, bytes);
   await shows({ state: 'waiting', position: 20, lag: 8 });
   await publish(3, bytes);
-  await shows({ position: 31, missed: [{ version: 2, first: 21, last: 31 }], warnings: nearLimit });
+  await publish(1, 1, 'a');
+  await shows({ position: 32, missed: [{ version: 2, first: 21, last: 32 }], warnings: nearLimit });
 });
 
 test.concurrent('the wait ends when an unread message grows old', async (context) => {

@@ -1,15 +1,17 @@
 /** A source whose wider version goes away: how long it waits, and what its status keeps of a fallback. */
+import { once } from 'node:events';
 import { expect, test } from 'vitest';
-import { sourceSite } from './support/source-site.ts';
+import { defineTask } from '../../src/index.ts';
+import { readings, sourceSite } from './support/source-site.ts';
 
 const narrow = { subjects: ['dev.a'] };
 const wide = { version: 2, subjects: ['dev.*'] };
 
 /** Version 2 has taken over on the agent `canary`, and has read sequence 2. */
-async function takenOver(settings = {}) {
+async function takenOver(settings = {}, ofOld = {}) {
   const site = await sourceSite({ settings });
   site.publish([1]);
-  const old = await site.reader(narrow);
+  const old = await site.reader(narrow, ofOld);
   await site.reaches(1);
   const canary = await site.reader(wide, { id: 'canary' });
   site.publish([2], 'dev.b');
@@ -40,6 +42,62 @@ test.each([
   expect([state, agent, missed, warnings]).toEqual(['reading', id, undefined, undefined]);
 });
 
+test('the former version reads at once up to the first message of an added subject', async () => {
+  const site = await takenOver();
+  await site.canary.leave();
+  site.publish([3, 4]);
+  await site.pass(2_000);
+  expect([await site.got(), (await site.shown()).state]).toEqual([[1, 3, 4], 'reading']);
+  site.publish([5]);
+  site.publish([5], 'other');
+  site.trade(6);
+  await site.pass(10_000);
+  expect([await site.got(), site.source().position]).toEqual([[1, 3, 4, 5], 6]);
+  await site.reader(wide, { id: 'canary' });
+  expect([await site.got(), await site.got('dev.b'), (await site.shown()).missed]).toEqual([
+    [1, 3, 4, 5, 6],
+    [2, 6],
+    undefined,
+  ]);
+});
+
+test('nothing counts as missed until a message of an added subject comes, even after the wait', async () => {
+  const site = await takenOver();
+  await site.canary.leave();
+  await site.pass(180_000);
+  site.publish([3]);
+  expect([await site.got(), (await site.shown()).missed]).toEqual([[1, 3], undefined]);
+  site.trade(4);
+  expect([await site.got(), (await site.shown()).missed]).toEqual([
+    [1, 3, 4],
+    [{ version: 2, first: 4, last: 5 }],
+  ]);
+});
+
+test('the end of the wait needs no free slot', async () => {
+  const busy = defineTask('busy').handle((_, { signal }) => once(signal, 'abort').then(() => null));
+  const site = await takenOver({}, { slots: 1, tasks: [readings(narrow).handle(), busy] });
+  await site.canary.leave();
+  site.trade(3);
+  await site.pass(5_000);
+  const { id } = await site.fleet.submit({ type: 'busy' });
+  await site.pass(120_000);
+  expect([(await site.fleet.task(id)).status, await site.got()]).toEqual(['running', [1, 3]]);
+});
+
+test('a paused source skips nothing when the wait ends', async () => {
+  const site = await takenOver();
+  await site.canary.leave();
+  site.trade(3);
+  await site.pass(5_000);
+  await site.fleet.pause('type:readings');
+  await site.pass(180_000);
+  await site.reader(wide, { id: 'canary' });
+  await site.fleet.resume('type:readings');
+  await site.reaches(4);
+  expect(await site.got('dev.b')).toEqual([2, 3]);
+});
+
 test('the status and explain tell of the wait, and the fleet stays healthy', async () => {
   const site = await takenOver();
   await site.canary.leave();
@@ -48,7 +106,7 @@ test('the status and explain tell of the wait, and the fleet stays healthy', asy
   const { health, sources } = await site.fleet.status();
   expect(health).toBe('healthy');
   expect(sources).toMatchObject([
-    { state: 'waiting', awaitedVersion: 2, lag: 1, remedy: expect.stringContaining('conclave remove') },
+    { state: 'waiting', awaitedVersion: 2, lag: 2, remedy: expect.stringContaining('conclave remove') },
   ]);
   expect((await site.fleet.explain(sources[0].task)).text).toMatch(/version 2 .* agent canary/);
 });

@@ -29,7 +29,6 @@ test.each(['leaves', 'crashes'])(
     if (how === 'leaves') await canary.leave();
     else site.hostOf('canary').crash();
     site.publish([4]);
-    await site.pass(120_000);
     await site.reaches(4);
     expect(site.warnings).toContainEqual(expect.stringMatching(/version 2 have left.*after sequence 3/));
     await site.reader(wide, { id: 'again' });

@@ -16,6 +16,7 @@ import { recipientOf, taskAt } from '../tasks/recipients.ts';
 import { planOf, submitOne } from '../tasks/submit-task.ts';
 import type { TaskRequest } from '../tasks/task-spec.ts';
 import { nameKeyOf } from '../workflows/names.ts';
+import { refusalOfSkip } from './departures.ts';
 import { refusalFields } from './source-problems.ts';
 import { continuesPosition, type SourceAdvance } from './sources-model.ts';
 import { formatFor } from '../base/format-table.ts';
@@ -41,6 +42,7 @@ export function refusalOfAdvance({ state }: DecisionContext, { spec }: Task, int
   // After a restore, an agent may have been assigned its attempt in a higher format than the fleet has now.
   const isStorable =
     (state.format >= formatFor.raftGroups || advance.group === undefined) &&
+    (state.format >= formatFor.sourceDepartures || advance.skipsAdded === undefined) &&
     (state.format >= formatFor.sourceOrigins ||
       (advance.origin ?? advance.lastRead ?? advance.skipped) === undefined);
   const continues = source?.task === spec.id && isStorable && continuesPosition(source, advance);
@@ -49,7 +51,7 @@ export function refusalOfAdvance({ state }: DecisionContext, { spec }: Task, int
       { field: refusalFields.moved, message: 'is not the stored position' },
     ]);
   const pause = pauseOfTask(state, spec);
-  if (pause === undefined) return null;
+  if (pause === undefined) return refusalOfSkip(source, advance);
   return refused('LIMIT_REACHED', `${pause.name} is paused`, [
     { field: refusalFields.paused, message: 'applies' },
   ]);

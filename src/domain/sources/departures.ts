@@ -1,19 +1,19 @@
 /**
  * What happens after the version that had taken a source over has gone: see `takeovers.ts`.
  *
- * Usually its agent only restarts, and the lower version would meanwhile pass over the added subjects for good. So the source waits. The
- * lower version gets the task all the same, because only an agent can see that the stream is about to drop unread messages. That attempt
- * reads nothing until then. In every other case the leader ends the wait, by taking the attempt back.
+ * Usually its agent only restarts, and the lower version would meanwhile pass over the added subjects for good. But the version may also
+ * have been rolled back. So the lower version reads on at once, as far as the first message of an added subject, and the source waits only
+ * there: the leader refuses the commit that would skip that message.
  */
-import type { DecisionContext } from '../base/decision.ts';
+import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import type { TimerSource } from '../base/feature.ts';
 import { given } from '../base/fields.ts';
 import { formatFor } from '../base/format-table.ts';
 import { readersOf } from '../base/source-readers.ts';
 import { currentAttempt, type FleetState, type Member, type Task } from '../base/state.ts';
-import { takeBack } from '../tasks/decide-attempts.ts';
 import { ranVersion } from '../versions/task-versions.ts';
-import type { DepartureWait } from './sources-model.ts';
+import { refusalFields } from './source-problems.ts';
+import type { DepartureWait, SourceAdvance, StoredSource } from './sources-model.ts';
 
 /** No agent can join without a leader, so a wait does not end this soon after the start of a term. */
 const REJOIN_MS = 15_000;
@@ -62,17 +62,18 @@ export const waitTimers: TimerSource = {
 };
 
 function endWait(context: DecisionContext, id: string): void {
-  const source = context.state.sources.get(id);
-  if (source?.departure?.wait === undefined) return;
-  const { takeover, departure } = source;
-  const { version } = departure;
-  context.emit({ type: 'source.departed', id, version });
-  const task = context.state.tasks.get(source.task);
-  if (task === undefined) return;
-  // The next attempt is the one that reads again, so it is the one that must warn.
-  const fallback = { version, attempt: task.attempt + 1 };
-  context.emit({ type: 'source.versioned', id, ...given({ takeover }), fallback });
-  if (currentAttempt(task)?.end === null) takeBack(context, task);
+  const { version, wait } = context.state.sources.get(id)?.departure ?? {};
+  if (version !== undefined && wait !== undefined) context.emit({ type: 'source.departed', id, version });
+}
+
+/** Why the commit may not skip a message of an added subject yet, or null. */
+export function refusalOfSkip({ departure }: StoredSource, { skipsAdded }: SourceAdvance): Refusal | null {
+  if (skipsAdded !== true || departure?.wait === undefined) return null;
+  return refused(
+    'LIMIT_REACHED',
+    `version ${departure.version} has added the subject of the next message, and its agent ${departure.wait.agent} may still return (sourceWaitMs)`,
+    [{ field: refusalFields.awaited, message: 'must wait' }],
+  );
 }
 
 /** Whether an operator has retired or removed the agent on which `version` last ran the task. */
@@ -103,7 +104,7 @@ function waitFor(
   version: number,
 ): DepartureWait | undefined {
   const code = profile.sources?.find((each) => each.name === name)?.code;
-  const mayReturn =
-    status !== 'alive' && profile.retired !== true && profile.slots > 0 && (code?.version ?? 0) >= version;
-  return mayReturn ? { agent: id, until: since + settings.sourceWaitMs } : undefined;
+  if (code === undefined || code.version < version) return undefined;
+  const mayReturn = status !== 'alive' && profile.retired !== true && profile.slots > 0;
+  return mayReturn ? { agent: id, until: since + settings.sourceWaitMs, subjects: code.subjects } : undefined;
 }

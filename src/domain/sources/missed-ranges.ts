@@ -7,13 +7,14 @@ const RANGES_MAX = 16;
 
 type Absence = Pick<StoredSource, 'departure' | 'missed'>;
 
-/** Both fields after a commit by version `committer`. Any commit ends the wait, since the source is reading again. */
+/** Both fields after a commit by version `committer`. A commit that may have skipped an added subject ends the wait. */
 export function absenceAfterCommit(
   { departure, missed }: Absence,
-  { after, position }: SourceAdvance,
+  { after, position, skipsAdded }: SourceAdvance,
   committer: number,
 ): Absence {
   if (departure === undefined || committer >= departure.version) return given({ missed });
+  if (skipsAdded === false) return { departure, ...given({ missed }) };
   const { version } = departure;
   // These commits pass no sequence: the first after a seek, and the one that moves to a copy of the stream.
   if (after === null || after === position) return { departure: { version }, ...given({ missed }) };

@@ -24,9 +24,13 @@ export const stopCodes = {
 } as const;
 export type StopCause = keyof typeof stopCodes;
 
-/** The field that the refusal of a commit names if the cause is a pause, or a position that is not the stored one. The message of `holder` is a task's id. */
+/**
+ * The field that the refusal of a commit names if the cause is a pause, the wait for a wider version, or a position that is not the stored
+ * one. The message of `holder` is a task's id.
+ */
 export const refusalFields = {
   paused: 'source.pause',
+  awaited: 'source.skipsAdded',
   moved: 'source.after',
   holder: 'source.holder',
 } as const;

@@ -37,11 +37,12 @@ export interface SourceVersions {
   readonly fallback?: { readonly version: number; readonly attempt: number };
 }
 
-/** The source reads nothing, because this agent may be restarting. */
+/** The source skips no message of `subjects`, because this agent, which reads them, may be restarting. */
 export interface DepartureWait {
   readonly agent: AgentId;
   /** Ledger time. */
   readonly until: number;
+  readonly subjects: readonly string[];
 }
 
 /** A version that had taken over has gone, and has committed nothing since: see `departures.ts`. */
@@ -104,6 +105,8 @@ export interface SourceAdvance {
   readonly skipped?: number;
   /** Format 9. */
   readonly group?: string;
+  /** Whether it passes a message of a subject that the awaited version has added. Absent if the agent does not look for those. Format 9. */
+  readonly skipsAdded?: boolean;
 }
 
 /** `id` is the source's name. The submission of its first task creates a source. */

@@ -2,7 +2,7 @@
  * Moves a source to a higher version that only adds subjects, since the lower one would pass over their messages for good.
  *
  * Such a takeover is provisional while agents of the former version remain: the source returns to them if the new ones leave, and
- * `departures.ts` decides how soon they read again. Afterwards the rule of all tasks applies, by which no lower version
+ * `departures.ts` decides how soon they skip the added subjects. Afterwards the rule of all tasks applies, by which no lower version
  * gets it.
  */
 import { coversSubject } from '../../lib/subject-filter.ts';

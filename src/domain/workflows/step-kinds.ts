@@ -138,7 +138,7 @@ export function isExtendedMarksRecord({ name, kind }: Parameters<typeof isValues
   return kind === recordKinds.part && name === '(extended marks)';
 }
 
-/** The part that a task saves if its type has `cleanupMs: false`. It changes no decision, and only keeps the leader from warning. */
+/** The part that a task saves if its type has `cleanup: false`. It changes no decision, and only keeps the leader from warning. */
 export const NO_CLEANUP_RECORD = '(no cleanup)';
 
 /** The value of a step's record before its outcome. The journal entry counts the tries that have failed. */

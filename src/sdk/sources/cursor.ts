@@ -14,6 +14,7 @@ import type {
   StreamBatch,
   StreamGap,
   UserStreamFacts,
+  UserStreamLimits,
   StreamMessage,
   StreamReader,
   StreamTrouble,
@@ -55,6 +56,7 @@ export class StreamCursor {
   /** The batch that was read to find the stream's start. */
   #early: StreamBatch | null = null;
   #countedAt = -Infinity;
+  #limitsAtOpen: UserStreamLimits | undefined;
 
   constructor(run: SourceRun, reader: StreamReader, condition: SourceCondition) {
     this.#run = run;
@@ -72,6 +74,7 @@ export class StreamCursor {
     const position = stored.position ?? definition.from;
     if (typeof position === 'number') this.scanned = position;
     const stream = await this.#describe();
+    this.#limitsAtOpen = stream.limits;
     for (const warning of streamWarnings(definition, stream)) this.#condition.caution(warning);
     if (position === 'first') this.scanned = await this.#start(stream);
     else if (position === 'new')
@@ -152,6 +155,7 @@ export class StreamCursor {
     const watch = new LimitWatch({
       gaps: this.#run.definition.gaps,
       scanned: this.scanned,
+      earlier: this.#limitsAtOpen,
       now: () => this.#run.attempt.now(),
       lastBefore: (ageMs) => this.#ask(() => this.#reader.lastBefore(ageMs)),
     });

@@ -4,7 +4,7 @@ import { isRecord } from '../../domain/base/fields.ts';
 import { isStreamName } from '../../domain/base/source.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
-import { coversSubject, isSubjectFilter } from '../../lib/subject-filter.ts';
+import { isSubjectFilter, withoutCovered } from '../../lib/subject-filter.ts';
 import { announcedSourceOf } from '../../wire/companion-types.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import { callback, positiveNumber } from '../options/option-values.ts';
@@ -88,11 +88,4 @@ function openConnection(given: unknown): string | null {
   return isRecord(given) && typeof given['subscribe'] === 'function' && typeof given['status'] === 'function'
     ? null
     : 'must be a NATS connection, as from `await connect()`';
-}
-
-/** The server refuses a filter that another one includes. */
-function withoutCovered(subjects: readonly string[] = []): string[] {
-  return [...new Set(subjects)].filter(
-    (each) => !subjects.some((other) => other !== each && coversSubject(other, each)),
-  );
 }

@@ -6,10 +6,11 @@
  */
 import { ConclaveError, errorKinds, type ErrorCode } from '../../domain/base/errors.ts';
 import { REFUSED_IN_ROW_MAX } from '../../domain/base/source.ts';
-import { refusalFields } from '../../domain/sources/source-problems.ts';
+import { refusalFields, type WaitCause } from '../../domain/sources/source-problems.ts';
 import type { MessageMark, SourceAdvance } from '../../domain/sources/sources-model.ts';
 import { present } from '../../lib/assert.ts';
 import type { StreamMessage } from '../../ports.ts';
+import { AwaitingReader } from './awaiting-reader.ts';
 import { BATCH_MESSAGES_MAX, batchOf, type RoutedBatch, type Routed } from './batches.ts';
 import { SourceCondition, type SourceRun } from './condition.ts';
 import { markOf, StreamCursor } from './cursor.ts';
@@ -30,17 +31,21 @@ const messageFaults: readonly ErrorCode[] = [
   'CONFLICT',
   'ALREADY_ENDED',
 ];
+const waitCauses = new Map<string | undefined, WaitCause>([
+  [refusalFields.paused, 'paused'],
+  [refusalFields.awaited, 'version'],
+]);
 
 /** Resolves only after the attempt has been handed back. */
 export async function runSource(run: SourceRun): Promise<void> {
-  const { definition, host, attempt, signal, stored } = run;
+  const { definition, attempt, signal, stored } = run;
   const condition = new SourceCondition(run);
   if (stored.stream !== null && stored.stream !== definition.stream)
     throw condition.stop(
       'otherStream',
       `the position belongs to stream ${stored.stream}, but the code names ${definition.stream}`,
     );
-  const reader = await host.openStream(definition);
+  const reader = await AwaitingReader.open(run);
   const leave = (): void => {
     condition.handBack();
     reader.close();
@@ -49,7 +54,7 @@ export async function runSource(run: SourceRun): Promise<void> {
   signal.addEventListener('abort', leave);
   if (signal.aborted) leave();
   try {
-    await new SourceDriver(run, new StreamCursor(run, reader, condition), condition).run();
+    await new SourceDriver(run, reader, condition).run();
   } catch (error) {
     if (!condition.isOver) throw error;
   } finally {
@@ -59,6 +64,7 @@ export async function runSource(run: SourceRun): Promise<void> {
 
 class SourceDriver {
   readonly #run: SourceRun;
+  readonly #reader: AwaitingReader;
   readonly #cursor: StreamCursor;
   readonly #condition: SourceCondition;
   /** Read and not yet committed, oldest first. */
@@ -70,9 +76,10 @@ class SourceDriver {
   #refusedInRow: number;
   #batchSize = BATCH_MESSAGES_MAX;
 
-  constructor(run: SourceRun, cursor: StreamCursor, condition: SourceCondition) {
+  constructor(run: SourceRun, reader: AwaitingReader, condition: SourceCondition) {
     this.#run = run;
-    this.#cursor = cursor;
+    this.#reader = reader;
+    this.#cursor = new StreamCursor(run, reader, condition);
     this.#condition = condition;
     this.#lastRead = run.stored.lastRead;
     this.#committedAt = run.attempt.now();
@@ -82,7 +89,7 @@ class SourceDriver {
   async run(): Promise<never> {
     const { attempt, definition } = this.#run;
     await this.#cursor.open();
-    await this.#fallBack();
+    this.#warnOfFallback();
     for (;;) {
       this.#condition.throwIfOver();
       if (this.#refusedInRow >= REFUSED_IN_ROW_MAX)
@@ -95,37 +102,51 @@ class SourceDriver {
         await this.#commit(
           batchOf(this.#routed.slice(0, this.#batchSize), this.#refusedInRow, attempt.changesBytesMax),
         );
-      else if (this.#isPositionDue)
-        await this.#commit({
-          starts: [],
-          sends: [],
-          count: 0,
-          position: this.#cursor.scanned,
-          refusedInRow: this.#refusedInRow,
-        });
+      else if (this.#isPositionDue) await this.#commit(this.#emptyBatch(this.#cursor.scanned));
+      else if (this.#isBeforeAdded) await this.#skipAdded();
       else for (const message of await this.#cursor.next()) this.#routed.push(await this.#route(message));
     }
   }
 
-  /** If a wider version has gone, waits for it as long as the stream allows. The leader usually ends the attempt before that. */
-  async #fallBack(): Promise<void> {
-    const { departedVersion: version, awaitedAgent } = this.#run.stored;
+  #warnOfFallback(): void {
+    const { departedVersion: version } = this.#run.stored;
     if (version === undefined) return;
-    if (awaitedAgent !== undefined) {
-      const text = `version ${version} has added subjects, and its agent ${awaitedAgent} may still return (sourceWaitMs)`;
-      const isNearLimit = this.#cursor.watchLimits();
-      while (!(await isNearLimit())) {
-        await this.#condition.wait({ cause: 'version', text }, LIMIT_CHECK_MS);
-        await this.#cursor.recount();
-        this.#noteLag();
-      }
-      this.#condition.progressed();
-    }
-    const cause = awaitedAgent === undefined ? '' : ' and the stream is near a limit';
+    const unless = this.#reader.isWide ? ' unless that version returns in time (sourceWaitMs)' : '';
     this.#condition.caution({
-      text: `the agents of version ${version} have left${cause}, so a lower version reads again after sequence ${this.#cursor.scanned}, and skips the subjects that version ${version} has added`,
+      text: `the agents of version ${version} have left, so a lower version reads again after sequence ${this.#cursor.scanned}, and skips the subjects that version ${version} has added${unless}`,
       remedy: `start an agent with version ${version}, and publish the skipped messages again`,
     });
+  }
+
+  /** Whether the next message has a subject that only the awaited wider version reads. */
+  get #isBeforeAdded(): boolean {
+    return this.#reader.isAdded(this.#cursor.scanned + 1);
+  }
+
+  /**
+   * Moves the position past that message. The leader refuses this while it waits for the wider version, and ends the attempt if that version
+   * returns. If the stream nears a limit first, the commit goes without `skipsAdded`, which makes the leader end its wait.
+   */
+  async #skipAdded(): Promise<void> {
+    const sequence = this.#cursor.scanned + 1;
+    const isNearLimit = this.#cursor.watchLimits();
+    while (this.#condition.position !== sequence) {
+      this.#condition.throwIfOver();
+      if (this.#reader.isWide && (await isNearLimit())) {
+        this.#reader.narrow();
+        this.#condition.caution({
+          text: `the stream is near a limit, so the source no longer waits for its wider version at sequence ${sequence}`,
+          remedy: 'let the stream keep its messages longer',
+        });
+      }
+      await this.#commit(this.#emptyBatch(sequence), true);
+    }
+    this.#reader.narrow();
+    this.#cursor.scanned = sequence;
+  }
+
+  #emptyBatch(position: number): RoutedBatch {
+    return { starts: [], sends: [], count: 0, position, refusedInRow: this.#refusedInRow };
   }
 
   get #isPositionDue(): boolean {
@@ -137,8 +158,9 @@ class SourceDriver {
     if (position === null || created !== known.created) return true;
     // So is its group, which a later attempt needs if the stream then has another leader.
     if (this.#group !== undefined && this.#group !== known.group) return true;
-    const hasSkipped = this.#cursor.skippedUpTo(scanned) > 0;
-    return scanned > position && (hasSkipped || attempt.now() - this.#committedAt >= UNMATCHED_MS);
+    // Before a wait, the position must not stay among older messages, which the stream may drop meanwhile.
+    const isUrgent = this.#cursor.skippedUpTo(scanned) > 0 || this.#isBeforeAdded;
+    return scanned > position && (isUrgent || attempt.now() - this.#committedAt >= UNMATCHED_MS);
   }
 
   /** The stream's Raft group, if the ledger can store it. */
@@ -183,7 +205,10 @@ class SourceDriver {
     };
   }
 
-  async #commit({ starts, sends, count, position, refusedInRow }: RoutedBatch): Promise<void> {
+  async #commit(
+    { starts, sends, count, position, refusedInRow }: RoutedBatch,
+    skipsAdded = false,
+  ): Promise<void> {
     const { attempt, definition } = this.#run;
     // An older leader would refuse the message for good. The source gets a new attempt when the format is raised.
     if (
@@ -201,6 +226,7 @@ class SourceDriver {
       created: this.#cursor.created,
       refusedInRow,
       ...this.#identityAfter(count, position),
+      ...(this.#reader.isWide && { skipsAdded }),
     };
     try {
       await attempt.commit({ source, starts, sends });
@@ -228,11 +254,10 @@ class SourceDriver {
     // A delayed copy of an earlier commit may have been stored after its refusal. The next attempt is told the position.
     if (field === refusalFields.moved) this.#condition.handBack();
     else if (errorKinds[error.code].isRetryable) {
-      await this.#condition.wait({
-        cause: field === refusalFields.paused ? 'paused' : 'full',
-        text: error.message,
-        heldBy: field === refusalFields.holder ? error.fields[0]?.message : undefined,
-      });
+      const cause = waitCauses.get(field) ?? 'full';
+      const heldBy = field === refusalFields.holder ? error.fields[0]?.message : undefined;
+      const maxMs = cause === 'version' ? LIMIT_CHECK_MS : undefined;
+      await this.#condition.wait({ cause, text: error.message, heldBy }, maxMs);
       await this.#cursor.recount();
       this.#noteLag();
     } else if (count === 0 || !messageFaults.includes(error.code)) throw error;

@@ -2,7 +2,7 @@
  * Tells a source that reads nothing when its stream comes close to dropping an unread message: when those messages have used half of one of
  * its limits. The other half leaves time to catch up. Messages of every subject count, since the loss of any of them stops the source.
  */
-import type { UserStreamFacts } from '../../ports.ts';
+import type { UserStreamFacts, UserStreamLimits } from '../../ports.ts';
 import type { SourceDefinition } from './types.ts';
 
 const USABLE_SHARE = 1 / 2;
@@ -13,6 +13,8 @@ interface WatchedSource {
   readonly gaps: SourceDefinition['gaps'];
   /** The last sequence that has been read. */
   readonly scanned: number;
+  /** As of a time before the unread messages came. */
+  readonly earlier: UserStreamLimits | undefined;
   readonly now: () => number;
   readonly lastBefore: (ageMs: number) => Promise<number>;
 }
@@ -20,11 +22,12 @@ interface WatchedSource {
 export class LimitWatch {
   readonly #source: WatchedSource;
   #ageCheckedAt = -Infinity;
-  /** The mean size of the stream's messages at the first look. */
+  /** The mean size of the stream's messages before the unread ones came, or else at the first look. */
   #formerMeanBytes: number | undefined;
 
   constructor(source: WatchedSource) {
     this.#source = source;
+    this.#formerMeanBytes = source.earlier && meanBytesIn(source.earlier);
   }
 
   async isNearLimit(stream: UserStreamFacts): Promise<boolean> {
@@ -32,7 +35,7 @@ export class LimitWatch {
     const { scanned, gaps } = this.#source;
     if (limits === undefined) return first > scanned + 1;
     const { messages, bytes, messagesMax = Infinity, bytesMax = Infinity, ageMsMax } = limits;
-    const meanBytes = bytes / Math.max(1, messages);
+    const meanBytes = meanBytesIn(limits);
     this.#formerMeanBytes ??= meanBytes;
     if (last <= scanned) return false;
     const unread = Math.min(last - scanned, messages);
@@ -54,4 +57,8 @@ export class LimitWatch {
     this.#ageCheckedAt = now();
     return (await lastBefore(ageMsMax * USABLE_SHARE)) > scanned;
   }
+}
+
+function meanBytesIn({ bytes, messages }: UserStreamLimits): number {
+  return bytes / Math.max(1, messages);
 }

@@ -27,8 +27,8 @@ export const AssignedSourceSchema = Type.Object({
       ...identityFields,
       /** The version that had taken over, and whose agents have left. */
       departedVersion: Type.Optional(Count),
-      /** The agent of that version which may return. This attempt reads only if the stream would otherwise drop messages. Format 9. */
-      awaitedAgent: Type.Optional(Type.String()),
+      /** The subjects of that version, if it may return. This attempt's commits then have `skipsAdded`. Format 9. */
+      awaitedSubjects: Type.Optional(Type.Array(Type.String())),
     }),
   ),
 });
@@ -43,6 +43,7 @@ export const SourceAdvanceSchema = Closed({
   refusedInRow: Count,
   ...identityFields,
   skipped: Type.Optional(Count),
+  skipsAdded: Type.Optional(Type.Boolean()),
 });
 
 const SourceWarningSchema = Type.Object({ text: Text(PROBLEM_TEXT_MAX), remedy: Text(PROBLEM_TEXT_MAX) });

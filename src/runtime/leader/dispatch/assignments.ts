@@ -154,9 +154,9 @@ function assignedSourceOf({ sources }: FleetState, task: Task, name: string): As
   if (source?.task !== task.spec.id) return { name };
   const { stream, created, position, since, refusedInRow, origin, lastRead, group, fallback, departure } =
     source;
-  const awaitedAgent = departure?.wait?.agent;
+  const awaitedSubjects = departure?.wait?.subjects.slice();
   const isFallback = fallback?.attempt === task.attempt && ranVersion(task) < fallback.version;
-  const departed = awaitedAgent === undefined ? (isFallback ? fallback : undefined) : departure;
+  const departed = awaitedSubjects === undefined ? (isFallback ? fallback : undefined) : departure;
   return {
     name,
     stored: {
@@ -165,7 +165,7 @@ function assignedSourceOf({ sources }: FleetState, task: Task, name: string): As
       position,
       since,
       refusedInRow,
-      ...given({ origin, lastRead, group, departedVersion: departed?.version, awaitedAgent }),
+      ...given({ origin, lastRead, group, departedVersion: departed?.version, awaitedSubjects }),
     },
   };
 }
