@@ -7,7 +7,7 @@ test('a crash during a publication tells the editor, and publishes nothing twice
   const simulation = simulateFleet({ seed: 1 });
   const publish = vi.fn((_article: unknown) => simulation.sleep(5_000));
   const tellEditor = vi.fn((_article: unknown) => null);
-  const handler = defineWorkflow('post', { cleanupMs: false }).handle(
+  const handler = defineWorkflow('post', { cleanup: false }).handle(
     async ({ payload: article }, { step }) => {
       try {
         await step('publish', () => publish(article), { atMostOnce: true });

@@ -43,7 +43,7 @@ const tools = {
 
 const conversation = defineWorkflow<ModelMessage[]>('chat', {
   replay: 'lenient',
-  cleanupMs: false,
+  cleanup: false,
   steps: { timeoutMs: 30_000 },
 });
 const support = conversation.handle(async ({ payload }, context) => {

@@ -89,3 +89,10 @@ test('cleanupMs is a number in options whose type is derived', () => {
   defineWorkflow('a', ofWorkflow);
   expect(times).toEqual([1, 2, 3, 4, 5]);
 });
+
+test('cleanupMs is also a number if the derived type has a type argument', () => {
+  type OfTask = NonNullable<Parameters<typeof defineTask<string>>[1]>;
+  type OfWorkflow = NonNullable<Parameters<typeof defineWorkflow<string>>[1]>;
+  const margin = ({ cleanupMs = 0 }: OfTask | OfWorkflow): number => cleanupMs + 1_000;
+  expect(margin({ cleanupMs: 1 })).toBe(1_001);
+});

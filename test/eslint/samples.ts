@@ -434,7 +434,7 @@ export const samples: readonly Sample[] = [
   ...modules(
     [],
     [
-      `defineWorkflow('a', { cleanupMs: false }).handle((_, { step }) => step('a', a).catch(() => step('b', b)))`,
+      `defineWorkflow('a', { cleanup: false }).handle((_, { step }) => step('a', a).catch(() => step('b', b)))`,
       `defineWorkflow('a', { ...shared }).handle((_, { step }) => step('a', a).catch(() => step('b', b)))`,
       `defineWorkflow('a').handle(async (_, { step, sleep }) => { try { await step('a', a) } catch { await sleep('b', 1) } await step('c', c) })`,
       `defineWorkflow('a').handle((_, { step }) => step('a', () => a().catch(() => step('b', b))))`,

@@ -61,7 +61,7 @@ test.each([
   "defineActor('a', { strict: true, state, methods: { add: ({ state, step }) => step('a', () => state.count) } })",
   "defineActor('a', { strict: false, state, methods: { add: ({ state }) => state.count } })",
   "declareActor('a', { strict: true, state, methods: { add: {} } }).handle({ add: ({ step }) => step('a', () => 1) })",
-  `defineWorkflow('a', { cleanupMs: false }).handle((_, { ${waits} }) => null)`,
+  `defineWorkflow('a', { cleanup: false }).handle((_, { ${waits} }) => null)`,
   `defineWorkflow('a', { values: 'json' }).handle((_, { ${waits} }) => null)`,
   "defineTask('a').handle((_, { save, saved, signal, log }) => save('a', 1), { onFailure: (_, { step }) => null })",
 ])('%s has nothing struck out', (code) => {

@@ -119,27 +119,6 @@ test('strict decides the values through a wrapper, and must agree with explicit 
   expectTypeOf(define).toBeFunction();
 });
 
-test('a call takes a time or false as cleanupMs', () => {
-  const logged =
-    <A extends unknown[], R>(f: (...a: A) => R) =>
-    (...a: A): R =>
-      f(...a);
-  const define = (cleanupMs: number | false | undefined) => {
-    defineTask('a', { cleanupMs: false });
-    defineTask('a', { cleanupMs });
-    defineTask<number>('a', { cleanupMs: false });
-    defineWorkflow('a', { cleanupMs: false });
-    defineWorkflow('a', { cleanupMs });
-    defineWorkflow<number>('a', { cleanupMs: false });
-    logged(defineWorkflow)('a', { cleanupMs: false });
-    // @ts-expect-error It gives no time.
-    defineTask('a', { cleanupMs: true });
-    // @ts-expect-error A time is a number.
-    defineWorkflow('a', { cleanupMs: '1h' });
-  };
-  expectTypeOf(define).toBeFunction();
-});
-
 test('the option temporal keeps the types of its classes', () => {
   interface Instant {
     readonly [Symbol.toStringTag]: 'Temporal.Instant';

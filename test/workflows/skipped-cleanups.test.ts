@@ -45,8 +45,8 @@ describe('the leader', () => {
   test.each([
     [undefined, 1],
     [false, 0],
-  ])('reads the steps of a cold run, with cleanupMs: %s', async (cleanupMs, count) => {
-    const order = defineWorkflow('order', { cleanupMs });
+  ])('reads the steps of a cold run, with cleanup: %s', async (cleanup, count) => {
+    const order = defineWorkflow('order', { cleanup });
     const { warnings, log } = warningLog(/cleanupMs/);
     const settings = { coldAfterMs: 1_000, warmBytes: 1, formatDelayMs: 1, cacheBytesMax: 1 };
     const { fleet, pass, state } = await valueFleet({ machines: [order.handle(paidOrder)], log, settings });
@@ -84,7 +84,7 @@ describe('the leader', () => {
 
   test.each([
     ['a time as cleanupMs', defineWorkflow('order', { cleanupMs: 60_000 }).handle(paidOrder)],
-    ['cleanupMs: false', defineWorkflow('order', { cleanupMs: false }).handle(paidOrder)],
+    ['cleanup: false', defineWorkflow('order', { cleanup: false }).handle(paidOrder)],
     [
       'no finished step',
       defineWorkflow('order').handle((_, { sleep, receive }) => sleep('a', 1).then(() => receive('b'))),
@@ -118,8 +118,8 @@ describe('the leader', () => {
   });
 });
 
-test('a run with cleanupMs: false replays, also on code without it, and in a fleet of an earlier format', async () => {
-  const order = defineWorkflow('order', { cleanupMs: false });
+test('a run with cleanup: false replays, also on code without it, and in a fleet of an earlier format', async () => {
+  const order = defineWorkflow('order', { cleanup: false });
   const { simulation, fleet } = await shopWith([order.handle(paidOrder)], { formatMax: 8 });
   const run = await fleet.submit(order);
   await simulation.pass(1_000);
@@ -156,3 +156,12 @@ test('the check lists the open runs that a new cleanupMs does not cover, and sta
   });
   expect(await fleet.check(before)).not.toHaveProperty('warnings');
 });
+
+test.each([{ cleanup: true }, { cleanup: 60_000 }, { cleanup: false, cleanupMs: 60_000 }])(
+  'a type with %j is refused',
+  (options) => {
+    expect(() => defineWorkflow('order', options)).toThrow(
+      expect.objectContaining({ code: 'INVALID', fields: [expect.objectContaining({ field: 'cleanup' })] }),
+    );
+  },
+);

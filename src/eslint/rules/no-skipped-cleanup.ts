@@ -10,7 +10,7 @@ export const noSkippedCleanup = ruleOf(
   'A step in a catch or finally needs cleanupMs',
   {
     skipped:
-      'A cancellation skips {{name}}, because its type has no `cleanupMs`. Give the type `cleanupMs` and this call `{ cancellable: false }`, or set `cleanupMs: false` if a cancellation has nothing to undo.',
+      'A cancellation skips {{name}}, because its type has no `cleanupMs`. Give the type `cleanupMs` and this call `{ cancellable: false }`, or set `cleanup: false` if a cancellation has nothing to undo.',
   },
   (workflows) =>
     workflows.reaches.flatMap(({ entry: { definition }, calls }) => {
@@ -22,7 +22,8 @@ export const noSkippedCleanup = ruleOf(
       )
         return [];
       const [, options] = definition.arguments;
-      if (options !== undefined && file.mayHave(options, 'cleanupMs')) return [];
+      if (options !== undefined && ['cleanupMs', 'cleanup'].some((name) => file.mayHave(options, name)))
+        return [];
       return calls
         .filter(
           ({ kind, call }) =>

@@ -16,7 +16,7 @@ export interface Definition extends ChangedCodeOptions {
   /** The type's expected errors. */
   readonly errors?: readonly ErrorClass[];
   readonly cleanupMs?: number | undefined;
-  /** The type has `cleanupMs: false`. */
+  /** The type has `cleanup: false`. */
   readonly needsNoCleanup?: boolean;
   readonly values?: 'exact' | undefined;
   readonly temporal?: TemporalOption;

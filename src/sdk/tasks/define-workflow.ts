@@ -1,22 +1,16 @@
 /** `defineTask` with the defaults that suit a workflow. */
 import { checkObject } from '../../wire/validation/unknown-name.ts';
 import { withWorkflowDefaults } from '../options/step-defaults.ts';
-import {
-  defineTask,
-  type CleanupOption,
-  type ExactTaskType,
-  type JsonWorkflowType,
-  type TaskTypeOptions,
-} from './task-type.ts';
+import { defineTask, type ExactTaskType, type JsonWorkflowType, type TaskTypeOptions } from './task-type.ts';
 import type { HasTemporal, TemporalOption, ValuesOption } from '../../values/codec.ts';
 
 /**
  * Defines a type of workflows. It is `defineTask` with other defaults: `replay` is `'strict'`, `values` is `'exact'`, and `steps` is
  * merged over `{ retries: 5, backoff: { firstMs: 4000 } }`. Give it `cleanupMs` if a cancellation must run its `catch` or `finally`, and
- * otherwise `cleanupMs: false`. Throws `INVALID`.
+ * otherwise `cleanup: false`. Throws `INVALID`.
  *
  * ```ts
- * const order = defineWorkflow('order', { payload: z.object({ cart: z.string() }), errors: { CardDeclined }, cleanupMs: false });
+ * const order = defineWorkflow('order', { payload: z.object({ cart: z.string() }), errors: { CardDeclined }, cleanup: false });
  * const handler = order.handle(async ({ payload }, { step }) => step('charge', () => charge(payload.cart, `charge-${payload.cart}`)));
  * ```
  */
@@ -30,7 +24,6 @@ export function defineWorkflow<
   Answers = unknown,
   Values extends ValuesOption = 'exact',
   Temporal extends TemporalOption = undefined,
-  Usage extends string = 'call',
 >(
   type: string,
   options: TaskTypeOptions<
@@ -42,8 +35,7 @@ export function defineWorkflow<
     Message,
     Answers,
     Values,
-    Temporal,
-    CleanupOption<Usage>
+    Temporal
   > = {},
 ): [Values] extends ['json']
   ? JsonWorkflowType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers>

@@ -68,17 +68,6 @@ export interface TaskDefaults extends TaskOptions {
 /** An editor strikes out a deprecated key only if each case of a union has it. The key is optional, so any function fits. */
 type StruckDefaults = Pick<TaskDefaults, 'approval'>;
 
-/**
- * `number | false` in a call, where `Usage` has its default. A type that is derived from the function, as by `Parameters`, gets the
- * constraint `string` instead, so programs can read its `cleanupMs` as a number. The outer condition makes the compiler also use that
- * constraint inside a wrapper of the type `typeof defineTask`.
- */
-export type CleanupOption<Usage> = Usage extends unknown
-  ? string extends Usage
-    ? number
-    : number | false
-  : never;
-
 export interface TaskTypeOptions<
   PayloadInput,
   Payload,
@@ -89,7 +78,6 @@ export interface TaskTypeOptions<
   Answers = unknown,
   Values extends ValuesOption = ValuesOption,
   Temporal extends TemporalOption = undefined,
-  Cleanup extends number | false = number,
 > {
   /**
    * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
@@ -125,10 +113,14 @@ export interface TaskTypeOptions<
   readonly answers?: (Answers & AnswerSchemas) | undefined;
   /**
    * Makes a cancellation or expiry graceful: waits throw `Cancelled`, and the handler has this long to clean up, at most a year. Each step
-   * then costs a second write. With `false` in place of a time, the task is cancelled at once, and no `catch` or `finally` runs a step. Default: the same, but the
-   * leader warns once if the task has a finished step.
+   * then costs a second write. Default: the task is cancelled at once, and no `catch` or `finally` runs a step.
    */
-  readonly cleanupMs?: Cleanup | undefined;
+  readonly cleanupMs?: number | undefined;
+  /**
+   * In place of `cleanupMs`, says that a cancellation has nothing to undo. Default: the leader warns once if a task without `cleanupMs` is
+   * cancelled after a finished step.
+   */
+  readonly cleanup?: false | undefined;
   /**
    * With `'strict'`, nothing new runs until a replay has begun all recorded work, and a task whose code does not get there waits for
    * other code. With `'lenient'`, steps match by name, and new ones run. Default `'lenient'`, and `'strict'` in `defineWorkflow`.
@@ -303,7 +295,6 @@ export function defineTask<
   Answers = unknown,
   Values extends ValuesOption = undefined,
   Temporal extends TemporalOption = undefined,
-  Usage extends string = 'call',
 >(
   type: string,
   options: WithOpenValues<
@@ -316,8 +307,7 @@ export function defineTask<
       Message,
       Answers,
       Values,
-      Temporal,
-      CleanupOption<Usage>
+      Temporal
     >,
     Values
   > = {},
@@ -349,8 +339,8 @@ export function defineTask<
     errors: classesIn(options.errors, 'type'),
     messages,
     answers,
-    cleanupMs: typeof cleanupMs === 'number' ? Math.ceil(cleanupMs) : undefined,
-    needsNoCleanup: cleanupMs === false,
+    cleanupMs: cleanupMs === undefined ? undefined : Math.ceil(cleanupMs),
+    needsNoCleanup: options.cleanup === false,
   };
   const input: InputRules<Payload> = {
     version,
@@ -455,7 +445,11 @@ function checkDefinition(type: string, options: object): void {
       isRecord(schemas) && !isStandardSchema(schemas) && Object.values(schemas).every(isStandardSchema)
         ? null
         : 'must be an object with a Standard Schema for each type of request',
-    cleanupMs: (ms: unknown) => (ms === false ? null : cleanupTime(ms)),
+    cleanupMs: cleanupTime,
+    cleanup: (cleanup: unknown) =>
+      cleanup === false && (options as { readonly cleanupMs?: unknown }).cleanupMs === undefined
+        ? null
+        : 'must be false, and only in a type without cleanupMs',
     values: valuesCheck,
     temporal: temporalCheck(options),
     steps: true,

@@ -58,7 +58,7 @@ export class SkippedCleanups {
     this.#log.warn(
       { task: id, type },
       `a run of ${type} ${end} after ${finished.kind} ${finished.name}, and had no cleanupMs, so no step in its catch or finally runs; ` +
-        'give the type cleanupMs (in Python, cleanup), or set that to false if it has nothing to undo',
+        'give the type cleanupMs (in Python, cleanup), or set cleanup to false if it has nothing to undo',
     );
   }
 }
