@@ -47,6 +47,7 @@ const added = [
   'carefulBalance',
   'daemonProbationMs',
   'sourceWaitMs',
+  'unlistedAgentsResume',
 ] as const;
 type Added = (typeof added)[number];
 

@@ -173,3 +173,36 @@ describe('with cleanupsWait: false, cleanupMs bounds the wait for a cancelled ru
     expect([(await fleet.task(run.id)).status, releases]).toEqual(['cancelled', 0]);
   });
 });
+
+test.each([
+  ['unlistedAgentsResume: false', { unlistedAgentsResume: false }, {}],
+  ['runTimeoutMs', {}, { runTimeoutMs: 15 * MINUTE }],
+])('with %s, a handler that a long outage has left stuck runs again', async (_, settings, options) => {
+  const { fleet, join, pass, hostOf } = await site(settings);
+  const download = defineTask('download');
+  await join('edge', [
+    download.handle(({ attempt }, { signal }) => (attempt === 1 ? aborted(signal) : 'done')),
+  ]);
+  const { id } = await fleet.submit(download, null, options);
+  await pass(3_000);
+  hostOf('edge').cut();
+  await pass(11 * MINUTE);
+  hostOf('edge').heal();
+  await pass(5 * MINUTE);
+  expect(await fleet.task(id)).toMatchObject({ status: 'completed', result: 'done' });
+});
+
+test('removing a limit and setting it again resets its quota', async () => {
+  const { fleet, join, pass } = await site();
+  let sent = 0;
+  await join('worker', [defineTask('mail').handle(() => (sent += 1))]);
+  const quota = { starts: 5, perMs: 24 * 60 * MINUTE };
+  await fleet.limit('type:mail', quota);
+  await fleet.submitMany(times(5, () => ({ type: 'mail' })));
+  await pass(MINUTE);
+  await fleet.limit('type:mail', null);
+  await fleet.limit('type:mail', quota);
+  await fleet.submitMany(times(6, () => ({ type: 'mail' })));
+  await pass(MINUTE);
+  expect(sent).toBe(10);
+});

@@ -16,7 +16,7 @@ export const firstDrafts: readonly Mutant[] = [
     file: 'src/runtime/leader/work-health/skipped-cleanups.ts',
     find: 'if (task.cold === undefined) return',
     replace: 'return',
-    tests: of('workflows/skipped-cleanups', 'reads the steps of a cold run, with cleanupMs: %s'),
+    tests: of('workflows/skipped-cleanups', 'reads the steps of a cold run, with cleanup: %s'),
   },
   {
     rule: 'first drafts',

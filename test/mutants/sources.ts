@@ -29,8 +29,8 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'a paused source commits',
     file: 'src/domain/sources/commits.ts',
-    find: 'if (pause === undefined) return null;',
-    replace: 'return null;',
+    find: 'if (pause === undefined) return',
+    replace: 'if (true) return',
     tests: of('sources/lifecycle', 'a pause refuses the next commit, and the lag is still measured'),
   },
   {

@@ -199,7 +199,10 @@ export function decideForgetting(context: DecisionContext): void {
   const due = [...state.members.values()].filter(
     (member) => !isPresent(member) && member.since + settings.forgetMembersMs <= at,
   );
-  const mayKeep = state.format >= formatFor.unlistedMembers && due.some(({ status }) => status === 'dead');
+  const mayKeep =
+    settings.unlistedAgentsResume === 1 &&
+    state.format >= formatFor.unlistedMembers &&
+    due.some(({ status }) => status === 'dead');
   const resumable = mayKeep ? agentsWithResumable(state) : null;
   for (const { id } of due) {
     context.emit({ type: 'member.forgotten', id, ...(resumable?.has(id) === true && { isResumable: true }) });

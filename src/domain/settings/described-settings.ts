@@ -95,10 +95,15 @@ export interface DescribedSettings {
    */
   readonly daemonProbationMs: number;
   /**
-   * How long a source waits for the return of a version that has added subjects, before the former version reads again. May be 0.
-   * Default 120,000 ms.
+   * How long a source waits for the return of a version that has added subjects, before the former version skips their messages. May
+   * be 0. Default 120,000 ms.
    */
   readonly sourceWaitMs: number;
+  /**
+   * With `true` or 1, an agent continues its attempts after an outage that is longer than `forgetMembersMs`. With `false` or 0, their
+   * tasks run again. Default 1.
+   */
+  readonly unlistedAgentsResume: number;
   /**
    * Maximum size of a value in the ledger: a payload, a result, a message or a proposal's data. A larger one, other than a proposal's
    * data, goes to the value stream. Default 262,144 bytes.

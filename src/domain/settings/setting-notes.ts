@@ -175,7 +175,12 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   sourceWaitMs: {
     unit: 'ms',
     reason:
-      'How long a source waits for the return of a version that has added subjects, before the former version reads again. May be 0.',
+      'How long a source waits for the return of a version that has added subjects, before the former version skips their messages. May be 0.',
+  },
+  unlistedAgentsResume: {
+    unit: 'switch',
+    reason:
+      'With `true` or 1, an agent continues its attempts after an outage that is longer than `forgetMembersMs`. With `false` or 0, their tasks run again.',
   },
   payloadBytesMax: {
     unit: 'bytes',

@@ -42,6 +42,7 @@ const defaults = {
   carefulBalance: 0,
   daemonProbationMs: 60_000,
   sourceWaitMs: 120_000,
+  unlistedAgentsResume: 1,
   payloadBytesMax: 262_144,
   valueBytesMax: VALUE_BYTES_MAX as number,
   valueStreamBytesMax: 4_294_967_296,
@@ -114,6 +115,7 @@ export const mayBeZero: ReadonlySet<string> = new Set<Key>([
   'replacementsOvertake',
   'preemptMargin',
   'sourceWaitMs',
+  'unlistedAgentsResume',
   'warmBytesMax',
 ]);
 
@@ -125,6 +127,7 @@ export const switches = [
   'lastRetryWaits',
   'leadNearLedger',
   'replacementsOvertake',
+  'unlistedAgentsResume',
 ] as const satisfies readonly Key[];
 export type Switch = (typeof switches)[number];
 

@@ -52,6 +52,7 @@ describe('a value must be a number above 0', () => {
       'preemptMargin',
       'replacementsOvertake',
       'sourceWaitMs',
+      'unlistedAgentsResume',
       'warmBytesMax',
     ]);
   });
