@@ -85,6 +85,43 @@ test('the end of the wait needs no free slot', async () => {
   expect([(await site.fleet.task(id)).status, await site.got()]).toEqual(['running', [1, 3]]);
 });
 
+/** Makes the stream a copy of itself that ends at this sequence. */
+function restore(site, last) {
+  const stream = site.stream('DEVICES');
+  stream.messages.splice(last);
+  Object.assign(stream, { last, created: '2031-01-01T00:00:00.000000000Z' });
+}
+
+test('a copy of the stream is recognised although the source has once passed an added subject', async () => {
+  const site = await sourceSite();
+  await site.reader(narrow);
+  site.publish([1]);
+  site.publish([2], 'dev.b');
+  await site.reaches(2);
+  const canary = await site.reader(wide, { id: 'canary' });
+  await site.pass(3_000);
+  await canary.leave();
+  await site.pass(3_000);
+  restore(site, 2);
+  await site.pass(10_000);
+  site.publish([3]);
+  await site.reaches(3);
+  expect(await site.got()).toEqual([1, 3]);
+});
+
+test('a copy may have another message where the source has waited', async () => {
+  const site = await takenOver();
+  await site.canary.leave();
+  site.publish([3]);
+  site.publish([4], 'dev.b');
+  await site.pass(5_000);
+  restore(site, 3);
+  await site.pass(5_000);
+  site.publish([4, 5]);
+  await site.reaches(5);
+  expect(await site.got()).toEqual([1, 3, 4, 5]);
+});
+
 test('a paused source skips nothing when the wait ends', async () => {
   const site = await takenOver();
   await site.canary.leave();
@@ -121,6 +158,7 @@ test('after two minutes the former version reads, and the status keeps what was 
   expect(site.source().position).toBe(4);
   expect((await site.shown()).warnings).toMatchObject([
     { text: expect.stringContaining('after sequence 2') },
+    { text: expect.stringContaining('from sequence 3 on') },
   ]);
   site.trade(4);
   await site.reaches(6);
@@ -184,7 +222,9 @@ test.each([
   expect(await site.shown()).toMatchObject({
     state: 'reading',
     missed: [{ version: 2, first: 3, last: 4 }],
-    warnings: [{ text: expect.stringContaining('version 2 have left') }],
+    warnings: expect.arrayContaining([
+      expect.objectContaining({ text: expect.stringContaining('version 2 have left') }),
+    ]),
   });
 });
 

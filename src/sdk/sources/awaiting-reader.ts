@@ -7,8 +7,9 @@ import type { StreamBatch, StreamReader, StreamTrouble, UserStreamFacts } from '
 import type { SourceRun } from './condition.ts';
 
 export class AwaitingReader implements StreamReader {
+  /** Reads only the source's own subjects, and ends no batch early. */
+  readonly plain: StreamReader;
   readonly #subjects: readonly string[];
-  readonly #narrow: StreamReader;
   #wide: StreamReader | null;
   /** The sequence before which the latest batch has ended. */
   #addedAt: number | null = null;
@@ -16,16 +17,16 @@ export class AwaitingReader implements StreamReader {
   /** Without `awaitedSubjects` in the assignment, the reader is narrow from the start. */
   static async open({ definition, host, stored: { awaitedSubjects } }: SourceRun): Promise<AwaitingReader> {
     const { subjects } = definition;
-    const narrow = await host.openStream(definition);
+    const plain = await host.openStream(definition);
     if (awaitedSubjects === undefined || subjects.length === 0)
-      return new AwaitingReader(subjects, narrow, null);
+      return new AwaitingReader(subjects, plain, null);
     const both = awaitedSubjects.includes('>') ? [] : withoutCovered([...awaitedSubjects, ...subjects]);
-    return new AwaitingReader(subjects, narrow, await host.openStream({ ...definition, subjects: both }));
+    return new AwaitingReader(subjects, plain, await host.openStream({ ...definition, subjects: both }));
   }
 
-  private constructor(subjects: readonly string[], narrow: StreamReader, wide: StreamReader | null) {
+  private constructor(subjects: readonly string[], plain: StreamReader, wide: StreamReader | null) {
     this.#subjects = subjects;
-    this.#narrow = narrow;
+    this.plain = plain;
     this.#wide = wide;
   }
 
@@ -38,6 +39,11 @@ export class AwaitingReader implements StreamReader {
     return this.#addedAt === sequence;
   }
 
+  /** Call when the stream has been replaced by a copy, which may have another message at that sequence. */
+  forgetAdded(): void {
+    this.#addedAt = null;
+  }
+
   /** From now on, passes over the added subjects. */
   narrow(): void {
     this.#wide?.close();
@@ -45,7 +51,7 @@ export class AwaitingReader implements StreamReader {
   }
 
   async read(after: number): Promise<StreamBatch | StreamTrouble> {
-    if (this.#wide === null) return this.#narrow.read(after);
+    if (this.#wide === null) return this.plain.read(after);
     this.#addedAt = null;
     const batch = await this.#wide.read(after);
     if (batch.kind === 'trouble') return batch;
@@ -73,10 +79,10 @@ export class AwaitingReader implements StreamReader {
 
   close(): void {
     this.#wide?.close();
-    this.#narrow.close();
+    this.plain.close();
   }
 
   get #current(): StreamReader {
-    return this.#wide ?? this.#narrow;
+    return this.#wide ?? this.plain;
   }
 }

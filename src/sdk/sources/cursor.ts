@@ -16,9 +16,9 @@ import type {
   UserStreamFacts,
   UserStreamLimits,
   StreamMessage,
-  StreamReader,
   StreamTrouble,
 } from '../../ports.ts';
+import type { AwaitingReader } from './awaiting-reader.ts';
 import type { SourceCondition, SourceRun } from './condition.ts';
 import { formatFor } from '../../domain/base/format-table.ts';
 import type { MessageMark, StreamOrigin } from '../../domain/sources/sources-model.ts';
@@ -49,7 +49,7 @@ export class StreamCursor {
   #isUnfilteredMirror = false;
   #lastRead: MessageMark | undefined;
   readonly #run: SourceRun;
-  readonly #reader: StreamReader;
+  readonly #reader: AwaitingReader;
   readonly #condition: SourceCondition;
   /** The reader's latest batch is known to be from the right stream. */
   #isVerified = false;
@@ -58,7 +58,7 @@ export class StreamCursor {
   #countedAt = -Infinity;
   #limitsAtOpen: UserStreamLimits | undefined;
 
-  constructor(run: SourceRun, reader: StreamReader, condition: SourceCondition) {
+  constructor(run: SourceRun, reader: AwaitingReader, condition: SourceCondition) {
     this.#run = run;
     this.#reader = reader;
     this.#condition = condition;
@@ -196,6 +196,7 @@ export class StreamCursor {
       const { created, group, retention, last } = stream;
       const isSameGroup = group !== undefined && group === this.group;
       const isOther = this.created !== '' && created !== this.created && !isSameGroup;
+      if (isOther) this.#reader.forgetAdded();
       if (isOther && !(await this.#confirmCopy(stream))) continue;
       if (retention !== 'limits') {
         const text = `${this.#name} has ${retention} retention, which removes messages as consumers acknowledge them`;
@@ -245,7 +246,7 @@ export class StreamCursor {
   /** A server shows a stream while it is still restoring or mirroring it. Such a stream grows, by messages that are older than the mark. */
   async #isFilling({ last, mirror }: UserStreamFacts, mark: MessageMark): Promise<boolean> {
     const { attempt } = this.#run;
-    const { messages } = await this.#ask(() => this.#reader.read(Math.max(0, last - 1)));
+    const { messages } = await this.#ask(() => this.#reader.plain.read(Math.max(0, last - 1)));
     if (messages.some(({ sequence, time }) => sequence <= mark.sequence && time > mark.time)) return false;
     for (const until = attempt.now() + STALLED_COPY_MS; attempt.now() < until;) {
       await this.#waitFor({
@@ -262,7 +263,7 @@ export class StreamCursor {
   async #endsWith(mark: MessageMark): Promise<boolean> {
     let isFound = false;
     for (let after = mark.sequence - 1; after < this.scanned;) {
-      const { messages, scanned } = await this.#ask(() => this.#reader.read(after));
+      const { messages, scanned } = await this.#ask(() => this.#reader.plain.read(after));
       for (const message of messages.filter(({ sequence }) => sequence <= this.scanned)) {
         const { sequence, time, nanos } = markOf(message);
         if (sequence !== mark.sequence || time !== mark.time || nanos !== mark.nanos) return false;

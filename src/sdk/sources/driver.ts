@@ -111,10 +111,10 @@ class SourceDriver {
   #warnOfFallback(): void {
     const { departedVersion: version } = this.#run.stored;
     if (version === undefined) return;
-    const unless = this.#reader.isWide ? ' unless that version returns in time (sourceWaitMs)' : '';
+    const when = this.#reader.isWide ? ' once that version has been gone for sourceWaitMs' : '';
     this.#condition.caution({
-      text: `the agents of version ${version} have left, so a lower version reads again after sequence ${this.#cursor.scanned}, and skips the subjects that version ${version} has added${unless}`,
-      remedy: `start an agent with version ${version}, and publish the skipped messages again`,
+      text: `the agents of version ${version} have left, so a lower version reads again after sequence ${this.#cursor.scanned}, and skips the subjects that version ${version} has added${when}`,
+      remedy: `start an agent with version ${version}, and publish any skipped messages again`,
     });
   }
 
@@ -132,15 +132,21 @@ class SourceDriver {
     const isNearLimit = this.#cursor.watchLimits();
     while (this.#condition.position !== sequence) {
       this.#condition.throwIfOver();
-      if (this.#reader.isWide && (await isNearLimit())) {
-        this.#reader.narrow();
-        this.#condition.caution({
-          text: `the stream is near a limit, so the source no longer waits for its wider version at sequence ${sequence}`,
-          remedy: 'let the stream keep its messages longer',
-        });
+      if (this.#reader.isWide) {
+        const mustRead = await isNearLimit();
+        // That look at the stream may have found a copy in its place.
+        if (!this.#isBeforeAdded) return;
+        if (mustRead) this.#reader.narrow();
       }
       await this.#commit(this.#emptyBatch(sequence), true);
     }
+    const cause = this.#reader.isWide
+      ? 'the wait for the wider version is over'
+      : 'the stream is near a limit';
+    this.#condition.caution({
+      text: `${cause}, so the source skips the added subjects from sequence ${sequence} on`,
+      remedy: 'start an agent with the wider version, and publish the skipped messages again',
+    });
     this.#reader.narrow();
     this.#cursor.scanned = sequence;
   }
