@@ -193,11 +193,19 @@ const afterLeave = (act) => async (site) => {
   await act(site);
 };
 
+const left = { text: expect.stringContaining('version 2 have left') };
+/** Only an attempt that began during a wait looks for the added subjects. */
+const skips = { text: expect.stringContaining('from sequence 3 on') };
+
 test.each([
-  ['is retired', ({ fleet }) => fleet.retire('canary')],
-  ['is removed', ({ fleet }) => fleet.remove('canary')],
-  ['is removed during the wait', afterLeave(({ fleet }) => fleet.remove('canary'))],
-  ['returns with the former version', afterLeave(({ reader }) => reader(narrow, { id: 'canary' }))],
+  ['is retired', ({ fleet }) => fleet.retire('canary'), [left]],
+  ['is removed', ({ fleet }) => fleet.remove('canary'), [left]],
+  ['is removed during the wait', afterLeave(({ fleet }) => fleet.remove('canary')), [left, skips]],
+  [
+    'returns with the former version',
+    afterLeave(({ reader }) => reader(narrow, { id: 'canary' })),
+    [left, skips],
+  ],
   [
     'is retired while it drains',
     async ({ fleet, pass }) => {
@@ -205,6 +213,7 @@ test.each([
       await pass(10_000);
       await fleet.retire('canary');
     },
+    [left, skips],
   ],
   [
     'is retired soon after it has replaced another',
@@ -213,8 +222,9 @@ test.each([
       await pass(2_000);
       await fleet.retire('second');
     }),
+    [left],
   ],
-])('the former version reads at once if the agent %s', async (_, act) => {
+])('the former version reads at once if the agent %s', async (_, act, warnings) => {
   const site = await takenOver();
   await act(site);
   site.trade(3);
@@ -222,9 +232,7 @@ test.each([
   expect(await site.shown()).toMatchObject({
     state: 'reading',
     missed: [{ version: 2, first: 3, last: 4 }],
-    warnings: expect.arrayContaining([
-      expect.objectContaining({ text: expect.stringContaining('version 2 have left') }),
-    ]),
+    warnings,
   });
 });
 
