@@ -22,6 +22,7 @@ const conversions: Readonly<Record<FormatNumber, readonly ((state: FleetState) =
   7: [],
   8: [],
   9: [],
+  10: [],
 };
 
 export function applyFormatRaised(state: FleetState, event: EventOf<'format.raised'>): void {
