@@ -8,12 +8,23 @@
 import { namesAndRest } from '../../lib/name-list.ts';
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
 import { ConclaveError } from '../base/errors.ts';
-import { isPresent, type Member } from '../base/state.ts';
-import { FORMAT_LATEST, FORMAT_UNKNOWN, type NamedFormat } from '../base/format-table.ts';
+import type { LedgerEvent } from '../base/events.ts';
+import { isPresent, type FleetState, type Member } from '../base/state.ts';
+import { FORMAT_FLOOR, FORMAT_LATEST, FORMAT_UNKNOWN, type NamedFormat } from '../base/format-table.ts';
+import type { Settings } from '../settings/settings.ts';
 
 /** The highest format that a process with this `formatMax` setting announces and writes. */
 export function supportedFormat({ formatMax }: { readonly formatMax: number }): number {
   return Math.min(formatMax, FORMAT_LATEST);
+}
+
+/**
+ * What a term-start adds to a ledger in this state. A new fleet starts in the newest format that its first leader allows. An old one
+ * is raised to the floor without negotiation, and no further, so that the previous release can still read it.
+ */
+export function firstFormatEvents(state: FleetState, settings: Settings): LedgerEvent[] {
+  const format = state.sequence === 0 ? supportedFormat(settings) : FORMAT_FLOOR;
+  return state.format < format ? [{ type: 'format.raised', format }] : [];
 }
 
 /** Electable members whose announced format is below `format`, in the given order. Dead and departed members do not count. */
