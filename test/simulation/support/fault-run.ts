@@ -1,6 +1,6 @@
 /** Runs one seed: a random fleet works under injected faults, and then all work must end in a healed world. */
 import { breakAgents } from '../../../src/simulation/broken-agents.ts';
-import { FORMAT_BASE, FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
+import { FORMAT_FLOOR, FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { hookHandlers, keepFailing } from './hook-workload.ts';
 import { charts } from '../../../actors/table.ts';
 import { isEnded } from '../../../src/domain/base/state.ts';
@@ -204,15 +204,8 @@ async function run(options: RunOptions): Promise<Verdict> {
   };
 }
 
-/**
- * A fifth of the fleets start in the previous format, and a fifth in the formats before that one, in turn. All of these are raised
- * with work in flight.
- */
-function firstFormatOf(seed: number): number {
-  const olderFormats = FORMAT_LATEST - 1 - FORMAT_BASE;
-  if (seed % 5 === 2) return FORMAT_BASE + (Math.floor(seed / 5) % olderFormats);
-  return seed % 5 === 4 ? FORMAT_LATEST - 1 : FORMAT_LATEST;
-}
+/** A fifth of the fleets start in the previous format, and are raised with work in flight. */
+const firstFormatOf = (seed: number): number => (seed % 5 === 4 ? FORMAT_FLOOR : FORMAT_LATEST);
 
 /** Two fifths of the fleets have groups and limits. */
 const hasLimits = (seed: number): boolean => seed % 5 === 1 || seed % 5 === 4;
@@ -229,11 +222,11 @@ const hasWorkflows = (seed: number): boolean => seed % 7 !== 0;
 /** A third of the fleets have instances of statecharts that send each other messages. */
 const hasInstances = (seed: number): boolean => seed % 3 === 1;
 
-/** A fifth of the fleets have failure hooks. All of these start in the latest format. */
+/** A fifth of the fleets have failure hooks. */
 const hasHooks = (seed: number): boolean => seed % 5 === 3;
 
-/** About a third of the fleets that start in the latest format have daemons. */
-const hasDaemons = (seed: number): boolean => (seed % 17) % 3 === 0 && firstFormatOf(seed) === FORMAT_LATEST;
+/** About a third of the fleets have daemons. */
+const hasDaemons = (seed: number): boolean => (seed % 17) % 3 === 0;
 
 /** In five of nineteen fleets, the leader follows the stream's leader. Some of these have an agent without that setting. */
 const leadsNear = (seed: number): boolean => seed % 19 >= 14;
