@@ -1,22 +1,17 @@
 /** `remoteChat` with the AI SDK's own `Chat`, a task token and a real fleet. */
 import { Chat } from '@ai-sdk/react';
-import { appendFileSync, mkdirSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { chatSession, durable } from '../../src/ai/index.ts';
 import { remoteChat, turnOf } from '../../src/browser/index.ts';
 import { mintTaskToken } from '../../src/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { ai, apiError, scriptedModel, text, toolCall } from '../ai/support/scripted-model.ts';
-import { oldRelease } from '../support/old-release.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 import { withSites } from './site.ts';
 
 const site = withSites();
-const oldGrants = { send: ['question', 'approval:*'] };
-const send = [...oldGrants.send, 'stop-answer', 'edit-question', 'regenerate-answer', 'tool-output:*'];
+const fewGrants = { send: ['question', 'approval:*'] };
+const send = [...fewGrants.send, 'stop-answer', 'edit-question', 'regenerate-answer', 'tool-output:*'];
 const tools = {
   pay: ai.tool({ inputSchema: z.object({}), needsApproval: true, execute: () => 'paid' }),
   locate: ai.tool({ inputSchema: z.object({}) }),
@@ -117,7 +112,7 @@ test('a failed answer loses its text and shows its error, also after a reload', 
 test('a token for the chat of 0.4.0 gains nothing: Stop only stops reading, and edits are refused', async () => {
   const warn = vi.spyOn(console, 'warn').mockReturnValue();
   onTestFinished(() => warn.mockRestore());
-  const { open, goOn } = await start(oldGrants);
+  const { open, goOn } = await start(fewGrants);
   const chat = open();
   void chat.sendMessage({ text: 'wait' });
   await shows(chat, 'streaming', 'wait', 'You said wait');
@@ -218,7 +213,7 @@ test('a question during an approval stays visible, also after a reload, and Stop
   }
 });
 
-test.each([oldGrants, { send: ['*'] }, {}])(
+test.each([fewGrants, { send: ['*'] }, {}])(
   'a token with only %j reads no queued question',
   async (grants) => {
     const { open, url } = await start();
@@ -281,49 +276,4 @@ test('turns come in pages, whose cursor leads to no other conversation', async (
   await shows(open(), 'ready', ...questions.flatMap((each) => [each, `You said ${each}`]));
   const other = await fleet.submit({ type: 'chat', name: 'two' });
   expect(await get(`&cursor=${other.id}`)).toMatchObject({ code: 'INVALID' });
-});
-
-test('a page of 0.4.0 works beside a new one, and a new page works with an HTTP server of 0.4.0', async ({
-  skip,
-}) => {
-  const { index } = (await oldRelease('0.4.0')) ?? skip();
-  const oldBrowser = await import(join(index, '../browser.js'));
-  const { open, address } = await start({}, { formatMax: 4 });
-  const old = open({}, oldBrowser.remoteChat);
-  void old.sendMessage({ text: 'pay' });
-  await old.addToolApprovalResponse({
-    id: (await partIn(old, 'approval-requested')).approval.id,
-    approved: true,
-  });
-  await shows(old, 'ready', 'pay', 'You said pay');
-
-  // The cached release is built without its console, whose page the server looks for.
-  mkdirSync(join(index, '../../console'), { recursive: true });
-  appendFileSync(join(index, '../../console/index.html'), '');
-  const release = createRequire(import.meta.url)(index);
-  const { url, close } = await release.startHttpServer({ ...address, port: 0, log: silentLog });
-  const closing = new AbortController();
-  try {
-    const token = async () => (await release.mintTaskToken({ url, type: 'chat', name: 'one', send })).token;
-    const chat = open({ url, token, signal: closing.signal });
-    await shows(chat, 'ready', 'pay', 'You said pay');
-    void chat.regenerate();
-    await partIn(chat, 'approval-requested');
-    await chat.stop();
-    await shows(old, 'ready', 'pay', 'You said pay', 'pay');
-    await old.sendMessage({ text: 'bye' });
-    await shows(chat, 'ready', 'pay', 'bye', 'You said bye');
-    await shows(
-      open({}, oldBrowser.remoteChat),
-      'ready',
-      'pay',
-      'You said pay',
-      'pay',
-      'bye',
-      'You said bye',
-    );
-  } finally {
-    closing.abort();
-    await close();
-  }
 });

@@ -64,9 +64,11 @@ test.concurrent('a client, a worker and an HTTP server move with no more permiss
   const folder = mkdtempSync(join(tmpdir(), 'conclave-roles-'));
   cleanUp(() => rmSync(folder, { recursive: true }));
   cpSync(permissionsFolder, folder, { recursive: true });
-  cpSync(join(root, 'test/compat/permissions-0-1/http-server.conf'), join(folder, 'http-server.conf'));
-  const role = join(folder, 'client.conf');
-  writeFileSync(role, readFileSync(role, 'utf8').replaceAll(/^.*\.api\.(?!submit|outcomes).*\n/gm, ''));
+  for (const role of ['client.conf', 'http-server.conf'].map((name) => join(folder, name)))
+    writeFileSync(
+      role,
+      readFileSync(role, 'utf8').replaceAll(/^.*\.api\.(?!submit|outcomes|barrier).*\n/gm, ''),
+    );
   const users = { 'electable-agent': ['ada'], agent: ['bob'], client: ['shop'], 'http-server': ['web'] };
   const [lonely, server] = await Promise.all(
     [0, 1].map(() => startPermittedServer('default', users, folder)),

@@ -96,7 +96,10 @@ export const daemons: readonly Mutant[] = [
     file: 'src/domain/placement/choice/failing/probation.ts',
     find: ' && !areBothDown(record)',
     replace: '',
-    tests: of('compat/programs-0-8', 'loses only two daemons to a version on which %d work'),
+    tests: of(
+      'simulation/placement/daemon-spreading',
+      'loses only two daemons to a version on which %d work',
+    ),
   },
   {
     rule: 'daemons',
@@ -104,7 +107,10 @@ export const daemons: readonly Mutant[] = [
     file: 'src/domain/placement/choice/daemons/daemons.ts',
     find: ' || this.#index.down.has(id)',
     replace: '',
-    tests: of('compat/programs-0-8', 'loses only two daemons to a version on which %d work'),
+    tests: of(
+      'simulation/placement/daemon-spreading',
+      'loses only two daemons to a version on which %d work',
+    ),
   },
   {
     rule: 'daemons',
@@ -112,7 +118,7 @@ export const daemons: readonly Mutant[] = [
     file: 'src/domain/placement/choice/daemons/daemons.ts',
     find: 'options.carefulBalance === true',
     replace: 'true',
-    tests: of('compat/programs-0-8', 'finds a higher version with its share after 40 s'),
+    tests: of('simulation/placement/daemon-spreading', 'finds a higher version with its share after 40 s'),
   },
   {
     rule: 'daemons',
@@ -120,7 +126,10 @@ export const daemons: readonly Mutant[] = [
     file: 'src/domain/placement/choice/daemons/daemons.ts',
     find: ' && !hasLatelyFailedOn(task, to, now)',
     replace: '',
-    tests: of('compat/programs-0-8', 'sees two daemons interrupted only once each by a broken agent'),
+    tests: of(
+      'simulation/placement/daemon-spreading',
+      'sees two daemons interrupted only once each by a broken agent',
+    ),
   },
   {
     rule: 'daemons',
@@ -128,7 +137,10 @@ export const daemons: readonly Mutant[] = [
     file: 'src/domain/placement/choice/daemons/daemons.ts',
     find: 'isLoss || carefulBalance',
     replace: 'true',
-    tests: of('compat/programs-0-8', 'finds an agent that fails for %d s with its share after %d s'),
+    tests: of(
+      'simulation/placement/daemon-spreading',
+      'finds an agent that fails for %d s with its share after %d s',
+    ),
   },
   {
     rule: 'daemons',

@@ -80,14 +80,6 @@ export const delays: readonly Mutant[] = [
   },
   {
     rule: 'limits, cleanups',
-    breaks: 'a cleanup waits although the setting says otherwise',
-    file: 'src/domain/placement/order/cleanup-holds.ts',
-    find: '!this.#cleanupsWait || ',
-    replace: '',
-    tests: of('compat/programs-0-8', 'whose cleanup %s holds'),
-  },
-  {
-    rule: 'limits, cleanups',
     breaks: 'a pause uses up the time of a cleanup',
     file: 'src/domain/placement/order/cleanup-holds.ts',
     find: "!== undefined) return 'pause';",

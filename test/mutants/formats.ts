@@ -14,14 +14,6 @@ export const formats: readonly Mutant[] = [
     tests,
   },
   {
-    rule: 'formats, rules of 0.4.0',
-    breaks: 'a shared inner step runs twice in format 4',
-    file: 'src/sdk/steps/journal/names.ts',
-    find: 'outer !== undefined && !this.keepsEarlierRules',
-    replace: 'outer !== undefined',
-    tests: of('compat/workflow-rules-0-4'),
-  },
-  {
     rule,
     breaks: 'the format is raised without the delay',
     file: 'src/runtime/leader/watches/format-watch.ts',

@@ -184,7 +184,7 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     find: 'settings.sourceWaitMs',
     replace: '120_000',
     tests: of(
-      'compat/programs-0-8',
+      'sources/rollbacks',
       'a rollback of a wider source cancels no paid order, with such a message and sourceWaitMs: 0',
     ),
   },

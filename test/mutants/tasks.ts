@@ -20,17 +20,6 @@ export const tasks: readonly Mutant[] = [
   },
   {
     rule: 'tasks, bounds',
-    breaks: 'an unlisted agent resumes although the setting says otherwise',
-    file: 'src/domain/members/decide-members.ts',
-    find: 'settings.unlistedAgentsResume === 1',
-    replace: 'true',
-    tests: of(
-      'compat/programs-0-8',
-      'with unlistedAgentsResume: false, a handler that a long outage has left stuck runs again',
-    ),
-  },
-  {
-    rule: 'tasks, bounds',
     breaks: 'the records of unlisted agents have no bound',
     file: 'src/domain/members/apply-member.ts',
     find: 'unlisted.size > UNLISTED_MAX',

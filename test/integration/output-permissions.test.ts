@@ -1,4 +1,4 @@
-/** Output under the permission files, and under files from before it: there it fails alone, and names its subject. */
+/** Output under the permission files. Where they lack its subjects, it fails alone, and names its subject. */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,8 +1,8 @@
-/** Calls that worked in 0.1.0 and that 0.2.0 refused. */
+/** Values, options and handlers that are not plain objects, or that have more than one function needs. */
 import { expect, test } from 'vitest';
-import type { JoinOptions } from '../../src/index.ts';
-import { silentLog as log } from '../../src/runtime/messaging/log.ts';
-import { simulateFleet } from '../../src/simulation/index.ts';
+import type { JoinOptions } from '../../../src/index.ts';
+import { silentLog as log } from '../../../src/runtime/messaging/log.ts';
+import { simulateFleet } from '../../../src/simulation/index.ts';
 
 class Host {
   readonly name = 'a';
@@ -25,28 +25,9 @@ test('instances, maps, sets and undefined in lists become plain data, in payload
   );
 });
 
-test('approval.voters vote beside the agents, who can outvote them', async () => {
-  const simulation = simulateFleet({ seed: 1 });
-  const agent = { tasks: { wipe: () => 'wiped' }, vote: () => 'approve' as const };
-  const { fleet } = await simulation.joinFleet({ id: 'ada', ...agent });
-  const task = { type: 'wipe', approval: { voters: ['grace'], quorum: 1 } };
-  const rejected = async (): Promise<string> => {
-    const handle = await fleet.submit(task);
-    await fleet.vote({
-      proposal: (await fleet.task(handle.id)).proposal ?? '',
-      voter: 'grace',
-      decision: 'reject',
-    });
-    return (await handle.outcome()).status;
-  };
-  expect(await rejected()).toBe('failed');
-  await simulation.joinFleet({ id: 'bob', ...agent });
-  expect(await rejected()).toBe('completed');
-});
-
-test('one options object serves joinFleet and connectFleet, and a misspelt name is still refused', async () => {
+test('one options object serves joinFleet and connectFleet, and a misspelt name is refused', async () => {
   const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
-  const options = { id: 'ada', slots: 2, inboxPrefix: '_INBOX_shop', port: 0, log };
+  const options = { id: 'ada', slots: 2, inboxPrefix: '_INBOX_shop', log };
   await joinFleet(options);
   expect((await (await connectFleet(options)).agent('ada')).slots).toBe(2);
   const misspelt = { ...options, fleat: 'night' };

@@ -1,10 +1,9 @@
-/** The settings of 0.1.0 that 0.2.0 refused: those that limit or keep data take effect, and the others are accepted. */
+/** The settings that limit requests or keep data take effect. */
 import { describe, expect, test } from 'vitest';
-import { effectiveSettings, ignoredSettings } from '../../src/compat/settings.ts';
-import { defaultSettings, type Entry, type GivenSettings } from '../../src/index.ts';
-import { simulateFleet, type SimulatedWorld } from '../../src/simulation/index.ts';
-import { decodeEntry } from '../../src/wire/encoding/entry.ts';
-import { conclave } from '../support/command.ts';
+import { effectiveSettings } from '../../../src/compat/settings.ts';
+import { defaultSettings, type Entry, type GivenSettings } from '../../../src/index.ts';
+import { simulateFleet, type SimulatedWorld } from '../../../src/simulation/index.ts';
+import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
 
 const DAY_MS = 86_400_000;
 const echo = { type: 'echo' };
@@ -38,7 +37,7 @@ describe('limits', () => {
     ).toHaveLength(1_200);
   });
 
-  test('votersMax still applies', async () => {
+  test('votersMax applies', async () => {
     const { fleet } = await fleetWith({ votersMax: 2 });
     await fleet.openProposal({ type: 'change', voters: ['a'] });
     await expect(fleet.openProposal({ type: 'change', voters: ['a', 'b'] })).rejects.toMatchObject({
@@ -46,21 +45,21 @@ describe('limits', () => {
     });
   });
 
-  test('clientRequestsPerSecondMax still applies', async () => {
+  test('clientRequestsPerSecondMax applies', async () => {
     const { fleet, world } = await fleetWith({ clientRequestsPerSecondMax: 5 });
     const start = world.now;
     for (let i = 0; i < 20; i += 1) await fleet.status();
     expect(world.now - start).toBeGreaterThan(2_000);
   });
 
-  test('agentRequestsPerSecondMax still applies', async () => {
+  test('agentRequestsPerSecondMax applies', async () => {
     const { fleet, world } = await fleetWith({ agentRequestsPerSecondMax: 5 });
     const start = world.now;
     for (let i = 0; i < 20; i += 1) await fleet.propose({ type: 'change' });
     expect(world.now - start).toBeGreaterThan(2_000);
   });
 
-  test('entryEventsMax still applies', async () => {
+  test('entryEventsMax applies', async () => {
     const { fleet, world } = await fleetWith({ entryEventsMax: 4 });
     await Promise.all(
       Array.from({ length: 20 }, () => fleet.openProposal({ type: 'change', voters: ['a', 'b'] })),
@@ -69,7 +68,7 @@ describe('limits', () => {
     expect(Math.max(...entries.map(({ events }) => events.length))).toBe(4);
   });
 
-  test('ledgerFullShare still applies', async () => {
+  test('ledgerFullShare applies', async () => {
     const { connectFleet, world, pass } = await fleetWith({ ledgerFullShare: 0.01 });
     world.ledger('default').limitBytes(1_000_000);
     await pass(6_000);
@@ -79,14 +78,14 @@ describe('limits', () => {
     await expect(fleet.submit(echo)).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
   });
 
-  test('retryBackoffMsMax still applies', async () => {
+  test('retryBackoffMsMax applies', async () => {
     const { fleet, world } = await fleetWith({ retryBackoffMs: 100, retryBackoffMsMax: 100 });
     const start = world.now;
     await (await fleet.submit({ type: 'fail', maxRetries: 10 })).outcome();
     expect(world.now - start).toBeLessThan(2_000);
   });
 
-  test('suspectAfterIntervals still applies', async () => {
+  test('suspectAfterIntervals applies', async () => {
     const settings = { suspectAfterIntervals: 6, deadAfterIntervals: 9, unreachableMs: 60_000 };
     const { fleet, joinFleet, hostOf, pass } = await fleetWith(settings);
     await joinFleet({ id: 'bob', electable: false });
@@ -119,7 +118,7 @@ describe('retention', () => {
     expect([(await fleet.tasks()).total, (await fleet.proposals()).total]).toEqual([0, 1]);
   });
 
-  test('endedTasksBytesMax still applies', async () => {
+  test('endedTasksBytesMax applies', async () => {
     const { fleet, pass } = await fleetWith({ ...small, endedTasksBytesMax: 40_000 });
     for (let i = 0; i < 20; i += 1)
       await (await fleet.submit({ ...echo, payload: 'x'.repeat(5_000) })).result();
@@ -128,7 +127,7 @@ describe('retention', () => {
     expect((await fleet.tasks()).total).toBeLessThanOrEqual(8);
   });
 
-  test('requestWindowMs and refuseRemovedMs still apply', async () => {
+  test('requestWindowMs and refuseRemovedMs apply', async () => {
     const { fleet, joinFleet, world } = await fleetWith({ requestWindowMs: 7_000, refuseRemovedMs: 9_000 });
     await joinFleet({ id: 'bob', electable: false });
     await fleet.submit(echo);
@@ -143,7 +142,7 @@ describe('retention', () => {
     expect(new Set(lifetimes.map(Math.round))).toEqual(new Set([7_000, 9_000]));
   });
 
-  test('snapshotBytes still applies', async () => {
+  test('snapshotBytes applies', async () => {
     const { fleet, world, pass } = await fleetWith({ snapshotBytes: 10_000 });
     await fleet.submit({ ...echo, payload: 'x'.repeat(50_000) });
     await pass(20_000);
@@ -152,7 +151,7 @@ describe('retention', () => {
 });
 
 describe('combinations', () => {
-  test('accepts the combinations that 0.1.0 accepted', () => {
+  test('accepts tight limits that fit each other', () => {
     const tight = {
       keptBytesMax: 2_000_000,
       endedTasksBytesMax: 1_100_000,
@@ -163,7 +162,7 @@ describe('combinations', () => {
     expect(effectiveSettings(quick)).toMatchObject(quick);
   });
 
-  test('a spread of defaultSettings means what it did in 0.2.0', () => {
+  test('a spread of defaultSettings changes no derived setting', () => {
     const changed = { keptBytesMax: 12_000_000, endedTasksMs: 7 * DAY_MS, retryBackoffMs: 100_000 };
     expect(effectiveSettings({ ...defaultSettings, ...changed })).toEqual(effectiveSettings(changed));
     expect(effectiveSettings(changed)).toMatchObject({
@@ -175,7 +174,6 @@ describe('combinations', () => {
   });
 
   test.each([
-    ['resendMs', 'soon'],
     ['suspectAfterIntervals', 1],
     ['retryBackoffMsMax', 100],
     ['endedTasksBytesMax', 1_000],
@@ -184,16 +182,4 @@ describe('combinations', () => {
   ])('%s of %j is refused by name', (name, value) => {
     expect(() => effectiveSettings({ [name]: value })).toThrow(`settings.${name} must`);
   });
-
-  test('settings without effect change nothing', () => {
-    expect(effectiveSettings(ignoredSettings)).toEqual(effectiveSettings());
-  });
-});
-
-test('the command reads the variables of old settings, and warns about those without effect', async () => {
-  const env = { CONCLAVE_SETTINGS_RESEND_MS: '250', CONCLAVE_SETTINGS_VOTERS_MAX: '12' };
-  const { exitCode, stdout, stderr } = await conclave(['config'], { env });
-  expect(exitCode).toBe(0);
-  expect(stdout).toMatch(/settings\.votersMax +12 /);
-  expect(stderr.trim()).toBe('conclave: settings.resendMs is deprecated and has no effect; remove it');
 });

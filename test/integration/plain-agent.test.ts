@@ -1,4 +1,4 @@
-/** Agents and tools that speak NATS as 0.1.0 described it. */
+/** An agent that is written with a plain NATS client. */
 import { pack } from 'msgpackr';
 import { expect, test } from 'vitest';
 import { silentLog as log } from '../../src/runtime/messaging/log.ts';
@@ -8,15 +8,6 @@ import { PATIENCE_MS } from '../support/until.ts';
 
 const { join, stranger, freshName } = withFleets(withServer());
 const patient = { timeout: PATIENCE_MS };
-
-test('the leader answers as the micro service conclave, and under its own name', async () => {
-  const fleet = freshName();
-  await join({ id: 'ada', fleet, log });
-  const nc = await stranger();
-  for (const name of ['conclave', `conclave-api-${fleet}`])
-    for (const subject of [`$SRV.PING.${name}`, `$SRV.INFO.${name}`, `$SRV.STATS.${name}.ada`])
-      expect((await nc.request(subject, '', patient)).json()).toMatchObject({ name, metadata: { fleet } });
-});
 
 test("supports an agent with unnumbered heartbeats that replies in MessagePack with the request's headers", async () => {
   const name = freshName();
