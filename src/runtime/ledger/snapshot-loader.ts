@@ -2,7 +2,7 @@
  * Finds the newest snapshot that is intact, of a known version, and of this ledger (the store may still hold snapshots of a
  * ledger that was recreated). Opens and closes its own connection.
  */
-import { fromFormat1Snapshot, isFormat1Snapshot } from '../../compat/format-1/snapshots.ts';
+import { fromFormat1Snapshot, isFormat1Snapshot } from '../../migrations/format-1/snapshots.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
 import { unreadableText } from '../../domain/health/ledger-fault-text.ts';
 import { restore, type Restored } from '../../domain/fleet/snapshot.ts';

@@ -3,8 +3,8 @@
  * receiver accepts both. `Content-Type` decides, or else the first byte: JSON text starts below 0x80, a MessagePack map or array
  * at 0x80 or above. An empty message decodes to an empty object.
  */
-import { isFormat1Entry } from '../../compat/format-1/entries.ts';
-import { jsonValue } from '../../compat/format-1/values.ts';
+import { isFormat1Entry } from '../../migrations/format-1/entries.ts';
+import { jsonValue } from '../../migrations/format-1/values.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import type { Encoding } from '../../domain/base/events.ts';
 import { isRecord } from '../../domain/base/fields.ts';

@@ -1,5 +1,5 @@
 /** Chooses the idempotency keys that move to the archive: the oldest that may, while keys or their answers use half of a limit. */
-import { isMatchedInMemory } from '../../../compat/key-spellings.ts';
+import { isMatchedInMemory } from '../../../migrations/key-spellings.ts';
 import type { Coroutine } from '../../../coroutine.ts';
 import { isCurrentKey, rowOfKey } from '../../../domain/archive/archived-keys.ts';
 import { isEager, SHORT_STAY_MS, stayMsOf } from '../../../domain/archive/mode.ts';

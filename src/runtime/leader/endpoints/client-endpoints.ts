@@ -3,7 +3,7 @@
  * retry until it does. While there is no leader, standbys answer `status` and `trigger` (`leaderless-endpoints.ts`).
  */
 import { lowerVersion } from './lower-version.ts';
-import { withFormat1ProposalKey } from '../../../compat/format-1/keys.ts';
+import { withFormat1ProposalKey } from '../../../migrations/format-1/keys.ts';
 import { accepted, refused, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
 import { decideDrain, decideRemove, noAgent, decideRetire } from '../../../domain/members/decide-members.ts';
 import {
