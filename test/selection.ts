@@ -69,9 +69,9 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
       'test/values/libraries.test.ts',
     ],
   },
-  'processes of earlier releases': {
-    inCi: 'test/compat/rolling-actors.test.ts',
-    files: ['test/compat/rolling-upgrade.test.ts', 'test/compat/rolling-workflows.test.ts'],
+  'the previous release': {
+    inCi: 'test/previous/rolling-actors.test.ts',
+    files: ['test/previous/'],
   },
   'limits and scale': {
     inCi: 'test/integration/oversized.test.ts',

@@ -14,7 +14,7 @@ import {
   startTwoRegions,
   type ConfiguredServers,
 } from '../support/configured-servers.ts';
-import { PREVIOUS_RELEASE, oldRelease } from '../support/old-release.ts';
+import { oldRelease } from '../support/old-release.ts';
 import { patientWith } from '../support/patient-settings.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 
@@ -128,7 +128,7 @@ authorization { users: [
   test('an agent of the previous release leads agents with leadNearLedger, and stands by for them', async ({
     skip,
   }) => {
-    const release = await oldRelease(PREVIOUS_RELEASE);
+    const release = await oldRelease();
     if (release === null) skip();
     const fleet = 'mixed';
     const old = await started(

@@ -9,12 +9,12 @@ import { cleanUp } from '../support/clean-up.ts';
 import { conclave } from '../support/command.ts';
 import { login, startTwoRegions } from '../support/configured-servers.ts';
 import { startHubAndLeaf } from '../support/hub-and-leaf.ts';
-import { oldRelease } from '../support/old-release.ts';
+import { oldRelease, PREVIOUS_FORMAT } from '../support/old-release.ts';
 import { debianServer } from '../support/older-servers.ts';
 import { patientWith } from '../support/patient-settings.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
-const earlier = await oldRelease('0.8.0');
+const earlier = await oldRelease();
 const previous = earlier === null ? null : createRequire(import.meta.url)(earlier.index);
 const olderServer = await debianServer();
 const ORIGINAL_WINS = /the original wins.*--supersede/;
@@ -35,7 +35,7 @@ async function start(release, servers, options) {
     handleSignals: false,
     timeoutMs: PATIENCE_MS,
     joinTimeoutMs: PATIENCE_MS,
-    settings: patientWith({ formatMax: 8, leaveGraceMs: 1_000 }),
+    settings: patientWith({ formatMax: PREVIOUS_FORMAT, leaveGraceMs: 1_000 }),
     tasks: [accountOf(release).handle()],
     ...options,
   });
@@ -74,7 +74,7 @@ const stops = (agent, winner) =>
 
 test.for([
   ['this release', current],
-  ['0.8.0', previous],
+  ['the previous release', previous],
 ])('the copy stays the ledger when the old region returns with agents of %s', async ([, release], t) => {
   if (release === null) t.skip();
   const { hub, leaf, west, at, heal } = await lostHub(release);
@@ -102,19 +102,6 @@ test.for([
   const back = await start(current, hub, { id: 'west-2', jetstreamDomain: 'east', createLedger: false });
   await east.leave();
   expect(await deposit(back)).toBe(32);
-});
-
-test('an electable agent of 0.8.0 refuses the copy, since it would rank it differently', async (t) => {
-  if (previous === null) t.skip();
-  const { leaf, at } = await lostHub(previous);
-  await follow(['conclave restore --supersede backups/monday'], at(leaf));
-  await expect(start(previous, leaf, { id: 'east' })).rejects.toMatchObject({
-    code: 'LEDGER_MISCONFIGURED',
-    message: expect.stringContaining('max_msg_size'),
-  });
-  const east = await start(current, leaf, { id: 'east', tasks: [] });
-  await start(previous, leaf, { id: 'worker', electable: false });
-  expect(await deposit(east)).toBe(2);
 });
 
 test('without --supersede the restore warns, and the original wins', async () => {
@@ -153,7 +140,7 @@ test("copies of an older server's dump, which keep its time of creation, are ord
 test.for([
   ['a second superseding copy wins', 'restore --supersede', 'hub'],
   ['a plain restore of a superseding copy loses to it', 'restore', 'east'],
-])('%s, and a worker of 0.8.0 follows the winner', async ([, restore, winner], t) => {
+])('%s, and a worker of the previous release follows the winner', async ([, restore, winner], t) => {
   if (previous === null) t.skip();
   const { hub, leaf, west, at, heal } = await lostHub(current);
   await follow(['conclave restore --supersede backups/monday'], at(leaf));
@@ -172,7 +159,7 @@ test.for([
   expect(await (await agents[winner].fleet.submit({ type: 'echo' })).result()).toBe('moved');
 });
 
-test('a plain restore of a superseding copy still wins against an original of 0.8.0', async (t) => {
+test('a plain restore of a superseding copy wins against an original of the previous release', async (t) => {
   if (previous === null) t.skip();
   const { leaf, west, at, heal } = await lostHub(previous);
   await follow(['conclave restore --supersede backups/monday', 'conclave backup backups/east'], at(leaf));

@@ -2,7 +2,7 @@
 import { of, type Mutant } from './mutant.ts';
 
 const rule = 'formats';
-const tests = of('compat/format');
+const tests = of('simulation/ledger/raising-format');
 
 export const formats: readonly Mutant[] = [
   {

@@ -1,4 +1,4 @@
-"""A workflow that runs on every package from 0.6.0 on. Each step appends a line to the file in `EFFECTS`."""
+"""A workflow that runs on the packages of both releases. Each step appends a line to the file in `EFFECTS`."""
 
 import asyncio
 import os

@@ -221,8 +221,8 @@ export const servers: readonly Fault[] = [
       {
         when: 'agents of two releases',
         tests: of(
-          'test/compat/rolling-upgrade.test.ts',
-          'a fleet of 0.2.0 is upgraded, rolled back and upgraded again without loss',
+          'test/previous/rolling-tasks.test.ts',
+          'a fleet of the previous release is upgraded, rolled back and upgraded again without loss',
         ),
       },
     ],

@@ -1,11 +1,11 @@
-/** Workflows, machines and an actor for agents from 0.3.0 on. Steps and actions return the version that ran them. */
+/** Workflows, machines and an actor for agents of both releases. Steps and actions return the version that ran them. */
 import { appendFileSync, existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout as delay } from 'node:timers/promises';
 
 // Resolved from the running command, so that each agent uses the library of its own release.
 const require = createRequire(process.argv[1]);
-const { VERSION, defineActor, defineTask } = require('conclave');
+const { VERSION, defineActor, defineWorkflow } = require('conclave');
 const { defineMachine, fromTask } = require('conclave/machines');
 const { assign, setup } = require('xstate');
 
@@ -39,27 +39,16 @@ const workflows = {
   echo: ({ payload }) => payload,
   gate: (_, { receive }) => receive('open').then(() => 'opened'),
   waiter: async ({ payload }, context) => {
-    const { step, save, saved } = context;
+    const { step } = context;
     const before = await Promise.all([step('left', version), step('right', version)]);
-    const kept = saved.kept ?? VERSION;
-    if (saved.kept === undefined) await save('kept', kept);
     const got = await waits[payload.wait](context, payload);
-    return { before: [...before, kept], got, after: await step('after', version) };
+    return { before, got, after: await step('after', version) };
   },
   diary: async (_, { step, receive }) => {
     const versions = [];
     while ((await receive(`page ${versions.length}`)).type === 'open')
       versions.push(await step(`entry ${versions.length}`, version));
     return versions;
-  },
-  // In 0.3.0 the step would run again, and its success would take the other branch.
-  fallback: async (_, { step, receive }) => {
-    const paid = await step('card', () => {
-      if (VERSION !== '0.3.0') throw new Error('declined');
-      return 'card';
-    }).catch(() => step('wallet', () => 'wallet'));
-    await receive('open');
-    return paid;
   },
 };
 
@@ -72,9 +61,9 @@ const effectsOf =
 class Declined extends Error {}
 const decline = () => Promise.reject(new Declined('no funds'));
 
-/** They use what 0.3.0 lacks. Each round of an order is replayed by every later agent. */
-const journaled = () => [
-  defineTask('order', { cleanupMs: DAY_MS }).handle(async (task, context) => {
+/** Each round of an order is replayed by every later agent. */
+const orders = [
+  defineWorkflow('order', { cleanupMs: DAY_MS }).handle(async (task, context) => {
     const { call, receive, sleep, step } = context;
     const effect = effectsOf(task, context);
     const rounds = async () => {
@@ -100,15 +89,14 @@ const journaled = () => [
     await receive('refunded', { type: 'refunded' });
     await effect('close');
   }),
-  defineTask('rental', { cleanupMs: DAY_MS }).handle(async (task, context) => {
+  defineWorkflow('rental', { cleanupMs: DAY_MS }).handle(async (task, context) => {
     const effect = effectsOf(task, context);
     await effect('create');
     await context.sleep('use', DAY_MS).finally(() => effect('destroy'));
   }),
 ];
 
-/** Releases before 0.5.0 have no actors. */
-const guestBook = defineActor?.('guest-book', {
+const guestBook = defineActor('guest-book', {
   state: () => ({ opened: new Date(0), versions: [] }),
   methods: {
     sign: ({ state }) => state.versions.push(VERSION),
@@ -151,11 +139,8 @@ const machines = [
   machine('tally', { states: { open: { on: { open: { actions: noted }, close: 'done' } }, done } }),
 ];
 
-export const tasks = Object.fromEntries(
-  [
-    ...Object.entries(workflows).map(([type, run]) => defineTask(type).handle(run)),
-    ...(VERSION === '0.3.0' ? [] : journaled()),
-    ...(guestBook === undefined ? [] : [guestBook.handle()]),
-    ...machines.map((each) => each.handle()),
-  ].map(({ type, handler }) => [type, handler]),
-);
+export const tasks = [
+  ...Object.entries(workflows).map(([type, run]) => defineWorkflow(type).handle(run)),
+  ...orders,
+  ...[guestBook, ...machines].map((each) => each.handle()),
+];

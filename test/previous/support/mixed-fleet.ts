@@ -1,14 +1,21 @@
-/** Real agents of an earlier release beside those of the working tree. They run the handlers of `rolling-workflows.mjs`. */
+/** Real agents of the previous release beside those of the working tree. They run the handlers of `durable-handlers.mjs`. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import * as current from '../../src/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { startConclave, type Running } from '../support/command.ts';
-import type { OldRelease } from '../support/old-release.ts';
-import { PATIENCE_MS } from '../support/until.ts';
+import * as current from '../../../src/index.ts';
+import { silentLog } from '../../../src/runtime/messaging/log.ts';
+import { startConclave, type Running } from '../../support/command.ts';
+import { oldRelease, PREVIOUS_FORMAT, PREVIOUS_RELEASE } from '../../support/old-release.ts';
+import { PATIENCE_MS } from '../../support/until.ts';
+
+/** Null in a clone that lacks its commit. */
+export const release = await oldRelease();
+/** Its library. */
+export const old = (
+  release === null ? null : createRequire(import.meta.url)(release.index)
+) as typeof current;
 
 /** Frequent snapshots and purges make each release start from the other's snapshots. */
 const variables = {
@@ -23,13 +30,16 @@ export interface Deployment {
   readonly formatMax?: number;
 }
 
+export const previous: Deployment = { version: PREVIOUS_RELEASE };
+/** The working tree, while the way back stays open. */
+export const held: Deployment = { version: current.VERSION, formatMax: PREVIOUS_FORMAT };
+export const upgraded: Deployment = { version: current.VERSION };
+
 /** A fleet with a client of each release. Every agent has its id as a capability. */
 export async function mixedFleet(
   { servers, fleet }: { servers: string; fleet: string },
-  earlier: OldRelease | null,
   settings: Record<string, string> = {},
 ) {
-  const old = createRequire(import.meta.url)(earlier?.index ?? '') as typeof current;
   const address = { servers, fleet, log: silentLog };
   const client = await current.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
   const oldClient = await old.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
@@ -45,10 +55,10 @@ export async function mixedFleet(
     { version, formatMax }: Deployment,
     ...flags: string[]
   ): Promise<Running> => {
-    const module = join(import.meta.dirname, 'rolling-workflows.mjs');
+    const module = join(import.meta.dirname, 'durable-handlers.mjs');
     const words = ['agent', '--id', id, '--capability', id, '--slots', '8', '--module', module, ...flags];
     const agent = startConclave([...words, '--servers', address.servers, '--fleet', fleet], {
-      ...(version === current.VERSION ? {} : { program: earlier?.command ?? '' }),
+      ...(version === current.VERSION ? {} : { program: release?.command ?? '' }),
       env: {
         ...variables,
         ...settings,
@@ -69,5 +79,5 @@ export async function mixedFleet(
 
   const untilFormat = (format: number) =>
     expect.poll(async () => (await client.status()).format?.current).toBe(format);
-  return { old, oldClient, folder, address, client, start, replace, untilFormat };
+  return { oldClient, folder, address, client, start, replace, untilFormat };
 }

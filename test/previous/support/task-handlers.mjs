@@ -1,4 +1,4 @@
-/** Handlers for agents of every release in the rolling upgrade. */
+/** Handlers for agents of both releases in the rolling upgrade. */
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Slow, so that tasks are always running and yet stay few: each of the many snapshots holds all of them. */

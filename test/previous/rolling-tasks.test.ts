@@ -1,5 +1,4 @@
-/** Real processes of release 0.2.0 are replaced one by one under load, rolled back, and replaced again; then the format is raised. */
-import { createRequire } from 'node:module';
+/** Real processes of the previous release are replaced one by one under load, rolled back, and replaced again; then the format is raised. */
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { openLedgerGauge } from '../../bench/ledger-size.ts';
@@ -8,10 +7,10 @@ import * as current from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { conclave, startConclave, type Running } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
-import { oldRelease } from '../support/old-release.ts';
+import { PREVIOUS_FORMAT } from '../support/old-release.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
+import { old, release } from './support/mixed-fleet.ts';
 
-const release = await oldRelease('0.2.0');
 const server = withServer();
 
 /** Both releases get the same variables. Frequent snapshots and purges make each start from the other's snapshots. */
@@ -22,7 +21,7 @@ const variables = {
   CONCLAVE_SETTINGS_FORMAT_DELAY_MS: '1000',
   CONCLAVE_SETTINGS_MAX_RETRIES: '100',
 };
-const held = { CONCLAVE_SETTINGS_FORMAT_MAX: '2' };
+const held = { CONCLAVE_SETTINGS_FORMAT_MAX: String(PREVIOUS_FORMAT) };
 const payloads = [
   '123',
   123,
@@ -36,13 +35,12 @@ const ids = ['a', 'b', 'c'];
 const HANG_MS = 900_000;
 
 test.skipIf(release === null)(
-  'a fleet of 0.2.0 is upgraded, rolled back and upgraded again without loss',
+  'a fleet of the previous release is upgraded, rolled back and upgraded again without loss',
   async () => {
-    const old = createRequire(import.meta.url)(release?.index ?? '') as typeof current;
     const address = { servers: server().url, log: silentLog };
     const oldProgram = { program: release?.command ?? '' };
     const start = (id: string, how: { program?: string; env?: object }, ...flags: string[]) => {
-      const module = join(import.meta.dirname, 'rolling-handlers.mjs');
+      const module = join(import.meta.dirname, 'support/task-handlers.mjs');
       const words = [
         'agent',
         '--id',
@@ -126,7 +124,7 @@ test.skipIf(release === null)(
 
     await replaceAll({ env: held });
     await snapshotAhead();
-    expect((await client.status()).format).toMatchObject({ current: 2, behindTotal: 3 });
+    expect((await client.status()).format).toMatchObject({ current: PREVIOUS_FORMAT, behindTotal: 3 });
     expect((await old.verifyLedger(address)).problems).toEqual([]);
 
     await replaceAll({ ...oldProgram, env: held });
@@ -137,7 +135,7 @@ test.skipIf(release === null)(
     await until(async () => (await client.status()).format?.current === FORMAT_LATEST);
     await snapshotAhead();
 
-    // An electable agent of 0.2.0 that joins now works, is named by the status, and never stands by.
+    // An electable agent of the previous release that joins now works, is named by the status, and never stands by.
     const late = start('late', oldProgram);
     await until(async () =>
       (await client.status()).reasons.some((reason) => reason.startsWith('late cannot be a standby')),

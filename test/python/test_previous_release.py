@@ -1,4 +1,4 @@
-"""Workers of an earlier release and of this one continue each other's workflows, under a leader of either."""
+"""Workers of the previous release and of this one continue each other's workflows, under a leader of either."""
 
 import os
 import subprocess
@@ -14,11 +14,11 @@ import conclave
 pytestmark = pytest.mark.release
 
 
-@pytest.fixture(scope="module", params=["0.6.0", "0.7.0", "0.8.0"])
-def old_command(request):
-    script = f"""
-        const {{ oldRelease }} = await import('./test/support/old-release.ts');
-        console.log((await oldRelease('{request.param}'))?.command ?? '');
+@pytest.fixture(scope="module")
+def old_command():
+    script = """
+        const { oldRelease } = await import('./test/support/old-release.ts');
+        console.log((await oldRelease())?.command ?? '');
     """
     printed = subprocess.check_output([*NODE, "--input-type=module", "--eval", script], cwd=ROOT, text=True).strip()
     if printed.startswith("SKIPPED"):
