@@ -111,6 +111,11 @@ describe('each rule notices a planted violation', () => {
       { 'src/sdk/a.ts': `import '../values/serialize.ts';` },
       'is private to src/values/',
     ],
+    [
+      'only readers of stored data know the old formats',
+      { 'src/domain/tasks/decide-a.ts': `import '../../migrations/old-formats.ts';` },
+      'Remove the gate',
+    ],
     ['a package has one home', { 'src/cli/a.ts': `import { connect } from 'nats';` }, 'only src/nats/ may'],
     [
       'a package has one home',

@@ -5,7 +5,7 @@
  * Imports are found with regular expressions, not with a compiler: the formatter's layout makes that safe here.
  */
 import { posix } from 'node:path';
-import { entryPoints, importTable, packageHomes } from './import-rules.ts';
+import { entryPoints, importTable, oldFormatReaders, packageHomes } from './import-rules.ts';
 
 /** Path from the repository's root (`src/ports.ts`) → text. */
 export type Files = ReadonlyMap<string, string>;
@@ -55,6 +55,13 @@ export const rules = {
       const entries = entryPoints[folder] ?? [];
       if (entries.some((entry) => to.startsWith(folder + entry))) return [];
       return [`${from}: imports ${to}, which is private to ${folder}. Use one of ${entries.join(', ')}.`];
+    }),
+
+  'only readers of stored data know the old formats': (files) =>
+    importsOf(files).flatMap(({ from, to }) => {
+      if (to !== 'src/migrations/old-formats.ts' || !isSource(from)) return [];
+      if (from.startsWith('src/migrations/') || oldFormatReaders.includes(from)) return [];
+      return [`${from}: imports ${to}, but no leader or agent works in an old format. Remove the gate.`];
     }),
 
   'a package has one home': (files) =>

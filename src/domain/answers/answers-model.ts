@@ -4,7 +4,6 @@
  */
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import { column, rowOf, type RowCodec } from '../base/rows.ts';
 import { bytesInSnapshot } from '../base/sizes.ts';
@@ -38,7 +37,7 @@ export interface RequestFields {
   readonly key?: string;
   /**
    * The task that waits for the answer, and its key for the request. It gets the answer as a message.
-   * `isTold`: it has been told that the callee failed, and may have gone on since. Format 6.
+   * `isTold`: it has been told that the callee failed, and may have gone on since.
    */
   readonly caller?: { readonly id: TaskId; readonly key: string; readonly isTold?: true };
 }
@@ -178,7 +177,6 @@ function privateEvent(text: string) {
 }
 
 export const answersModel = defineModel<AnswersEvents, AnswersState>()({
-  format: formatFor.answers,
   events: {
     'answers.delivered': privateEvent('answers were delivered'),
     'answers.expired': privateEvent('answers have expired'),

@@ -1,7 +1,6 @@
 /** What the ledger knows of the archive: a descriptor of each block, and the events by which records leave the state and come back. */
 import { counted } from '../../lib/counted.ts';
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { counter, recordMap } from '../base/state-parts.ts';
@@ -122,7 +121,6 @@ const indexRow = rowOf<IndexRecord>('an index record', {
 });
 
 export const archiveModel = defineModel<ArchiveEvents, ArchiveState>()({
-  format: formatFor.archive,
   events: {
     'archive.written': internal(({ block }) => `${counted(block.liveRows, block.kind)} moved to the archive`),
     // A key is the text of a caller, so it is not shown.

@@ -1,4 +1,4 @@
-/** Child tasks that stand for the actors of a statechart. Format 4. */
+/** Child tasks that stand for the actors of a statechart. */
 
 /**
  * - `promise`: runs even if its parent has stopped it before it began. A lost attempt uses no retry.
@@ -26,7 +26,7 @@ export const STOPPED_ACTOR_MS = 3_600_000;
  * keep its own instance from taking the timeout that should end it. They are bounded because heartbeats list them all.
  */
 export const SLOTLESS_MAX = 5_000;
-/** The bound for promises in format 4. */
+/** The bound of `SlotlessCounts.promises`. */
 const SLOTLESS_PROMISES_MAX = 100;
 
 /** An actor is late if it begins this long after the event that started it. Less is the ordinary cost of running it as a task. */
@@ -37,10 +37,10 @@ export const ACTOR_WAIT_MS = 10_000;
 export const LONG_ACTOR_WAIT_MS = 600_000;
 /** Characters of the marks of one input or event: see `src/values/sent-values.ts`. */
 export const MARKS_LENGTH_MAX = 65_536;
-/** In place of a message's marks: they are in its text, where only the value's own limit applies. Format 6. */
+/** In place of a message's marks: they are in its text, where only the value's own limit applies. */
 export const MARKS_IN_TEXT = '';
 
-/** Whether a message of this type is one of XState's own, which agents before release 0.4.0 would drop. */
+/** Whether a message of this type is one of XState's own. */
 export function isXStateType(type: string | null): boolean {
   return type?.startsWith('xstate.') === true;
 }
@@ -55,11 +55,10 @@ export function runningRoleOf(spec: {
 
 /** How many of an agent's attempts may run without a slot, by kind. A count of zero is absent. */
 export interface SlotlessCounts {
-  /** Only in format 4. */
+  /** Only while a ledger of format 4 is replayed. */
   promises?: number;
-  /** Format 4. */
   listeners?: number;
-  /** Promises, and instances that await an asynchronous action. Format 5. */
+  /** Promises, and instances that await an asynchronous action. */
   waits?: number;
 }
 
@@ -78,15 +77,12 @@ const noRoles: readonly RunningRole[] = [];
 export function fullRolesOf(
   member: Readonly<SlotlessCounts> & { readonly profile: { readonly slots: number } },
 ): readonly RunningRole[] {
-  const { promises = 0, listeners = 0, waits = 0, profile } = member;
-  const hasAllPromises = promises >= SLOTLESS_PROMISES_MAX || waits >= SLOTLESS_MAX;
+  const { listeners = 0, waits = 0, profile } = member;
+  const hasAllPromises = waits >= SLOTLESS_MAX;
   const hasAllListeners = listeners >= SLOTLESS_MAX;
   if (!hasAllPromises && !hasAllListeners) return noRoles;
-  const inSlots = promises + listeners + waits - slotlessOf(member);
+  const inSlots = listeners + waits - slotlessOf(member);
   if (inSlots + 1 < profile.slots) return noRoles;
   if (hasAllPromises && hasAllListeners) return ['promise', 'listener'];
   return [hasAllPromises ? 'promise' : 'listener'];
 }
-
-/** Begins the refusal of such a call by a fleet that cannot store it. */
-export const CALL_WITH_CALLER = 'a call with `as`';

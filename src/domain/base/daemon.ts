@@ -1,4 +1,4 @@
-/** What tasks know of daemons, which run until they are stopped. Format 8. */
+/** What tasks know of daemons, which run until they are stopped. */
 import type { AgentId } from './ids.ts';
 
 /** An attempt that has run this long works, and is not what made its agent die. */
@@ -37,7 +37,7 @@ export interface DaemonState {
   readonly stopBy?: number;
   /** Set while the current attempt stops for a move. */
   readonly move?: DaemonMove;
-  /** Kept until a stable attempt ends, so read it with `unprovenUpgradeOf`. Format 9. */
+  /** Kept until a stable attempt ends, so read it with `unprovenUpgradeOf`. */
   readonly upgrade?: DaemonUpgrade;
 }
 
@@ -49,7 +49,6 @@ export function isDaemon(spec: WithOptions | undefined): boolean {
   return (spec?.options?.daemon ?? false) !== false;
 }
 
-/** Format 9. */
 export function progressTimeoutOf({ options }: WithOptions): number | undefined {
   return typeof options?.daemon === 'object' ? options.daemon.progressTimeoutMs : undefined;
 }

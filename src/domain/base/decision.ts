@@ -62,7 +62,7 @@ export interface DecisionContext extends Announcements {
   readonly seeding?: Seeding;
   /** The latest reading of the NATS server's clock in this term. Default: none yet. */
   readonly clockReading?: ClockReading | null;
-  /** Logs a dropped message once the decision is committed. Below format 4, the ledger has no event for it. */
+  /** Logs a dropped message once the decision is committed. */
   logDropped?(message: DroppedMessage): void;
   /** Reports work that was given up half-way, so that what it has done or should have undone may still be in effect. */
   reportUnfinished?(kind: UnfinishedKind, task: Task, reason: string): void;

@@ -11,9 +11,9 @@ export const UNKNOWN_METHOD = '(unknown)';
 export interface ReportedCall {
   /** Number of its message. */
   readonly number: number;
-  /** The time that it took in this attempt. Absent if an agent before 0.6.0 has run it. */
+  /** The time that it took in this attempt. Old records may lack it. */
   readonly tookMs?: number;
-  /** The first recorded step or wait that its last run did not reach. The leader reports it, and does not store it. Format 7. */
+  /** The first recorded step or wait that its last run did not reach. The leader reports it, and does not store it. */
   readonly omitted?: string;
   /** Why it was rejected. */
   readonly error?: TaskError;

@@ -1,11 +1,10 @@
 /**
- * The queues in which ended tasks wait to be dropped, with their byte totals. From format 3 on failed tasks have their own, and from
- * format 4 on so have runs.
+ * The queues in which ended tasks wait to be dropped, with their byte totals. Failed tasks have their own, and so
+ * have runs.
  */
-import { present } from '../../lib/assert.ts';
 import { bytesWithGate, taskBytes } from './bytes.ts';
 import { isEnded, savedCountOf, type FleetState, type Task } from './state.ts';
-import { formatFor } from './format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { kindOf } from './task-kind.ts';
 
 /** The fields of `FleetState` that hold them. */
@@ -28,7 +27,7 @@ export const SMALL_RUN_BYTES = 2_048;
 export function markSmallRun({ format }: Pick<FleetState, 'format'>, task: Task): void {
   const mayBeSmall =
     task.endedAt !== null && task.error === null && task.segments === undefined && isRun(task);
-  if (mayBeSmall && format >= formatFor.smallRuns && taskBytes(task) <= SMALL_RUN_BYTES)
+  if (mayBeSmall && format >= introducedIn.smallRuns && taskBytes(task) <= SMALL_RUN_BYTES)
     task.isSmallRun = true;
 }
 
@@ -42,9 +41,10 @@ type EndedList = EndedQueue | 'failedActors';
 
 export function queueOf({ format }: Pick<FleetState, 'format'>, task: Task): EndedList {
   if (isFailedActor(task)) return 'failedActors';
-  const isFailed = task.status === 'failed' && format >= formatFor.failedRetention;
-  if (isFailed) return format >= formatFor.runRetention && hasProgressOrName(task) ? 'failedRuns' : 'failed';
-  return format >= formatFor.runRetention && isRun(task) ? 'runs' : 'ended';
+  const isFailed = task.status === 'failed' && format >= introducedIn.failedRetention;
+  if (isFailed)
+    return format >= introducedIn.runRetention && hasProgressOrName(task) ? 'failedRuns' : 'failed';
+  return format >= introducedIn.runRetention && isRun(task) ? 'runs' : 'ended';
 }
 
 /** A failed plain task can still get a mailbox, and must not change its queue when it does. */
@@ -60,35 +60,23 @@ export function bytesIn({ bytes }: FleetState, queue: EndedQueue): number {
 export function addEnded(state: FleetState, task: Task): void {
   const queue = queueOf(state, task);
   state[queue].add(task.spec.id);
-  count(state, queue, bytesWithGate(state, task));
+  countBytes(state, queue, bytesWithGate(state, task));
 }
 
 /** Call before the task changes. */
 export function removeEnded(state: FleetState, task: Task): void {
   const queue = queueOf(state, task);
   state[queue].delete(task.spec.id);
-  count(state, queue, -bytesWithGate(state, task));
+  countBytes(state, queue, -bytesWithGate(state, task));
 }
 
 /** Call when a task's size has changed outside `applyTask`. */
 export function addGrowth(state: FleetState, task: Task, bytes: number): void {
   state.bytes.kept += bytes;
-  if (isEnded(task)) count(state, queueOf(state, task), bytes);
+  if (isEnded(task)) countBytes(state, queueOf(state, task), bytes);
 }
 
-/** Call when the format has been raised. */
-export function requeueEnded(state: FleetState): void {
-  for (const queue of ['ended', 'failed'] as const)
-    for (const id of [...state[queue]]) {
-      const task = present(state.tasks.get(id), 'task ', id);
-      if (queueOf(state, task) === queue) continue;
-      state[queue].delete(id);
-      count(state, queue, -bytesWithGate(state, task));
-      addEnded(state, task);
-    }
-}
-
-function count(state: FleetState, queue: EndedList, bytes: number): void {
+export function countBytes(state: FleetState, queue: EndedList, bytes: number): void {
   if (queue === 'failedActors') return;
   state.bytes.ended += bytes;
   if (queue !== 'ended') state.bytes[queue] += bytes;

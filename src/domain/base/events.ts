@@ -47,13 +47,13 @@ export interface Profile {
   readonly handles: readonly string[];
   /** Default: `json`. */
   readonly encoding?: Encoding;
-  /** Its handlers with `onFailure`. Both types of each are in `handles`. Never empty. Format 7. */
+  /** Its handlers with `onFailure`. Both types of each are in `handles`. Never empty. */
   readonly failureHooks?: readonly FailureHook[];
   /** Likewise, its sources. */
   readonly sources?: readonly AnnouncedSource[];
-  /** How long it may be silent before it is declared dead. It is stored, because a silent agent cannot tell a new leader. Format 7. */
+  /** How long it may be silent before it is declared dead. It is stored, because a silent agent cannot tell a new leader. */
   readonly maxSilenceMs?: number;
-  /** It gets only the tasks that need its code: see `placement/eligibility/retirement.ts`. Format 7. */
+  /** It gets only the tasks that need its code: see `placement/eligibility/retirement.ts`. */
   readonly retired?: true;
 }
 
@@ -67,7 +67,7 @@ export type ElectionCause = (typeof electionCauses)[number];
 
 export type HandoverReason = (typeof handoverReasons)[number];
 
-/** How a new task gets its name. Format 3. */
+/** How a new task gets its name. */
 export interface Naming {
   /** It waits until the holder has ended. */
   readonly isQueued?: true;
@@ -77,17 +77,17 @@ export interface Naming {
   readonly isRestart?: true;
 }
 
-/** What a manual retry discards. Format 3. */
+/** What a manual retry discards. */
 export interface Discards {
   /** The saved values and the children. */
   readonly fresh?: boolean;
   /** The messages in `dropped` or, without that field, the first unread message. */
   readonly skip?: boolean;
-  /** The numbers of the messages that `skip` drops. Format 4. */
+  /** The numbers of the messages that `skip` drops. */
   readonly dropped?: readonly number[];
-  /** This step, and what ended after it. Format 4. */
+  /** This step, and what ended after it. */
   readonly from?: string;
-  /** The latest failure and the tries of this step, and nothing else. Format 5. */
+  /** The latest failure and the tries of this step, and nothing else. */
   readonly only?: string;
 }
 
@@ -96,7 +96,7 @@ export type { ErrorCause, TaskError } from './task-error.ts';
 /** The `name` of the error of a task that failed because its children did. */
 export const CHILD_FAILED = 'ChildFailed';
 
-/** What made an attempt fail, as its agent reported. Format 4. */
+/** What made an attempt fail, as its agent reported. */
 export interface Blame {
   /** The step or wait that threw. */
   readonly step?: string;
@@ -132,7 +132,7 @@ interface EventFields extends FeatureEventFields {
     readonly vacancyMs: number;
     /** Who requested the election, if there was no leader. Otherwise the handover records the requester. */
     readonly by?: string;
-    /** Never stored. The reader sets it on a term that release 0.1.0 led. */
+    /** Never stored. The reader sets it on a term of format 1. */
     readonly format?: 1;
   };
   /** `by`: who asked for an election. */
@@ -151,7 +151,7 @@ interface EventFields extends FeatureEventFields {
   'member.left': OfMember;
   'member.died': OfMember & { readonly reason: string };
   'member.forgotten': OfMember & {
-    /** It has an attempt that can still be resumed, so its record moves to `unlisted`. Format 9. */
+    /** It has an attempt that can still be resumed, so its record moves to `unlisted`. */
     readonly isResumable?: true;
   };
   /** An operator removed the member; a present one has a `member.died` first. It cannot rejoin until `refusedUntil`. */
@@ -159,33 +159,33 @@ interface EventFields extends FeatureEventFields {
   'request.accepted': {
     readonly request: RequestKey;
     readonly tasks: IdRuns<TaskId>;
-    /** Only for messages. Format 3. */
+    /** Only for messages. */
     readonly receipts?: readonly MessageReceipt[];
   };
   'task.submitted': Naming & {
     readonly task: TaskSpec<LedgerValue | null>;
     readonly key?: RequestKey;
     readonly by?: string;
-    /** It takes the place of this task, which has just completed. Format 4. */
+    /** It takes the place of this task, which has just completed. */
     readonly predecessor?: TaskId;
-    /** It inherits the tags of this task, which has started it or is its parent. Format 5. */
+    /** It inherits the tags of this task, which has started it or is its parent. */
     readonly tagsFrom?: TaskId;
-    /** See `TaskVersions`. Format 7. */
+    /** See `TaskVersions`. */
     readonly isFromTask?: true;
-    /** See `Task`. Format 7. */
+    /** See `Task`. */
     readonly keySeed?: string;
-    /** The source whose route has submitted it. Format 8. */
+    /** The source whose route has submitted it. */
     readonly routedBy?: string;
   };
   'task.approved': OfTask & { readonly notBefore: number | null };
   'task.due': OfTask;
   'task.assigned': OfAttempt & {
     readonly agent: AgentId;
-    /** The version of the handler that is to run the task, if it is above 1. Format 4. */
+    /** The version of the handler that is to run the task, if it is above 1. */
     readonly version?: number;
-    /** The agent's highest version of the type, if that is another one. It only marks deployments. Format 6. */
+    /** The agent's highest version of the type, if that is another one. It only marks deployments. */
     readonly agentVersion?: number;
-    /** What is assigned for the first time loses its seed: see `step-keys/choice.ts`. Format 7. */
+    /** What is assigned for the first time loses its seed: see `step-keys/choice.ts`. */
     readonly dropsSeeds?: true;
   };
   /** An operator has lowered the version that the task needs. Its status stays. */
@@ -197,9 +197,9 @@ interface EventFields extends FeatureEventFields {
   };
   'task.completed': OfAttempt & {
     readonly result: LedgerValue;
-    /** The task continues under this id, which the next event submits. Format 4. */
+    /** The task continues under this id, which the next event submits. */
     readonly successor?: TaskId;
-    /** The task is an actor that has been idle for its `idleMs`. `attempt` ended with its last suspension. Format 6. */
+    /** The task is an actor that has been idle for its `idleMs`. `attempt` ended with its last suspension. */
     readonly isIdle?: true;
   };
   /** This attempt failed or ran too long; another follows at `retryAt`. */
@@ -208,7 +208,7 @@ interface EventFields extends FeatureEventFields {
     readonly error: TaskError;
     readonly retryAt: number;
     readonly blame?: Blame;
-    /** The handler asked to run again later, so the attempt uses no retry. Format 3. */
+    /** The handler asked to run again later, so the attempt uses no retry. */
     readonly isDeferred?: true;
     /** The handler has not returned yet and keeps its slot. */
     readonly lingers: boolean;
@@ -217,22 +217,22 @@ interface EventFields extends FeatureEventFields {
   'task.attemptLost': OfAttempt & {
     readonly reason: string;
     readonly loss: Loss;
-    /** Only of a daemon: the end of its backoff. Format 8. */
+    /** Only of a daemon: the end of its backoff. */
     readonly retryAt?: number;
   };
-  /** A daemon's handler is told to stop. Its attempt is returned when it has, or at `stopBy`. Format 8. */
+  /** A daemon's handler is told to stop. Its attempt is returned when it has, or at `stopBy`. */
   'task.moving': OfAttempt & DaemonMove & { readonly stopBy: number };
-  /** A daemon with `progressTimeoutMs` has reported progress late enough to make its attempt stable. Format 9. */
+  /** A daemon with `progressTimeoutMs` has reported progress late enough to make its attempt stable. */
   'task.stabilized': OfAttempt;
   /** The attempt was handed back, before or while running. It does not count against `maxRetries`. */
   'task.attemptReturned': OfAttempt & {
-    /** Why it was taken back from an agent that is not leaving, which counts as an interruption. Format 3. */
+    /** Why it was taken back from an agent that is not leaving, which counts as an interruption. */
     readonly reason?: string;
-    /** The agent did not run the task, and has named the version that it needs. Format 4. */
+    /** The agent did not run the task, and has named the version that it needs. */
     readonly needsVersion?: number;
-    /** The agent did not run the task, whose type requires this approval first. Format 8. */
+    /** The agent did not run the task, whose type requires this approval first. */
     readonly proposal?: ProposalId;
-    /** A moving daemon's handler has not stopped in time, and keeps its slot. Format 8. */
+    /** A moving daemon's handler has not stopped in time, and keeps its slot. */
     readonly lingers?: true;
   };
   /** The latest attempt had been lost or taken back, but its handler went on: it is the running attempt again. */
@@ -242,43 +242,43 @@ interface EventFields extends FeatureEventFields {
   /** An agent has reported how much output an attempt has written. Replaces the attempt's earlier record. */
   'attempt.wrote': OfTask &
     Omit<OutputRecord, 'isDiscarded'> & {
-      /** Further pieces to store. Format 4. */
+      /** Further pieces to store. */
       readonly chunk?: OutputChunk;
     };
   /** No further attempt: retries or interruptions exhausted, told not to retry, not approved, or expired. */
   'task.failed': OfTask & {
-    /** How the current attempt ended, or null if there is none. `returned` needs format 3. */
+    /** How the current attempt ended, or null if there is none. */
     readonly end: 'failed' | 'timedOut' | 'lost' | 'returned' | null;
     readonly error: TaskError;
     readonly lingers: boolean;
-    /** If `end` is `lost`. Default: `alone`. Format 3. */
+    /** If `end` is `lost`. Default: `alone`. */
     readonly loss?: Loss;
     readonly blame?: Blame;
-    /** The whole error as its agent has encoded it. Only the parent's mailbox keeps it. Format 5. */
+    /** The whole error as its agent has encoded it. Only the parent's mailbox keeps it. */
     readonly thrown?: string;
   };
-  /** `stopBy`: when a daemon is cancelled even if its handler has not stopped. Format 8. */
+  /** `stopBy`: when a daemon is cancelled even if its handler has not stopped. */
   'task.cancelling': OfTask & Asked & { readonly stopBy?: number };
   'task.cancelled': OfTask &
     Asked & {
-      /** The handler ignored the abort until its time limit, and keeps its slot. Format 3. */
+      /** The handler ignored the abort until its time limit, and keeps its slot. */
       readonly lingers?: true;
-      /** Why its cleanup was not finished. Format 4. */
+      /** Why its cleanup was not finished. */
       readonly error?: TaskError;
-      /** The step that threw `error`. Format 5. */
+      /** The step that threw `error`. */
       readonly blame?: Blame;
     };
   'task.retried': OfTask &
     Asked &
     Discards & {
-      /** Nobody named it: an ancestor was retried. Format 4. */
+      /** Nobody named it: an ancestor was retried. */
       readonly isWithParent?: true;
-      /** The vote that takes the place of the task's expired one. Format 9. */
+      /** The vote that takes the place of the task's expired one. */
       readonly proposal?: ProposalId;
     };
-  /** One call leaves an actor's mailbox, with its records. `stopped`: the attempt that was taken back for that. Format 6. */
+  /** One call leaves an actor's mailbox, with its records. `stopped`: the attempt that was taken back for that. */
   'task.callDropped': OfTask & Asked & { readonly call: number; readonly stopped?: number };
-  /** Retention removed these ended tasks. `isEarly`: it did so for space in the value stream (format 5). */
+  /** Retention removed these ended tasks. `isEarly`: it did so for space in the value stream. */
   'tasks.dropped': { readonly ids: readonly TaskId[]; readonly isEarly?: true };
 }
 

@@ -1,4 +1,4 @@
-/** The option `onFailure`: a workflow that the leader submits when a task has failed for good. Format 7. */
+/** The option `onFailure`: a workflow that the leader submits when a task has failed for good. */
 import type { TaskId } from './ids.ts';
 import type { TaskError } from './task-error.ts';
 
@@ -19,7 +19,7 @@ export interface HookedFailure {
   readonly error: TaskError;
   readonly name?: string;
   readonly parent?: TaskId;
-  /** The version that the task was submitted for, if it named one. Format 8. */
+  /** The version that the task was submitted for, if it named one. */
   readonly payloadVersion?: number;
   /** The marks of a machine's input. */
   readonly inputMarks?: string;

@@ -24,13 +24,13 @@ export interface EventRow<Fields = never> {
   readonly describe?: (event: Fields) => EventDescription;
   /** What its public event has beyond the fields that `src/runtime/reads/events/public-fields.ts` allows. */
   readonly publish?: (fields: Fields) => Record<string, unknown>;
-  /** The lowest ledger format in which the event may be written. Default: that of its model, or else any. */
+  /** Only for an event of the newest format, which is not written below it. Default: that of its model. */
   readonly format?: NamedFormat;
 }
 
 export interface FeatureModel<Events, State> {
-  /** The ledger format that introduced the feature. Below it, its events are not written and snapshots omit its state. */
-  readonly format: NamedFormat;
+  /** Only for a feature of the newest format. Below it, its events are not written and snapshots omit its state. */
+  readonly format?: NamedFormat;
   readonly events: { readonly [T in keyof Events]: EventRow<Events[T]> };
   readonly state: { readonly [K in keyof Required<State>]: StatePart<State[K]> };
 }

@@ -9,7 +9,7 @@ export interface RequestKey {
   readonly expiresAt: number;
   /** Set for a user's idempotency key, which has a long window. Other keys cover only the retries of one call. */
   readonly isIdempotency?: true;
-  /** A page has generated the idempotency key for the retries of one message, and no caller knows it. Format 6. */
+  /** A page has generated the idempotency key for the retries of one message, and no caller knows it. */
   readonly isGenerated?: true;
 }
 
@@ -27,7 +27,7 @@ export interface MessageReceipt {
   readonly number: number;
   /** The message started the task. */
   readonly isStarted: boolean;
-  /** Only of a request with an idempotency key: the ticket under which a repeat finds the answer. Format 5. */
+  /** Only of a request with an idempotency key: the ticket under which a repeat finds the answer. */
   readonly ticket?: string;
 }
 
@@ -52,11 +52,11 @@ export interface Remembered {
   readonly expiresAt: number;
   readonly tasks: IdRuns<TaskId>;
   readonly proposal: ProposalId | null;
-  /** How long an idempotency key outlives its work: see `key-lifetimes.ts`. Format 3. */
+  /** How long an idempotency key outlives its work: see `key-lifetimes.ts`. */
   readonly windowMs?: number;
-  /** Only for messages. Format 3. */
+  /** Only for messages. */
   readonly receipts?: readonly MessageReceipt[];
-  /** As in `RequestKey`. Only of a message's idempotency key, and of format 6, like the fields below. */
+  /** As in `RequestKey`. Only of a message's idempotency key, like the fields below. */
   readonly isGenerated?: true;
   /** Where the message is since it went to a later task of its name. */
   readonly movedTo?: MessagePlace;

@@ -1,7 +1,7 @@
 /** The clock of a schedule, which also bounds when its tasks may start. */
 
 export interface Cron {
-  /** Five fields, separated by single spaces. From format 4, a field of seconds may precede them. */
+  /** Five fields, separated by single spaces. A field of seconds may precede them. */
   readonly cron: string;
   readonly timezone: string;
 }

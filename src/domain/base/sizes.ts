@@ -15,7 +15,7 @@ export const bytesInSnapshot = {
   /** The seed of a task or call, with the name of its field. */
   keySeed: 25,
   key: 20,
-  /** What each of the fields of format 6 adds to the key of a message, without the name of its type. */
+  /** What each optional field adds to the key of a message, without the name of its type. */
   generatedKey: 15,
   movedKey: 55,
   endedKey: 28,

@@ -1,4 +1,4 @@
-/** What tasks and profiles know of sources, which turn the messages of a JetStream stream into tasks and messages. Format 7. */
+/** What tasks and profiles know of sources, which turn the messages of a JetStream stream into tasks and messages. */
 import type { ActorRole } from './actor-tasks.ts';
 
 /** After this many refused messages in a row, a source stops. */
@@ -9,7 +9,6 @@ export interface AnnouncedSource {
   readonly name: string;
   readonly stream: string;
   readonly refusedType: string;
-  /** Format 8. */
   readonly code?: SourceCode;
 }
 

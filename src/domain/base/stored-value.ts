@@ -44,7 +44,7 @@ export type LargeValue = Brand<LargeFields & { readonly edit?: LargeEdit }, 'Lar
 
 /**
  * Only of the state of a machine or an actor, and never in an event: the stream has `base`, from which the value differs by this edit.
- * Its positions count bytes of UTF-8, and its text has one character for each byte. Format 6.
+ * Its positions count bytes of UTF-8, and its text has one character for each byte.
  */
 interface LargeEdit extends TextEdit {
   readonly base: LargeValue;
@@ -79,9 +79,7 @@ export type UploadedValue = Brand<UploadFields, 'UploadedValue'>;
 interface StubFields {
   readonly segment: number;
   readonly bytes: number;
-  /** Only of a payload. Placement needs it. */
-  readonly hasReservedKey?: true;
-  /** Only of a machine's state in a base: how it differs from the text there, after `count` edits. `bytes` is of the edited text. Format 5. */
+  /** Only of a machine's state in a base: how it differs from the text there, after `count` edits. `bytes` is of the edited text. */
   readonly edit?: TextEdit & { readonly count: number };
 }
 

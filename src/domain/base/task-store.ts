@@ -58,7 +58,7 @@ export interface TaskShape extends Traits {
   readonly isRun: boolean;
   /** It has a parent, or a schedule submitted it. */
   readonly hasOrigin: boolean;
-  /** Format 5: a small run of which nothing is in a segment. */
+  /** A small run of which nothing is in a segment. */
   readonly isWhole?: true;
   /** It may need a version above the first. */
   readonly isVersioned: boolean;
@@ -78,7 +78,7 @@ export class CompressedTask {
   readonly submittedAt: number;
   readonly enteredAt: number;
   readonly timerAt: number | null;
-  /** All of its tags. A task without any lacks the property, and so takes no memory for it. Format 5. */
+  /** All of its tags. A task without any lacks the property, and so takes no memory for it. */
   declare readonly tags?: readonly string[];
 
   constructor(fields: Omit<CompressedTask, 'status' | 'endedAt'>) {

@@ -1,5 +1,4 @@
 /** The fixed limits of tasks that wait. docs/reference/limits.md lists them. */
-import { formatFor } from './format-table.ts';
 
 /** A larger saved value goes to the value stream. */
 export const SAVED_VALUE_BYTES_MAX = 262_144;
@@ -19,24 +18,17 @@ export const SMALL_VALUE_BYTES_MAX = 1_024;
 export interface WorkflowBounds {
   /** Of all kinds. The leader enforces this. */
   readonly values: number;
-  /** How many of `values` the journal keeps free for parts. With 0, parts use the capacity of the handler's values. */
+  /** How many of `values` the journal keeps free for parts. */
   readonly parts: number;
   readonly bytes: number;
 }
 
-const format3Bounds: WorkflowBounds = { values: 1_000, parts: 0, bytes: 2_097_152 };
-const format4Bounds: WorkflowBounds = { values: HANDLER_VALUES_MAX, parts: 0, bytes: SAVED_BYTES_MAX };
-const bounds: WorkflowBounds = {
+/** What one task may save. */
+export const WORKFLOW_BOUNDS: WorkflowBounds = {
   values: SAVED_VALUES_MAX,
   parts: HANDLER_VALUES_MAX,
   bytes: SAVED_BYTES_MAX,
 };
-
-/** What one task may save in this ledger format. */
-export function workflowBoundsIn(format: number): WorkflowBounds {
-  if (format >= formatFor.capacityForParts) return bounds;
-  return format >= formatFor.longWorkflows ? format4Bounds : format3Bounds;
-}
 
 export function tooManyValuesText({ values, parts }: WorkflowBounds): string {
   return `a task keeps at most ${values - parts} saved values; use continueAsNew, or move some of its work into child tasks`;

@@ -4,7 +4,6 @@
  */
 import type { TaskError } from '../base/task-error.ts';
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap, type StatePart } from '../base/state-parts.ts';
@@ -138,7 +137,6 @@ const groupRow = rowOf<RejectionGroup>('a group of rejections', {
 });
 
 export const callsModel = defineModel<object, CallsState>()({
-  format: formatFor.callCounts,
   events: {},
   state: {
     methodCounts: recordMap({

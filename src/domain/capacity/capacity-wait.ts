@@ -6,7 +6,7 @@ import { currentAttempt, type Task } from '../base/state.ts';
 import type { Shortfall } from '../base/decision.ts';
 import { largeValuesOf } from '../values/task-values.ts';
 
-/** `held`: the attempt's agent holds commits or an outcome, which are to be stored before the task continues. Format 4. */
+/** `held`: the attempt's agent holds commits or an outcome, which are to be stored before the task continues. */
 export type CapacityWait = Shortfall | 'held';
 
 /** The error code of an attempt that was deferred. */
@@ -20,7 +20,7 @@ export const capacityWaitNames = {
 
 /**
  * Further names of the wait `held`, for an attempt whose large value the value stream could not take. `result`: its handler has
- * returned, so nothing is left to run. Format 5.
+ * returned, so nothing is left to run.
  */
 export const streamWaitNames = { changes: 'NoRoomInStream', result: 'NoRoomForResult' } as const;
 

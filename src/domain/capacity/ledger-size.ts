@@ -5,7 +5,7 @@
 import { defaultSettings, type Settings } from '../settings/settings.ts';
 
 export const MIB = 1024 ** 2;
-/** Limit of a new ledger, if the account has space. Release 0.2.0 opens no smaller one. */
+/** Limit of a new ledger, if the account has space. */
 export const LEDGER_BYTES_DEFAULT = 1024 * MIB;
 /** Smallest supported limit. Below it, a single proposal of the maximum size would not be retained. */
 export const LEDGER_BYTES_MIN = 16 * MIB;

@@ -6,7 +6,7 @@ import { kindOf } from '../base/task-kind.ts';
 import { measured } from '../fleet/snapshot.ts';
 import { valuesIn } from '../base/bytes.ts';
 import { endedQueues, queueOf } from '../base/ended-tasks.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { mustRunAlone, waitingAloneOn } from '../tasks/running-alone.ts';
 import type { LedgerEvent } from '../base/events.ts';
 import type { InvariantCheck, Touched } from '../base/feature.ts';
@@ -187,7 +187,8 @@ function checkMember(state: FleetState, member: Member, check: InvariantCheck): 
       ended.end === 'timedOut' ||
       ended.loss === 'excused' ||
       (ended.end === 'returned' && task?.daemon !== undefined) ||
-      (state.format >= formatFor.forcedCancellation && (ended.end === 'lost' || ended.end === 'cancelled'));
+      (state.format >= introducedIn.forcedCancellation &&
+        (ended.end === 'lost' || ended.end === 'cancelled'));
     check(mayLinger, `${what}: lingers in attempt ${attempt} of ${id}`);
   }
   const others = [...member.held].filter((id) => {
@@ -234,7 +235,7 @@ function checkEmptied(state: FleetState, check: InvariantCheck): void {
 }
 
 function checkUnlisted({ unlisted, members, removed, format }: FleetState, check: InvariantCheck): void {
-  const max = format >= formatFor.unlistedMembers ? UNLISTED_MAX : 0;
+  const max = format >= introducedIn.unlistedMembers ? UNLISTED_MAX : 0;
   check(unlisted.size <= max, `${unlisted.size} members are unlisted in format ${format}`);
   for (const { id, incarnation, status, held, lingering } of unlisted.values()) {
     check(!members.has(id) && !removed.has(incarnation), `unlisted member ${id} has joined or was removed`);

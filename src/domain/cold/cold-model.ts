@@ -1,7 +1,6 @@
 /** The events by which parts of tasks move to the value stream and come back. The table of packs belongs to `values-model.ts`. */
 import { counted } from '../../lib/counted.ts';
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { Reference } from '../base/stored-value.ts';
 import type { Segment } from '../values/segments.ts';
@@ -18,7 +17,7 @@ export interface Cold {
   readonly isJournaled?: true;
   /** Its latest agent is likely to have its saved values. */
   readonly isCached?: true;
-  /** The step that has been failing longest. Format 7. */
+  /** The step that has been failing longest. */
   readonly failing?: FailingStep;
 }
 
@@ -47,12 +46,11 @@ export interface ColdEvents {
   'segments.moved': { readonly moves: readonly PartMove[] };
   /** Each log of these tasks gives up the older half of its tail, or of its segments. */
   'logs.shortened': { readonly ids: readonly TaskId[]; readonly part: 'tail' | 'segments' };
-  /** The task's edited large state has just been stored whole, and needs neither its edit nor its base any more. Format 6. */
+  /** The task's edited large state has just been stored whole, and needs neither its edit nor its base any more. */
   'edit.merged': { readonly id: TaskId };
 }
 
 export const coldModel = defineModel<ColdEvents, object>()({
-  format: formatFor.coldTasks,
   events: {
     'segments.written': internal(
       ({ tasks }) => `parts of ${counted(tasks.length, 'task')} moved to the value stream`,
@@ -67,7 +65,6 @@ export const coldModel = defineModel<ColdEvents, object>()({
       ...internal(
         ({ id }: ColdEvents['edit.merged']) => `the state of task ${id} was written to the value stream`,
       ),
-      format: formatFor.largeEdits,
     },
   },
   state: {},

@@ -93,7 +93,7 @@ export function planDeparture(state: FleetState, task: Task, limits: PlanLimits)
   const { values, isAll } = valuesToMove(task, { ...limits, isCooling });
   const pieces = isCooling && isAll ? piecesOf(task) : null;
   if (pieces === null && values.length + logs.length === 0) return null;
-  const bases = pieces === null ? {} : newBasesOf(state, task);
+  const bases = pieces === null ? {} : newBasesOf(task);
   const nextId = (task.segments ?? []).reduce((next, { id }) => Math.max(next, id + 1), 0);
   return { id: task.spec.id, nextId, values, logs, pieces, bases };
 }

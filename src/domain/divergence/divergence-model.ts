@@ -6,7 +6,6 @@
  * neither a new leader nor the fleet's health has to look at all of them.
  */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
@@ -24,7 +23,6 @@ export interface DivergenceState {
 }
 
 export const divergenceModel = defineModel<object, DivergenceState>()({
-  format: formatFor.divergence,
   events: {},
   state: {
     diverged: recordMap({

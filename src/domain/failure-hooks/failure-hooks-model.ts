@@ -1,7 +1,6 @@
 /** The types that have a failure hook, the failures whose hooks are yet to be submitted, and the hooks that are open. */
 import type { FailureHook } from '../base/failure-hook.ts';
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
@@ -34,7 +33,6 @@ export interface FailureHooksState {
 }
 
 export const failureHooksModel = defineModel<object, FailureHooksState>()({
-  format: formatFor.failureHooks,
   events: {},
   state: {
     failureHooks: recordMap({

@@ -12,7 +12,7 @@ import { removeTask } from './remove-task.ts';
 import { applyTask } from './apply-task.ts';
 import { keyBytes } from '../base/bytes.ts';
 import type { Entry, EntryContext, EventOf, LedgerEvent } from '../base/events.ts';
-import { FORMAT_BASE } from '../base/format-table.ts';
+import { FORMAT_UNRAISED } from '../../migrations/old-formats.ts';
 import { NewerFormat } from '../formats/format.ts';
 import { expireKeys, remember, reviewMessageKeysOf } from '../keys/key-lifetimes.ts';
 import { applyFeatureEvent } from './features.ts';
@@ -169,7 +169,7 @@ function startTerm(state: FleetState, event: EventOf<'term.started'>, author: Au
   if (state.leader?.id !== author.id) counts.leaderChanges += 1;
   if (event.cause === 'leader.gone' || event.cause === 'leader.silent') counts.reElections += 1;
   if (state.genesis === '') state.genesis = author.genesis;
-  state.format = event.format ?? Math.max(state.format, FORMAT_BASE);
+  state.format = event.format ?? Math.max(state.format, FORMAT_UNRAISED);
   state.term = author.term;
   state.fencingToken = state.sequence;
   state.previousLeader = state.leader;

@@ -3,7 +3,7 @@ import { assert, present } from '../../lib/assert.ts';
 import type { RunRow } from '../archive/rows.ts';
 import { taskBytes } from '../base/bytes.ts';
 import { addEnded, markSmallRun } from '../base/ended-tasks.ts';
-import { formatFor } from '../base/format-table.ts';
+import { FORMAT_LATEST } from '../base/format-table.ts';
 import { chainOf } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { keptUntil } from '../retention/decide-drops.ts';
@@ -21,7 +21,7 @@ export function rowOfRun(state: FleetState, task: Task): RunRow {
     type,
     id,
     endedAt: present(task.endedAt, 'end of task ', id),
-    task: taskRow(task, formatFor.archive),
+    task: taskRow(task),
     ...(until !== null && { keptUntil: until }),
     ...(name !== undefined && record?.latest === id && { named: { name, burstAt: record.burstAt } }),
     ...(first !== id && { first }),
@@ -31,7 +31,7 @@ export function rowOfRun(state: FleetState, task: Task): RunRow {
 
 /** A new object each time. Its logs are in their tails, so nothing of it needs a read. */
 export function taskOfRow({ task }: RunRow): Task {
-  return taskIn(task, formatFor.archive);
+  return taskIn(task, FORMAT_LATEST);
 }
 
 /** Adds the run to the state, with the records of its name and its chain. */

@@ -1,6 +1,6 @@
 /** The state before the first entry. */
 import { initialFeatureState } from './models.ts';
-import { FORMAT_BASE } from '../base/format-table.ts';
+import { FORMAT_UNRAISED } from '../../migrations/old-formats.ts';
 import { IdMap, IdSet } from '../base/id-map.ts';
 import { endStatuses, proposalOutcomes, proposalStatuses, taskStatuses, zeroFor } from '../base/statuses.ts';
 import type { FleetState } from '../base/state.ts';
@@ -9,7 +9,7 @@ import { TaskTable } from './task-table.ts';
 export function emptyState(): FleetState {
   return {
     genesis: '',
-    format: FORMAT_BASE,
+    format: FORMAT_UNRAISED,
     sequence: 0,
     term: 0,
     fencingToken: 0,

@@ -1,10 +1,8 @@
-/** What each ledger event is about, its public kind, and the format that introduced it. */
+/** What each ledger event is about, and its public kind. */
 import type { EventDescription, EventRow } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { featureEventRows } from './models.ts';
 import type { ProposalId } from '../base/ids.ts';
 import type { EventType, LedgerEvent, EventOf } from '../base/events.ts';
-import { fieldsNewerThan } from '../base/proposal-fields.ts';
 
 /** One row per event. The events of features have theirs in the feature's model. */
 export const eventTable = {
@@ -24,29 +22,28 @@ export const eventTable = {
   'task.approved': { about: 'task', kind: 'task.approved' },
   'task.due': { about: 'task', kind: 'task.due' },
   'task.assigned': { about: 'task', kind: 'task.assigned' },
-  'task.lowered': { about: 'task', kind: 'task.lowered', format: formatFor.versions },
+  'task.lowered': { about: 'task', kind: 'task.lowered' },
   'task.started': { about: 'task', kind: 'task.started' },
   'task.attemptFailed': { about: 'task', kind: 'task.attemptFailed' },
   'task.attemptLost': { about: 'task', kind: 'task.attemptLost' },
   'task.attemptReturned': { about: 'task', kind: 'task.attemptReturned' },
-  'task.attemptResumed': { about: 'task', kind: 'task.attemptResumed', format: formatFor.lateResults },
-  'task.moving': { about: 'task', kind: 'task.moving', format: formatFor.daemons },
-  'task.stabilized': { about: 'task', kind: 'task.stabilized', format: formatFor.progressTimeouts },
+  'task.attemptResumed': { about: 'task', kind: 'task.attemptResumed' },
+  'task.moving': { about: 'task', kind: 'task.moving' },
+  'task.stabilized': { about: 'task', kind: 'task.stabilized' },
   'task.cancelling': { about: 'task', kind: 'task.cancelling' },
   'task.retried': { about: 'task', kind: 'task.retried' },
-  'task.callDropped': { about: 'task', kind: 'task.callDropped', format: formatFor.droppedCalls },
+  'task.callDropped': { about: 'task', kind: 'task.callDropped' },
   'task.completed': { about: 'task', kind: 'task.completed' },
   'task.failed': { about: 'task', kind: 'task.failed' },
   'task.cancelled': { about: 'task', kind: 'task.cancelled' },
   'attempt.released': { about: 'attempt', kind: null },
-  'attempt.wrote': { about: 'attempt', kind: null, format: formatFor.outputRecords },
+  'attempt.wrote': { about: 'attempt', kind: null },
   'tasks.dropped': { about: 'tasks', kind: null },
   ...featureEventRows,
 } as const satisfies Record<EventType, EventRow>;
 
 /** Whether a fleet in this format may record the event. */
 export function isAllowedIn(format: number, event: LedgerEvent): boolean {
-  if (event.type === 'proposal.opened') return fieldsNewerThan(format, { spec: event.proposal }).length === 0;
   const row: EventRow = eventTable[event.type];
   return (row.format ?? format) <= format;
 }

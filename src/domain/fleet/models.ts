@@ -4,7 +4,7 @@ import { failureHooksModel } from '../failure-hooks/failure-hooks-model.ts';
 import { callsModel } from '../calls/calls-model.ts';
 import { limitsModel } from '../limits/limits-model.ts';
 import type { Fields } from '../base/fields.ts';
-import type { NamedFormat } from '../base/format-table.ts';
+import { FORMAT_FLOOR, type NamedFormat } from '../base/format-table.ts';
 import { pausesModel } from '../pauses/pauses-model.ts';
 import { statechartsModel } from '../statecharts/statecharts-model.ts';
 import { votesModel } from '../votes/votes-model.ts';
@@ -83,7 +83,7 @@ export const featureEventRows = Object.fromEntries(
 
 interface Part extends StatePart<unknown> {
   readonly name: keyof FeatureState;
-  readonly format: NamedFormat;
+  readonly format: NamedFormat | undefined;
 }
 
 const parts = Object.values(models).flatMap(({ state, format }) =>
@@ -105,7 +105,7 @@ export function copyFeatureState(state: FeatureState): FeatureState {
 /** The features' fields of a snapshot in this format. */
 export function saveFeatureState(state: FeatureState, format: number): Record<keyof FeatureState, unknown> {
   const saved = parts
-    .filter((part) => part.format <= format)
+    .filter((part) => (part.format ?? FORMAT_FLOOR) <= format)
     .map((part) => [part.name, part.write(state[part.name])]);
   return Object.fromEntries(saved) as Record<keyof FeatureState, unknown>;
 }
@@ -114,5 +114,8 @@ export function restoreFeatureState(
   field: (name: keyof FeatureState) => Fields,
   format: number,
 ): FeatureState {
-  return stateFrom((part) => (part.format <= format ? part.read(field(part.name)) : part.initial()));
+  // A snapshot lacks the features that came after its format.
+  const isAbsent = ({ name, format: first }: Part): boolean =>
+    format < (first ?? FORMAT_FLOOR) && field(name).any() === undefined;
+  return stateFrom((part) => (isAbsent(part) ? part.initial() : part.read(field(part.name))));
 }

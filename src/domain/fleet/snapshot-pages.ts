@@ -16,7 +16,6 @@ import { rememberedIn, rememberedRow } from './snapshot-rows.ts';
 import { completed, recordsIn, snapshotOf, type Restored } from './snapshot.ts';
 import { isAnonymous } from './task-models.ts';
 import { idOf, readable, TaskTable, type StoredTask } from './task-table.ts';
-import { formatFor } from '../base/format-table.ts';
 import { takeTaskFrom } from './task-rows.ts';
 
 /** A request key also counts its tasks and receipts, and a compressed task each of these lengths of its difference. */
@@ -34,7 +33,7 @@ export interface PagedSnapshot {
 
 /** `state` must be between two entries. */
 export function pagedSnapshotOf(state: FleetState, point: { readonly lastHash: string }): PagedSnapshot {
-  const hasManySuspended = state.format >= formatFor.coldTasks && state.counts.tasks.suspended > PAGE_ITEMS;
+  const hasManySuspended = state.counts.tasks.suspended > PAGE_ITEMS;
   if (state.tasks.compressedSize === 0 && !hasManySuspended)
     return { main: snapshotOf(state, point), pages: [] };
   // Listing all tasks is faster than choosing among them, which must load each from memory. So the pages choose.

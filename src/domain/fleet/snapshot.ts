@@ -3,15 +3,16 @@
  * lists in iteration order, because later decisions depend on that order. A snapshot shares no mutable data with the state that it
  * was taken from or is restored to.
  *
- * Each ledger format has one snapshot version, and a snapshot is written in the format of its state: in format 2 it must have
- * exactly the shape that release 0.2.0 reads. An unknown version is refused.
+ * Each ledger format has one snapshot version, and a snapshot is written in the format of its state. Only a leader writes
+ * one, so never below the floor. Every earlier version is read, and an unknown one is refused.
  */
 import { emptyState } from './empty-state.ts';
 import { type Records, taskBytes, bytesWithGate, keyBytes } from '../base/bytes.ts';
-import { endedQueues, queueOf, type EndedQueue } from '../base/ended-tasks.ts';
+import { endedQueues, queueOf } from '../base/ended-tasks.ts';
 import type { Candidate, ElectionCause, HandoverReason } from '../base/events.ts';
 import { broken, Fields } from '../base/fields.ts';
-import { FORMAT_BASE, FORMAT_LATEST, formatFor } from '../base/format-table.ts';
+import { FORMAT_FLOOR, FORMAT_LATEST } from '../base/format-table.ts';
+import { FORMAT_UNRAISED, introducedIn } from '../../migrations/old-formats.ts';
 import { NewerFormat } from '../formats/format.ts';
 import { IdMap, IdSet } from '../base/id-map.ts';
 import type { AgentId, TaskId } from '../base/ids.ts';
@@ -30,7 +31,7 @@ import {
   termRow,
 } from './snapshot-rows.ts';
 import { isGate, type Counts, type FleetState, type KeptBytes, type Member } from '../base/state.ts';
-import { present } from '../../lib/assert.ts';
+import { assert, present } from '../../lib/assert.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { bytesOfWindows } from '../limits/window.ts';
 import { chartBytes } from '../statecharts/statecharts-model.ts';
@@ -41,26 +42,18 @@ import { RECIPIENT_BYTES } from '../keys/recipients-model.ts';
 import type { Covers } from '../../lib/covers.ts';
 import { taskIn, taskRow } from './task-rows.ts';
 
-/** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3, and so on. */
+/** The snapshot version is the ledger format plus this. */
 const VERSION_OFFSET = 4;
 
 /** Plain data: arrays, objects, primitives and user-supplied values. */
 export type Snapshot = Readonly<ReturnType<typeof snapshotOf>>;
 
-/** Every field of the state must be saved, unless it follows from the others. Unlisted members and queues of ended tasks are saved from their format on. */
+/** Every field of the state must be saved, unless it follows from the others. */
 type SnapshotFields = Record<
   | Exclude<
       keyof FleetState,
-      | 'format'
-      | 'keysByWork'
-      | 'keysByRecipient'
-      | 'keysByType'
-      | 'openRuns'
-      | 'bytes'
-      | 'unlisted'
-      | EndedQueue
+      'format' | 'keysByWork' | 'keysByRecipient' | 'keysByType' | 'openRuns' | 'bytes'
     >
-  | 'ended'
   | 'v'
   | 'lastHash',
   unknown
@@ -73,9 +66,8 @@ export interface Restored {
 
 /** `state` must be between two entries. `lastHash` is the hash of the bytes of its last entry. */
 export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash: string }) {
-  const format = Math.max(state.format, FORMAT_BASE);
-  // These fields keep the places that they have in version 6.
-  const { proposalsCreated, proposals, pauses, decided, ...features } = saveFeatureState(state, format);
+  const { format } = state;
+  assert(format >= FORMAT_FLOOR, 'a snapshot in a format that is not written');
   return {
     v: format + VERSION_OFFSET,
     genesis: state.genesis,
@@ -93,25 +85,18 @@ export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash:
     lastElection: state.lastElection,
     terms: state.terms.map(termRow),
     tasksCreated: state.tasksCreated,
-    proposalsCreated,
     members: Array.from(state.members.values(), memberRow),
-    ...(state.format >= formatFor.unlistedMembers
-      ? { unlisted: Array.from(state.unlisted.values(), memberRow) }
-      : {}),
+    unlisted: Array.from(state.unlisted.values(), memberRow),
     removed: Array.from(state.removed, removedRow),
-    tasks: Array.from(state.tasks.values(), (task) => taskRow(task, state.format)),
-    proposals,
-    pauses,
+    tasks: Array.from(state.tasks.values(), taskRow),
     requests: Array.from(state.requests, rememberedRow),
     keys: Array.from(state.keys, rememberedRow),
     ended: [...state.ended],
-    ...(state.format >= formatFor.failedRetention ? { failed: [...state.failed] } : {}),
-    ...(state.format >= formatFor.runRetention
-      ? { runs: [...state.runs], failedRuns: [...state.failedRuns] }
-      : {}),
-    decided,
-    counts: plainCounts(state.counts, format),
-    ...features,
+    failed: [...state.failed],
+    runs: [...state.runs],
+    failedRuns: [...state.failedRuns],
+    counts: plainCounts(state.counts),
+    ...saveFeatureState(state, format),
   } satisfies SnapshotFields;
 }
 
@@ -133,7 +118,7 @@ export function recordsIn(
   const version = field('v').count();
   const format = version - VERSION_OFFSET;
   if (format > FORMAT_LATEST) throw new NewerFormat(`a snapshot of version ${version}`);
-  if (format < FORMAT_BASE) throw broken(`its version is ${version}, which no release reads`);
+  if (format < FORMAT_UNRAISED) throw broken(`its version is ${version}, which no release reads`);
   return { lastHash: field('lastHash').text(), records: stateIn(field, format, readTask) };
 }
 
@@ -162,7 +147,7 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number, readTa
     terms: field('terms').list(termIn),
     tasksCreated: field('tasksCreated').count(),
     members: membersById(field('members').list(memberIn)),
-    unlisted: membersById(format >= formatFor.unlistedMembers ? field('unlisted').list(memberIn) : []),
+    unlisted: membersById(format >= introducedIn.unlistedMembers ? field('unlisted').list(memberIn) : []),
     removed: new Map(field('removed').list(removedIn)),
     tasks: new TaskTable(field('tasks').list((row) => readTask(row, format))),
     requests: new Map(field('requests').list(rememberedIn)),
@@ -172,9 +157,9 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number, readTa
     keysByType: new Map(),
     openRuns: new Map(),
     ended: new IdSet(field('ended').texts<TaskId>()),
-    failed: new IdSet(format >= formatFor.failedRetention ? field('failed').texts<TaskId>() : []),
-    runs: new IdSet(format >= formatFor.runRetention ? field('runs').texts<TaskId>() : []),
-    failedRuns: new IdSet(format >= formatFor.runRetention ? field('failedRuns').texts<TaskId>() : []),
+    failed: new IdSet(format >= introducedIn.failedRetention ? field('failed').texts<TaskId>() : []),
+    runs: new IdSet(format >= introducedIn.runRetention ? field('runs').texts<TaskId>() : []),
+    failedRuns: new IdSet(format >= introducedIn.runRetention ? field('failedRuns').texts<TaskId>() : []),
     ...restoreFeatureState(field, format),
     counts: countsIn(field('counts').any(), format),
   };
@@ -204,12 +189,11 @@ function candidateIn(value: unknown): Candidate {
 }
 
 /** Copies the counts, with maps as lists of pairs. */
-function plainCounts(counts: Counts, format: number): Readonly<Record<string, unknown>> {
+function plainCounts(counts: Counts): Readonly<Record<string, unknown>> {
   const { tasks, tasksByType, proposals, outcomes, decisions, ...numbers } = counts;
-  const { suspended: _, ...released } = tasks;
   return {
     ...numbers,
-    tasks: format >= formatFor.workflows ? { ...tasks } : released,
+    tasks: { ...tasks },
     tasksByType: [...tasksByType],
     proposals: { ...proposals },
     outcomes: { ...outcomes },
@@ -230,10 +214,10 @@ function countsIn(value: unknown, format: number): Counts {
     if (like instanceof Map) return [name, new Map(field(name).list(typeCountIn))];
     const part = Fields.named(field(name).any(), `the counts of ${name}`);
     const countOf = (each: string): number =>
-      format < formatFor.workflows && each === 'suspended' ? 0 : part(each).count();
+      format < introducedIn.workflows && each === 'suspended' ? 0 : part(each).count();
     return [name, Object.fromEntries(Object.keys(like as object).map((each) => [each, countOf(each)]))];
   });
-  if (format >= formatFor.earlyDrops && Object.hasOwn(value as object, 'tasksDroppedEarly'))
+  if (format >= introducedIn.earlyDrops && Object.hasOwn(value as object, 'tasksDroppedEarly'))
     read.push(['tasksDroppedEarly', field('tasksDroppedEarly').count()]);
   return Object.fromEntries(read) as Counts;
 }

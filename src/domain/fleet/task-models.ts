@@ -42,7 +42,7 @@ export function modelOf(task: Task, sample: Sample): Sample {
   return { value, known: [submittedAt, enteredAt, timerAt, ID, NAME] };
 }
 
-/** False for the models in snapshots of release 0.4.0, each of which is the whole row of a task. */
+/** False for the models in snapshots of format 4, each of which is the whole row of a task. */
 export function isAnonymous({ known }: Sample): boolean {
   return known.includes(ID);
 }

@@ -1,7 +1,7 @@
 /** The rows of tasks and their attempts, by the rules of `snapshot-rows.ts`. They are written out by hand, because tasks are the hot path. */
 import { valuesIn } from '../base/bytes.ts';
 import type { AttemptEnd, Loss, Parent, TaskError, TaskSpec } from '../base/events.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { Fields } from '../base/fields.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../base/ids.ts';
 import type { StoredOptions } from '../tasks/stored-options.ts';
@@ -94,9 +94,9 @@ function addedIn<Name extends string>(layout: Readonly<Record<Name, string>>): N
 /** Number of fields in format 2. Format 3 appends fields to the rows of tasks and attempts. */
 const TASK_FIELDS = 22;
 
-export function taskRow(task: Task, format: number): Row {
+export function taskRow(task: Task): Row {
   const { spec } = task;
-  const row = [
+  const row: Row = [
     spec.id,
     spec.type,
     storedValueField(spec.payload),
@@ -113,21 +113,20 @@ export function taskRow(task: Task, format: number): Row {
     task.dueAt,
     task.attempt,
     task.failures,
-    task.attempts.map((attempt) => attemptRow(attempt, format)),
+    task.attempts.map(attemptRow),
     storedValueField(task.result),
     task.error,
     task.endedAt,
     task.changed,
     spec.traceparent ?? null,
+    task.interruptions,
+    task.falseDeaths,
   ];
-  if (format < formatFor.interruptions) return row;
-  // `push` would double the capacity of each row.
-  const full: readonly unknown[] = row.concat([task.interruptions, task.falseDeaths]);
   const { durable } = task;
   const added = addedOf(task);
-  if ((spec.options ?? spec.tick ?? task.output ?? spec.parent ?? durable ?? added) === undefined)
-    return full;
-  return full.concat([
+  if ((spec.options ?? spec.tick ?? task.output ?? spec.parent ?? durable ?? added) === undefined) return row;
+  // `push` would double the capacity of each row.
+  return row.concat([
     spec.options ?? null,
     task.retriedAt ?? null,
     spec.tick === undefined ? null : tickRow.write(spec.tick),
@@ -147,10 +146,10 @@ function addedOf(task: Task): object | undefined {
 }
 
 export function taskIn(row: unknown, format: number): Task {
-  const length = TASK_FIELDS + (format >= formatFor.interruptions ? 2 : 0);
+  const length = TASK_FIELDS + (format >= introducedIn.interruptions ? 2 : 0);
   // The stored options, `retriedAt`, tick, output records, parent and durable state come last, and only if the task has any.
-  const hasExtras = format >= formatFor.storedOptions && Array.isArray(row) && row.length > length;
-  const hasAdded = hasExtras && format >= formatFor.addedTaskFields && row.length > length + 6;
+  const hasExtras = format >= introducedIn.storedOptions && Array.isArray(row) && row.length > length;
+  const hasAdded = hasExtras && format >= introducedIn.addedTaskFields && row.length > length + 6;
   const fields = Fields.row(row, hasExtras ? length + 6 + Number(hasAdded) : length, 'a task');
   // One literal, in the field order of a submitted task: on Node 20, a spread with added fields gives each task a hidden
   // class of its own, which doubles its memory.
@@ -191,7 +190,7 @@ export function taskIn(row: unknown, format: number): Task {
   };
   const traceparent = fields.textOrNull();
   if (traceparent !== null) task.spec.traceparent = traceparent;
-  if (format >= formatFor.interruptions) {
+  if (format >= introducedIn.interruptions) {
     task.interruptions = fields.count();
     task.falseDeaths = fields.count();
   }
@@ -253,18 +252,29 @@ true satisfies Covers<
   | 'awaitsProgress'
 >;
 
-function attemptRow(of: Attempt, format: number): Row {
+function attemptRow(of: Attempt): Row {
   const { attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error } = of;
-  const row = [attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error];
-  if (format >= formatFor.attemptTokens) row.push(of.attemptToken);
+  const row = [
+    attempt,
+    agent,
+    incarnation,
+    fencingToken,
+    assignedAt,
+    startedAt,
+    endedAt,
+    end,
+    loss,
+    error,
+    of.attemptToken,
+  ];
   const blamed = of.blame === undefined ? row : [...row, of.blame];
   return of.awaitsProgress === true ? [...blamed, true] : blamed;
 }
 
 function attemptIn(row: unknown, format: number): Attempt {
-  const awaitsProgress = format >= formatFor.progressTimeouts && Array.isArray(row) && row.at(-1) === true;
-  const length = ATTEMPT_FIELDS + (format >= formatFor.attemptTokens ? 1 : 0) + Number(awaitsProgress);
-  const hasBlame = format >= formatFor.blame && Array.isArray(row) && row.length > length;
+  const awaitsProgress = format >= introducedIn.progressTimeouts && Array.isArray(row) && row.at(-1) === true;
+  const length = ATTEMPT_FIELDS + (format >= introducedIn.attemptTokens ? 1 : 0) + Number(awaitsProgress);
+  const hasBlame = format >= introducedIn.blame && Array.isArray(row) && row.length > length;
   const fields = Fields.row(row, length + Number(hasBlame), 'an attempt');
   const attempt = {
     attempt: fields.count(),
@@ -279,7 +289,7 @@ function attemptIn(row: unknown, format: number): Attempt {
     loss: fields.textOrNull() as Loss | null,
     error: fields.orNull(errorIn),
   };
-  attempt.attemptToken = format >= formatFor.attemptTokens ? fields.count() : attempt.fencingToken;
+  attempt.attemptToken = format >= introducedIn.attemptTokens ? fields.count() : attempt.fencingToken;
   if (hasBlame) Object.assign(attempt, { blame: fields.entries((value) => value) });
   return awaitsProgress ? Object.assign(attempt, { awaitsProgress }) : attempt;
 }

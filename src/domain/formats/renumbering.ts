@@ -1,5 +1,5 @@
 /** Readers keep the ids of events as cursors, so the events after a restore must not get the ids of those that it has discarded. */
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import type { FleetState } from '../base/state.ts';
 
 /** The record of the restore from which new ids derive. In an earlier format, processes of different releases would disagree on them. */
@@ -7,5 +7,5 @@ export function renumberingRestore({
   format,
   restores,
 }: FleetState): FleetState['restores'][number] | undefined {
-  return format >= formatFor.renumberedEvents ? restores.at(-1) : undefined;
+  return format >= introducedIn.renumberedEvents ? restores.at(-1) : undefined;
 }

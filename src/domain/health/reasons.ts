@@ -4,7 +4,7 @@
  *
  * A cause has one of two origins. Most are derived by whichever process answers, from facts that it has itself; their rows have a
  * `find`. The others need the leader's knowledge. It finds and words them in `src/runtime/leader/work-health/`, and publishes them
- * in its heartbeat, so that a reader of an earlier release can show them too.
+ * in its heartbeat, so that every reader can show them.
  */
 import type { InTense } from '../../lib/tense.ts';
 import type { WorkProblem } from '../base/work-problems.ts';

@@ -1,7 +1,6 @@
 /** Outages of NATS, deaths and pauses. The state keeps the latest of each, as it keeps terms, so that they outlive their entries. */
 import { duration } from '../../lib/duration.ts';
 import { defineModel, type EventDescription } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf, type RowCodec } from '../base/rows.ts';
 import type { StatePart } from '../base/state-parts.ts';
 import type { Asked } from '../base/request-fields.ts';
@@ -59,7 +58,6 @@ export function describeOutage({ durationMs, part, observer }: OutageFields): Ev
 const recorded = { sequence: column.count, at: column.number };
 
 export const incidentsModel = defineModel<IncidentEvents, IncidentState>()({
-  format: formatFor.incidents,
   events: { 'broker.recovered': { about: 'broker', kind: 'broker.recovered', describe: describeOutage } },
   state: {
     outages: listOf(

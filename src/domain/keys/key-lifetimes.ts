@@ -1,20 +1,20 @@
 /**
- * How long an idempotency key lives. In format 2: for its window from the request on. From format 3 on: while one of its tasks or its
- * proposal is open, and for its window after the last of them has ended. From format 4 on, a message's key lives likewise with its
- * recipient. A task that has a successor counts as open while its latest successor is.
+ * How long an idempotency key lives: while one of its tasks or its proposal is open, and for its window after the last of them has
+ * ended. A message's key lives likewise with its recipient.
+ * A task that has a successor counts as open while its latest successor is.
  *
- * From format 6 on, a message's key records when the message has ended: when it was read and, if it is a request, answered. Until
+ * A message's key records when the message has ended: when it was read and, if it is a request, answered. Until
  * then, and while its recipient is failed and can be retried, nothing ends the key. After that, a key that a page has generated lives
  * for its window, and a caller's own key lives with its recipient, unless `capacity/key-shortage.ts` drops it.
  *
  * `state.keys` stays in order of expiry: a key moves to the end when its work ends, and when it would expire while its work is open.
  * A key from the archive also goes to the end, so it may be removed up to a window late.
  *
- * After a long stop every key is overdue. From format 7 on, one entry visits only some of them, and the leader writes more entries. So
+ * After a long stop every key is overdue. One entry visits only some of them, and the leader writes more entries. So
  * decisions ask `liveKey`, whose answer does not depend on the visit. A visit leaves a compressed task compressed.
  */
 import { keyBytes } from '../base/bytes.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { idsIn } from '../base/id-runs.ts';
 import { chainOf, type ProposalId, type TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Remembered, type Task } from '../base/state.ts';
@@ -41,11 +41,11 @@ type KeyState = Omit<FleetState, 'bytes'>;
 export function liveKey(state: FleetState, key: string, at: number): Remembered | undefined {
   const known = state.keys.get(key);
   if (known === undefined) noteMissed({ key });
-  if (known === undefined || state.format < formatFor.keyLifetimes) return known;
+  if (known === undefined || state.format < introducedIn.keyLifetimes) return known;
   return known.expiresAt > arrivalTime(state, at) || isOpen(state, known) ? known : undefined;
 }
 
-/** Call in format 3, after the work of the key was added to the state. */
+/** Call after the work of the key was added to the state. */
 export function addKey(state: FleetState, key: string, remembered: Remembered): void {
   const known = state.keys.get(key);
   if (known !== undefined) removeKey(state, key, known);
@@ -68,7 +68,7 @@ export function restoreKey(state: FleetState, key: string, remembered: Remembere
 
 /** Call at the start of each entry. */
 export function expireKeys(state: FleetState): void {
-  const visitsMax = state.format >= formatFor.boundedKeyExpiry ? KEY_VISITS_MAX : Infinity;
+  const visitsMax = state.format >= introducedIn.boundedKeyExpiry ? KEY_VISITS_MAX : Infinity;
   expireKeyRecipients(state, visitsMax);
   for (let visits = 0; visits < visitsMax; visits += 1) {
     const key = firstOverdueKey(state, state.at);
@@ -88,7 +88,7 @@ export function firstOverdueKey(state: FleetState, at: number): string | undefin
 
 /** Call before a task ends or is retried. Either would revive those of its keys that have expired, and that no entry has visited yet. */
 export function removeExpiredKeysOf(state: FleetState, task: Task): void {
-  if (state.format < formatFor.boundedKeyExpiry) return;
+  if (state.format < introducedIn.boundedKeyExpiry) return;
   // Only a key from the archive can be overdue behind one that is not.
   if (state.blocksCreated === 0 ? firstOverdueKey(state, state.at) === undefined : state.keys.size === 0)
     return;
@@ -100,7 +100,7 @@ export function removeExpiredKeysOf(state: FleetState, task: Task): void {
 
 /** A key of an earlier format learns here that its message has ended. The time of that is unknown, so it is taken to be now. */
 function renew(state: FleetState, key: string, remembered: Remembered): void {
-  const message = state.format >= formatFor.callKeys ? messageOf(remembered) : undefined;
+  const message = state.format >= introducedIn.callKeys ? messageOf(remembered) : undefined;
   const task = message && remembered.ended === undefined ? peekLatestOf(state, message.id) : undefined;
   if (task !== undefined) review(state, task, key);
   restartWindow(state, key);
@@ -116,7 +116,7 @@ export function restartWindowsOf(state: FleetState, id: WorkId): void {
 
 /** Call when a task that was sent messages has ended without a successor. */
 export function restartMessageWindowsOf(state: FleetState, task: Task): void {
-  if (state.format < formatFor.messageKeys) return;
+  if (state.format < introducedIn.messageKeys) return;
   for (const key of sortedKeysOf(state, task)) {
     if (task.status === 'failed') review(state, task, key);
     restartWindow(state, key);
@@ -144,7 +144,7 @@ export function noteEndedMessages(state: FleetState, event: EventOf<'task.saved'
 /** Call when an unread message goes to the next task of its name. Its key then lives with that task. */
 export function moveMessageKey(state: FleetState, from: MessagePlace, movedTo: MessagePlace): void {
   const key =
-    state.format >= formatFor.callKeys ? keysOfMessagesTo(state, from.id)?.get(from.number) : undefined;
+    state.format >= introducedIn.callKeys ? keysOfMessagesTo(state, from.id)?.get(from.number) : undefined;
   const known = key === undefined ? undefined : state.keys.get(key);
   if (key === undefined || known === undefined) return;
   const moved = { ...known, movedTo };
@@ -173,7 +173,7 @@ export function isStillNeeded(state: FleetState, task: Task, number: number): bo
 
 /** Makes the key's `ended` true to its message, whose recipient is `task`. The window counts from each change. */
 function review(state: FleetState, task: Task, key: string): void {
-  const known = state.format >= formatFor.callKeys ? state.keys.get(key) : undefined;
+  const known = state.format >= introducedIn.callKeys ? state.keys.get(key) : undefined;
   const message = known && messageOf(known);
   if (known === undefined || message === undefined) return;
   const isNeeded = isStillNeeded(state, task, message.number);
@@ -198,16 +198,6 @@ export function passKeysOn({ keysByWork }: FleetState, from: TaskId, to: TaskId)
   if (keys === undefined) return;
   keysByWork.delete(from);
   keysByWork.set(to, keys);
-}
-
-/** Call when the format has been raised. Keys of format 2 do not record their window: it follows from when their work was created. */
-export function adoptKeys(state: FleetState): void {
-  for (const [key, remembered] of state.keys) {
-    const times = workOf(state, remembered).flatMap((id) => createdAt(state, id) ?? []);
-    if (times.length === 0 || remembered.windowMs !== undefined) continue;
-    state.keys.set(key, { ...remembered, windowMs: Math.max(1, remembered.expiresAt - Math.max(...times)) });
-  }
-  linkKeys(state);
 }
 
 /** Fills `keysByWork`, `keysByRecipient` and `keysByType`, which a snapshot does not hold. */
@@ -286,7 +276,7 @@ function restartWindow({ keys, at }: FleetState, key: string): void {
 export function isOpen(state: FleetState, remembered: Remembered): boolean {
   if (remembered.windowMs === undefined) return false;
   if (remembered.proposal !== null) return state.proposals.get(remembered.proposal)?.status === 'open';
-  const message = state.format >= formatFor.messageKeys ? messageOf(remembered) : undefined;
+  const message = state.format >= introducedIn.messageKeys ? messageOf(remembered) : undefined;
   if (message !== undefined) return isMessageOpen(state, remembered, message);
   return idsIn(remembered.tasks).some((id) => {
     const task = peekLatestOf(state, id);
@@ -302,7 +292,7 @@ function isMessageOpen(
   if (ended !== undefined && isGenerated === true) return false;
   const task = peekLatestOf(state, id);
   if (task === undefined) return false;
-  if (state.format >= formatFor.callKeys && ended === undefined)
+  if (state.format >= introducedIn.callKeys && ended === undefined)
     return !isEnded(task) || isStillNeeded(state, task, number);
   // One busy recipient must not take the capacity of all keys of its type.
   return !isEnded(task) && (task.durable?.numbered ?? 0) - number < KEYED_MESSAGES_KEPT;
@@ -315,11 +305,7 @@ function canEnd({ tasks, proposals }: KeyState, id: WorkId): boolean {
   return task.endedAt === null || task.status === 'failed';
 }
 
-function createdAt({ tasks, proposals }: FleetState, id: WorkId): number | undefined {
-  return tasks.head(id as TaskId)?.submittedAt ?? proposals.get(id as ProposalId)?.openedAt;
-}
-
-function workOf(state: KeyState, { tasks, proposal }: Remembered): WorkId[] {
+export function workOf(state: KeyState, { tasks, proposal }: Remembered): WorkId[] {
   return proposal === null ? idsIn(tasks).map((id) => latestIdOf(state, id)) : [proposal];
 }
 
@@ -336,7 +322,7 @@ export function remember(
   what: Partial<Pick<Remembered, 'tasks' | 'proposal' | 'receipts'>>,
 ): void {
   const remembered: Remembered = { digest, expiresAt, tasks: [], proposal: null, ...what };
-  if (isIdempotency === true && state.format >= formatFor.keyLifetimes) {
+  if (isIdempotency === true && state.format >= introducedIn.keyLifetimes) {
     addKey(state, key, isGenerated === true ? { ...remembered, isGenerated } : remembered);
     return;
   }

@@ -1,6 +1,5 @@
 /** The event and state of idempotency keys that end early, because the fleet is short of keys: see `capacity/key-shortage.ts`. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 
@@ -11,7 +10,7 @@ export interface KeyLoss {
   readonly type: string;
   /** Ledger time at which the message of the latest lost key had ended. The keys of later messages are still kept. */
   readonly endedAt: number;
-  /** Only if the key was evicted from the archive: the size that the value stream had. Format 7. */
+  /** Only if the key was evicted from the archive: the size that the value stream had. */
   readonly streamBytes?: number;
 }
 
@@ -28,7 +27,6 @@ export interface KeysState {
 }
 
 export const keysModel = defineModel<KeysEvents, KeysState>()({
-  format: formatFor.callKeys,
   events: {
     // The keys are the texts of callers, so the event is not public.
     'keys.dropped': {
@@ -39,7 +37,6 @@ export const keysModel = defineModel<KeysEvents, KeysState>()({
     'keys.evicted': {
       about: 'keys',
       kind: null,
-      format: formatFor.archive,
       describe: () => ({
         tone: 'plain',
         text: 'old idempotency keys were evicted from the archive',

@@ -1,6 +1,5 @@
 /** What the state keeps of the tasks whose messages have keys in the archive: see `key-recipients.ts`. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
@@ -39,7 +38,6 @@ export function recipientKeyOf(id: string): string {
 }
 
 export const recipientsModel = defineModel<object, RecipientsState>()({
-  format: formatFor.archive,
   events: {},
   state: {
     keyRecipients: recordMap({

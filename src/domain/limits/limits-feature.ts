@@ -2,7 +2,7 @@
 import type { AppliedChanges, Feature, InvariantCheck } from '../base/feature.ts';
 import type { EventOf, EventType } from '../base/events.ts';
 import { given } from '../base/fields.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import type { FleetState } from '../base/state.ts';
 import type { FleetLimit } from './limits-model.ts';
 import { limitsOf, startedIn } from './limits.ts';
@@ -44,7 +44,7 @@ export const limitsFeature: Feature<'limits'> = {
 function applySet(state: FleetState, event: EventOf<'limit.set'>): void {
   const { type: _, id: name, graceMs = 0, ...rest } = event;
   const before = state.limits.get(name);
-  const keepsDropped = state.format >= formatFor.keptWindows;
+  const keepsDropped = state.format >= introducedIn.keptWindows;
   const droppedPerMs =
     rest.rate === null && keepsDropped ? (before?.rate?.perMs ?? before?.droppedPerMs) : undefined;
   const perMs = rest.rate?.perMs ?? droppedPerMs;
@@ -53,7 +53,7 @@ function applySet(state: FleetState, event: EventOf<'limit.set'>): void {
   // Otherwise a limit that changes at each restart might never be swept.
   const sweepAt = Math.min(state.at + (perMs ?? 0), (keepsDropped ? kept?.sweepAt : undefined) ?? Infinity);
   const lowerings =
-    state.format >= formatFor.loweredLimits
+    state.format >= introducedIn.loweredLimits
       ? loweringsAfter(before, rest.rate, {
           tasksCreated: state.tasksCreated,
           at: state.at,

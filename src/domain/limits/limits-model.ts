@@ -1,7 +1,6 @@
 /** The events and state of limits. */
 import { exactDuration } from '../../lib/parse/duration.ts';
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf, type Column } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import { broken, Fields } from '../base/fields.ts';
@@ -11,7 +10,7 @@ import type { Window } from './window.ts';
 export interface Rate {
   readonly starts: number;
   readonly perMs: number;
-  /** Each start counts as one. Without it, a start counts with its task's cost. Format 9. */
+  /** Each start counts as one. Without it, a start counts with its task's cost. */
   readonly counts?: 'tasks';
 }
 
@@ -41,9 +40,9 @@ export interface FleetLimit extends LimitRule, Asked {
   readonly windows: Map<string, Window>;
   /** Ledger time from which expired windows are removed next. */
   sweepAt: number;
-  /** The period of the rate that the limit no longer has. Its windows stay until they expire, in case it returns. Format 9. */
+  /** The period of the rate that the limit no longer has. Its windows stay until they expire, in case it returns. */
   readonly droppedPerMs?: number;
-  /** Those that no raise has undone, oldest first, and so by descending `from`: see `lowerings.ts`. Format 9. */
+  /** Those that no raise has undone, oldest first, and so by descending `from`: see `lowerings.ts`. */
   readonly lowerings?: readonly Lowering[];
 }
 
@@ -58,7 +57,7 @@ export interface DroppedHandler {
 
 /** `id` is the name of the limit. */
 export interface LimitEvents {
-  /** `graceMs` is the leader's setting `limitGraceMs`. Format 9. */
+  /** `graceMs` is the leader's setting `limitGraceMs`. */
   'limit.set': { readonly id: string; readonly graceMs?: number } & LimitRule & Asked;
   'limit.removed': { readonly id: string } & Asked;
 }
@@ -118,7 +117,6 @@ const droppedHandlerRow = rowOf<DroppedHandler>('the handler of a dropped task',
 });
 
 export const limitsModel = defineModel<LimitEvents, LimitState>()({
-  format: formatFor.limits,
   events: {
     'limit.set': {
       about: 'limit',

@@ -1,9 +1,9 @@
 /**
  * Handlers that outlive their attempt count in `running` limits until they return. Retention may drop their task before that, so
- * the state then keeps the task's scopes (format 3).
+ * the state then keeps the task's scopes.
  */
 import type { AgentId } from '../base/ids.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { attemptKey, partsOfKey, type FleetState, type Member, type Task } from '../base/state.ts';
 import { groupOf, type Scoped } from './scopes.ts';
 
@@ -21,7 +21,7 @@ export function lingeringTasksOf({ tasks, droppedHandlers }: FleetState, { linge
 /** Call when the task is dropped. */
 export function keepScopesOf(state: FleetState, task: Task): void {
   if (task.attempt === 0 || (task.attempt === 1 && task.status === 'completed')) return;
-  if (state.format < formatFor.limits) return;
+  if (state.format < introducedIn.limits) return;
   const { id, type, requiredCapabilities } = task.spec;
   const group = groupOf(task.spec);
   const keep = (key: string): void => {

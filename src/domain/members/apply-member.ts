@@ -3,7 +3,7 @@ import { assert, assertNever, present } from '../../lib/assert.ts';
 import { firstEntry } from '../../lib/first-entry.ts';
 import { reviewFailureHooks } from '../failure-hooks/announced-hooks.ts';
 import type { EventOf, EventType } from '../base/events.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { REFUNDS_MAX } from '../tasks/interruptions.ts';
 import { countsAsFailure } from '../tasks/running-alone.ts';
 import {
@@ -90,7 +90,7 @@ function excuse(state: FleetState, key: string): void {
   const task = state.tasks.get(id);
   const attempt = task?.attempts.find((each) => each.attempt === number);
   if (task === undefined || attempt === undefined) return;
-  if (state.format >= formatFor.interruptions && attempt.loss !== null && attempt.loss !== 'excused')
+  if (state.format >= introducedIn.interruptions && attempt.loss !== null && attempt.loss !== 'excused')
     task.falseDeaths += 1;
   if (task.falseDeaths > REFUNDS_MAX) return;
   if (countsAsFailure(attempt) && !isEnded(task)) task.failures -= 1;

@@ -16,7 +16,7 @@ import { holdValue, releaseValue } from '../values/apply-values.ts';
 import { valuesOfMessage } from '../values/decide-values.ts';
 import { backlogHolder } from '../values/holders.ts';
 import { given } from '../base/fields.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { restartIdleTime } from '../tasks/idle-actors.ts';
 import { remindersKeyOf } from '../tasks/reminders.ts';
 
@@ -71,7 +71,7 @@ export const messagesFeature: Feature<'messages'> = {
       remove(state, key, message, recipient);
     },
     'reminder.set': (state, { type: _, backlog: key, from, by: _by, ...content }) => {
-      const setBy = from !== content.id && state.format >= formatFor.callTraces ? from : undefined;
+      const setBy = from !== content.id && state.format >= introducedIn.callTraces ? from : undefined;
       const replaced = reminderIn(state, key, content.reminder);
       const unread = content.everyMs === undefined ? undefined : replaced?.unread;
       // The new one comes first, since both may have the same large value.

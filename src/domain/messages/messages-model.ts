@@ -1,6 +1,5 @@
 /** The events and state of messages that are not in a mailbox yet: those from tasks that did not fit, and reminders. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import type { Start } from '../workflows/workflows-model.ts';
@@ -30,11 +29,11 @@ interface Content<Value = LedgerValue> extends Envelope, Attachments {
   readonly once?: true;
   /** The version that the recipient needs for it, if that is above 1. */
   readonly minVersion?: number;
-  /** Only of a reminder: the ledger time before which it is not delivered. Format 5. */
+  /** Only of a reminder: the ledger time before which it is not delivered. */
   readonly dueAt?: number;
-  /** Only of a named reminder: it repeats at this interval. Format 6. */
+  /** Only of a named reminder: it repeats at this interval. */
   readonly everyMs?: number;
-  /** Never of a reminder, whose seed follows from its times: see `CallSeed`. Format 7. */
+  /** Never of a reminder, whose seed follows from its times: see `CallSeed`. */
   readonly keySeed?: string;
 }
 
@@ -42,9 +41,9 @@ interface Content<Value = LedgerValue> extends Envelope, Attachments {
 export interface DelayedMessage<Value = LedgerValue> extends Content<Value> {
   /** Ledger time at which it was sent. */
   readonly at: number;
-  /** Only of a reminder that repeats: the number of its message, while that is unread. Format 6. */
+  /** Only of a reminder that repeats: the number of its message, while that is unread. */
   readonly unread?: number;
-  /** Only of a reminder: the other task that has set it. Format 7. */
+  /** Only of a reminder: the other task that has set it. */
   readonly setBy?: TaskId;
 }
 
@@ -60,7 +59,7 @@ export interface MessagesEvents {
     readonly backlog: string;
     /** The task that takes over its large values, if it has any and is stored. */
     readonly recipient?: TaskId;
-    /** Only of a reminder that repeats, and therefore stays: the number that its message gets. Format 6. */
+    /** Only of a reminder that repeats, and therefore stays: the number that its message gets. */
     readonly unread?: number;
   };
   /** The message joins the reminders of task `id`, in the place of one with the same name. `from` or `by` has set it. */
@@ -100,14 +99,12 @@ function reminderEvent(verb: string) {
   return {
     about: 'reminder',
     kind: null,
-    format: formatFor.reminders,
     describe: ({ id }: { readonly id: TaskId }) =>
       ({ tone: 'plain', text: `a reminder of task ${id} was ${verb}`, detail: null }) as const,
   } as const;
 }
 
 export const messagesModel = defineModel<MessagesEvents, MessagesState>()({
-  format: formatFor.messageBacklogs,
   events: {
     'task.messageDelayed': { about: 'task', kind: 'task.messageDelayed' },
     'message.released': { about: 'message', kind: null },

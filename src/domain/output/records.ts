@@ -1,5 +1,5 @@
 /**
- * What the ledger knows about a task's output (format 3). It has the number of pieces, so that a reader can tell what it
+ * What the ledger knows about a task's output. It has the number of pieces, so that a reader can tell what it
  * missed and what a retry withdraws even if the agent is gone, and the end of a failed attempt's log. `stored-output.ts` keeps pieces.
  */
 import { column, rowOf } from '../base/rows.ts';
@@ -19,7 +19,7 @@ export interface OutputRecord {
   readonly pieces: number | null;
   /** Number of leading pieces that a later attempt does not write again. */
   readonly kept: number;
-  /** Exceptions from `kept`: the tries of steps that were not saved, each as the number of its first piece. Format 4. */
+  /** Exceptions from `kept`: the tries of steps that were not saved, each as the number of its first piece. */
   readonly unsaved?: readonly number[];
   /** The end of the log, if the handler threw. */
   readonly log: string | null;
@@ -27,7 +27,7 @@ export interface OutputRecord {
   readonly isDiscarded: boolean;
 }
 
-/** Consecutive pieces of one attempt. Format 4. */
+/** Consecutive pieces of one attempt. */
 export interface OutputChunk {
   /** Numbers of its first and last piece. */
   readonly from: number;

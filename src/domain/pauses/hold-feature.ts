@@ -5,7 +5,7 @@ import { isEnded, type FleetState } from '../base/state.ts';
 import { EVERYTHING } from '../limits/scopes.ts';
 import { countCleanupFrom } from '../workflows/stops.ts';
 import { isSourceTask } from '../base/source.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 
 /** Call when all work is resumed. A task that was cancelled during the hold could not clean up yet, so its `cleanupMs` counts from now. */
 export function endHold(state: FleetState): void {
@@ -13,7 +13,7 @@ export function endHold(state: FleetState): void {
   if (hold === null) return;
   state.hold = null;
   // Voters may have been stopped for the restore, so the wait for their restart begins now.
-  if (state.format >= formatFor.resumedVotes)
+  if (state.format >= introducedIn.resumedVotes)
     for (const proposal of state.proposals.values())
       if (proposal.status === 'open') proposal.resumedAt = state.at;
   // A task that is cleaning up is never compressed.

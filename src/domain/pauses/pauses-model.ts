@@ -1,6 +1,5 @@
 /** The events and state of pauses. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf, type RowCodec } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import type { Asked } from '../base/request-fields.ts';
@@ -13,7 +12,7 @@ export interface Pause extends Asked {
   readonly name: string;
   /** Ledger time. */
   readonly since: number;
-  /** Ledger time at which a pause that a handler asked for ends. An operator's pause has none. Format 3. */
+  /** Ledger time at which a pause that a handler asked for ends. An operator's pause has none. */
   readonly until?: number;
 }
 
@@ -40,7 +39,7 @@ const timedRow = rowOf<Pause>('a timed pause', {
   ...columns,
   until: { write: (until) => until, read: (fields) => fields.number() },
 });
-/** Only a timed pause has the last column, which snapshots of format 2 must not have. */
+/** Only a timed pause has the last column. */
 const pauseRow: RowCodec<Pause> = {
   write: (pause) => (pause.until === undefined ? untimedRow : timedRow).write(pause),
   read: (row) =>
@@ -48,7 +47,6 @@ const pauseRow: RowCodec<Pause> = {
 };
 
 export const pausesModel = defineModel<PauseEvents, PauseState>()({
-  format: formatFor.pauses,
   events: {
     'work.paused': { about: 'work', kind: 'work.paused', says: 'was paused' },
     'work.resumed': { about: 'work', kind: 'work.resumed', says: 'was resumed' },

@@ -1,4 +1,4 @@
-/** Pauses that a handler requests with `RetryLater`. They end by themselves, and never shorten or end another pause. Format 3. */
+/** Pauses that a handler requests with `RetryLater`. They end by themselves, and never shorten or end another pause. */
 import type { DecisionContext } from '../base/decision.ts';
 import type { TaskSpec } from '../base/events.ts';
 import { isFullOf } from './pauses-model.ts';

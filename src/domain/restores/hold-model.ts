@@ -1,6 +1,5 @@
 /** The event and state of a hold, which `hold.ts` describes. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 
 interface FleetHold {
@@ -28,7 +27,6 @@ const holdRow = rowOf<FleetHold>('a hold', {
 });
 
 export const holdModel = defineModel<HoldEvents, HoldState>()({
-  format: formatFor.holds,
   events: {
     'fleet.held': {
       about: 'fleet',

@@ -1,6 +1,5 @@
 /** Restores from a backup. The state keeps the latest ones, so that each is recorded once, and so that they outlive their entries. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 
 export const RESTORES_MAX = 100;
@@ -49,7 +48,6 @@ const restoreRow = rowOf<RecordedRestore>('a restore', {
 });
 
 export const restoresModel = defineModel<RestoreEvents, RestoreState>()({
-  format: formatFor.restores,
   events: { 'fleet.restored': { about: 'fleet', kind: null } },
   state: { restores: { ...column.rows(restoreRow), initial: () => [], copy: (list) => list } },
 });

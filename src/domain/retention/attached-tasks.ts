@@ -15,7 +15,7 @@ export function endedCompanionsOf({ tasks }: FleetState, task: Task): TaskId[] {
   if ((durable ?? hookedFailures) === undefined) return [];
   const isMachine = kindOf(task) === 'machine';
   return tasks.companionsOf(spec.id).flatMap((each) => {
-    // Below format 4 an actor has no role, and only the types tell it from a child that a workflow called.
+    // An actor that was stored in format 3 has no role, and only the types tell it from a child that a workflow called.
     const isOwnActor =
       runningRoleOf(each.spec) !== undefined || (isMachine && each.spec.type === spec.type + ACTOR_SUFFIX);
     return (isOwnActor || each.spec.failure !== undefined) && isEnded(each) ? each.spec.id : [];

@@ -1,6 +1,5 @@
 /** What the ledger knows of deleted tasks, whose bytes must leave the ledger, its snapshots and the value stream. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import type { Asked } from '../base/request-fields.ts';
 
@@ -42,7 +41,6 @@ const erasureRow = rowOf<Erasure>('the erasure', {
 });
 
 export const erasureModel = defineModel<ErasureEvents, ErasureState>()({
-  format: formatFor.erasure,
   events: {
     'erasure.requested': { about: 'erasure', kind: null },
     'erasure.advanced': {

@@ -3,7 +3,6 @@
  * happened. So they are in no queue of ended tasks, and take capacity as open tasks do.
  */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import { orderedSet } from '../base/state-parts.ts';
 
@@ -13,7 +12,6 @@ export interface FailedActorsState {
 }
 
 export const failedActorsModel = defineModel<object, FailedActorsState>()({
-  format: formatFor.failedActors,
   events: {},
   state: { failedActors: orderedSet() },
 });

@@ -1,6 +1,5 @@
 /** What the ledger knows of the completed and cancelled runs that a limit of count or bytes has dropped before their age. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 
 export interface HistoryCut {
@@ -22,7 +21,6 @@ export interface ReachState {
 const cutRow = rowOf<HistoryCut>('the cut of history', { endedAt: column.number, limit: column.text() });
 
 export const reachModel = defineModel<ReachEvents, ReachState>()({
-  format: formatFor.historyReach,
   events: {
     'history.cut': {
       about: 'history',

@@ -3,7 +3,7 @@ import { present } from '../../lib/assert.ts';
 import type { Block } from '../archive/archive-model.ts';
 import type { DecisionContext, DroppedRuns } from '../base/decision.ts';
 import type { Feature } from '../base/feature.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { Settings } from '../settings/settings.ts';
 
@@ -47,7 +47,7 @@ export function noteEviction(
 
 function cutHistory(context: DecisionContext, endedAt: number, limit: keyof Settings): void {
   const { format, historyCut } = context.state;
-  if (format >= formatFor.historyReach && endedAt > (historyCut?.endedAt ?? -Infinity))
+  if (format >= introducedIn.historyReach && endedAt > (historyCut?.endedAt ?? -Infinity))
     context.emit({ type: 'history.cut', endedAt, limit });
 }
 

@@ -5,7 +5,6 @@
  * record keeps. The series is forgotten with that record, when the name's last task is dropped. The next series has a higher id.
  */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 import { counter } from '../base/state-parts.ts';
 
@@ -46,7 +45,6 @@ export interface RoomsState {
 }
 
 export const roomsModel = defineModel<object, RoomsState>()({
-  format: formatFor.actorEvents,
   events: {},
   state: { forgottenSeries: counter },
 });

@@ -1,7 +1,7 @@
 /** How ledger events change schedules. */
 import { present } from '../../lib/assert.ts';
 import type { Feature } from '../base/feature.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { EndStatus, FleetState, Task } from '../base/state.ts';
 import { indexRun } from './open-runs.ts';
@@ -48,7 +48,7 @@ export const applySchedule: Feature<'schedules'>['apply'] = {
     const { schedules, pauses, format } = state;
     releaseValue(state, schedules.get(id)?.task.payload, scheduleHolder(id));
     schedules.delete(id);
-    if (format < formatFor.keptSchedulePauses) pauses.delete(SCHEDULE_PREFIX + id);
+    if (format < introducedIn.keptSchedulePauses) pauses.delete(SCHEDULE_PREFIX + id);
   },
   'schedule.ticked': (state, { id, tickAt, task, nextAt }) => {
     change(state, id, ({ ticks }) => ({ nextAt, decidedUntil: tickAt, ticks: ticks + 1 }));
@@ -123,14 +123,14 @@ function addRun(state: FleetState, name: string, id: TaskId): void {
   else indexRun(state, task);
 }
 
-/** From format 4, skips that continue the latest series extend it, so that they do not displace the older ones. */
+/** Skips that continue the latest series extend it, so that they do not displace the older ones. */
 function skipsWith(
   { format }: FleetState,
   { skips, decidedUntil }: Schedule,
   added: SkippedTicks,
 ): SkippedTicks[] {
   const last = skips.at(-1);
-  if (format < formatFor.mergedSkips || last?.cause !== added.cause || last.lastAt !== decidedUntil)
+  if (format < introducedIn.mergedSkips || last?.cause !== added.cause || last.lastAt !== decidedUntil)
     return [...skips.slice(1 - RECENT_MAX), added];
   return [...skips.slice(0, -1), { ...last, count: last.count + added.count, lastAt: added.lastAt }];
 }

@@ -1,6 +1,6 @@
 /** The invariants of schedules, and the checks of a recorded ledger. Together they show that each tick has exactly one task or skip. */
 import type { Feature, InvariantCheck } from '../base/feature.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import type { Entry, EventOf } from '../base/events.ts';
 import { isEnded, type FleetState } from '../base/state.ts';
 import { isPaused } from './decide-ticks.ts';
@@ -67,8 +67,8 @@ function tickProblem(state: FleetState, event: EventOf<'schedule.ticked'>, { eve
     return `${what} is repeated or out of order`;
   if (isPaused(state, schedule)) return `${what} ran during a pause`;
   if (isBlocked(state, schedule)) return `${what} overlaps task ${String(schedule.openTask)}`;
-  // Below format 4 the leader may have been of release 0.3.0, which looked only at the last task.
-  if (state.format >= formatFor.overlapOfAllRuns && wouldOverlap(state, schedule))
+  // A leader of format 3 may have looked only at the last task.
+  if (state.format >= introducedIn.overlapOfAllRuns && wouldOverlap(state, schedule))
     return `${what} overlaps an earlier task`;
   const tasks = events.flatMap((each) => {
     const tick = each.type === 'task.submitted' ? each.task.tick : undefined;

@@ -15,7 +15,7 @@ export function isClockCurrent({ serverClock, term }: FleetState): boolean {
   return serverClock?.term === term;
 }
 
-/** Records the leader's latest reading, unless the recorded offset agrees with it. Needs format 3. */
+/** Records the leader's latest reading, unless the recorded offset agrees with it. */
 export function decideClock(context: DecisionContext): void {
   const { state, at, clockReading = null } = context;
   if (clockReading === null) return;

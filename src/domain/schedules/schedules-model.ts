@@ -2,7 +2,6 @@
 import { counted } from '../../lib/counted.ts';
 import { duration } from '../../lib/duration.ts';
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf, type Column } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import type { TaskId } from '../base/ids.ts';
@@ -30,7 +29,6 @@ export interface RecordedDefinition extends Omit<ScheduleDefinition, 'task'> {
 export interface ScheduleEvents {
   /** Creates the schedule or replaces its definition. */
   'schedule.set': WithNext & Asked & { readonly definition: RecordedDefinition };
-  /** Below format 4, also removes its pause. */
   'schedule.removed': OfSchedule & Asked;
   /** Follows the `task.submitted` of its task, in the same entry. */
   'schedule.ticked': WithNext & { readonly tickAt: number; readonly task: TaskId };
@@ -115,7 +113,6 @@ export const skipReasons: Readonly<Record<SkipCause, string>> = {
 };
 
 export const schedulesModel = defineModel<ScheduleEvents, ScheduleState>()({
-  format: formatFor.schedules,
   events: {
     'schedule.set': {
       about: 'schedule',

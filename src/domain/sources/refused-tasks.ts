@@ -29,7 +29,7 @@ export function refusedAmong({ tasks }: FleetState, ids: readonly TaskId[]): Ref
   return [...ranges.values()];
 }
 
-/** A task of release 0.7.0 has its sequence only in its payload, which may have left memory. The result is then NaN. */
+/** A task that was stored in format 7 has its sequence only in its payload, which may have left memory. The result is then NaN. */
 function sequenceOf({ target, payload }: TaskSpec): number {
   return Number(target ?? (typeof payload === 'string' ? /"sequence":(\d+)/.exec(payload)?.[1] : undefined));
 }

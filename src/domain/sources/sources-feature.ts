@@ -10,7 +10,7 @@ import { absenceAfterCommit, missedAfterSeek } from './missed-ranges.ts';
 import { stopOf } from './source-problems.ts';
 import { continuesPosition, type StoredSource } from './sources-model.ts';
 import { given } from '../base/fields.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 
 export const sourcesFeature: Feature<'sources'> = {
   apply: {
@@ -18,7 +18,7 @@ export const sourcesFeature: Feature<'sources'> = {
       const { id, after, stream, created, position, refusedInRow, lastRead, group } = event;
       const stored = present(state.sources.get(id), 'source ', id);
       const { lastRead: _, origin: earlier, departure: __, group: ___, ...source } = stored;
-      // An agent of release 0.7.0 names no origin. After a seek, its keys derive from the stream that it has found.
+      // An old event may name no origin. After a seek, its keys derive from the stream that it has found.
       const origin = event.origin ?? (after === null ? undefined : earlier);
       const skipped = event.skipped === undefined ? undefined : (source.skipped ?? 0) + event.skipped;
       const refused = source.refused + event.refused;
@@ -37,7 +37,7 @@ export const sourcesFeature: Feature<'sources'> = {
       const stored = present(state.sources.get(id), 'source ', id);
       const { lastRead: _, missed: __, group: ___, ...source } = stored;
       const missed = missedAfterSeek(stored, stream, position);
-      const hasOrigin = state.format >= formatFor.sourceOrigins;
+      const hasOrigin = state.format >= introducedIn.sourceOrigins;
       const first = hasOrigin &&
         source.stream !== null &&
         source.created !== null && { origin: { stream: source.stream, created: source.created } };
@@ -62,7 +62,7 @@ export const sourcesFeature: Feature<'sources'> = {
   timers: [waitTimers],
   checkState: ({ sources, tasks, format }, check) => {
     for (const { name, task: id, created, position, stop, group } of sources.values()) {
-      check(group === undefined || format >= formatFor.raftGroups, `source ${name} has a group too early`);
+      check(group === undefined || format >= introducedIn.raftGroups, `source ${name} has a group too early`);
       check(created === null || typeof position === 'number', `source ${name} has read without a position`);
       const task = tasks.peek(id);
       if (task === undefined) continue;

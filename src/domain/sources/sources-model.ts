@@ -1,6 +1,5 @@
 /** The position of each source. It is stored by name and not in a task, so that it survives whatever happens to the task. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { AgentId, TaskId } from '../base/ids.ts';
 import type { Asked } from '../base/request-fields.ts';
 import { column, rowOf } from '../base/rows.ts';
@@ -58,7 +57,6 @@ interface MissedRange {
   readonly last: number;
 }
 
-/** The optional fields are of format 8, unless they name another. */
 export interface StoredSource extends SourceVersions {
   readonly name: string;
   /** The only task that may advance it. It may have ended, or have been dropped. */
@@ -82,11 +80,10 @@ export interface StoredSource extends SourceVersions {
   readonly lastRead?: MessageMark;
   /** How many removed sequences it has passed: at the stream's start, and inside a mirror without a filter. */
   readonly skipped?: number;
-  /** Format 9. */
   readonly departure?: SourceDeparture;
-  /** Oldest first, and never empty. Format 9. */
+  /** Oldest first, and never empty. */
   readonly missed?: readonly MissedRange[];
-  /** The Raft group of the stream, as of the latest commit. Format 9. */
+  /** The Raft group of the stream, as of the latest commit. */
   readonly group?: string;
 }
 
@@ -103,9 +100,8 @@ export interface SourceAdvance {
   readonly lastRead?: MessageMark;
   /** Since the previous commit. */
   readonly skipped?: number;
-  /** Format 9. */
   readonly group?: string;
-  /** Whether it passes a message of a subject that the awaited version has added. Absent if the agent does not look for those. Format 9. */
+  /** Whether it passes a message of a subject that the awaited version has added. Absent if the agent does not look for those. */
   readonly skipsAdded?: boolean;
 }
 
@@ -131,7 +127,6 @@ export interface SourcesState {
 }
 
 export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
-  format: formatFor.sources,
   events: {
     'source.advanced': {
       about: 'source',
@@ -145,7 +140,6 @@ export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
     'source.versioned': {
       about: 'source',
       kind: null,
-      format: formatFor.sourceOrigins,
       describe: ({ id, takeover }) => ({
         tone: 'plain',
         text:
@@ -158,7 +152,6 @@ export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
     'source.departed': {
       about: 'source',
       kind: null,
-      format: formatFor.sourceDepartures,
       describe: ({ id, version, wait }) => ({
         tone: 'plain',
         text: `source ${id} ${wait === undefined ? 'does not wait' : 'waits'} for version ${version}`,

@@ -31,7 +31,7 @@ export function knownDigests({ statecharts }: FleetState, type: string, now: num
     );
 }
 
-/** Requires format 3. Without capacity for the shape, only the digest is stored, so that agents stop sending it. */
+/** Without capacity for the shape, only the digest is stored, so that agents stop sending it. */
 export function decideChart(context: DecisionContext, type: string, chart: ReportedChart): void {
   const { state, settings, at } = context;
   const { version, digest, shape } = chart;

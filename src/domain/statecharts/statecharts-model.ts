@@ -1,6 +1,5 @@
 /** The shapes of users' statecharts: one for each task type and version. The domain does not look inside a shape. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { bytesInSnapshot } from '../base/sizes.ts';
 import { recordMap } from '../base/state-parts.ts';
@@ -56,7 +55,6 @@ const versionRow = rowOf<ChartVersion>('a version of a statechart', {
 });
 
 export const statechartsModel = defineModel<StatechartEvents, StatechartState>()({
-  format: formatFor.statecharts,
   events: {
     'statechart.stored': {
       about: 'statechart',

@@ -1,6 +1,5 @@
 /** The event by which a task's code adds tags. Unlike a saved value, it does not turn a plain task into a run. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { TaskId } from '../base/ids.ts';
 
 export interface TagEvents {
@@ -9,7 +8,6 @@ export interface TagEvents {
 }
 
 export const tagsModel = defineModel<TagEvents, object>()({
-  format: formatFor.tags,
   events: { 'task.tagged': { about: 'task', kind: 'task.tagged' } },
   state: {},
 });

@@ -7,7 +7,7 @@ import { taskBytes } from '../base/bytes.ts';
 import { hasRunStably } from '../base/daemon.ts';
 import type { EventOf } from '../base/events.ts';
 import { given } from '../base/fields.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { currentAttempt, type Attempt, type FleetState, type Task } from '../base/state.ts';
 
 export function applyMoving(state: FleetState, { id, stopBy, cause, to }: EventOf<'task.moving'>): void {
@@ -33,7 +33,7 @@ export function noteUpgrade({ format }: FleetState, task: Task): void {
   const { daemon, versions, failures } = task;
   const previous = currentAttempt(task);
   if (daemon === undefined || versions === undefined || previous === undefined) return;
-  if (format < formatFor.daemonUpgrades || versions.ran <= versions.ranBefore) return;
+  if (format < introducedIn.daemonUpgrades || versions.ran <= versions.ranBefore) return;
   const from = Math.min(versions.ranBefore, daemon.upgrade?.from ?? Infinity);
   const wasMoved = daemon.upgrade?.wasMoved ?? (previous.end === 'returned' && failures === 0);
   task.daemon = { ...daemon, upgrade: { from, wasMoved } };

@@ -20,7 +20,7 @@ import { kindOf } from '../base/task-kind.ts';
 import { endIdle, idleEndOf } from './idle-actors.ts';
 import { endCancelled } from './end-task.ts';
 
-/** The code of the task's error. It is not an `ErrorCode`, which clients of 0.2.0 would not know. */
+/** The code of the task's error. It is not an `ErrorCode`, since no request is refused with it. */
 export const EXPIRED = 'EXPIRED';
 
 /** Ledger time at which the task expires, or null if it has no such time or cannot expire now. */

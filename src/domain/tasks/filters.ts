@@ -302,7 +302,7 @@ export function matcherOf(
   return tests.length === 0 ? null : (task) => tests.every((test) => test(task));
 }
 
-/** Like `matcherOf`, but `search` also matches the name. A bulk change must keep selecting what it did in earlier releases. */
+/** Like `matcherOf`, but `search` also matches the name. A bulk change does not search names. */
 export function listMatcherOf(
   choice: ResolvedChoice,
   names: readonly TaskFilterName[],

@@ -2,7 +2,6 @@
  * Bounds on attempts that end without an outcome, so that no task returns to `pending` for ever. An interruption is an attempt that
  * was lost, or taken back from an agent that is not leaving. docs/reference/tasks.md lists every path.
  *
- * The counters are part of the state from format 3 on. In format 2 they stay 0, so neither bound is reached.
  */
 import type { Task } from '../base/state.ts';
 import { isSourceTask } from '../base/source.ts';

@@ -1,6 +1,6 @@
 /**
  * Attempts that the leader gave up although their handler went on. Until a later attempt is assigned, such an attempt can be
- * resumed, and its result is recorded (format 3).
+ * resumed, and its result is recorded.
  *
  * The leader never aborts an attempt that can be resumed: a handler may return a partial result when its signal is aborted.
  */
@@ -24,7 +24,7 @@ export type Reporter = Pick<Attempt, 'agent' | 'incarnation'>;
 /** Whether this process's attempt was interrupted, has not been aborted, and is still the latest of a task that waits. */
 export function isResumable(state: FleetState, from: Reporter, { id, attempt }: AttemptId): boolean {
   const task = state.tasks.get(id);
-  // No interruptions: the fleet was in format 2, or the task failed and was retried by hand.
+  // No interruptions: it was interrupted in format 2, or the task failed and was retried by hand.
   if (task?.status !== 'pending' || task.attempt !== attempt || task.interruptions === 0) return false;
   // The task has not kept the version of an interrupted offer, so that must not go on to run it.
   if (state.diverged.has(id)) return false;

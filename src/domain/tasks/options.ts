@@ -6,7 +6,6 @@ import { VERSION_MAX } from '../versions/versions.ts';
 import type { ValueKindOf } from './option-kinds.ts';
 import { AMOUNT_MAX, GROUP_LENGTH_MAX, GROUP_PATTERN, RESERVED_KIND_PATTERN } from '../limits/scope-names.ts';
 import { NAME_LENGTH_MAX } from '../base/workflow-bounds.ts';
-import { formatFor, type NamedFormat } from '../base/format-table.ts';
 import { MARKS_LENGTH_MAX } from '../base/actor-tasks.ts';
 import type { CarriedInput } from '../base/carried.ts';
 import type { DaemonOption } from '../base/daemon.ts';
@@ -87,8 +86,7 @@ export interface TaskOptionValues {
    */
   readonly minVersion?: number | undefined;
   /**
-   * Internal: `defineMachine` sets it, and programs use `minVersion`, which overrides it. It differs only in that an older fleet drops it
-   * instead of refusing the task. Default 1.
+   * Internal: `defineMachine` sets it, and programs use `minVersion`, which overrides it. Default 1.
    */
   readonly machineVersion?: number | undefined;
   /** Internal: `defineMachine` sets it, and programs leave it out. It says where the payload stands for values that JSON lacks. Default none. */
@@ -166,7 +164,7 @@ export const taskOptions = {
     value: { kind: 'duration' },
     label: 'Expires after',
     help: 'the task fails with EXPIRED if no agent has it this long after its submission',
-    format: formatFor.storedOptions,
+    isStored: true,
   },
   backoff: {
     value: {
@@ -188,13 +186,13 @@ export const taskOptions = {
     },
     label: 'Backoff',
     help: 'the waits between retries',
-    format: formatFor.storedOptions,
+    isStored: true,
   },
   agent: {
     value: { kind: 'name' },
     label: 'For agent',
     help: 'id of the only agent that may run the task; the task waits while that agent is away',
-    format: formatFor.storedOptions,
+    isStored: true,
     viewName: 'forAgent',
   },
   daemon: {
@@ -218,7 +216,7 @@ export const taskOptions = {
     label: 'Daemon',
     help: 'the task runs until it returns or is cancelled, and starts again after an error or a loss',
     hiddenFrom: ['mcp', 'console'],
-    format: formatFor.daemons,
+    isStored: true,
   },
   idempotencyKey: {
     value: { kind: 'text', min: 1, max: 255 },
@@ -231,34 +229,34 @@ export const taskOptions = {
     value: { kind: 'text', max: GROUP_LENGTH_MAX, pattern: GROUP_PATTERN, except: RESERVED_KIND_PATTERN },
     label: 'Group',
     help: 'KIND:NAME, such as tenant:acme; groups take turns, and can be limited and paused',
-    format: formatFor.limits,
+    isStored: true,
   },
   tags: {
     value: { kind: 'tags' },
     label: 'Tags',
     help: 'up to ten texts by which the task and its children are found, such as customer:42',
     flag: 'tag',
-    format: formatFor.tags,
+    isStored: true,
     mayDiffer: true,
   },
   cost: {
     value: { kind: 'integer', min: 1, max: AMOUNT_MAX },
     label: 'Cost',
     help: 'what each attempt uses of a rate limit (default: 1)',
-    format: formatFor.limits,
+    isStored: true,
   },
   name: {
     value: { kind: 'text', min: 1, max: NAME_LENGTH_MAX },
     label: 'Name',
     help: 'at most one open task of a type has this name; a second submit returns it',
-    format: formatFor.taskNames,
+    isStored: true,
   },
   once: {
     value: { kind: 'flag' },
     label: 'Once',
     help: 'with a name: return the task of that name even if it has ended, as long as it is kept',
     hiddenFrom: ['mcp', 'console'],
-    format: formatFor.submitOnce,
+    isStored: true,
     mayDiffer: true,
   },
   replaces: {
@@ -266,44 +264,44 @@ export const taskOptions = {
     label: 'Replaces',
     help: 'cancel the task that has the name if it has not begun or is a daemon, and otherwise wait for its end',
     hiddenFrom: ['mcp', 'console'],
-    format: formatFor.taskNames,
+    isStored: true,
   },
   maxDelayMs: {
     value: { kind: 'duration' },
     label: 'Longest delay',
     help: 'tasks that keep replacing each other are delayed by at most this long in all',
     hiddenFrom: ['mcp', 'console'],
-    format: formatFor.taskNames,
+    isStored: true,
   },
   minVersion: {
     value: { kind: 'integer', min: 1, max: VERSION_MAX },
     label: 'Version of submitter',
     help: 'an agent that announces a lower version of the type does not get the task (default: 1)',
-    format: formatFor.versions,
+    isStored: true,
     mayDiffer: true,
   },
   machineVersion: {
     value: { kind: 'integer', min: 1, max: VERSION_MAX },
     label: 'Machine version',
-    help: 'internal, set by the SDK: like minVersion, but a fleet below ledger format 4 drops it instead of refusing the task',
+    help: 'internal, set by the SDK: the version of a machine; minVersion overrides it',
     hiddenFrom: ['command', 'mcp', 'console'],
-    format: formatFor.versions,
-    isAdvisory: true,
+    isStored: true,
+    mayDiffer: true,
   },
   inputMarks: {
     value: { kind: 'text', min: 1, max: MARKS_LENGTH_MAX },
     label: 'Input marks',
     help: "internal, set by the SDK: where a machine's input has values that JSON lacks",
     hiddenFrom: ['command', 'mcp', 'console'],
-    format: formatFor.valueMarks,
-    isAdvisory: true,
+    isStored: true,
+    mayDiffer: true,
   },
   values: {
     value: { kind: 'text', pattern: '^exact$' },
     label: 'Values',
     help: "set by the SDK: the task's type has exact values",
     hiddenFrom: ['command', 'mcp', 'console'],
-    format: formatFor.exactValues,
+    isStored: true,
     mayDiffer: true,
   },
   fromSnapshot: {
@@ -311,28 +309,28 @@ export const taskOptions = {
     label: 'From snapshot',
     help: "for a machine: the payload is XState's persisted snapshot, from which the instance continues",
     hiddenFrom: ['mcp', 'console'],
-    format: formatFor.snapshotStarts,
+    isStored: true,
   },
   keepMs: {
     value: { kind: 'duration' },
     label: 'Kept for',
     help: "drop the task this long after its end, if that is sooner than the fleet's retention would",
     hiddenFrom: ['mcp'],
-    format: formatFor.runRetention,
+    isStored: true,
   },
   keepHistory: {
     value: { kind: 'flag', opposite: 'store no history' },
     label: 'Keeps history',
     help: 'store the events that an instance takes (default: yes)',
     hiddenFrom: ['mcp', 'console'],
-    format: formatFor.history,
+    isStored: true,
   },
   keepOutput: {
     value: { kind: 'flag', opposite: 'store no output or logs' },
     label: 'Keeps output',
     help: 'store output and logs (default: only those of workflows, instances and named tasks)',
     hiddenFrom: ['mcp', 'console'],
-    format: formatFor.storedOutput,
+    isStored: true,
   },
   traceparent: {
     value: { kind: 'text', pattern: TRACEPARENT_PATTERN },
@@ -345,24 +343,24 @@ export const taskOptions = {
     label: 'Trace state',
     help: 'the W3C `tracestate` of the task; over HTTP, the default is the header of that name',
     hiddenFrom: ['command', 'mcp', 'console'],
-    format: formatFor.storedOptions,
-    isAdvisory: true,
+    isStored: true,
+    mayDiffer: true,
   },
   carried: {
     value: { kind: 'strings' },
     label: 'Carried',
     help: 'strings that handlers read as `carried`, and that children and messages inherit; at most 2 KiB as JSON',
     hiddenFrom: ['command', 'mcp', 'console'],
-    format: formatFor.carried,
+    isStored: true,
     mayDiffer: true,
   },
   propagated: {
     value: { kind: 'strings' },
     label: 'Trace headers',
-    help: 'headers of a trace; like `carried`, but a fleet below ledger format 7 drops them instead of refusing the request',
+    help: 'headers of a trace, which children and messages inherit like `carried`',
     hiddenFrom: ['command', 'mcp', 'console'],
-    format: formatFor.carried,
-    isAdvisory: true,
+    isStored: true,
+    mayDiffer: true,
   },
 } as const satisfies {
   readonly [Name in OptionName]: OptionRow<OptionValue<Name>> &
@@ -372,7 +370,7 @@ export const taskOptions = {
 export type OptionName = keyof TaskOptionValues;
 export type OptionValue<Name extends OptionName> = NonNullable<TaskOptionValues[Name]>;
 
-/** The options that `decideSubmit` turns into the fixed fields of `TaskSpec`, which are the same in every format. */
+/** The options that `decideSubmit` turns into the fixed fields of `TaskSpec`. */
 type FixedOptionName =
   | 'priority'
   | 'requiredCapabilities'
@@ -402,11 +400,8 @@ export interface OptionRow<Value> {
 }
 
 export interface Storage {
-  /** The lowest ledger format that can store the option. A fleet that cannot reach it refuses the task with `CONFLICT`. */
-  readonly format: NamedFormat;
-  /** The option does not change what the task does, so a lower format drops it, and a repeat under the same key may differ in it. */
-  readonly isAdvisory?: true;
-  /** A repeat under the same key may differ in it, although a lower format refuses it. */
+  readonly isStored: true;
+  /** A repeat under the same key may differ in it. */
   readonly mayDiffer?: true;
   /** Its field in the task view, if the view already has a field of its name. */
   readonly viewName?: string;

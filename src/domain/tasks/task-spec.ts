@@ -24,15 +24,15 @@ export interface TaskSpec<Payload = StoredValue | null> {
   readonly proposal: ProposalId | null;
   /** The task's W3C Trace Context. */
   readonly traceparent?: string;
-  /** The other options that were given, if any. Format 3. */
+  /** The other options that were given, if any. */
   readonly options?: StoredOptions;
-  /** Set if a schedule submitted the task. Format 3. */
+  /** Set if a schedule submitted the task. */
   readonly tick?: Tick;
-  /** Set if another task submitted it as its child. Format 3. */
+  /** Set if another task submitted it as its child. */
   readonly parent?: Parent;
-  /** Set if it runs the `onFailure` of another task. Format 7. */
+  /** Set if it runs the `onFailure` of another task. */
   readonly failure?: HookedFailure;
-  /** The source whose stream it reads, or whose refused message it keeps. Format 7. */
+  /** The source whose stream it reads, or whose refused message it keeps. */
   readonly source?: string;
 }
 
@@ -42,9 +42,9 @@ export interface Parent {
   readonly key: string;
   /** 1 for the child of a task that has no parent. */
   readonly level: number;
-  /** It is not cancelled when its parent begins to clean up. Format 4. */
+  /** It is not cancelled when its parent begins to clean up. */
   readonly cancellable?: false | 'awaited';
-  /** It is an actor of a statechart. Format 4. */
+  /** It is an actor of a statechart. */
   readonly actor?: ActorRole;
 }
 
@@ -67,7 +67,7 @@ export interface TaskRequest<Payload = RequestValue> extends Omit<
   readonly isFromTask?: true;
   /** See `Task`. */
   readonly keySeed?: string;
-  /** The source whose route has submitted it. Format 8. */
+  /** The source whose route has submitted it. */
   readonly routedBy?: string;
 }
 

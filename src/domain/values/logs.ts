@@ -31,7 +31,7 @@ export function tailOf({ logs }: Pick<Task, 'logs'>, kind: LogKind): Tail {
   return logs?.[kind] ?? emptyTail;
 }
 
-/** Counts the task's growth itself, so `applyTask` must not be measuring the task. Format 4. */
+/** Counts the task's growth itself, so `applyTask` must not be measuring the task. */
 export function appendToLog(state: FleetState, task: Task, kind: LogKind, text: string): void {
   const before = logBytes(task);
   const tail = tailOf(task, kind);

@@ -1,6 +1,5 @@
 /** What the ledger knows of the value stream: its identity, where each live value lies, and what may be purged. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { counter, recordMap } from '../base/state-parts.ts';
 import type { TaskId } from '../base/ids.ts';
@@ -120,7 +119,6 @@ export function internal<Fields>(text: (fields: Fields) => string, tone: 'plain'
 }
 
 export const valuesModel = defineModel<ValueEvents, ValueState>()({
-  format: formatFor.valueStream,
   events: {
     'values.opened': internal(() => 'the value stream was opened'),
     'value.stored': internal(({ bytes }) => `a value of ${bytes} bytes was stored`),
@@ -131,7 +129,6 @@ export const valuesModel = defineModel<ValueEvents, ValueState>()({
     'values.lost': internal(() => 'the loss of large values was accepted', 'bad'),
     'values.givenUp': {
       ...internal(() => 'the loss of unreadable records was accepted', 'bad'),
-      format: formatFor.unreadableRecords,
     },
   },
   state: {

@@ -1,6 +1,6 @@
-/** How events change the versions of a task. Below format 4, no event carries one. */
+/** How events change the versions of a task. */
 import { present } from '../../lib/assert.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { changeWorkflow } from '../workflows/apply-workflow.ts';
 import { hasEffect, isWait, recordKinds } from '../workflows/step-kinds.ts';
 import type { LoggedValue } from '../workflows/workflows-model.ts';
@@ -76,7 +76,7 @@ export function applyLowered(state: FleetState, { id, version }: EventOf<'task.l
   const task = present(state.tasks.get(id), 'task ', id);
   const versions = versionsOf(task);
   const { start, ran, ranBefore, loweredTo } = versions;
-  const isReversible = start !== null && ran > version && state.format >= formatFor.reversibleRollbacks;
+  const isReversible = start !== null && ran > version && state.format >= introducedIn.reversibleRollbacks;
   const before = taskBytes(task);
   task.versions = {
     ...(isReversible && { beforeRollback: { start, ran } }),

@@ -75,7 +75,7 @@ export function versionsKeyOf(versions: AnnouncedVersions | undefined): string {
     .join(' ');
 }
 
-/** What a task stores. Replaced, never changed in place. Format 4. */
+/** What a task stores. Replaced, never changed in place. */
 export interface TaskVersions {
   /** The version that first ran the task, or null if the next attempt begins it. */
   readonly start: number | null;
@@ -85,9 +85,9 @@ export interface TaskVersions {
   readonly ranBefore: number;
   /** The version to which an operator has lowered it, or null. */
   readonly loweredTo: number | null;
-  /** Until its first attempt: another task has started it for a version above the first, so a retired agent may begin it. Format 7. */
+  /** Until its first attempt: another task has started it for a version above the first, so a retired agent may begin it. */
   readonly isFromTask?: true;
-  /** Kept from a lowering until the task does more than wait. A higher version gets this `start` back. Format 5. */
+  /** Kept from a lowering until the task does more than wait. A higher version gets this `start` back. */
   readonly beforeRollback?: { readonly start: number; readonly ran: number };
 }
 

@@ -5,7 +5,7 @@ import type { Entry, EventOf } from '../base/events.ts';
 import { isGate, type FleetState } from '../base/state.ts';
 import { outcomeNow } from './people.ts';
 import type { Proposal } from '../base/proposal.ts';
-import { fieldsNewerThan, proposalBytes } from '../base/proposal-fields.ts';
+import { proposalBytes } from '../base/proposal-fields.ts';
 import { choiceProblem, votersOf } from './panel.ts';
 
 export function checkProposal(state: FleetState, proposal: Proposal, check: InvariantCheck): void {
@@ -20,8 +20,6 @@ export function checkProposal(state: FleetState, proposal: Proposal, check: Inva
     proposal.bytes === proposalBytes(proposal),
     `${what}: its size is wrongly recorded as ${proposal.bytes} bytes`,
   );
-  const newer = fieldsNewerThan(state.format, proposal);
-  check(newer.length === 0, `${what}: has ${newer.join(', ')} in format ${state.format}`);
   check(voters.size === votersOf(spec).length, `${what}: the electorate has a duplicate`);
   for (const { id, weight } of spec.electorate) {
     check(Number.isSafeInteger(weight) && weight >= 0, `${what}: ${id} weighs ${weight}`);

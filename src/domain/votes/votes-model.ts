@@ -1,7 +1,6 @@
 /** The events and state of proposals, which include the approvals of tasks. */
 import { counted } from '../../lib/counted.ts';
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf, type Column, type RowCodec } from '../base/rows.ts';
 import { counter, orderedSet, recordMap } from '../base/state-parts.ts';
 import type { ProposalId } from '../base/ids.ts';
@@ -131,14 +130,12 @@ function copyOfProposal(proposal: Proposal): Proposal {
 }
 
 export const votesModel = defineModel<VoteEvents, VoteState>()({
-  format: formatFor.votes,
   events: {
     'proposal.opened': { about: 'proposal', kind: 'proposal.opened' },
     'ballot.cast': { about: 'proposal', kind: 'ballot.cast' },
     'seat.failed': {
       about: 'proposal',
       kind: null,
-      format: formatFor.panels,
       describe: ({ agent, seat, message }) => ({
         tone: 'warn',
         text: `${agent} failed to vote for seat ${seat}`,

@@ -5,7 +5,7 @@
  */
 import { forgetSeries } from '../rooms/series.ts';
 import { ACTOR_ERROR, runningRoleOf } from '../base/actor-tasks.ts';
-import { formatFor } from '../base/format-table.ts';
+import { FORMAT_3_SAVED_BYTES_MAX, introducedIn } from '../../migrations/old-formats.ts';
 import { assert, present } from '../../lib/assert.ts';
 import { truncated } from '../../lib/cut-text.ts';
 import type { EventOf, TaskError, TaskSpec } from '../base/events.ts';
@@ -13,7 +13,7 @@ import { LARGE_VALUE_HINT, valueBytes } from '../base/value-bytes.ts';
 import type { EndStatus, FleetState, Task } from '../base/state.ts';
 import { abandonChildren, addChild, changeWorkflow, tellOwner, type ToldEnd } from './apply-workflow.ts';
 import { ballotsWithin } from './ask-ballots.ts';
-import { workflowBoundsIn, IN_MEMORY_BYTES_MAX, INLINE_RESULTS_BYTES_MAX } from '../base/workflow-bounds.ts';
+import { WORKFLOW_BOUNDS, IN_MEMORY_BYTES_MAX, INLINE_RESULTS_BYTES_MAX } from '../base/workflow-bounds.ts';
 import {
   addMessage,
   messagesToPassOn,
@@ -144,12 +144,12 @@ export function relateDecided(
   state.orphans.delete(id);
   tellOwner(state, owner.task, owner.key, id, (durable) => {
     const end = { kind: 'vote', id, status: outcome } as const;
-    if (state.format < formatFor.ballotsInMessages) return end;
+    if (state.format < introducedIn.ballotsInMessages) return end;
     const proposal = present(state.proposals.get(id), 'proposal ', id);
     return {
       ...end,
       ...(choice !== undefined && { choice }),
-      ballots: ballotsWithin(proposal, workflowBoundsIn(state.format).bytes - taskBytesOf(durable)),
+      ballots: ballotsWithin(proposal, WORKFLOW_BOUNDS.bytes - taskBytesOf(durable)),
     };
   });
 }
@@ -162,7 +162,7 @@ function endOfChild(
 ): ToldEnd<ChildMessage> {
   const { id } = spec;
   const end = { kind: 'child', id, status: status as EndStatus } as const;
-  const { bytes } = workflowBoundsIn(format);
+  const bytes = format < introducedIn.longWorkflows ? FORMAT_3_SAVED_BYTES_MAX : WORKFLOW_BOUNDS.bytes;
   // A task that is full can still learn of results as small as `null`.
   const totalCapacity = Math.max(SHORT_ERROR_LENGTH, bytes - taskBytesOf(parent));
   const capacity = Math.min(

@@ -12,7 +12,7 @@ import {
   type StoredAnswer,
   toldTicketOf,
 } from '../answers/answers-model.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import type { EventOf } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { type FleetState, type Task, isEnded, type EndStatus } from '../base/state.ts';
@@ -62,7 +62,7 @@ function tellFailure(state: FleetState, request: OpenRequest): void {
   const { caller } = request;
   if (caller === undefined || caller.isTold === true) return;
   settle(state, request, 'failed');
-  if (state.format < formatFor.lateAnswers) return;
+  if (state.format < introducedIn.lateAnswers) return;
   const end = present(state.tasks.get(caller.id)?.durable?.numbered, 'task ', caller.id);
   addRequest(state, {
     ...request,

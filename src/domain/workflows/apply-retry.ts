@@ -2,7 +2,7 @@
 import { present } from '../../lib/assert.ts';
 import { latestOf } from './chains.ts';
 import { abandonDescendants } from './descendants.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { CHILD_FAILED, type Discards, type EventOf, type TaskError } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
@@ -62,10 +62,10 @@ function forget(state: FleetState, durable: WorkflowState, discards: Discards): 
   const { saved, mailbox, children } = durable;
   const isAll = discards.fresh === true;
   const forgotten = isAll ? new Set(saved.keys()) : forgottenBy(saved, discards);
-  if (discards.from !== undefined && state.format >= formatFor.messageRepairs)
+  if (discards.from !== undefined && state.format >= introducedIn.messageRepairs)
     for (const name of overdueSleeps(saved, forgotten, state.at)) forgotten.add(name);
   // The forgotten steps may start the same children again, which must not get the keys of the earlier ones.
-  if (forgotten.size > 0 && state.format >= formatFor.causalKeys)
+  if (forgotten.size > 0 && state.format >= introducedIn.causalKeys)
     durable.repairs = (durable.repairs ?? 0) + 1;
   const isForgotten = (key: string): boolean => isAll || isForgottenKey(key, forgotten, saved);
   for (const child of children.values()) {
@@ -73,7 +73,7 @@ function forget(state: FleetState, durable: WorkflowState, discards: Discards): 
     giveUp(state, durable, child);
     // What a failed child left running would run beside its replacement.
     const ended = state.tasks.get(child.id as TaskId);
-    if (ended?.status === 'failed' && state.format >= formatFor.repairs) abandonDescendants(state, ended);
+    if (ended?.status === 'failed' && state.format >= introducedIn.repairs) abandonDescendants(state, ended);
   }
   for (const message of mailbox.values())
     if (message.kind === 'started' && isForgotten(message.key)) removeMessage(durable, message);
@@ -121,7 +121,7 @@ function renewEnd(state: FleetState, owner: Task, child: Child): void {
   if (
     child.status !== 'failed' ||
     (child.cancellable === 'awaited' && owner.durable?.cleanup !== undefined) ||
-    state.format < formatFor.repairs ||
+    state.format < introducedIn.repairs ||
     (isEnded(owner) && owner.status !== 'failed')
   )
     return;

@@ -2,7 +2,7 @@
 import { kindOf } from '../base/task-kind.ts';
 import { assert, present } from '../../lib/assert.ts';
 import type { EventOf } from '../base/events.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { addGrowth } from '../base/ended-tasks.ts';
@@ -88,17 +88,17 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
       const value = plainStep ?? withUnpackedTimes(task, logged);
       // A new step is progress, so steps do not share one count of retries.
       if (
-        state.format >= formatFor.retriesPerStep &&
+        state.format >= introducedIn.retriesPerStep &&
         event.keepsFailures !== true &&
         value.kind === 'step' &&
         durable.saved.get(value.name)?.kind !== 'step'
       )
         task.failures = 0;
-      if (isValuesRecord(value) && state.format >= formatFor.exactValues) durable.hasMarks = true;
-      if (isTypeMarksRecord(value) && state.format >= formatFor.typeMarks) durable.hasTypeMarks = true;
-      if (isExtendedMarksRecord(value) && state.format >= formatFor.extendedMarks)
+      if (isValuesRecord(value) && state.format >= introducedIn.exactValues) durable.hasMarks = true;
+      if (isTypeMarksRecord(value) && state.format >= introducedIn.typeMarks) durable.hasTypeMarks = true;
+      if (isExtendedMarksRecord(value) && state.format >= introducedIn.extendedMarks)
         durable.hasExtendedMarks = true;
-      if (onceStateOf(value) !== null && state.format >= formatFor.atMostOnce) durable.hasOnceStep = true;
+      if (onceStateOf(value) !== null && state.format >= introducedIn.atMostOnce) durable.hasOnceStep = true;
       // On Node 20, a spread with an added field gives each value a hidden class of its own.
       setValue(
         durable,
@@ -129,7 +129,7 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
     durable.commit = event.commit ?? durable.commit;
     durable.note = event.note ?? durable.note;
     const { states = durable.states } = event;
-    if (state.format >= formatFor.enteredTimes && !areSameStates(states, durable.states))
+    if (state.format >= introducedIn.enteredTimes && !areSameStates(states, durable.states))
       durable.enteredAt = state.at;
     durable.states = states;
     if (event.isActor === true) durable.isActor = true;
@@ -150,7 +150,7 @@ function beginCall(state: FleetState, durable: WorkflowState, number: number): v
   assert(message?.kind === 'sent', 'an actor begins a call that it was not sent');
   removeStart(durable, message);
   durable.call = number;
-  if (state.format >= formatFor.droppedCalls) durable.callAt = state.at;
+  if (state.format >= introducedIn.droppedCalls) durable.callAt = state.at;
 }
 
 /** Leaves a plain actor with only its state and its unread calls. */
@@ -207,7 +207,7 @@ export function addChild(durable: WorkflowState, child: Omit<Child, 'status' | '
 export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>): void {
   const { id, number, messageType: type, data, start, request } = event;
   const task = present(state.tasks.get(id), 'task ', id);
-  const isKeptForRetry = task.status === 'failed' && state.format >= formatFor.messageBacklogs;
+  const isKeptForRetry = task.status === 'failed' && state.format >= introducedIn.messageBacklogs;
   assert(!isEnded(task) || isKeptForRetry, 'a message is sent to a task that has ended');
   const message = {
     kind: 'sent',
@@ -237,7 +237,9 @@ function senderOf(
   event: EventOf<'task.messaged'>,
 ): { readonly from: TaskId } | null {
   const from = event.setBy ?? event.from ?? event.id;
-  return from === event.id || format < formatFor.callTraces || kindOf(task) === 'machine' ? null : { from };
+  return from === event.id || format < introducedIn.callTraces || kindOf(task) === 'machine'
+    ? null
+    : { from };
 }
 
 /** A task lists its open requests among its children. Does nothing for the request of a client. */
@@ -283,7 +285,7 @@ export function suspend(state: FleetState, task: Task, event: EventOf<'task.susp
   durable.note = note ?? null;
   if (event.divergence !== undefined) return;
   noteCleanupWaits(state, durable);
-  if (state.format >= formatFor.enteredTimes && durable.states.length === 0) durable.enteredAt = state.at;
+  if (state.format >= introducedIn.enteredTimes && durable.states.length === 0) durable.enteredAt = state.at;
   if ((durable.late?.attempt ?? Infinity) < task.attempt) delete durable.late;
   const isDue = (wake.at ?? Infinity) <= state.at || durable.late !== undefined || missedCleanup;
   if (isDue || wakingMessage(durable) !== undefined) state.waking.add(task.spec.id);

@@ -1,5 +1,5 @@
 /**
- * What the history keeps of an ended call besides its argument: the task that sent it, and its steps without their results. Format 7.
+ * What the history keeps of an ended call besides its argument: the task that sent it, and its steps without their results.
  *
  * `apply` makes the trace from the call's records, just before it removes them, so these rules are part of the format. The last outcomes of a
  * call never become records, since the same write would remove them. Its agent reports those as `lastSteps`.
@@ -49,7 +49,7 @@ export function lastStepsOf(records: readonly StepRecord<unknown>[]): CallStep[]
   return steps.filter((each) => kept.has(each));
 }
 
-/** Without `lastSteps`, as from an agent before 0.7.0, the records may lack the outcomes of steps, so none is listed. */
+/** Without `lastSteps`, the records may lack the outcomes of steps, so none is listed. */
 export function traceOf(
   durable: WorkflowState,
   { number, from: sender }: SentMessage,

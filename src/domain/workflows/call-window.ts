@@ -6,7 +6,7 @@
  * window is part of the state, so that the pages of an assignment stay the same under a new leader. Agents know nothing of it:
  * `wakingMessage` wakes the actor for the calls that were held back.
  */
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { kindOf } from '../base/task-kind.ts';
 import type { CallWindow, WorkflowState } from './workflow-state.ts';
@@ -17,7 +17,7 @@ const CALLS_MIN = 2;
 /** Call when the task is assigned, while `shown` is still that of the previous attempt. */
 export function moveCallWindow({ format }: FleetState, task: Task, durable: WorkflowState): void {
   const hasLeftCalls =
-    format >= formatFor.callWindows &&
+    format >= introducedIn.callWindows &&
     kindOf(task) === 'actor' &&
     firstCalls(durable, 1, durable.shown).calls > 0;
   if (hasLeftCalls) durable.window = nextWindow(durable);

@@ -1,5 +1,5 @@
 /** The messages that a cancelled task waits for in its cleanup. They still reach it by its name, although another task waits for that. */
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { typedWaitsIn, type TypedWait } from './wait-notes.ts';
 import type { WorkflowState } from './workflow-state.ts';
@@ -15,7 +15,7 @@ export function cleanupAwaits({ durable }: Task, type: string): boolean {
 /** Call when the task has suspended. The waits are copied, because a task loses its note when it wakes, and its records when it goes cold. */
 export function noteCleanupWaits({ format }: FleetState, durable: WorkflowState): void {
   const { cleanup } = durable;
-  if (cleanup === undefined || format < formatFor.cleanupWaits) return;
+  if (cleanup === undefined || format < introducedIn.cleanupWaits) return;
   const waits = waitsSince(durable, cleanup.at);
   if (waits.length > 0 || cleanup.waits !== undefined) durable.cleanup = { ...cleanup, waits };
 }

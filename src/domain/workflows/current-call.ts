@@ -28,7 +28,7 @@ export function currentCallOf(task: Task): CurrentCall | null {
   const { durable, endedAt } = task;
   const call = kindOf(task) === 'actor' && endedAt === null ? firstCallOf(task) : undefined;
   if (call === undefined || durable === undefined) return null;
-  // Below format 6, the end of the previous call stands in for the start of this one.
+  // If an old record lacks the start of this call, the end of the previous one stands in for it.
   const begunAt =
     durable.call === undefined
       ? triedSince(task)

@@ -1,7 +1,7 @@
-/** The history of an instance of a statechart: one item of the task's `history` log for each move. Format 4. */
+/** The history of an instance of a statechart: one item of the task's `history` log for each move. */
 import type { ErrorCause } from '../base/events.ts';
 import { given } from '../base/fields.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import {
   isLargeValue,
@@ -20,9 +20,9 @@ const VISITED_MAX = 1_000;
 
 interface Details extends Pick<InstanceMove, 'isIgnored' | 'bytes' | 'isWrapped'>, CallTrace {
   readonly error?: ErrorCause;
-  /** Only of an actor: the number of the call. Format 6. */
+  /** Only of an actor: the number of the call. */
   readonly call?: number;
-  /** The JSON text of the call's `as`, if its actor keeps that. Format 7. */
+  /** The JSON text of the call's `as`, if its actor keeps that. */
   readonly as?: string;
 }
 
@@ -49,8 +49,8 @@ export function appendMoves(
   moves: readonly InstanceMove[],
   isActor: boolean,
 ): void {
-  const hasCalls = isActor && state.format >= formatFor.callCounts;
-  const traced = isActor && state.format >= formatFor.callTraces ? task.durable : undefined;
+  const hasCalls = isActor && state.format >= introducedIn.callCounts;
+  const traced = isActor && state.format >= introducedIn.callTraces ? task.durable : undefined;
   let states = task.durable?.states ?? [];
   for (const move of moves) {
     const message = task.durable?.mailbox.get(move.message ?? 0);

@@ -1,6 +1,5 @@
 /** The events and state of tasks that continue in a successor, clean up after a cancellation, or cancel what they left running. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
@@ -21,11 +20,11 @@ export interface Cleanup extends CleanupCause {
   readonly sequence: number;
   /** The latest attempt at that time. Later ones learn of it from their assignment. */
   readonly attempt: number;
-  /** Ledger time from which `cleanupMs` counts, or null while cancelled descendants have yet to end. Default `at`. Format 5. */
+  /** Ledger time from which `cleanupMs` counts, or null while cancelled descendants have yet to end. Default `at`. */
   readonly countsFrom?: number | null;
-  /** The waits for messages that the cleanup had open when it last suspended. Format 7. */
+  /** The waits for messages that the cleanup had open when it last suspended. */
   readonly waits?: readonly TypedWait[];
-  /** What keeps it from going on, and since which ledger time. Format 9, like `limitedMs`. */
+  /** What keeps it from going on, and since which ledger time. */
   readonly hold?: { readonly cause: CleanupHoldCause; readonly since: number };
   /** How long limits have held it, apart from the current hold. */
   readonly limitedMs?: number;
@@ -53,10 +52,9 @@ export interface LifetimeState {
 }
 
 export const lifetimeModel = defineModel<LifetimeEvents, LifetimeState>()({
-  format: formatFor.cleanups,
   events: {
     'task.cleanupStarted': { about: 'task', kind: 'task.cleanupStarted' },
-    'task.cleanupHeld': { about: 'task', kind: 'task.cleanupHeld', format: formatFor.heldCleanups },
+    'task.cleanupHeld': { about: 'task', kind: 'task.cleanupHeld' },
     'task.descendantsCancelled': { about: 'task', kind: 'task.descendantsCancelled' },
   },
   state: {

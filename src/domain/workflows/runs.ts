@@ -2,7 +2,7 @@
 import { currentAttempt, waitingSince, type Task } from '../base/state.ts';
 
 /**
- * Ledger time at which the task got to where it is: the states of its statechart or, without one, its status. Data below format 4
+ * Ledger time at which the task got to where it is: the states of its statechart or, without one, its status. Data that was stored below format 4
  * does not have the former, so the last waking stands in for it. A task that waits for another attempt counts from `waitingSince`, which
  * a failed or lost attempt does not reset.
  */

@@ -1,7 +1,7 @@
 /** Counts the attempts of each member that may run without a slot: actors, and instances that await an asynchronous action. It also counts daemons. */
 import { present } from '../../lib/assert.ts';
 import { runningRoleOf, type SlotlessCounts } from '../base/actor-tasks.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { currentAttempt, type FleetState, type Member, type Task } from '../base/state.ts';
 import { isListening } from '../base/source.ts';
 
@@ -9,7 +9,8 @@ import { isListening } from '../base/source.ts';
 export function countSlotless({ format }: FleetState, member: Member, task: Task, change: 1 | -1): void {
   const role = runningRoleOf(task.spec);
   if (isListening(task.spec)) add(member, 'listeners', change);
-  else if (role === 'promise') add(member, format >= formatFor.slotlessWaits ? 'waits' : 'promises', change);
+  else if (role === 'promise')
+    add(member, format >= introducedIn.slotlessWaits ? 'waits' : 'promises', change);
   else if (task.daemon !== undefined) add(member, 'daemons', change);
   else if (task.durable?.hasFreedSlot === true) {
     task.durable.hasFreedSlot = undefined;
@@ -22,15 +23,6 @@ export function freeSlot({ members }: FleetState, task: Task): void {
   const { agent } = present(currentAttempt(task), 'attempt of task ', task.spec.id);
   present(task.durable, 'state of task ', task.spec.id).hasFreedSlot = true;
   add(present(members.get(agent), 'member ', agent), 'waits', 1);
-}
-
-/** Call when the format has been raised. */
-export function countPromisesAsWaits({ members }: FleetState): void {
-  for (const member of members.values()) {
-    const { promises = 0 } = member;
-    add(member, 'promises', -promises);
-    add(member, 'waits', promises);
-  }
 }
 
 function add(counts: Member, kind: keyof SlotlessCounts | 'daemons', change: number): void {

@@ -2,7 +2,7 @@
  * The time at which a workflow's `now()` begins: that of its first assignment, or of its latest retry with `fresh`. A task that is assigned
  * at once begins at its submission instead. Its id holds that time, so such a task stores and is sent nothing for it.
  */
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import type { FleetState, Task } from '../base/state.ts';
 
 const PROMPT_MS = 100;
@@ -18,12 +18,12 @@ export function lateStartOf({ startAt, attempts, submittedAt }: Task): number | 
 export function keepStart(state: FleetState, task: Task): void {
   // The attempt that requested an approval has run nothing, so the task begins with the next one.
   const startAt = task.typeApproval?.attempt === task.attempt ? state.at : lateStartOf(task);
-  if (startAt !== undefined && state.format >= formatFor.recordedTimes) task.startAt = startAt;
+  if (startAt !== undefined && state.format >= introducedIn.recordedTimes) task.startAt = startAt;
 }
 
 /** Call for a retry with `fresh`, once the task has its new generation. */
 export function startAfresh(state: FleetState, task: Task): void {
-  if (state.format < formatFor.recordedTimes) return;
+  if (state.format < introducedIn.recordedTimes) return;
   task.startAt = state.at;
   task.freshGeneration = task.generation ?? 0;
 }

@@ -9,7 +9,7 @@ export interface ShownRecord {
   /** The value as JSON, or its beginning. */
   readonly line: string;
   readonly isOpen: boolean;
-  /** It has no journal entry, as in release 0.3.0. */
+  /** It has no journal entry. */
   readonly isEarlier: boolean;
   /** A leading numeric field, which a preview has too. */
   readonly numberIn: (field: 'count') => number | null;
@@ -104,7 +104,7 @@ export const recordKinds = {
   machine: 'machine',
 } as const;
 
-/** The name of the part that says with which `values` a task has begun. A task that has it may have records with marks. Format 6. */
+/** The name of the part that says with which `values` a task has begun. A task that has it may have records with marks. */
 export const VALUES_RECORD = '(values)';
 
 export interface ValuesRecord {
@@ -128,12 +128,12 @@ export function isValuesRecord({
   return kind === recordKinds.part && name === VALUES_RECORD;
 }
 
-/** A workflow that has saved this part has acted on type marks, so an agent that ignores them would replay it with other values. Format 7. */
+/** A workflow that has saved this part has acted on type marks, so an agent that ignores them would replay it with other values. */
 export function isTypeMarksRecord({ name, kind }: Parameters<typeof isValuesRecord>[0]): boolean {
   return kind === recordKinds.part && name === '(marks)';
 }
 
-/** A workflow that has saved this part has acted on type marks that a Python worker of 0.7.0 ignores. Format 8. */
+/** A workflow that has saved this part has acted on the type marks of the feature `extendedMarks`. */
 export function isExtendedMarksRecord({ name, kind }: Parameters<typeof isValuesRecord>[0]): boolean {
   return kind === recordKinds.part && name === '(extended marks)';
 }
@@ -149,11 +149,11 @@ export interface TryRecord {
   readonly until?: number;
   /** Why the last one failed. */
   readonly error?: string;
-  /** How many retries it has after the next try, up to 99. Format 9. */
+  /** How many retries it has after the next try, up to 99. */
   readonly retriesLeft?: number;
   /** A try has begun, and has not failed. If a later attempt finds this, that try was cut off, and may have had its effect. */
   readonly isRunning?: true;
-  /** The step has `atMostOnce`. Format 7. */
+  /** The step has `atMostOnce`. */
   readonly isOnce?: true;
 }
 

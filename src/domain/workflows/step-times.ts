@@ -2,7 +2,7 @@
  * How an event holds the duration and the end of a plain step, which is the most frequent record in a ledger. A time of day takes nine bytes,
  * so the end counts from the assignment of the attempt. With short names, both numbers take no more capacity than `tookMs` alone.
  */
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import type { LoggedValue } from './workflows-model.ts';
 import { isPackedPlainStep, isPlainStep } from './plain-steps.ts';
@@ -11,12 +11,12 @@ import type { DurableValue } from './workflow-state.ts';
 /** Nothing is refused for the time of a step's end, so a fleet that cannot store it leaves it out. */
 export function withPackedTimes({ format }: FleetState, task: Task, logged: LoggedValue): LoggedValue {
   if (logged.at === undefined) return logged;
-  if (format >= formatFor.recordedTimes && logged.tookMs !== undefined && isPlainStep(logged)) {
+  if (format >= introducedIn.recordedTimes && logged.tookMs !== undefined && isPlainStep(logged)) {
     const { name, kind, value } = logged;
     return { name, kind, value, ms: logged.tookMs, to: logged.at - originOf(task) } as LoggedValue;
   }
   const { at, ...untimed } = logged;
-  if (format < formatFor.recordedTimes) return untimed;
+  if (format < introducedIn.recordedTimes) return untimed;
   const { tookMs, ...others } = untimed;
   return tookMs === undefined ? logged : Object.assign(others, { ms: tookMs, to: at - originOf(task) });
 }

@@ -1,6 +1,5 @@
 /** The state of task trees that are being cancelled from the inside out. `stops.ts` has the rules. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
@@ -23,7 +22,6 @@ export interface StopsState {
 }
 
 export const stopsModel = defineModel<object, StopsState>()({
-  format: formatFor.awaitedChildren,
   events: {},
   state: {
     stops: recordMap({

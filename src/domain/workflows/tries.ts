@@ -34,7 +34,7 @@ export interface LoggedLine {
   readonly text: string;
   readonly fields?: object;
   readonly step?: string;
-  /** An agent before 0.5.0 omits it, so all that a step logs in one attempt is taken for one try. */
+  /** Old records lack it. Then all that a step logs in one attempt is taken for one try. */
   readonly try?: { readonly number: number; readonly startedAt: number };
   readonly isRepeat?: true;
 }

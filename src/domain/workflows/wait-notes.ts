@@ -24,7 +24,7 @@ const wordings = [
 ];
 
 const escaped = (text: string): string => text.replaceAll(ambiguous, '$& ');
-/** An agent before 0.5.0 adds no space, so a single one stays. */
+/** Old stored notes have no added space, so a single one stays. */
 const unescaped = (text: string): string => text.replaceAll(spaced, '$1 ');
 
 /** What each kind of wait adds to the note. */

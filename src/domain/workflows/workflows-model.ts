@@ -3,7 +3,6 @@
  * `Task.durable` (`workflow-state.ts`).
  */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { orderedSet, recordMap } from '../base/state-parts.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
@@ -21,7 +20,7 @@ export interface WakeCondition {
   readonly messages?: 'any' | readonly string[];
   /** The outcomes of children and votes. Default `any`; `all` waits until none is open. */
   readonly children?: 'any' | 'all' | 'none';
-  /** Only of an actor between its calls: it ends when it has been idle for this long. Format 6. */
+  /** Only of an actor between its calls: it ends when it has been idle for this long. */
   readonly idleMs?: number;
 }
 
@@ -30,13 +29,12 @@ export interface NamedValue<Value> {
   readonly value: Value;
   readonly kind?: string;
   readonly tookMs?: number;
-  /** Ledger time at which a step without `journal` ended, which is kept in place of that of its save. Format 6. */
+  /** Ledger time at which a step without `journal` ended, which is kept in place of that of its save. */
   readonly at?: number;
-  /** Format 4. */
   readonly journal?: JournalEntry;
 }
 
-/** What an event has in place of a step's `tookMs` and `at`: see `step-times.ts`. Format 6. */
+/** What an event has in place of a step's `tookMs` and `at`: see `step-times.ts`. */
 interface StepTimes {
   /** The duration. */
   readonly ms?: number;
@@ -45,9 +43,9 @@ interface StepTimes {
 }
 
 /**
- * A value in an event. With `copies`, it and `value` are a `TextEdit` of the text that it replaces. Format 4.
- * If that text is in a base, `bytes` is the size of the new one. Format 5.
- * If it is a large value, the edit counts bytes, and `large` describes the new one. Format 6.
+ * A value in an event. With `copies`, it and `value` are a `TextEdit` of the text that it replaces.
+ * If that text is in a base, `bytes` is the size of the new one.
+ * If it is a large value, the edit counts bytes, and `large` describes the new one.
  */
 export type LoggedValue<Value = LedgerValue> =
   | (NamedValue<Value> & StepTimes & { readonly copies?: undefined })
@@ -74,19 +72,19 @@ export interface JournalEntry {
   readonly tries?: number;
   /** The oldest step that was still running at this end. */
   readonly beside?: string;
-  /** Digests of the names of further steps that were running, unless an earlier record of the attempt lists them. Format 5. */
+  /** Digests of the names of further steps that were running, unless an earlier record of the attempt lists them. */
   readonly alsoBeside?: string;
   /** The step ran inside the one that `of` names, or the value was saved inside a step. */
   readonly isInner?: true;
-  /** I/O outside steps or a timer led to the work while other work was open. Format 5. */
+  /** I/O outside steps or a timer led to the work while other work was open. */
   readonly isUnprompted?: true;
-  /** A deployment added the work before work that was already recorded. Format 5. */
+  /** A deployment added the work before work that was already recorded. */
   readonly isAdded?: true;
   /** The result holds stored errors. */
   readonly hasErrors?: true;
   /** Why the work has no result. */
   readonly mark?: JournalMark;
-  /** The latest tries that failed and were followed by another, oldest first. An event has only the new ones. Format 5. */
+  /** The latest tries that failed and were followed by another, oldest first. An event has only the new ones. */
   readonly errors?: readonly FailedTry[];
 }
 
@@ -102,7 +100,7 @@ export const journalMarks = ['timedOut', 'cancelled', 'withdrawn', 'refused', 'd
 export type MoveKind = (typeof moveKinds)[number];
 export const moveKinds = ['start', 'event', 'timer', 'actor', 'cancel', 'migration'] as const;
 
-/** Something that an instance of a statechart took, for its history. It leaves out what the state already has. Format 4. */
+/** Something that an instance of a statechart took, for its history. It leaves out what the state already has. */
 export interface InstanceMove {
   /** Default `event`. */
   readonly kind?: MoveKind;
@@ -123,7 +121,7 @@ export interface InstanceMove {
   readonly bytes?: number;
   /** The message is from an actor of the SDK, which wraps its values. */
   readonly isWrapped?: true;
-  /** Only of an actor's call that has begun a step: see `call-traces.ts`. Format 7, like the next field. */
+  /** Only of an actor's call that has begun a step: see `call-traces.ts`. */
   readonly lastSteps?: readonly CallStep[];
   /** The history keeps the `as` of the call. */
   readonly keepsCaller?: true;
@@ -151,14 +149,14 @@ export interface NamedOperation {
   readonly name: string;
 }
 
-/** Why an attempt could not follow the task's records, and when to offer the task again. Format 6. */
+/** Why an attempt could not follow the task's records, and when to offer the task again. */
 export interface Decline {
   readonly message: string;
   /** The first record that the replay did not reach. */
   readonly expected?: NamedOperation;
   /** What the handler began in its place. Absent if it ended or stalled. */
   readonly instead?: NamedOperation;
-  /** The task is a schedule's run, and its handler is not strict: see `schedules/overlap.ts`. Format 7. */
+  /** The task is a schedule's run, and its handler is not strict: see `schedules/overlap.ts`. */
   readonly isLenient?: true;
   /** Ledger time from which even a process that has declined the task may get it. */
   readonly offerAt: number;
@@ -166,7 +164,7 @@ export interface Decline {
   readonly waitMs: number;
 }
 
-/** `name`: the task waited for the previous holder of its name. `cleanup`: it was cancelled or has expired. `offer`: it has diverged (format 6). */
+/** `name`: the task waited for the previous holder of its name. `cleanup`: it was cancelled or has expired. `offer`: it has diverged. */
 export type WakeCause = (typeof wakeCauses)[number];
 export const wakeCauses = ['time', 'message', 'child', 'name', 'cleanup', 'offer'] as const;
 
@@ -188,41 +186,39 @@ export interface WorkflowEvents {
       readonly id: ProposalId;
       readonly cancellable?: false;
     }[];
-    /** The tasks that were just submitted for it without a parent. Each becomes a message. Format 4. */
+    /** The tasks that were just submitted for it without a parent. Each becomes a message. */
     readonly started?: readonly { readonly key: string; readonly id: TaskId }[];
-    /** Format 4. */
     readonly cleanupMs?: number;
-    /** Its new steps leave the count of failures as it is. Format 5. */
+    /** Its new steps leave the count of failures as it is. */
     readonly keepsFailures?: true;
     readonly note?: string;
     readonly states?: readonly string[];
-    /** Format 4. */
     readonly moves?: readonly InstanceMove[];
-    /** The attempt has fetched the messages up to this number, so they count as shown. Format 4. */
+    /** The attempt has fetched the messages up to this number, so they count as shown. */
     readonly shown?: number;
-    /** A branch reached this step after the attempt had suspended. The task wakes, and then waits for it. Format 4. */
+    /** A branch reached this step after the attempt had suspended. The task wakes, and then waits for it. */
     readonly late?: string;
-    /** The attempt goes on without its slot. Format 5. */
+    /** The attempt goes on without its slot. */
     readonly freesSlot?: true;
-    /** Only if an instance has read out of order: the number up to which it has read every message. Format 5. */
+    /** Only if an instance has read out of order: the number up to which it has read every message. */
     readonly lastRead?: number;
-    /** At most one for each open request. Format 5. */
+    /** At most one for each open request. */
     readonly answers?: readonly GivenAnswer[];
-    /** The requests in `read` that stay open, for a later answer. Format 5. */
+    /** The requests in `read` that stay open, for a later answer. */
     readonly accepted?: readonly number[];
-    /** A plain actor's method for the message with this number is about to begin its first step. Format 5. */
+    /** A plain actor's method for the message with this number is about to begin its first step. */
     readonly call?: number;
-    /** That call has ended, and its records go. Format 5. */
+    /** That call has ended, and its records go. */
     readonly endsCall?: true;
-    /** The calls of an actor among the messages that were read. Format 6. */
+    /** The calls of an actor among the messages that were read. */
     readonly calls?: readonly LoggedCall[];
-    /** The events of those calls. Format 6. */
+    /** The events of those calls. */
     readonly emitted?: Emitted;
-    /** The joined fingerprints of the report's children and messages that name no cause: see `effect-counts.ts`. Format 7. */
+    /** The joined fingerprints of the report's children and messages that name no cause: see `effect-counts.ts`. */
     readonly counted?: string;
-    /** Comes with the first state of an actor. Format 5. */
+    /** Comes with the first state of an actor. */
     readonly isActor?: true;
-    /** It requests the outcome of task `id`. The event has the `result` if that is in a segment, which `apply` cannot read. Format 5. */
+    /** It requests the outcome of task `id`. The event has the `result` if that is in a segment, which `apply` cannot read. */
     readonly awaits?: {
       readonly key: string;
       readonly id: TaskId;
@@ -233,13 +229,13 @@ export interface WorkflowEvents {
   'task.suspended': OfAttempt & {
     readonly wake: WakeCondition;
     readonly note?: string;
-    /** The task began to clean up during this attempt, which did not learn of it. Format 4. */
+    /** The task began to clean up during this attempt, which did not learn of it. */
     readonly missedCleanup?: true;
-    /** The attempt could not follow the task's records. `wake` is then met by nothing. Format 6. */
+    /** The attempt could not follow the task's records. `wake` is then met by nothing. */
     readonly divergence?: Decline;
   };
   'task.woken': { readonly id: TaskId; readonly cause: WakeCause };
-  /** A message was sent to the task, which from format 4 on may have failed. The outcomes of children and votes become messages without an event. */
+  /** A message was sent to the task, which may have failed. The outcomes of children and votes become messages without an event. */
   'task.messaged': Attachments &
     CallSeed & {
       readonly id: TaskId;
@@ -248,16 +244,15 @@ export interface WorkflowEvents {
       readonly data: LedgerValue;
       /** If the task ends without reading the message, this starts its successor. */
       readonly start?: Start;
-      /** The sender's version of the task's type, if it is above 1. Format 4. */
+      /** The sender's version of the task's type, if it is above 1. */
       readonly version?: number;
-      /** Format 5. */
       readonly request?: RequestFields;
       /** The request of a task stays open when that task begins to clean up. */
       readonly cancellable?: false;
       /** The task that sent it, or the client's name if that is known. */
       readonly from?: TaskId;
       readonly by?: string;
-      /** A due reminder is `from` its recipient. This is the other task that has set it. Format 7. */
+      /** A due reminder is `from` its recipient. This is the other task that has set it. */
       readonly setBy?: TaskId;
     };
 }
@@ -272,7 +267,7 @@ export interface NameRecord {
   readonly next: TaskId | null;
   /** When the first of the tasks was submitted that have replaced each other without beginning. */
   readonly burstAt: number;
-  /** Only if an actor of the name has emitted an event. Format 6. */
+  /** Only if an actor of the name has emitted an event. */
   readonly series?: Series;
 }
 
@@ -301,7 +296,6 @@ export const nameRow = rowOf<NameRecord>('a name', {
 });
 
 export const workflowsModel = defineModel<WorkflowEvents, WorkflowsState>()({
-  format: formatFor.workflows,
   events: {
     'task.saved': { about: 'task', kind: 'task.saved' },
     'task.suspended': { about: 'task', kind: 'task.suspended' },

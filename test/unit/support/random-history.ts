@@ -1,6 +1,6 @@
 /** Random fleet histories for fast-check: the steps, and how each is applied when it is applicable. */
 import fc from 'fast-check';
-import { FORMAT_BASE, FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
+import { FORMAT_FLOOR, FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import {
   decideDeath,
   decideDrain,
@@ -167,7 +167,7 @@ export const histories = (most: number): fc.Arbitrary<Step[]> =>
 /** A history that raises the format begins in any older one, and every other history in the latest. */
 export function firstFormatOf(steps: readonly Step[]): number {
   const raise = steps.find(({ kind }) => kind === 'raise');
-  return raise === undefined ? FORMAT_LATEST : FORMAT_BASE + (raise.nth % (FORMAT_LATEST - FORMAT_BASE));
+  return raise === undefined ? FORMAT_LATEST : FORMAT_FLOOR;
 }
 
 /** Every running task is lost twice beside others, so it must run alone, while other tasks have a higher priority. */

@@ -16,7 +16,6 @@ import type { ReportAnswer } from '../../../src/domain/reports/decide-reports.ts
 import type { TaskRequest } from '../../../src/domain/tasks/decide-tasks.ts';
 import { Timers } from '../../../src/domain/fleet/timers.ts';
 import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
-import { formatFor } from '../../../src/domain/base/format-table.ts';
 import { Harness, taskOf, type HarnessSettings } from './harness.ts';
 
 export const child = (key: string, given: Partial<TaskRequest> = {}): ChildRequest => ({
@@ -38,8 +37,6 @@ export class WaitingHarness extends Harness {
 
   constructor(settings: HarnessSettings = {}) {
     super(settings);
-    if (this.state.format < formatFor.workflows)
-      this.emit({ type: 'format.raised', format: formatFor.workflows });
     this.join('ada', { slots: 10_000 });
   }
 

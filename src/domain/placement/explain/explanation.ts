@@ -70,7 +70,7 @@ export interface Explanation {
   readonly text: string;
   /** Ledger time of the next scheduled step (due time, approval deadline or capacity in a rate limit), or null. */
   readonly until: number | null;
-  /** The limits that hold a pending task; absent if none does. They are not obstacles, since 0.2.0 rejects unknown kinds of those. */
+  /** The limits that hold a pending task; absent if none does. */
   readonly limits?: readonly Hold[];
   /** Only for a pending task whose agents all have a lower version than it needs. */
   readonly missingVersion?: { readonly needed: number; readonly highest: number | null };

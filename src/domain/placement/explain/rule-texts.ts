@@ -22,7 +22,6 @@ export interface UnmetWords {
 }
 
 interface ObstacleText {
-  /** The kinds are fixed, because the MCP server of release 0.2.0 rejects any that it does not know. A new rule takes the nearest. */
   readonly obstacle: (requirement: Requirement, ability: Ability, member: Member) => Obstacle;
 }
 

@@ -65,7 +65,7 @@ export class Archiver implements ArchiveCapacity {
 
   /** Whether what exceeds memory is archived, now or once the stream answers again. */
   get isUsable(): boolean {
-    return !this.#isUnusable && mayArchive(this.#leader.state, this.#leader.options.settings);
+    return !this.#isUnusable && mayArchive(this.#leader.options.settings);
   }
 
   get leaving(): Excess {

@@ -9,7 +9,6 @@ import { obstacleToArchiving } from '../../../domain/archive/obstacles.ts';
 import { bytesWithGate } from '../../../domain/base/bytes.ts';
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
-import { formatFor } from '../../../domain/base/format-table.ts';
 import { IdMap, IdSet } from '../../../domain/base/id-map.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Task } from '../../../domain/base/state.ts';
@@ -287,5 +286,5 @@ function isCurrent(context: DecisionContext, { task, version }: Chosen, hadName:
 function textOf(version: StoredTask | string): string {
   return typeof version === 'string'
     ? version
-    : JSON.stringify(taskRow(readable(version), formatFor.archive));
+    : JSON.stringify(taskRow(readable(version)));
 }

@@ -8,7 +8,7 @@ export interface FailingAgent {
   readonly isExcluded: boolean;
   /** Ledger time of the first failure of its streak. */
   readonly since: number;
-  /** Ledger time of the exclusion. An older leader does not send it. */
+  /** Ledger time of the exclusion, if it is excluded. */
   readonly excludedAt?: number;
 }
 
