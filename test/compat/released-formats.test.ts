@@ -55,6 +55,6 @@ describe.each(Object.entries(records))('format %s', (format, record) => {
   test('has a store that its release wrote', () => {
     const rows = tableRows(textOf('docs/reference/compatibility.md'));
     const commit = codeIn(rows.find(([release]) => release === record['release'])?.[1]);
-    expect(existsSync(new URL(`stores/store-${commit}.tar.gz`, import.meta.url))).toBe(true);
+    expect(existsSync(new URL(`../migrations/stores/store-${commit}.tar.gz`, import.meta.url))).toBe(true);
   });
 });

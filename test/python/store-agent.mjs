@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { defineActor, defineTask, joinFleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { YEAR_MS } from '../compat/store-0-4-values.mjs';
+import { YEAR_MS } from '../migrations/store-0-4-values.mjs';
 
 /** Nothing may be dropped for its age, whenever the test runs. */
 const KEPT_MS = 50 * YEAR_MS;
