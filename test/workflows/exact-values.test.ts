@@ -264,26 +264,6 @@ test('a step warns of an instance that comes back as its JSON, and of nothing el
 });
 
 describe('never falls back to JSON', () => {
-  test('below ledger format 6', async () => {
-    const { fleet, outcome } = await stage([echoing], { settings: { formatMax: 5 } });
-    await expect(fleet.submit(echo, at)).rejects.toMatchObject({ code: 'CONFLICT' });
-    const { id } = await fleet.submit({ type: 'other', name: 'one' });
-    await expect(fleet.named({ ...echo, type: 'other' }, 'one').send({ at })).rejects.toMatchObject({
-      code: 'CONFLICT',
-    });
-    expect((await fleet.workflow(id)).messages).toEqual([]);
-    expect((await outcome('work', { maxRetries: 0 })).error.message).toContain('needs ledger format 6');
-  });
-
-  test('for the child of a machine below ledger format 6', async () => {
-    const machine = defineMachine(
-      'machine',
-      createMachine({ invoke: { src: fromTask(echo), input: { at } } }),
-    );
-    const { outcome } = await stage([echoing, machine.handle()], { settings: { formatMax: 5 } });
-    expect((await outcome('machine', { maxRetries: 0 })).error.message).toContain('need ledger format 6');
-  });
-
   test.each([
     ['was submitted by the type', (fleet) => fleet.submit(echo, 1)],
     [
@@ -351,65 +331,119 @@ describe('a handler with other values', () => {
       ['loses the option', exact, {}, true],
       ['loses the option that the client lacked', exact, {}, false],
     ])(
-      '%s: the task diverges, as the check says, and goes on after a rollback',
+      '%s: the task keeps its values, as the check says, and a new one gets those of the code',
       async (_name, before, after, isTyped) => {
         const effects = [];
         const code = (options) => [
           wrap(
-            defineTask('work', options).handle(async (_task, { step, receive }) => {
+            defineTask('work', options).handle(async ({ payload }, { step, receive }) => {
               const read = await step('read', () => at);
-              await receive('go');
-              await step('act', () => void effects.push(read));
+              const message = await receive('go');
+              const later = await step('later', () => at);
+              await receive('again');
+              await step('act', () => void effects.push({ payload, read, message, later }));
             }),
           ),
         ];
         const { fleet, pass, worker, agentOf } = await stage(code(before));
-        const task = await fleet.submit(isTyped ? echo.task(null) : { type: 'work' });
+        const submit = (name) =>
+          fleet.submit(isTyped ? echo.task(at, { name }) : { type: 'work', name, payload: at });
+        const finish = async (task, name) => {
+          await fleet.named(echo, name).send({ at });
+          await pass(MINUTE);
+          await task.send('again');
+          await task.result();
+        };
+        const seenWith = (options) => {
+          const value = options === exact ? at : at.toJSON();
+          return {
+            payload: isTyped ? value : at.toJSON(),
+            read: value,
+            message: { at: value },
+            later: value,
+          };
+        };
+        const begun = await submit('begun');
         await pass(MINUTE);
-        expect(JSON.stringify(await fleet.check(code(after)))).toContain("values: 'exact'");
-        expect(JSON.stringify(await fleet.check(code(before)))).not.toContain("values: 'exact'");
+        expect((await fleet.check(code(after))).counts).toMatchObject({ follows: 1, diverges: 0 });
         await agentOf('ada').leave();
-        const changed = await worker('bob', code(after));
-        await task.send('go');
-        await pass(MINUTE);
-        expect((await fleet.task(task.id)).diverged.message).toContain("values: 'exact'");
-        expect(effects).toEqual([]);
-        await changed.leave();
-        await worker('cy');
-        await task.result();
-        expect(effects).toEqual([before === exact ? at : at.toJSON()]);
+        await worker('bob', code(after));
+        await finish(begun, 'begun');
+        await finish(await submit('new'), 'new');
+        expect(effects).toEqual([seenWith(before), seenWith(after)]);
       },
     );
   });
 
-  test("holds an actor's call that has begun steps, and no later one", async () => {
+  test('gives its replies, its successor and its result the values of the code', async () => {
+    const code = (type) => [
+      type.handle(async ({ payload }, { step, accept, continueAsNew }) => {
+        if (payload !== null) return payload;
+        await step('first', () => null);
+        await (await accept('ask')).reply(at);
+        return continueAsNew(at);
+      }),
+    ];
+    const { fleet, pass, worker, agentOf } = await stage(code(defineTask('work')));
+    await fleet.submit({ type: 'work', name: 'one' });
+    await pass(MINUTE);
+    await agentOf('ada').leave();
+    await worker('bob', code(echo));
+    const task = fleet.named(echo, 'one');
+    expect(await task.request({ type: 'ask' })).toEqual(at);
+    expect(await task.result()).toEqual(at);
+  });
+
+  test('is checked against the unread messages as the task will get them', async () => {
+    const run = (_, { sleep, receive }) => sleep('wait', HOUR).then(() => receive('go'));
+    const after = defineTask('work', { ...exact, messages: z.object({ at: z.date() }) });
+    const { fleet, pass } = await stage([defineTask('work').handle(run)]);
+    await fleet.submit({ type: 'work', name: 'one' });
+    await pass(MINUTE);
+    await fleet.named(after, 'one').send({ at });
+    expect((await fleet.check([after.handle(run)])).counts).toMatchObject({ refused: 1 });
+  });
+
+  test('diverges if it has no type, and so cannot give an exact task its payload', async () => {
+    const run = (_, { receive }) => receive('go');
+    const { fleet, pass, worker, agentOf } = await stage([echo.handle(run)]);
+    const task = await fleet.submit(echo, at);
+    await pass(MINUTE);
+    await agentOf('ada').leave();
+    await worker('bob', { work: run });
+    await task.send('go');
+    await pass(MINUTE);
+    expect((await fleet.task(task.id)).diverged).toMatchObject({ instead: { name: 'go' } });
+  });
+
+  test.each([
+    [{}, { strict: true }, ['string', 'object']],
+    [{ strict: true }, {}, ['object', 'string']],
+  ])('of an actor that goes from %j to %j applies from the next call on', async (from, to, expected) => {
     const typeWith = (options) =>
       defineActor('actor', {
         ...options,
-        state: () => ({}),
+        state: () => ({ seen: [] }),
         methods: {
-          async read({ step, sleep }) {
+          async read({ state, step, sleep }) {
             const read = await step('read', () => at);
             await sleep('wait', HOUR);
-            return typeof read;
+            const later = await step('later', () => at);
+            state.seen.push([typeof read, typeof later]);
           },
         },
       });
-    const [before, after] = [typeWith({}), typeWith(exact)];
+    const [before, after] = [typeWith(from), typeWith(to)];
     const { fleet, pass, worker, agentOf } = await stage([before.handle()]);
     const actor = fleet.actor(before, 'one');
-    const first = actor.call('read');
+    await Promise.all([actor.send('read'), actor.send('read')]);
     await pass(MINUTE);
+    expect((await fleet.check([after.handle()])).counts).toMatchObject({ follows: 1, diverges: 0 });
     await agentOf('ada').leave();
-    const changed = await worker('bob', [after.handle()]);
-    await pass(2 * HOUR);
-    expect((await fleet.task((await actor.current()).id)).diverged).toBeDefined();
-    await changed.leave();
-    const again = await worker('cy');
-    expect(await first).toBe('string');
-    await again.leave();
-    await worker('di', [after.handle()]);
-    expect(await actor.call('read')).toBe('object');
+    await worker('bob', [after.handle()]);
+    await pass(3 * HOUR);
+    expect((await fleet.task((await actor.current()).id)).diverged).toBeUndefined();
+    expect((await actor.state()).seen).toEqual(expected.map((kind) => [kind, kind]));
   });
 });
 

@@ -12,6 +12,7 @@ import { requireJournal } from '../steps/definition.ts';
 import { operationOf } from '../steps/journal/history.ts';
 import { StepRecords } from '../steps/journal/records.ts';
 import { UNPROMPTED_GRACE_MS } from '../steps/journal/replay-rule.ts';
+import type { KeptValues, ValueMode } from '../steps/journal/value-mode.ts';
 import { strictMode, type ModeFor } from '../steps/replay-modes.ts';
 import { CheckingRule, type AwaitedTypes, type CheckListener } from '../steps/strict/checking-rule.ts';
 import { plainWaitMsOf } from '../steps/strict/notes.ts';
@@ -42,6 +43,7 @@ export class TaskReplay implements CheckListener {
   readonly #owner: ContextOwner;
   #resolve!: (result: ReplayFinding | Skip) => void;
   #rule: CheckingRule | undefined;
+  #values: ValueMode | undefined;
   #limit: TimerHandle | undefined;
   #isStrict = false;
   #hasThrown = false;
@@ -63,6 +65,10 @@ export class TaskReplay implements CheckListener {
       },
     });
     this.#owner = { durable: this.#attempt, abort: null };
+  }
+
+  get keptValues(): KeptValues | undefined {
+    return this.#values?.kept;
   }
 
   start(handler: AnyHandler, timeoutMs: number | undefined): void {
@@ -114,11 +120,10 @@ export class TaskReplay implements CheckListener {
       });
     const modeFor: ModeFor = (definition, handed) => {
       this.#isStrict = definition.replay === 'strict';
-      return strictMode(
-        definition,
-        handed,
-        (scope, exemptions) => (this.#rule = new CheckingRule(scope, exemptions, this)),
-      );
+      return strictMode(definition, handed, (scope, exemptions) => {
+        this.#values = scope.parts.values;
+        return (this.#rule = new CheckingRule(scope, exemptions, this));
+      });
     };
     // A handler that begins nothing would have no journal, and so no rule that knows what it leaves out.
     const journaled: AnyHandler = (task, given) => (requireJournal(given), handler(task, given));

@@ -28,6 +28,9 @@ export interface Definition extends ChangedCodeOptions {
   readonly answers?: AnswerSchemas | undefined;
 }
 
+/** That of a plain function, and of a wrapper until the type's handler runs. */
+export const untypedDefinition: Definition = {};
+
 /** The same symbol in every copy of this package. */
 export const definitionKey: unique symbol = Symbol.for('conclave.definition');
 

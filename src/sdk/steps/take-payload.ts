@@ -9,19 +9,24 @@ import { errorMessage } from '../../lib/error-message.ts';
 import { originKey, type PayloadOrigin } from '../../runtime/agent/attempts/payload-origin.ts';
 import { readPayload, type InputRules } from '../tasks/stored-input.ts';
 import type { PackedValue } from '../../values/codec.ts';
+import { keptValuesOf } from './journal/value-mode.ts';
 
-/** `readPayload` for a handler. Never settles if the refusal makes the task diverge. */
+/** `readPayload` for a handler, after a wrapper's steps `outside`. Never settles if the refusal makes the task diverge. */
 export function takePayload<Payload>(
   rules: InputRules<Payload>,
   sent: PackedValue,
   context: object,
+  outside: Iterable<string>,
 ): Promise<Payload> {
   const mayBeOlder = rules.version > FIRST_VERSION || rules.migrate !== undefined;
   const origin = mayBeOlder
     ? (context as { readonly [originKey]?: () => PayloadOrigin })[originKey]?.()
     : undefined;
   if (rules.migrate === undefined && sent.json !== null) origin?.takenAsItIs?.(rules.version);
-  const read = readPayload(rules, sent, origin?.version ?? null);
+  // Any other payload is the same under both `values`, and a plain task should not pay for a workflow's attempt.
+  const mayDiffer = sent.marks !== undefined || rules.migrate !== undefined;
+  const kept = mayDiffer ? keptValuesOf(workflowOf(context), rules, outside) : undefined;
+  const read = readPayload(kept === undefined ? rules : { ...rules, ...kept }, sent, origin?.version ?? null);
   return rules.isStrict ? read.catch((error: unknown) => divergeIfBegun(context, error)) : read;
 }
 

@@ -8,6 +8,7 @@ import type { OpenWork } from './open-work.ts';
 import type { PendingChanges } from './pending-changes.ts';
 import type { Recorder } from './recorder.ts';
 import type { StepRecords } from './records.ts';
+import type { ValueMode } from './value-mode.ts';
 
 export interface AttemptParts {
   readonly attempt: WorkflowAttempt;
@@ -19,4 +20,5 @@ export interface AttemptParts {
   readonly failures: Failures;
   readonly cancellation: GracefulCancellation;
   readonly late: LateBranches;
+  readonly values: ValueMode;
 }

@@ -37,6 +37,8 @@ export class History {
   /** The unclaimed entries that have no outcome. */
   readonly unclaimedOpen = new Set<RecordedWork>();
   readonly hasOpenWaits: boolean = false;
+  /** A wait has no journal entry, so format 3 has written it. That format has no record of a step that threw. */
+  readonly mayLackFailures: boolean = false;
   /** Steps that were running when another record was written, by name and by digest, with the lowest order of such a record. */
   readonly #begun = { names: new Map<string, number>(), digests: new Map<string, number>() };
   readonly #byName = new Map<string, RecordedWork>();
@@ -62,6 +64,7 @@ export class History {
         continue;
       }
       this.#byName.set(name, entry);
+      this.mayLackFailures ||= journal === undefined && isWait(kind);
       // A step that ran only beside added work may itself be added.
       if (journal?.beside !== undefined && records.supplemented(name).isAdded !== true) {
         keepLowest(this.#begun.names, journal.beside, entry.order);

@@ -1,60 +1,69 @@
 /**
- * Keeps a task to the `values` with which it has begun. The same record gives a `Date` to one handler and a string to the other, so the
- * other cannot follow it.
+ * Keeps a task, or the current call of an actor, to the `values` with which it has begun. The same record is a `Date` under one mode and a
+ * string under the other, so its payload, messages and steps keep their mode whatever its type says now. What it passes on (its result, its
+ * replies and the payload of its successor) follows the type, since the receivers have that type.
  *
  * A task has begun with the `values` that it was submitted with, unless a record says otherwise. So a task of a typed client needs none.
- * For the same reason, no handler follows the records of another language.
+ * No handler follows the records of another language.
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import {
-  isStepKind,
+  isRecordedWork,
   recordKinds,
   VALUES_RECORD,
   valuesRecordOf,
   type ValuesRecord,
 } from '../../../domain/workflows/step-kinds.ts';
 import { markDivergence, type NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
+import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
+import { isExact } from '../../../values/codec.ts';
+import { untypedDefinition, type Definition } from '../definition.ts';
+import { StepRecords } from './records.ts';
 import type { JournalParts } from './sequencer.ts';
 
 /** The part that an SDK in another language saves with its first record. */
 const LANGUAGE_RECORD = '(language)';
 
+/** The options that replace those of a type, for a task that has begun with the other `values`. */
+export type KeptValues = Pick<Definition, 'temporal'> & { readonly values: 'exact' | undefined };
+
+/** Undefined if the task gets the `values` of its type. `outside` are the steps that a wrapper has begun before the type's handler. */
+export function keptValuesOf(
+  attempt: WorkflowAttempt,
+  type: Pick<Definition, 'values'>,
+  outside: Iterable<string>,
+  record = savedRecordOf(attempt) ?? submittedRecordOf(attempt),
+): KeptValues | undefined {
+  if (isExact(type) === record.isExact || !hasBegun(attempt, new Set(outside))) return undefined;
+  return { values: record.isExact ? 'exact' : undefined, temporal: undefined };
+}
+
 export class ValueMode {
+  /** Set by the first operation whose type has other `values` than the task has begun with. */
+  kept: KeptValues | undefined;
   readonly #parts: JournalParts;
   #record: ValuesRecord;
   #isSaved: boolean;
 
   constructor(parts: JournalParts) {
-    const { saved, isSubmittedExact = false } = parts.attempt;
-    const record = saved.get(VALUES_RECORD);
+    const saved = savedRecordOf(parts.attempt);
     this.#parts = parts;
-    this.#isSaved = record?.kind === recordKinds.part;
-    this.#record = this.#isSaved
-      ? (record?.value as ValuesRecord)
-      : { isExact: isSubmittedExact, outside: [] };
+    this.#isSaved = saved !== undefined;
+    this.#record = saved ?? submittedRecordOf(parts.attempt);
   }
 
-  /** Call before an operation claims its name. Returns the error that ends the attempt if the task has begun with other values. */
-  follow(isExact: boolean, operation: NamedOperation): Error | null {
-    if (this.#parts.attempt.saved.get(LANGUAGE_RECORD)?.kind === recordKinds.part)
-      return markDivergence(new ConclaveError('CONFLICT', OTHER_LANGUAGE), {
-        expected: null,
-        instead: operation,
-      });
-    if (isExact === this.#record.isExact || this.#record.outside.includes(operation.name)) return null;
-    const { names, records } = this.#parts;
-    const outside = [...names.used];
-    for (const name of records.namesIn(null) ?? []) {
-      const { kind, journal } = records.get(name) ?? {};
-      const step = kind === recordKinds.failure ? (journal?.of ?? name) : name;
-      if (outside.includes(step)) continue;
-      const expected = { kind: isStepKind(kind) ? kind : 'step', name: step } as const;
-      return markDivergence(new ConclaveError('CONFLICT', changeText(isExact)), {
-        expected,
-        instead: operation,
-      });
-    }
-    this.#save({ isExact, outside });
+  /** Call before an operation claims its name. Returns the error that ends the attempt if the handler cannot follow the task's records. */
+  follow(type: Definition, operation: NamedOperation): Error | null {
+    const { attempt, names } = this.#parts;
+    const record = this.#record;
+    if (attempt.saved.get(LANGUAGE_RECORD)?.kind === recordKinds.part)
+      return divergence(OTHER_LANGUAGE, operation);
+    if (this.kept !== undefined || isExact(type) === record.isExact) return null;
+    if (record.outside.includes(operation.name)) return null;
+    const kept = keptValuesOf(attempt, type, names.used, record);
+    if (kept === undefined) this.#save({ isExact: isExact(type), outside: [...names.used] });
+    else if (type === untypedDefinition) return divergence(WITHOUT_TYPE, operation);
+    this.kept = kept;
     return null;
   }
 
@@ -71,10 +80,32 @@ export class ValueMode {
 
 const OTHER_LANGUAGE =
   'another language has written the records of the task; keep that handler until the task has ended, or retry it with fresh';
+/** Only a type unpacks a payload, so this handler has already got its JSON. */
+const WITHOUT_TYPE =
+  "the task has begun with values: 'exact', which a handler without a type cannot have; make the handler with defineWorkflow, or retry the task with fresh";
 
-function changeText(isExact: boolean): string {
-  const change = isExact
-    ? "has begun without values: 'exact', and its handler now has that option"
-    : "has begun with values: 'exact', and its handler now lacks that option";
-  return `the task ${change}; keep the earlier handler beside one with a higher version, or retry the task with fresh`;
+function divergence(message: string, instead: NamedOperation): Error {
+  return markDivergence(new ConclaveError('CONFLICT', message), { expected: null, instead });
+}
+
+function savedRecordOf({ saved }: WorkflowAttempt): ValuesRecord | undefined {
+  const record = saved.get(VALUES_RECORD);
+  return record?.kind === recordKinds.part ? (record.value as ValuesRecord) : undefined;
+}
+
+function submittedRecordOf({ isSubmittedExact = false }: WorkflowAttempt): ValuesRecord {
+  return { isExact: isSubmittedExact, outside: [] };
+}
+
+/** Whether the task has a record of any work but these steps and their inner ones. */
+function hasBegun(attempt: WorkflowAttempt, outside: ReadonlySet<string>): boolean {
+  if (outside.size === 0)
+    return [...attempt.saved.values()].some(
+      (each) => isRecordedWork(each) && each.kind !== recordKinds.machine,
+    );
+  const records = new StepRecords(attempt);
+  return [...(records.namesIn(null) ?? [])].some((name) => {
+    const { kind, journal } = records.get(name) ?? {};
+    return !outside.has(kind === recordKinds.failure ? (journal?.of ?? name) : name);
+  });
 }

@@ -32,15 +32,14 @@ function acceptedRequest(
   number: number | undefined,
 ): AcceptedRequest {
   const schema = answerSchemaFor(journal.definition.answers, message);
+  const { exactType } = journal.attempt;
   return {
     message,
     reply: (given) =>
       answer(journal, `${name} (reply)`, async () => {
         const onConverted = schema === null ? journal.noteLosses(`answer of ${name}`) : undefined;
-        const value = sendable(
-          codecFor(journal.definition, 'answer').write(given, 'answer', { onConverted }),
-        );
-        if (schema !== null) await checkSent(journal.definition, schema, value, 'answer');
+        const value = sendable(codecFor(exactType, 'answer').write(given, 'answer', { onConverted }));
+        if (schema !== null) await checkSent(exactType, schema, value, 'answer');
         return number === undefined ? null : { number, value };
       }),
     reject: (error) =>

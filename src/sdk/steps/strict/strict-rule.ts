@@ -137,7 +137,7 @@ export class StrictRule implements ReplayRule {
     const { name, behaviour } = operation;
     if (!this.isInDoubt || behaviour.isBackground === true) return;
     this.#hasNewWork = true;
-    if (this.#exemptions.isChanged(name)) {
+    if (this.#exemptions.isChanged(name) || this.#mayHaveThrown(operation)) {
       this.#passing.add(operation);
       // A step that a crash has cut off has no record either, but other records list it.
       operation.isAdded = this.history.begunBy(name) === undefined;
@@ -284,6 +284,11 @@ export class StrictRule implements ReplayRule {
 
   restoredFailure({ name }: Operation, saved: SavedValue, error: unknown): void {
     this.#failure = { step: name, saved, error };
+  }
+
+  /** Whether the recorded run may have caught this step's error, and left no record of it. */
+  #mayHaveThrown({ kind }: Operation): boolean {
+    return kind === 'step' && this.history.mayLackFailures && this.missing?.saved.journal === undefined;
   }
 
   /** Unchanged code may go another way if a stored error lacks what it decides by. */
