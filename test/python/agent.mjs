@@ -86,7 +86,6 @@ const agent = await joinFleet({
     appendResignReplicatedMs: 60_000,
     unreachableMs: 300,
     retryBackoffMs: 10,
-    ...(mode === 'format-6' && { formatMax: 6 }),
     ...(mode === 'small' && {
       keptBytesMax: 600_000,
       coldAfterMs: 0,

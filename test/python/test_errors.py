@@ -20,7 +20,6 @@ from pydantic import BaseModel, Field, TypeAdapter, ValidationError, field_valid
 from pydantic_core import PydanticCustomError
 from support import result, until_status
 
-from conclave._marked import are_marks_extended
 from conclave._stored_errors import restored_error, stored_error
 from conclave._values import encode
 
@@ -252,12 +251,3 @@ def test_a_group_keeps_the_members_that_fit(warned):
 def test_bytes_never_make_an_error_too_long_for_a_parent():
     error = having(**{f"text{number}": "x" * 8000 for number in range(8)}, body=b"x" * 8000)
     assert len(encode(stored_error(error))) <= 65_536 and again(error).body
-
-
-def test_below_format_8_an_error_has_no_bytes_and_ten_members():
-    token = are_marks_extended.set(False)
-    try:
-        got = again(ExceptionGroup("uploads", [having(body=b"a")] * 15))
-    finally:
-        are_marks_extended.reset(token)
-    assert [vars(each) for each in got.exceptions] == [{}] * 10

@@ -1,4 +1,4 @@
-"""A full fleet, one of an older format, one with narrow permissions, and one with a deposed leader."""
+"""A full fleet, one below the oldest format, one with narrow permissions, and one with a deposed leader."""
 
 import asyncio
 import collections
@@ -47,26 +47,52 @@ def test_a_full_fleet_drains_and_no_step_runs_twice(tmp_path, app):
     assert len(runs) == 24 * 5
 
 
-def test_what_needs_format_7_says_so_before_any_effect(tmp_path, app, caplog):
-    effects = []
+@pytest.mark.parametrize(
+    ("joined", "status", "assigned", "found"),
+    [
+        ({}, None, None, "a ledger format below 9"),
+        ({"terms": []}, {"format": {"current": 8}}, None, "ledger format 8"),
+        ({"terms": []}, None, {"format": 8}, "ledger format 8"),
+    ],
+)
+def test_a_worker_leaves_a_live_fleet_below_format_9(cluster, app, joined, status, assigned, found):
+    kinds, effects = [], []
+    app.task("old")(lambda ctx: effects.append("ran"))
 
-    async def ignore(ctx, failed): ...
+    async def on_join(message):
+        request = json.loads(message.data)
+        kinds.append(request["kind"])
+        await message.respond(json.dumps({"term": 1, "heartbeatIntervalMs": 1000} | joined).encode())
+        if assigned and request["kind"] == "join":
+            work = {"kind": "work", "term": 1, "to": request["incarnation"], "isUnknown": False} | assigned
+            work |= {"assign": [{"id": "a", "type": "old", "attempt": 1}], "abort": [], "vote": []}
+            await leader.publish("_conclave.old.inbox.worker", json.dumps(work).encode())
 
-    @app.workflow(cleanup=60, on_failure=ignore)
-    async def wiring(ctx):
-        await ctx.save("status", await ctx.step("plain", effects.append, "plain"))
-        await ctx.step("wire", effects.append, "wire", at_most_once=True)
+    async def on_status(message):
+        if status:
+            await message.respond(json.dumps(status).encode())
 
-    migrating = app.task("migrating", migrate=lambda payload, _: payload)(lambda ctx: effects.append("migrated"))
-    with Cluster(tmp_path) as cluster, conclave.blocking.connect(cluster.url, timeout=PATIENCE) as fleet:
-        cluster.agent("leader", "format-6")
-        with cluster.worker(app):
-            for handler in (wiring, migrating):
-                assert until_status(fleet.submit(handler, max_retries=0), "failed")["error"]["code"] == "CONFLICT"
-            until(lambda: "on_failure does not run below ledger format 7" in caplog.text)
-        with pytest.raises(conclave.ConclaveError) as refusal:
-            fleet.submit(wiring, carried={"tenant": "acme"})
-    assert (refusal.value.code, effects) == ("CONFLICT", ["plain"])
+    async def join():
+        await leader.connect(cluster.url)
+        await leader.subscribe("conclave.old.agent.join.worker", cb=on_join)
+        await leader.subscribe("conclave.old.api.status", cb=on_status)
+        await leader.flush()
+        async with leader, asyncio.timeout(PATIENCE):
+            try:
+                await asyncio.to_thread(worker.run)
+            finally:
+                worker.stop()
+
+    leader, worker = nats.NATS(), conclave.Worker(app, cluster.url, fleet="old", id="worker")
+    with pytest.raises(conclave.ConclaveError, match=f"{found}.*roll to 0.9.0 first") as refusal:
+        asyncio.run(join())
+    assert (refusal.value.code, kinds, effects) == ("CONFLICT", ["join", "leave"], [])
+
+
+def test_a_proposal_has_no_outside_voters(fleet):
+    with pytest.raises(conclave.ConclaveError) as refusal:
+        fleet.propose("release", voters=["grace"])
+    assert (refusal.value.code, refusal.value.fields[0]["field"]) == ("INVALID", "voters")
 
 
 def test_the_shipped_roles_suffice_with_credentials_files(app, caplog):

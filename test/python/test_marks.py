@@ -26,7 +26,7 @@ from pydantic import (
 )
 
 import conclave
-from conclave._marked import Marked, are_marks_stored, json_of
+from conclave._marked import Marked, json_of
 from conclave._values import codec_for, plain, with_json
 from conclave.testing import FakeContext
 
@@ -231,17 +231,6 @@ def test_a_masked_secret_cannot_be_read_however_often_it_is_passed_on(secret):
 def test_an_iterator_is_never_stored_in_part():
     with pytest.raises(conclave.ConclaveError, match="make it a list"):
         again(Any, iter([1, numpy.int64(2), 3]))
-
-
-def test_a_fleet_without_marks_warns_and_refuses_binary_data(warned):
-    token = are_marks_stored.set(False)
-    try:
-        assert (again(Verdict, NO), again(Charge, Charge(amount=5)).amount) == (Approved(id=1), 50_000)
-        assert len(warned()) == 2
-        with pytest.raises(conclave.ConclaveError, match="cannot be stored as JSON"):
-            again(bytes, PDF)
-    finally:
-        are_marks_stored.reset(token)
 
 
 def test_the_fake_passes_values_as_a_fleet_does(app):

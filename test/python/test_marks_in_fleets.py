@@ -5,7 +5,7 @@ from datetime import date, datetime
 
 import pytest
 from marked_values import Approved, Loan, Rejected, loan, state_of
-from support import PATIENCE, Cluster, result, until, until_status
+from support import result, until, until_status
 
 import conclave
 from conclave._mark_record import MarkRecord
@@ -82,25 +82,6 @@ def test_a_workflow_keeps_the_payload_with_which_it_has_begun():
     assert commit([], 1, plain_step) == [plain_step]
     assert MarkRecord(commit([], marked, plain_step), marked).payload == marked
     begun_without = commit([plain_step], marked, marked_step)
-    assert begun_without[-1]["name"] == "(marks)" and MarkRecord(begun_without, marked).payload == {"id": 1}
-
-
-@pytest.mark.release
-def test_below_format_7_a_value_is_its_json_and_warns(tmp_path, app, warned):
-    def decide() -> Approved | Rejected:
-        return Rejected(id=1)
-
-    @app.workflow()
-    async def older(ctx, given: Approved | Rejected):
-        return [type(each).__name__ for each in (given, await ctx.step("decide", decide))]
-
-    with Cluster(tmp_path) as cluster:
-        cluster.agent("leader", "format-6")
-        with cluster.worker(app), conclave.blocking.connect(cluster.url, timeout=PATIENCE) as fleet:
-            assert result(fleet.submit(older, decide())) == ["Approved", "Approved"]
-            with pytest.raises(conclave.ConclaveError, match="binary data in a payload needs ledger format 7"):
-                fleet.submit("older", loan(30_000))
-    sent, saved = warned()
-    assert (
-        "payload of older is sent as plain JSON" in sent and "decide is Rejected, and comes back as Approved" in saved
-    )
+    assert MarkRecord(begun_without, marked).payload == {"id": 1}
+    without_marks = {"name": "(marks)", "kind": "part", "value": {"ofPayload": False}}
+    assert MarkRecord([without_marks], marked).payload == {"id": 1}

@@ -30,10 +30,7 @@ from support import result, until_status
 import conclave
 from conclave._check.replay import judge
 from conclave._history import FIRST_PARTS
-from conclave._mark_record import MarkRecord
-from conclave._marked import are_marks_extended
-from conclave._stored_errors import stored_error
-from conclave._values import Mismatch, codec_for, encode
+from conclave._values import Mismatch, codec_for
 from conclave.testing import FakeContext
 
 T = TypeVar("T")
@@ -179,15 +176,9 @@ def test_changed_code_validates_the_other_fields():
             read(create_model("Customer", __base__=Customer, **fields), record)
 
 
-def test_the_mark_counts_only_for_a_step_and_from_format_8():
+def test_the_mark_counts_only_for_a_step():
     with pytest.raises(Mismatch):
         codec_for(Customer, "").load(written(Customer, ADA), "payload")
-    token = are_marks_extended.set(False)
-    try:
-        with pytest.raises(Mismatch, match="TypeError"):
-            read(Receipt, written(Receipt, Receipt(created=1)))
-    finally:
-        are_marks_extended.reset(token)
 
 
 def test_an_error_of_the_application_passes():
@@ -199,19 +190,6 @@ def test_an_error_of_the_application_passes():
     model = create_model("Screened", id=(Annotated[int, AfterValidator(screen)], ...))
     with pytest.raises(Fraud):
         read(model, written(model, model.model_construct(id=1)))
-
-
-def test_only_extended_marks_need_a_worker_that_reads_them():
-    def needs(kind, value):
-        report = {"kind": "saved", "changes": {"values": [{"name": "a", "kind": kind, "value": value}]}}
-        values = MarkRecord([], None).added_to(report)["changes"]["values"]
-        return any(each["name"] == "(extended marks)" for each in values)
-
-    error = stored_error(ExceptionGroup("all", [ValueError(b"a")]))
-    assert needs("step", written(Customer, ADA)) and needs("failure", {"error": error})
-    assert needs("call", {"failure": {"thrown": encode(error).decode()}})
-    assert not needs("step", written(datetime, NOON))
-    assert not needs("failure", {"error": stored_error(ValueError(NOON))})
 
 
 Rated = Annotated[str, AfterValidator(lambda currency: {"EUR": currency}[currency])]

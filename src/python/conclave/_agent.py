@@ -63,8 +63,10 @@ _FEATURES = [
 #: In seconds: how long an attempt runs before its start is reported, and how long its output outlasts it.
 _STARTED_AFTER = 0.25
 _OUTPUT_KEPT = 60
-#: In seconds: how often a join is repeated while the fleet cannot store `on_failure`.
-_ANNOUNCE_EVERY = 5
+#: The oldest ledger format of a fleet that a worker joins: `FORMAT_FLOOR` in `src/domain/base/format-table.ts`.
+_FORMAT_FLOOR = 9
+#: In seconds: how long the worker waits for a status that names the format.
+_STATUS_TIMEOUT = 1
 #: After the time for draining, cancelled handlers and the last request each get this long.
 _LAST_CHANCE = 2
 #: In seconds: how long no leader is heard before the agent warns. A leader may also miss this many of its directives.
@@ -109,8 +111,8 @@ class Agent:
         self._held = Held(self.reports)
         self.is_draining = False
         self._is_member = False
-        #: The ledger has the types for which this agent has announced `on_failure`.
-        self._has_failure_hooks = False
+        self._has_checked_format = False
+        self._is_fleet_too_old = False
         self._joining: asyncio.Task[None] | None = None
         self._inbox: Subscription | None = None
         self._ballots = Ballots(self._vote, lambda ballot: self._ask("ballot", encode(ballot)))
@@ -250,7 +252,7 @@ class Agent:
             connecting.cancel()
             if self._is_member and not self._refused.done():
                 await self._leave()
-            if self._connection.seen.restores > 0:
+            if self._connection.seen.restores > 0 or self._is_fleet_too_old:
                 await self._abandon()
             if self._refused.done():
                 raise self._refused.result()
@@ -276,14 +278,6 @@ class Agent:
         if self._is_member:
             log.info("%s has joined the fleet %s as process %d", self._id, fleet, os.getpid())
             self._spawn(self._samples.look())
-            if self._app.failure_hooks and not self._has_failure_hooks:
-                self._spawn(self._announce_failure_hooks())
-
-    async def _announce_failure_hooks(self) -> None:
-        log.warning("on_failure does not run below ledger format 7: upgrade every electable agent")
-        while not (self._has_failure_hooks or self.is_draining or self._refused.done()):
-            await self._rejoin()
-            await asyncio.sleep(_ANNOUNCE_EVERY)
 
     async def _open_inbox(self) -> None:
         if self._inbox is None:
@@ -298,14 +292,32 @@ class Agent:
     async def _join(self) -> None:
         try:
             reply = await retried(self._ask_to_join, None)
+            if "terms" not in reply:
+                return self._refuse_old_fleet(None)
+            if "format" not in reply and not self._has_checked_format:
+                self._has_checked_format = True
+                self._spawn(self._check_format())
             self._heed(cast(Directives, reply))
-            self._has_failure_hooks = reply.get("hasFailureHooks", False)
             self._is_member = True
             await self._open_inbox()
             if self.is_draining:
                 await self._ask("join", self._membership("drain"))
         except ConclaveError as error:
             self._end(error)
+
+    async def _check_format(self) -> None:
+        """A leader of 0.9.0 names no format at a join. If the status is forbidden, the first assignment names it."""
+        subject = self._connection.optional_subject = f"{self._prefix}.api.status"
+        with contextlib.suppress(ConclaveError):
+            status = await self._connection.request(subject, b"{}", timeout=_STATUS_TIMEOUT)
+            if (format := status.get("format", {}).get("current", _FORMAT_FLOOR)) < _FORMAT_FLOOR:
+                self._refuse_old_fleet(format)
+
+    def _refuse_old_fleet(self, format: int | None) -> None:
+        self._is_fleet_too_old = True
+        found = f"a ledger format below {_FORMAT_FLOOR}" if format is None else f"ledger format {format}"
+        what = f"fleet {self._connection.fleet} is live in {found}, and this release needs format {_FORMAT_FLOOR}"
+        self._end(ConclaveError("CONFLICT", f"{what}: roll to 0.9.0 first, or stop everything and start this release"))
 
     async def _ask_to_join(self) -> Json:
         data = self._membership("join", profile=self._options.profile)
@@ -486,6 +498,8 @@ class Agent:
             self._take(work)
 
     def _take(self, work: WorkMessage) -> None:
+        if work["assign"] and work.get("format", 0) < _FORMAT_FLOOR:
+            return self._refuse_old_fleet(work.get("format"))
         if work["isUnknown"]:
             self._rejoin()
         attempts = []

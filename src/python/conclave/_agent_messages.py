@@ -93,7 +93,6 @@ class LedgerStanding(TypedDict, total=False):
 
     at: float
     format: int
-    reachableFormat: int
 
 
 class WorkMessage(LedgerStanding):

@@ -136,6 +136,8 @@ class Connection:
         self._first_trouble: asyncio.Future[None] | None = None
         self.seen = SeenLedger()
         self.search = ServerSearch()
+        #: A subject that the permissions need not allow, so its refusal is not logged.
+        self.optional_subject: str | None = None
         self._is_inherited = False
         self._reopening: asyncio.Task[None] | None = None
         renew_after_fork(self, Connection._start_afresh)
@@ -194,7 +196,8 @@ class Connection:
         self.search.start(self.nats, options)
 
     async def _on_error(self, error: Exception) -> None:
-        if repr(error) != repr(self._trouble):
+        is_expected = self.optional_subject is not None and f'"{self.optional_subject.lower()}"' in str(error).lower()
+        if repr(error) != repr(self._trouble) and not is_expected:
             log.warning("NATS: %r", error)
         self._trouble = error
         # Of several servers, another may offer TLS.

@@ -16,7 +16,7 @@ from ._wire import Record
 
 #: The part that says which language has written a task's records. Those of TypeScript have none.
 _LANGUAGE: Record = {"name": "(language)", "kind": "part", "value": "python"}
-#: The part that says that `_ordering.py` applies. A task that release 0.6.0 began lacks it: its records have an
+#: The part that says that `_ordering.py` applies. An old task may lack it. Its records then have an
 #: arbitrary order, which a fixed one might never follow.
 _ORDERING: Record = {"name": "(asyncio)", "kind": "part", "value": "ordered"}
 #: These are stored with a task's first record.

@@ -28,7 +28,7 @@ class Marks(TypedDict, total=False):
     zone: str
     binary: bool
     masked: bool
-    #: Format 8, for `_unchecked.py`: the place is assembled from its parts, validated by its bare type, or taken as is.
+    #: For `_unchecked.py`: the place is assembled from its parts, validated by its bare type, or taken as is.
     unchecked: Literal["parts", "type", "value"]
     #: With `parts`, the names of the fields that the JSON may lack. With `value`, the value if it is not plain JSON.
     absent: list[str]

@@ -25,7 +25,6 @@ class ProposalOptions(TypedDict, total=False):
     agents: bool
     quorum: float
     weighting: Literal["equal", "health", "priority"]
-    voters: Sequence[str]
 
 
 @dataclass(frozen=True)
