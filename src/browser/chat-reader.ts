@@ -57,7 +57,7 @@ export class ChatReader {
 
   async #read(): Promise<void> {
     const transcript = new Transcript();
-    // A server of release 0.4.0 lacks the route, and a proxy may not pass it.
+    // A proxy may not pass the route.
     const page = await this.#page(undefined, FIRST_PAGE_TRIES).catch(() => null);
     // The server may not know yet of the task that a question has started. The route of the output waits for it.
     if (page?.task_id === null && !this.#hasSent)

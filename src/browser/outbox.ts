@@ -134,7 +134,7 @@ export class PageOutbox {
     } catch (error) {
       if (signal.aborted) return null;
       if (error instanceof RemoteError && error.isRetryable) return error;
-      // A server before 0.7.0 takes no batch, and no server takes one with a malformed message. Alone, each gets its own answer.
+      // The server refuses a batch with a malformed message. Alone, each gets its own answer.
       if (only === undefined) this.#singlyUntil = Date.now() + SINGLY_MS;
       else only.stop.abort(error);
       return null;

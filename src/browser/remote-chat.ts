@@ -155,7 +155,7 @@ class ChatActions {
       await this.#send({ type: 'stop-answer', id });
     } catch (error) {
       if (this.#signal.aborted) return;
-      // With a token for a page of release 0.4.0, Stop means what it did there.
+      // Without the grant, Stop only hides the rest of the answer.
       if (error instanceof RemoteError && error.code === 'FORBIDDEN') {
         // oxlint-disable-next-line no-console -- a page has no other log
         console.warn('The answer goes on unseen, because the task token may not send "stop-answer".');

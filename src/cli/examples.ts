@@ -58,7 +58,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   retry: ['conclave retry 01M8343JPDZWZFWX0000000000', 'conclave retry --code TIMED_OUT --agent scanner_2'],
   propose: [
     'conclave propose policy_change --data \'{"threshold":0.95}\' --wait',
-    'conclave propose release --voter grace --quorum 1 --timeout 60000',
+    'conclave propose release --quorum 1 --timeout 60000',
     'conclave propose release --person alice --agents --wait',
   ],
   vote: ["conclave vote 01M8343JPDZWZFWX0000000000 approve --as grace --reason 'looks right'"],

@@ -41,7 +41,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     }
   });
 
-  test('keeps the addresses and the shortcuts of earlier releases', async () => {
+  test('has an address and a shortcut for each view', async () => {
     const page = await open();
     await saysThat(page, /agent_\d leads/);
     const current = () =>
@@ -62,7 +62,7 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
       ['fleet', 'p', 'Fleet,Map'],
       ['storage', null, 'Fleet,Storage'],
       ['machines/election', null, 'Fleet,Protocol'],
-      ['schedules/.pause', null, 'Fleet,Limits'],
+      ['limits/.pause', null, 'Fleet,Limits'],
       ['types/echo', null, 'Tasks'],
     ] as const) {
       await page.evaluate(`location.hash = '#/${address}'`);

@@ -138,12 +138,11 @@ describe.skipIf(isMissing('oauth2-proxy'))('behind oauth2-proxy', { timeout: 4 *
     await ofIntern.getByRole('heading', { name: 'No votes yet' }).waitFor();
     expect(await forgeBallot(ofIntern, proposal, alice)).toBe('FORBIDDEN');
     expect(await forgeBallot(ofIntern, proposal)).toBe('NOT_A_VOTER');
-    // A new vote appears without a reload, also for an outside voter.
+    // A new vote appears without a reload.
     await fleet.openProposal({
       type: 'lunch',
       data: { dish: 'soup' },
-      voters: [intern],
-      quorum: 1,
+      people: [intern],
       timeoutMs: 600_000,
     });
     await approve(ofIntern, 'soup');

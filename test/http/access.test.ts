@@ -103,9 +103,9 @@ test('a token may do only what its scopes permit', async () => {
   }
 });
 
-test('a token votes and proposes under its own name, an admin under any', async () => {
+test('a token votes and proposes under its own name', async () => {
   const { as } = await guarded();
-  const json = { proposal_type: 'x', voters: ['grace', 'hopper'], quorum: 1, timeout_seconds: 600 };
+  const json = { proposal_type: 'x', people: ['grace', 'hopper'], timeout_seconds: 600 };
   const opened = await as('grace', `${root}/consensus/propose`, { json });
   expect(opened).toMatchObject({ status: 201, body: { proposer: 'grace' } });
   const ballots = `${root}/consensus/proposals/${String(opened.body['proposal_id'])}/ballots`;
@@ -117,7 +117,6 @@ test('a token votes and proposes under its own name, an admin under any', async 
     status: 201,
     body: { voter: 'grace' },
   });
-  expect(await as('root', ballots, { json: { voter: 'hopper', decision } })).toMatchObject({ status: 201 });
   const posing = { ...json, proposer: 'root' };
   expect(await as('grace', `${root}/consensus/propose`, { json: posing })).toMatchObject(
     problemLike(403, 'FORBIDDEN'),

@@ -19,7 +19,7 @@ async function tasksTotal(): Promise<unknown> {
 const open = ['isAlive', 'isReady', 'whoAmI', 'logIn', 'logOut'];
 
 describe('API1, object level', () => {
-  const proposal = { proposal_type: 'who', voters: ['grace', 'linus'], quorum: 1, timeout_seconds: 600 };
+  const proposal = { proposal_type: 'who', people: ['grace', 'linus'], agents: true, timeout_seconds: 600 };
 
   test('a token votes under its own name, and under no other', async () => {
     const { body } = await site().call(`${root}/consensus/propose`, { as: 'operate', json: proposal });
@@ -284,9 +284,8 @@ describe('API6, flows: repeated requests take effect once', () => {
   test('a repeated proposal and ballot are stored once', async () => {
     const again = keyed('one vote', {
       proposal_type: 'who',
-      voters: ['linus'],
+      people: ['linus'],
       timeout_seconds: 600,
-      quorum: 1,
     });
     const [first, second] = [
       await site().call(`${root}/consensus/propose`, again),
@@ -301,7 +300,8 @@ describe('API6, flows: repeated requests take effect once', () => {
       409,
     );
     const { body } = await site().call(address, { as: 'all', headers: { 'Min-Sequence': '0' } });
-    const mine = (body['ballots'] as { voter: string }[]).filter(({ voter }) => voter === 'linus');
-    expect(mine).toMatchObject([{ voter: 'linus', decision: 'reject', reason: null }]);
+    expect((body['people'] as { ballots: unknown }).ballots).toMatchObject([
+      { voter: 'linus', decision: 'reject', reason: null },
+    ]);
   });
 });

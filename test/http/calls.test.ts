@@ -217,29 +217,6 @@ describe('over HTTP', () => {
     expect((await (await start()).request('desk', { type: 'break' })).text).toContain('password');
   });
 
-  test('below format 5, a machine still gives its snapshot, and a call is refused', async () => {
-    const { request, call } = await start(open({ formatMax: 4 }));
-    expect((await request('door', { type: 'wave' })).body).toMatchObject({ value: 'shut' });
-    expect((await call('deposit', 1)).body.detail).toContain('needs ledger format 5');
-  });
-
-  test('below format 5, a workflow never acts on a request that is refused', async () => {
-    const { request, http, fleet, name } = await start(open({ formatMax: 4 }));
-    const task = await fleet.submit(desk, 0, { name });
-    await expect.poll(() => task.status(), { timeout: PATIENCE_MS }).toBe('suspended');
-    for (const { status, body } of [
-      await request('desk', add),
-      await http(`${task.id}/requests`, { message: add }),
-    ])
-      expect([status, body.detail]).toEqual([409, expect.stringContaining('needs ledger format 5')]);
-    expect(await fleet.task(task.id)).toMatchObject({ attempt: 1, waiting: { unread: 0 } });
-  });
-
-  test('below format 5, a request that starts a workflow is reported as stored and unanswered', async () => {
-    const { request } = await start(open({ formatMax: 4 }));
-    expect(await request('desk', add)).toMatchObject({ status: 202, body: { number: 1 } });
-  });
-
   test('a token can be limited to message types and methods', async () => {
     const { call, http, fleet, name } = await start();
     const as = 'teller';

@@ -15,6 +15,8 @@ const policy = {
 
 type Vote = NonNullable<JoinOptions['vote']>;
 
+const silent: Vote = () => new Promise(() => undefined);
+
 function site(...votes: readonly Vote[]): Promise<Site> {
   return open({ agents: votes.map((vote, i) => ({ id: `agent_${i}`, priority: 9 - i, vote })) });
 }
@@ -23,7 +25,7 @@ function site(...votes: readonly Vote[]): Promise<Site> {
 const common = open.shared(() => site(() => 'approve'));
 
 /** A proposal that stays open: it waits for somebody who has not voted. */
-const waiting = { ...policy, voters: ['grace'], quorum: 1, timeout_seconds: 600 };
+const waiting = { ...policy, people: ['grace'], agents: true, quorum: 1, timeout_seconds: 600 };
 
 /** One proposal was approved, and one is open. No test adds to them. */
 const withTwo = open.shared(async () => {
@@ -45,10 +47,8 @@ test('creating a proposal returns 201 with its electorate and location', async (
       proposer: 'http',
       quorum: 1,
       weighting: 'equal',
-      electorate: [
-        { id: 'agent_0', weight: 1 },
-        { id: 'grace', weight: 1 },
-      ],
+      electorate: [{ id: 'agent_0', weight: 1 }],
+      people: { names: ['grace'] },
       as_of: { term: 1 },
     },
   });
@@ -64,11 +64,11 @@ test('creating a proposal returns 201 with its electorate and location', async (
 
 test('an invalid proposal is refused with every bad field', async () => {
   const here = await common();
-  const bad = { quorum: 0, timeout_seconds: 0, weighting: 'loud', voters: ['a*b'], key: 'k' };
+  const bad = { quorum: 0, timeout_seconds: 0, weighting: 'loud', people: ['a*b'], key: 'k' };
   const answer = await here.call(propose, { json: bad });
   expect(answer).toMatchObject(problemLike(400, 'INVALID'));
   const fields = (answer.body['errors'] as { field: string }[]).map(({ field }) => field).sort();
-  expect(fields).toEqual(['key', 'proposal_type', 'quorum', 'timeout_seconds', 'voters.0', 'weighting']);
+  expect(fields).toEqual(['key', 'people.0', 'proposal_type', 'quorum', 'timeout_seconds', 'weighting']);
 });
 
 test('with wait, the response is the decision: a majority approves or rejects, and a tie rejects', async () => {
@@ -90,8 +90,8 @@ test('with wait, the response is the decision: a majority approves or rejects, a
 });
 
 test('a proposal expires without a quorum by its deadline', async () => {
-  const here = await common();
-  const json = { ...waiting, voters: ['grace', 'hopper'], timeout_seconds: 0.3 };
+  const here = await site(() => 'approve', silent);
+  const json = { ...policy, quorum: 1, timeout_seconds: 0.3 };
   const { body } = await here.call(`${propose}?wait=true`, { json });
   expect(body).toMatchObject({ status: 'expired', approved: false, tally: { has_quorum: false } });
 });
@@ -135,6 +135,7 @@ test('returns a proposal with its tally, rate and ballots', async () => {
   const here = await site(
     () => 'approve',
     () => 'reject',
+    silent,
   );
   const id = String((await here.call(propose, { json: waiting })).body['proposal_id']);
   await vi.waitFor(
@@ -161,10 +162,10 @@ test('an unknown proposal is not found', async () => {
   expect(await here.call(`${proposals}/nothing`)).toMatchObject(problemLike(404, 'NOT_FOUND'));
 });
 
-test('only a named voter can cast a ballot, and only once', async () => {
+test('only a named person can cast a ballot, and only once', async () => {
   const here = await common();
   const id = String(
-    (await here.call(propose, { json: { ...waiting, voters: ['grace', 'hopper'] } })).body['proposal_id'],
+    (await here.call(propose, { json: { ...waiting, people: ['grace', 'hopper'] } })).body['proposal_id'],
   );
   const ballots = `${proposals}/${id}/ballots`;
   const ballot = { voter: 'grace', decision: 'approve', reason: 'looks right' };
@@ -172,9 +173,8 @@ test('only a named voter can cast a ballot, and only once', async () => {
     status: 201,
     body: { proposal_id: id, ...ballot, as_of: expect.any(Object) },
   });
-  expect((await here.call(`${proposals}/${id}`)).body['ballots']).toContainEqual({
-    ...ballot,
-    at: expect.any(Number),
+  expect((await here.call(`${proposals}/${id}`)).body['people']).toMatchObject({
+    ballots: [{ ...ballot, at: expect.any(Number) }],
   });
   expect((await here.call(ballots, { json: ballot })).status).toBe(201);
   expect(await here.call(ballots, { json: { ...ballot, decision: 'reject' } })).toMatchObject(

@@ -260,7 +260,7 @@ test('responses match the document', async () => {
   await api('post', `${root}/agents/{agent_id}/retire`, {}, 'ada');
   await api('post', `${root}/agents/{agent_id}/resume`, {}, 'ada');
   await api('delete', `${root}/agents/{agent_id}`, {}, 'nobody');
-  const proposal = { proposal_type: 'x', voters: ['grace'], quorum: 1, timeout_seconds: 60 };
+  const proposal = { proposal_type: 'x', people: ['grace'], timeout_seconds: 60 };
   const id = String((await api('post', `${root}/consensus/propose`, { json: proposal }))['proposal_id']);
   await api('get', `${root}/consensus/proposals`);
   const ballot = { voter: 'grace', decision: 'approve' };
@@ -336,7 +336,7 @@ async function addressFor(here: Site, template: string): Promise<string> {
   const { id } = here.agents[0] ?? { id: '' };
   const path = template.replace('{agent_id}', id).replace('{name}', 'type:scan');
   if (!path.includes('{proposal_id}')) return path;
-  const json = { proposal_type: 'x', voters: ['grace'], quorum: 1 };
+  const json = { proposal_type: 'x', people: ['grace'] };
   const { body } = await here.call(`${root}/consensus/propose`, { json });
   return path.replace('{proposal_id}', String(body['proposal_id']));
 }

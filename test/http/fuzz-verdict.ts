@@ -76,9 +76,7 @@ function ofQuery(document: ApiDocument, request: FuzzRequest): Verdict {
   if (new Set(names).size < names.length) return 'refused';
   const all = query.map(([name, text]): Verdict => {
     const parameter = known.find((each) => each.name === decoded(name));
-    // Cancelling ignores unknown parameters, as it did before it had any.
-    if (parameter === undefined)
-      return isBlank(name, text) || operation.id === 'cancelTask' ? 'open' : 'refused';
+    if (parameter === undefined) return isBlank(name, text) ? 'open' : 'refused';
     return ofParameter(document, request, parameter, decoded(text));
   });
   if (all.includes('refused')) return 'refused';

@@ -3,7 +3,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
 import { assign, createMachine } from 'xstate';
 import { makeToken } from '../../src/http/access/tokens.ts';
-import { defineTask, type HttpOptions } from '../../src/index.ts';
+import { defineTask, type HttpServerOptions } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { answerOf, conclave, startConclave } from '../support/command.ts';
 import { allEvents, eventsOf } from './server-sent-events.ts';
@@ -43,7 +43,7 @@ const add = { type: 'add' };
 const name = 'a/b ü';
 const named = { task_type: 'counter', name };
 
-async function start(http: Partial<HttpOptions> = {}, ids = ['ada']) {
+async function start(http: Partial<HttpServerOptions> = {}, ids = ['ada']) {
   const here = await site({ agents: ids.map((id) => ({ id, tasks: [counter.handle(), reader] })), http });
   const { fleet } = here.agents.at(-1)!;
   const request = (json: object, query = '', headers: Record<string, string> = {}) =>

@@ -30,7 +30,7 @@ test('a quoted idempotency key is the bare key, also if it was stored with its q
     (await call(`${root}/tasks`, { json: { task_type: 'scan' }, headers: { 'Idempotency-Key': key } })).body;
   const { task_id: id } = await submit('"k"');
   expect([await submit('k'), await submit('"k"')]).toMatchObject([{ task_id: id }, { task_id: id }]);
-  // The body's key is stored verbatim, as earlier releases stored the header's. Another request under it is a conflict.
+  // The body's key is stored verbatim. Another request under it is a conflict.
   await call(`${root}/tasks`, { json: { task_type: 'other', idempotency_key: '"old"' } });
   expect([await submit('"old"'), await submit('old')]).toMatchObject([
     { code: 'CONFLICT' },

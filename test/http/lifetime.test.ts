@@ -2,7 +2,7 @@
 import { StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { expect, test } from 'vitest';
 import { makeToken } from '../../src/http/access/tokens.ts';
-import type { Fleet, HttpOptions } from '../../src/index.ts';
+import type { Fleet, HttpServerOptions } from '../../src/index.ts';
 import { conclave } from '../support/command.ts';
 import { lifetimeHandlers } from '../support/lifetime-handlers.ts';
 import { assistantOn } from '../support/mcp-client.ts';
@@ -11,7 +11,7 @@ import { root, withSites } from './site.ts';
 
 const site = withSites();
 
-async function start(http: Partial<HttpOptions> = {}) {
+async function start(http: Partial<HttpServerOptions> = {}) {
   const here = await site({ agents: [{ id: 'ada', tasks: lifetimeHandlers }], http });
   const fleet = here.agents[0]?.fleet as Fleet;
   const run = (...words: string[]) => conclave([...words, '--servers', here.servers, '--fleet', here.fleet]);

@@ -76,10 +76,8 @@ describe.each(revisions)('a client of revision %s', (revision) => {
       for_agent: 'ada',
       backoff: { first_ms: 5 },
     });
-    const proposal = await fleet.openProposal({ type: 'plan', voters: ['linus', 'alan'], quorum: 1 });
-    await call('vote', { proposal, decision: 'approve' });
-    const { ballots } = await fleet.proposal(proposal);
-    expect(ballots).toContainEqual(expect.objectContaining({ voter: 'linus', decision: 'approve' }));
+    const proposal = await fleet.openProposal({ type: 'plan', people: ['alan'] });
+    expect(await call('vote', { proposal, decision: 'approve' })).toMatch(/^NOT_A_VOTER: linus /);
   });
 });
 

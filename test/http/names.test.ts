@@ -123,24 +123,3 @@ test('an agent gets such tasks only once it announces the features', async () =>
   beat({ features: ['wideNames', 'anyKeys', 'unknown'] });
   await Promise.all([wide.assigned(), keyed.assigned()]);
 });
-
-test('a fleet in format 2 refuses such names with advice', async () => {
-  const { fleet } = await clients(await site({ agents: [{ id: 'ada', settings: { formatMax: 2 } }] }));
-  for (const request of [
-    () => fleet.submit({ type: 'email.send' }),
-    () => fleet.submit({ type: 'a', requiredCapabilities: ['gpu.a100'] }),
-    () => fleet.submit({ type: 'a', payload: { prototype: 1 } }),
-    () => fleet.submit({ type: 'a', approval: { people: ['alice.smith'] } }),
-    () => fleet.openProposal({ type: 'a', data: { constructor: 1 } }),
-    () => fleet.pause('type:email.send'),
-  ])
-    await expect(request()).rejects.toMatchObject({
-      code: 'CONFLICT',
-      message: expect.stringContaining('formatMax is 2') as string,
-    });
-  const joining = site({
-    fleet: fleet.name,
-    agents: [{ id: 'bob', electable: false, tasks: { 'email.send': echo } }],
-  });
-  await expect(joining).rejects.toMatchObject({ code: 'CONFLICT' });
-});

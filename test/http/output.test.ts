@@ -9,7 +9,7 @@ import {
   DoNotRetry,
   type Fleet,
   type Handler,
-  type HttpOptions,
+  type HttpServerOptions,
   type WorkflowHandler,
 } from '../../src/index.ts';
 import { conclave, startConclave } from '../support/command.ts';
@@ -22,7 +22,7 @@ const site = withSites();
 const largeValues = ['short ', '€'.repeat(20_000), '\u0001'.repeat(10_000), { rows: 'x'.repeat(40_000) }];
 
 /** `gated` writes, waits for `open`, and writes again, so only one test can use it. `flaky` fails once. */
-async function start(http: Partial<HttpOptions> = {}) {
+async function start(http: Partial<HttpServerOptions> = {}) {
   let open = (): void => undefined;
   const gate = new Promise<void>((resolve) => (open = resolve));
   const gated: Handler = async (_task, { write }) => {

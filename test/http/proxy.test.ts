@@ -32,7 +32,7 @@ test('a forwarded request is refused, names the option, and stores nothing', asy
   for (const name of names) {
     const { status, body } = await submit(site, { [name]: '203.0.113.7' });
     expect([name, status]).toEqual([name, 403]);
-    expect(body['detail']).toContain('--proxy-authenticates');
+    expect(body['detail']).toContain('--tokens');
   }
   expect((await site.call(`${root}/tasks`, { headers: forwarded })).status).toBe(403);
   expect(await total()).toBe(before);
@@ -45,23 +45,25 @@ test('with a public address that is not local, every request is refused and the 
   const site = await (await common()).another({ publicUrl, log });
   for (const { status, body } of [await submit(site), await site.call('/readyz'), await site.call('/')]) {
     expect(status).toBe(403);
-    expect(body['detail']).toContain('proxyAuthenticates');
+    expect(body['detail']).toContain('http.proxy');
   }
-  expect(errors).toEqual([expect.stringContaining('proxyAuthenticates')]);
+  expect(errors).toEqual([expect.stringContaining('http.proxy')]);
   const local = await site.another({ publicUrl: 'http://localhost:3000/conclave' });
   expect((await submit(local)).status).toBe(201);
 });
 
-test('proxyAuthenticates admits forwarded requests, but no foreign host', async () => {
-  const site = await (await common()).another({ publicUrl, proxyAuthenticates: true });
-  expect((await submit(site, forwarded)).status).toBe(201);
-  expect(await statusWithHost(site, 'ops.example.org')).toBe(200);
-  expect(await statusWithHost(site, 'other.example.org')).toBe(403);
+test('a foreign host is refused, and no option makes a proxy trusted without sign-in', async () => {
+  const site = await common();
+  expect(await statusWithHost(site, 'ops.example.org')).toBe(403);
+  await expect(site.another({ publicUrl, proxyAuthenticates: true })).rejects.toMatchObject({
+    code: 'INVALID',
+    fields: [{ field: 'proxyAuthenticates' }],
+  });
 });
 
-test('with tokens, a forwarded request needs a token whatever proxyAuthenticates says', async () => {
+test('with tokens, a forwarded request needs a token', async () => {
   const { token, entry } = makeToken('ci', ['read', 'operate']);
-  const http = { publicUrl, proxyAuthenticates: true, tokens: [entry] };
+  const http = { publicUrl, tokens: [entry] };
   const site = await (await common()).another(http);
   expect((await submit(site, forwarded)).status).toBe(401);
   expect((await submit(site, { ...forwarded, Authorization: `Bearer ${token}` })).status).toBe(201);

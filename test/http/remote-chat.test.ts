@@ -109,7 +109,7 @@ test('a failed answer loses its text and shows its error, also after a reload', 
   });
 });
 
-test('a token for the chat of 0.4.0 gains nothing: Stop only stops reading, and edits are refused', async () => {
+test('with a token that may only ask: Stop only stops reading, and edits are refused', async () => {
   const warn = vi.spyOn(console, 'warn').mockReturnValue();
   onTestFinished(() => warn.mockRestore());
   const { open, goOn } = await start(fewGrants);

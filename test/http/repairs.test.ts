@@ -160,6 +160,20 @@ test('an ended task is deleted over HTTP and by the command, and an open one is 
   expect((await fleet.tasks()).tasks).toMatchObject([{ id: open.id }]);
 });
 
+test('a retry and a cancellation refuse what they do not know', async () => {
+  const { call, fleet, ended } = await start();
+  const [failed, open] = [await ended('saga'), (await fleet.submit({ type: 'unhandled' })).id];
+  const refusals = [
+    await call(`${root}/tasks/${failed}/retry`, { json: { frsh: true } }),
+    await call(`${root}/tasks/${open}?forse=true`, { method: 'DELETE' }),
+  ];
+  expect(refusals.map(({ body }) => body['errors'])).toMatchObject([
+    [{ field: 'frsh' }],
+    [{ field: 'forse' }],
+  ]);
+  expect([(await fleet.task(failed)).status, (await fleet.task(open)).status]).toEqual(['failed', 'pending']);
+});
+
 test('a call that has no dry run refuses to be asked for one', async () => {
   const { call, fleet, ended } = await start();
   const id = await ended('saga');

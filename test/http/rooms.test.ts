@@ -1,6 +1,6 @@
 /** Pages that share an actor: who calls, and its events. */
 import { createHmac } from 'node:crypto';
-import { jwtVerify } from 'jose';
+import { jwtVerify, SignJWT } from 'jose';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { remoteActor } from '../../src/browser/index.ts';
 import { makeToken } from '../../src/http/access/tokens.ts';
@@ -85,15 +85,17 @@ test('only a signed token or the scope operate sets the caller', async () => {
   await expect(mint({ as: [] })).rejects.toThrow('as must be an object');
 });
 
-test('a server that does not know `as` rejects a token that has it', async () => {
-  const { here, mint } = await start();
-  // As release 0.5.0 verifies a token.
+test('a token that a server of 0.9.0 has minted with `as` is accepted', async () => {
+  const { here, mint, post } = await start();
   const { name, sha256, scopes } = backend.entry;
   const about = JSON.stringify([here.fleet, name, sha256, scopes.toSorted()]);
   const secret = createHmac('sha256', guarding.signingKeys[0]).update(`sign ${about}`).digest();
-  const verify = (token) => jwtVerify(token.slice(token.indexOf('.') + 1), secret, { algorithms: ['HS256'] });
-  await expect(verify(await mint())).resolves.toBeDefined();
-  await expect(verify(await mint({ as: { user: 'ada' } }))).rejects.toThrow('"caller" is not recognized');
+  const [, prefix, jwt] = /^([^.]*\.)(.*)$/.exec(await mint({ as: { user: 'ada' } }));
+  const { payload, protectedHeader } = await jwtVerify(jwt, secret);
+  const withExtension = await new SignJWT(payload)
+    .setProtectedHeader({ ...protectedHeader, crit: ['caller'], caller: true })
+    .sign(secret, { crit: { caller: true } });
+  expect((await post(prefix + withExtension)).status).toBe(200);
 });
 
 test("a page's key and limits belong to its task and `as`, not to its token", async () => {

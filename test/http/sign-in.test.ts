@@ -94,11 +94,9 @@ describe('the headers of a proxy', () => {
     });
   });
 
-  test('are needed on a server without tokens too, whatever proxyAuthenticates says', async () => {
+  test('are needed on a server without tokens too', async () => {
     const Origin = 'https://ops.example';
-    const { call, http } = await (
-      await common()
-    ).another({ proxy, proxyAuthenticates: true, publicUrl: `${Origin}/conclave` });
+    const { call, http } = await (await common()).another({ proxy, publicUrl: `${Origin}/conclave` });
     expect(await call(`${root}/status`)).toMatchObject(problemLike(401, 'UNAUTHENTICATED'));
     expect(
       (await fetch(`${http.url}/conclave?to=votes/1`, { redirect: 'manual' })).headers.get('Location'),
@@ -158,10 +156,7 @@ describe('other proxies', () => {
   test("a folded name finds a proposal's spelling, and casts one ballot however often it is listed", async () => {
     const { open, fleet } = await common();
     const { call } = await serve({ userHeader, secret, foldCase: true, everyone: ['vote'] });
-    const [id, outside] = [
-      await open({ people: ['Fay', 'FAY'] }),
-      await open({ voters: ['Fay'], quorum: 1 }),
-    ];
+    const [id, other] = [await open({ people: ['Fay', 'FAY'] }), await open({ people: ['Fay'] })];
     await open({ people: ['Faye'] });
     const headers = signedIn('fAY');
     const cast = (proposal, voter) =>
@@ -175,11 +170,11 @@ describe('other proxies', () => {
     expect(await awaiting()).toBe(2);
     for (const voter of [undefined, 'FAY']) expect((await cast(id, voter)).body.voter).toBe('Fay');
     expect((await cast(id, 'Faye')).status).toBe(403);
-    expect((await cast(outside)).status).toBe(201);
+    expect((await cast(other)).status).toBe(201);
     expect(await awaiting()).toBe(0);
     expect(await fleet.proposal(id)).toMatchObject({ status: 'open', people: { awaited: ['FAY'] } });
     const { body } = await call(`${root}/consensus/proposals?consistent=true`, { headers });
-    expect(body.items.map((each) => each.proposal_id)).toEqual([id, outside]);
+    expect(body.items.map((each) => each.proposal_id)).toEqual([id, other]);
   });
 
   test('a folded name confirms and votes over MCP', async () => {
@@ -232,12 +227,6 @@ test.each([
   );
 });
 
-test('proxyAuthenticates warns that it cannot tell people apart', async () => {
-  const warn = vi.fn();
-  await (await common()).another({ proxyAuthenticates: true, log: { ...silentLog, warn } });
-  expect(warn).toHaveBeenCalledWith({}, expect.stringContaining('cannot tell people apart'));
-});
-
 test('a token of any valid name logs in', async () => {
   const { call } = await common();
   for (const { token, entry } of named) {
@@ -269,15 +258,13 @@ test("a person's streams end after five minutes, and a token's do not", async ()
 });
 
 describe('a ballot', () => {
-  test('is cast for an outside voter only by a token with admin and operate, and for a person or seat by nobody', async () => {
+  test('is cast for another person or for a seat by nobody', async () => {
     const { open, cast, fleet, call } = await common();
-    const id = await open({ people: ['cfo'], agents: true, voters: ['scanner'] });
+    const id = await open({ people: ['cfo'], agents: true });
     const panel = await open({ panel: ['legal'] });
     for (const headers of [chief, bearer(tokens.admin), bearer(tokens.vote), bearer(tokens.operate)])
-      for (const voter of ['cfo', 'scanner'])
-        expect(await cast(headers, id, { voter })).toMatchObject(problemLike(403, 'FORBIDDEN'));
+      expect(await cast(headers, id, { voter: 'cfo' })).toMatchObject(problemLike(403, 'FORBIDDEN'));
     expect((await cast(bearer(tokens.all), id, { voter: 'cfo' })).status).toBe(403);
-    expect((await cast(bearer(tokens.all), id, { voter: 'scanner' })).status).toBe(201);
     for (const headers of [bearer(tokens.all), signedIn('legal', 'staff')])
       expect((await cast(headers, panel, { voter: 'legal' })).body.code).toBe('NOT_A_VOTER');
     expect((await fleet.proposal(id)).people.ballots).toEqual([]);
@@ -332,7 +319,7 @@ describe('without read', () => {
     const headers = signedIn('paula', 'staff');
     const first = await open({ people: ['paula', 'bob'], data: 1 });
     const others = [await open({ people: ['Paula'], proposer: 'paula' }), await open({ panel: ['paula'] })];
-    const second = await open({ voters: ['paula'], quorum: 1, data: 2 });
+    const second = await open({ people: ['paula'], data: 2 });
     const { body } = await read(headers, '', '&limit=1');
     expect(body).toMatchObject({ items: [{ proposal_id: first, data: 1 }], total: 2 });
     expect(body.statistics.by_status).toEqual({

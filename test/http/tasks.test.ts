@@ -89,13 +89,13 @@ test('an invalid task is refused with every bad field under its HTTP name, and n
     required_capabilities: ['a b'],
     max_retries: -1,
     taskType: 'scan',
-    approval: { quorum: 2 },
+    approval: { approvals: 0 },
   };
   const answer = await here.call(tasks, { json: bad });
   expect(answer).toMatchObject(problemLike(400, 'INVALID'));
   const fields = (answer.body['errors'] as { field: string }[]).map(({ field }) => field).sort();
   expect(fields).toEqual([
-    'approval.quorum',
+    'approval.approvals',
     'max_retries',
     'priority',
     'required_capabilities.0',

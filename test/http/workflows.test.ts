@@ -3,7 +3,7 @@ import { StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { expect, test } from 'vitest';
 import { createMachine, sendTo } from 'xstate';
 import { makeToken } from '../../src/http/access/tokens.ts';
-import type { Fleet, Handler, HttpOptions } from '../../src/index.ts';
+import type { Fleet, Handler, HttpServerOptions } from '../../src/index.ts';
 import { defineMachine, named } from '../../src/machines/index.ts';
 import { ANSWER_BYTES_MAX } from '../../src/mcp/budget.ts';
 import { conclave } from '../support/command.ts';
@@ -13,7 +13,7 @@ import { root, withSites } from './site.ts';
 
 const site = withSites();
 
-async function start(http: Partial<HttpOptions> = {}) {
+async function start(http: Partial<HttpServerOptions> = {}) {
   let runs = 0;
   const tasks: Record<string, Handler> = {
     scan: ({ payload }) => payload,

@@ -264,6 +264,38 @@ describe('errors name the source, the allowed values and a suggestion', () => {
     expect(warnings).toEqual([expect.stringContaining('CONCLAVE_HTTP_PROT is not a known variable')]);
   });
 
+  test.each([
+    ['settings.resendMs', 'CONCLAVE_SETTINGS_RESEND_MS', '1'],
+    ['settings.cleanupsWait', 'CONCLAVE_SETTINGS_CLEANUPS_WAIT', 'true'],
+    ['settings.unlistedAgentsResume', 'CONCLAVE_SETTINGS_UNLISTED_AGENTS_RESUME', 'false'],
+    ['http.proxyAuthenticates', 'CONCLAVE_HTTP_PROXY_AUTHENTICATES', 'true'],
+  ])(
+    'the unknown key %s is refused in the file, in --set and as a variable',
+    async (key, variable, value) => {
+      const [section, name] = key.split('.');
+      const path = file('unknown.yaml', `${section}:\n  ${name}: ${value}\n`);
+      expect(await refused(['config', '--config', path])).toContain(`${key} is unknown`);
+      expect(await refused(['config', '--set', `${key}=${value}`])).toContain(`${key} is unknown`);
+      expect(await refused(['config'], { [variable]: value })).toContain(
+        `${variable} is not a known variable`,
+      );
+    },
+  );
+
+  test.each([
+    ['serve', '--proxy-authenticates'],
+    ['up', '--proxy-authenticates'],
+    ['serve', '--http=8200'],
+  ])('%s has no option %s', async (command, option) => {
+    expect(await refused([command, option])).toContain('unknown option');
+  });
+
+  test('the variables of a Kubernetes service are not taken for keys', async () => {
+    const names = ['SERVICE_HOST', 'SERVICE_PORT', 'SERVICE_PORT_WEB', 'PORT', 'PORT_80_TCP_ADDR'];
+    const variables = Object.fromEntries(names.map((each) => [`CONCLAVE_HTTP_PROXY_${each}`, '80']));
+    expect((await shown([], variables)).warnings).toEqual([]);
+  });
+
   test('an unusable login is reported with its source before connecting', async () => {
     expect(await refused(['status'], { NATS_CREDS: '/nowhere.creds' })).toContain(
       'creds names the file /nowhere.creds, which cannot be read (ENOENT) (NATS_CREDS)',

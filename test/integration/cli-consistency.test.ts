@@ -69,10 +69,8 @@ test('submit refuses one name for many tasks', async () => {
     });
 });
 
-test('proposals counts a person who is awaited, whose name may have a bar from format 4', async () => {
+test('proposals counts a person who is awaited, whose name may have a bar', async () => {
   const proposal = { type: 'refund', description: 'order 17', people: ['auth0|abc123'] };
-  const held = await start({ settings: { formatMax: 3 } });
-  await expect(held.fleet.openProposal(proposal)).rejects.toThrow('needs ledger format 4');
   const { fleet, run } = await start();
   const id = await fleet.openProposal(proposal);
   expect((await run(['proposals'])).stdout).toMatch(/open +0 +0 +0 +1 person/);

@@ -182,7 +182,7 @@ describe('a fleet', () => {
   });
 
   test('refuses a late ballot or one from a non-voter', async () => {
-    const { id } = await fleet.propose({ type: 'y', voters: ['eve'], timeoutMs: 600 });
+    const { id } = await fleet.propose({ type: 'y', people: ['eve'], timeoutMs: 600 });
     const says = (word: string): string[] => [id, word];
     await expectAnswer({
       words: ['vote', id, 'approve', '--as', 'eve', ...at()],
@@ -251,7 +251,7 @@ describe('this machine', () => {
       });
     });
     closers.push(() => new Promise((resolve) => taken.close(resolve)));
-    const serve = ['serve', '--servers', server().url, '--http', String(port)];
+    const serve = ['serve', '--servers', server().url, '--port', String(port)];
     await expectAnswer({ words: serve, says: [String(port), 'in use', 'choose another port'], exitCode: 1 });
     await expectAnswer({
       words: ['up', '--port', String(port)],
@@ -305,7 +305,7 @@ describe('this machine', () => {
     ] as const) {
       const tokens = file(name, text);
       await expectAnswer({
-        words: ['serve', '--servers', server().url, '--http', String(await freePort()), '--tokens', tokens],
+        words: ['serve', '--servers', server().url, '--port', String(await freePort()), '--tokens', tokens],
         says: [says],
         exitCode: 2,
       });

@@ -88,7 +88,7 @@ const bad: readonly (readonly [readonly string[], string])[] = [
   [['propose', 'x', '--data', '{'], 'data is not valid JSON'],
   [['propose', 'x', '--timeout', '1y'], 'timeout must be a duration like'],
   [['propose', 'x', '--weighting', 'gold'], 'weighting must be one of equal, health, priority'],
-  [['propose', 'x', '--voter', 'a*b'], 'voter must be 1–127'],
+  [['propose', 'x', '--person', 'a*b'], 'person must be 1–127'],
   [['propose', 'x', '--description', 'x'.repeat(5_000)], 'description must have 0 to 4096 characters'],
   [['vote', 'id', 'yes', '--as', 'me'], 'decision must be one of approve, reject, abstain'],
   [['vote', 'id', 'approve'], "required option '--as <name>' not specified"],
@@ -118,7 +118,7 @@ const bad: readonly (readonly [readonly string[], string])[] = [
   [['up', '--dir', '/proc/no-such-folder/inner'], 'dir must be a folder that can be written to'],
   [['up', '--http', '0'], 'http must be an integer from 1 to 65535'],
   [['serve', '--port', 'x'], 'port must be an integer from 1 to 65535'],
-  [['serve', '--http', '70000'], 'http must be an integer from 1 to 65535'],
+  [['serve', '--port', '70000'], 'port must be an integer from 1 to 65535'],
   [['serve', '--host', '0.0.0.0'], 'host 0.0.0.0 is reachable from other machines: configure tokens'],
   [
     ['serve', '--tokens', '/nowhere.json'],

@@ -157,8 +157,8 @@ describe('with a fleet that `up` has started', () => {
     expect(all.stdout).toMatch(/^\w{26} +policy_change +rejected/m);
   });
 
-  test("vote accepts only the proposal's named voters", async () => {
-    const open = ['propose', 'release', '--voter', 'grace', '--quorum', '1', '--timeout', '1h'];
+  test("vote accepts only the proposal's named people", async () => {
+    const open = ['propose', 'release', '--person', 'grace', '--timeout', '1h'];
     const { id } = await answerOf<{ id: string }>(here(...open));
     const stranger = await conclave(here('vote', id, 'approve', '--as', 'mallory'));
     expect(stranger).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('mallory') });
@@ -167,7 +167,7 @@ describe('with a fleet that `up` has started', () => {
     await vi.waitFor(async () => {
       const { stdout } = await conclave(here('proposal', id));
       expect(stdout).toMatch(/status +approved/);
-      expect(stdout).toMatch(/grace +1 +approve .* looks right/);
+      expect(stdout).toMatch(/grace +.*approve .* looks right/);
     }, PATIENCE_MS);
   });
 

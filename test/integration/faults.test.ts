@@ -345,7 +345,7 @@ test.concurrent.for([
       { type: 'flaky', payload: { failures: 1 } },
       { type: 'echo', payload: 1, delayMs: 6_000 },
     ]);
-    const open = { type: 'policy', voters: ['bob'], quorum: 1, timeoutMs: 6_000 };
+    const open = { type: 'policy', people: ['bob'], timeoutMs: 6_000 };
     const proposal = await client.openProposal(open);
     await tasks[0]?.assigned();
     running.agents.get('first')?.signal('SIGKILL');

@@ -204,24 +204,24 @@ test('a requested election raises the term, whoever wins', async () => {
   expect(outcome).toEqual({ leader: 'ada', term: before + 1 });
 });
 
-test('external voters vote once, members vote through their handlers, and others are refused', async () => {
+test('people vote once, members vote through their handlers, and others are refused', async () => {
   const fleet = freshName();
-  const { fleet: caller } = await join({ fleet, id: 'ada', vote: () => 'reject' });
-  const id = await caller.openProposal({ type: 'release', voters: ['alice', 'carol'], quorum: 1 });
-  await caller.vote({ proposal: id, voter: 'alice', decision: 'approve' });
-  await caller.vote({ proposal: id, voter: 'alice', decision: 'approve' });
-  const other = caller.vote({ proposal: id, voter: 'alice', decision: 'reject' });
+  const { fleet: caller } = await join({ fleet, id: 'ada', vote: () => 'approve' });
+  const id = await caller.openProposal({ type: 'release', people: ['alice', 'carol'], agents: true });
+  await caller.vote({ proposal: id, person: 'alice', decision: 'approve' });
+  await caller.vote({ proposal: id, person: 'alice', decision: 'approve' });
+  const other = caller.vote({ proposal: id, person: 'alice', decision: 'reject' });
   await expect(other).rejects.toMatchObject({ code: 'ALREADY_VOTED' });
   const member = caller.vote({ proposal: id, voter: 'ada', decision: 'approve' });
   await expect(member).rejects.toMatchObject({ code: 'NOT_A_VOTER' });
-  const nobody = caller.vote({ proposal: id, voter: 'mallory', decision: 'approve' });
+  const nobody = caller.vote({ proposal: id, person: 'mallory', decision: 'approve' });
   await expect(nobody).rejects.toMatchObject({ code: 'NOT_A_VOTER' });
-  await caller.vote({ proposal: id, voter: 'carol', decision: 'approve' });
+  await caller.vote({ proposal: id, person: 'carol', decision: 'approve' });
   expect(await caller.decision(id)).toMatchObject({
     status: 'approved',
-    approve: 2,
-    reject: 1,
+    approve: 1,
     notVoted: 0,
+    proposal: { people: { ballots: [{ voter: 'alice' }, { voter: 'carol' }] } },
   });
 });
 

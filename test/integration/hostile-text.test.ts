@@ -65,10 +65,9 @@ test('no command passes untrusted control sequences to the terminal', async () =
     type: 'policy_change',
     description: escape,
     data: { [escape]: escape },
-    voters: ['olga'],
-    quorum: 1,
+    people: ['olga'],
   });
-  await fleet.vote({ proposal, voter: 'olga', decision: 'approve', reason: escape });
+  await fleet.vote({ proposal, person: 'olga', decision: 'approve', reason: escape });
   const commands = [
     ['tasks'],
     ['task', failed.id],

@@ -20,9 +20,9 @@ const kills = Number(process.env['KILLS'] ?? 4);
 const fleetName = 'kills';
 const priorities: Readonly<Record<string, number>> = { a: 4, b: 3, c: 2, d: 1 };
 const everybody = Object.keys(priorities);
-const outsiders = ['ann', 'bob', 'cyd', 'dan'] as const;
-/** Every voter is required, so a lost or duplicated ballot shows in the result. */
-const policy = { type: 'policy', voters: outsiders, quorum: 1, timeoutMs: 120_000 };
+const people = ['ann', 'bob', 'cyd', 'dan'] as const;
+/** Every agent is required, and so are ann and dan, so a lost or duplicated ballot shows in the result. */
+const policy = { type: 'policy', people, approvals: 2, agents: true, quorum: 1, timeoutMs: 120_000 };
 
 const server = withServer();
 let client: Fleet | undefined;
@@ -62,10 +62,10 @@ async function round(fleet: Fleet, agents: Map<string, AgentProcess>): Promise<R
     Array.from({ length: 20 }, (_, i) => ({ type: 'slow', payload: { ms: 20 * i }, maxRetries: 10 })),
   );
   await Promise.all(tasks.map((task) => task.assigned()));
-  const vote = (voter: string, decision: 'approve' | 'reject' | 'abstain'): Promise<unknown> =>
-    Promise.all(open.map((proposal) => fleet.vote({ proposal, voter, decision })));
+  const vote = (person: string, decision: 'approve' | 'abstain'): Promise<unknown> =>
+    Promise.all(open.map((proposal) => fleet.vote({ proposal, person, decision })));
   await vote('ann', 'approve');
-  await vote('bob', 'reject');
+  await vote('bob', 'abstain');
   // The leader might otherwise be declared dead without having voted.
   for (const proposal of open)
     await until(async () => (await fleet.proposal(proposal)).ballots.some(({ voter }) => voter === leader));
@@ -114,22 +114,21 @@ test('killing leaders during votes and tasks loses no ballot, decision or outcom
 
   const decided = rounds.flatMap((each) => each.decided);
   const tasks = rounds.flatMap((each) => each.tasks);
-  for (const { status, approve, reject, abstain, notVoted } of decided) {
-    // Four agents, ann and dan; bob; cyd.
-    expect({ status, approve, reject, abstain, notVoted }).toEqual({
+  const ofPeople = { ann: 'approve', bob: 'abstain', cyd: 'abstain', dan: 'approve' };
+  const ballots = Object.entries(ofPeople).map(([voter, decision]) => ({ voter, decision }));
+  for (const each of decided)
+    expect(each).toMatchObject({
       status: 'approved',
-      approve: 6,
-      reject: 1,
-      abstain: 1,
+      approve: 4,
       notVoted: 0,
+      proposal: { people: { ballots } },
     });
-  }
   const outcomes = await Promise.all(tasks.map((task) => task.outcome()));
   expect(outcomes.filter(({ status }) => status !== 'completed')).toEqual([]);
 
   const expected = [
     ...decided.map(({ id }) => `${id} decided`),
-    ...decided.flatMap(({ id }) => [...everybody, ...outsiders].map((voter) => `${id} ${voter}`)),
+    ...decided.flatMap(({ id }) => [...everybody, ...people].map((voter) => `${id} ${voter}`)),
     ...tasks.map(({ id }) => `${id} ended`),
   ];
   const counts = await counted();

@@ -141,35 +141,21 @@ describe.each(revisions)('a client of revision %s', (revision) => {
     expect(agreed.asked).toEqual([expect.stringContaining(`Cancel task ${id} (watch, about "the door")?`)]);
   });
 
-  test('votes as its configured voter, and asks that person when people must decide', async () => {
+  test('votes as its configured voter, and asks that person first', async () => {
     const votes = await start(['--allow', 'vote', '--voter', 'grace'], true);
-    const open = await fleet.openProposal({ type: 'plan', voters: ['grace', 'alan'], quorum: 1 });
-    await votes.call('vote', { proposal: open, decision: 'reject', reason: 'too soon' });
-    expect(votes.asked).toEqual([]);
     const asked = await fleet.openProposal({ type: 'wipe', description: 'host 7', people: ['grace'] });
     const silent = await start(['--allow', 'vote', '--voter', 'grace']);
     expect(await silent.call('vote', { proposal: asked, decision: 'approve' })).toMatch(
       /does not support elicitation$/,
     );
     expect((await fleet.proposal(asked)).status).toBe('open');
-    await votes.call('vote', { proposal: asked, decision: 'approve' });
-    expect(votes.asked).toEqual([`Vote "approve" as grace on proposal ${asked} (wipe: "host 7")?`]);
+    await votes.call('vote', { proposal: asked, decision: 'approve', reason: 'in time' });
+    expect(votes.asked).toEqual([
+      `Vote "approve" as grace on proposal ${asked} (wipe: "host 7"), with the reason "in time"?`,
+    ]);
     expect((await fleet.decision(asked)).approved).toBe(true);
-    expect(await votes.call('list_proposals', { limit: 2 })).toMatchObject({
-      proposals: [
-        { id: asked, people: { ballots: [{ voter: 'grace' }] } },
-        {
-          id: open,
-          ballots: expect.arrayContaining([
-            {
-              voter: 'grace',
-              decision: 'reject',
-              reason: { untrusted: 'too soon' },
-              at: expect.any(Number) as number,
-            },
-          ]) as object[],
-        },
-      ],
+    expect(await votes.call('list_proposals', { limit: 1 })).toMatchObject({
+      proposals: [{ id: asked, people: { ballots: [{ voter: 'grace', reason: { untrusted: 'in time' } }] } }],
     });
   });
 

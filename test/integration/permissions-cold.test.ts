@@ -1,4 +1,4 @@
-/** Every shipped role does its work on warm and on cold tasks, and the role `http-server` of 0.4.0 is told what it lacks. */
+/** Every shipped role does its work on warm and on cold tasks, and an HTTP server that lacks a permission is told which. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -130,7 +130,7 @@ test('the role person reads stored output', async () => {
   expect(reply.string()).toContain('thinking');
 });
 
-test('with the role of 0.4.0, an HTTP server and `doctor` name the subject that a cold task needs', async () => {
+test('without the right to read streams, an HTTP server and `doctor` name the subject that a cold task needs', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-permissions-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(permissionsFolder, folder, { recursive: true });

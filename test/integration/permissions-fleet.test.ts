@@ -122,7 +122,7 @@ test('the permissions allow tasks, votes, cancellations and agent updates', asyn
   await waiting.assigned();
   await waiting.cancel();
   expect(await waiting.outcome()).toMatchObject({ status: 'cancelled' });
-  const decided = await client.propose({ type: 'policy_change', voters: ['shop'] });
+  const decided = await client.propose({ type: 'policy_change' });
   expect(decided).toMatchObject({ approved: true });
   const approved = await client.submit({ type: 'double', payload: 4, approval: {} });
   expect(await approved.result()).toBe(8);

@@ -168,7 +168,7 @@ test('the subject identifies the sender, and a name in the body is refused or ig
       code: 'INVALID',
     });
   // A client casts an agent's ballot in the agent's name.
-  const proposal = await client.openProposal({ type: 'policy_change', voters: ['shop'] });
+  const proposal = await client.openProposal({ type: 'policy_change', people: ['shop'], agents: true });
   const mal = await connectAs('mal');
   const body = JSON.stringify({ proposal, voter: 'ada', decision: 'approve' });
   expect(await answerTo(mal, 'api.vote', body)).toMatchObject({ code: 'NOT_A_VOTER' });

@@ -125,8 +125,13 @@ async function expectSoundLedger(): Promise<void> {
 }
 
 test('a replayed ballot counts once, for its original voter', async () => {
-  // Open until the outsider has voted.
-  const proposal = await operator.openProposal({ type: 'policy_change', voters: ['olga'], quorum: 1 });
+  // Open until the person has voted.
+  const proposal = await operator.openProposal({
+    type: 'policy_change',
+    people: ['olga'],
+    agents: true,
+    quorum: 1,
+  });
   await vi.waitFor(
     async () =>
       expect((await operator.proposal(proposal)).ballots.map(({ voter }) => voter).sort()).toEqual([
@@ -157,16 +162,16 @@ test('a replayed ballot counts once, for its original voter', async () => {
   await vi.waitFor(() => expect(server.refused()).toContain(`dot: Publish ${ballot.subject}`), PATIENCE_MS);
   const after = await operator.proposal(proposal);
   expect([after.tally, after.ballots]).toEqual([before.tally, before.ballots]);
-  await operator.vote({ proposal, voter: 'olga', decision: 'approve' });
+  await operator.vote({ proposal, person: 'olga', decision: 'approve' });
   await vi.waitFor(
     async () => expect((await operator.proposal(proposal)).status).toBe('approved'),
     PATIENCE_MS,
   );
   expect(await answerTo(cas, changed, 'cas')).toHaveProperty('code');
-  const next = await operator.openProposal({ type: 'hold', voters: ['olga'], quorum: 1 });
+  const next = await operator.openProposal({ type: 'hold', people: ['olga'], agents: true, quorum: 1 });
   await answerTo(cas, ballot, 'cas');
   expect((await operator.proposal(next)).ballots).toEqual([]);
-  await operator.vote({ proposal: next, voter: 'olga', decision: 'reject' });
+  await operator.vote({ proposal: next, person: 'olga', decision: 'reject' });
 });
 
 test("a replayed report ends neither a later attempt nor another agent's attempt", async () => {
@@ -218,7 +223,7 @@ test('election messages from past terms are ignored', async () => {
 
 test('in-flight messages of a revoked and removed agent are ignored', async () => {
   await join('eve');
-  const proposal = await operator.openProposal({ type: 'hold', voters: ['olga'], quorum: 1 });
+  const proposal = await operator.openProposal({ type: 'hold', people: ['olga'], agents: true, quorum: 1 });
   const task = await operator.submit({ type: 'stay', requiredCapabilities: ['of_eve'], maxRetries: 0 });
   await vi.waitFor(
     async () => expect(await operator.task(task.id)).toMatchObject({ status: 'running' }),
@@ -252,7 +257,7 @@ test('in-flight messages of a revoked and removed agent are ignored', async () =
   expect((await operator.agents()).map(({ id }) => id)).not.toContain('eve');
   expect((await operator.proposal(proposal)).ballots.map(({ voter }) => voter)).not.toContain('eve');
   expect((await operator.task(task.id)).status).not.toBe('completed');
-  await operator.vote({ proposal, voter: 'olga', decision: 'reject' });
+  await operator.vote({ proposal, person: 'olga', decision: 'reject' });
   await expectSoundLedger();
 });
 

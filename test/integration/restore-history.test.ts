@@ -67,19 +67,6 @@ test('each restore has one row, across leaders, snapshots and purges', async () 
   expect(await rows()).toEqual([rowOf('olga'), rowOf('grace')]);
 });
 
-test('a fleet in format 5 works on, and gets the row when its last older member has left', async () => {
-  const { start, mark, rows, purge } = await fleetOf();
-  await (await start('founder', { formatMax: 5 })).leave();
-  const ada = await start('ada', purging);
-  const old = await start('old', { ...purging, formatMax: 5 });
-  await mark({ id: 'first', by: 'olga' });
-  await purge(ada);
-  expect(await rows()).toEqual([]);
-  await old.leave();
-  await until(async () => (await rows()).length > 0);
-  expect(await rows()).toEqual([rowOf('olga')]);
-});
-
 test('a mark that was edited by hand is recorded once, within bounds', async () => {
   const { start, mark, rows, purge } = await fleetOf();
   const ada = await start('ada', purging);

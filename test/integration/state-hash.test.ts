@@ -126,8 +126,14 @@ const actions: readonly Action[] = [
   },
   (fleet) => fleet.propose({ type: 'policy', timeoutMs: 2_000 }),
   async (fleet, _, random) => {
-    const proposal = await fleet.openProposal({ type: 'policy', voters: ['bob'], timeoutMs: 300, quorum: 1 });
-    if (random.next() < 0.5) await fleet.vote({ proposal, voter: 'bob', decision: 'reject' });
+    const proposal = await fleet.openProposal({
+      type: 'policy',
+      people: ['bob'],
+      agents: true,
+      timeoutMs: 300,
+      quorum: 1,
+    });
+    if (random.next() < 0.5) await fleet.vote({ proposal, person: 'bob', decision: 'reject' });
   },
   comeOrGo,
   (fleet) => fleet.elect(),

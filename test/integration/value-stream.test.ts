@@ -21,7 +21,6 @@ const big = 'é😀x'.repeat(100_000);
 const tasks: JoinOptions['tasks'] = {
   echo: ({ payload }) => payload,
   reader: async (_, { receive }) => (await receive('file')) === big,
-  // More than a task could keep in release 0.3.0.
   long: async (_, { step }) => {
     for (let i = 0; i < 12; i += 1) await step(`s${i}`, () => 'x'.repeat(200_000));
     return 'done';
@@ -120,26 +119,6 @@ test.concurrent('the roles allow large values, also on an agent that cannot reac
   expect((await fleet.workflow(id, { value: 'file' })).saved[0]?.value === big).toBe(true);
   expect(await verifyLedger(as('olga'))).toMatchObject({ ok: true });
   expect(server.refused()).toEqual([]);
-});
-
-test.concurrent('under the roles of 0.3.0 the fleet works quietly, and a large value is refused with the subject', async () => {
-  const folder = temporaryFolder();
-  cpSync(permissionsFolder, folder, { recursive: true });
-  for (const path of readdirSync(folder).map((name) => join(folder, name)))
-    writeFileSync(path, readFileSync(path, 'utf8').replaceAll(/^.*(-VALUES_|>\.values\.).*"\n/gm, ''));
-  const { server, fleet, as } = await guarded(folder);
-  expect(await echoes({ fleet }, 'small')).toBe(true);
-  expect(await verifyLedger(as('olga'))).toMatchObject({ ok: true });
-  expect(server.refused()).toEqual([]);
-  expect(await findingOf(as('olga'))).toMatchObject({
-    verdict: 'warning',
-    found: expect.stringContaining(`$JS.API.STREAM.INFO.${VALUES}`),
-  });
-  await expect(echoes({ fleet }, big)).rejects.toMatchObject({
-    code: 'TOO_LARGE',
-    message: expect.stringContaining(`$JS.API.STREAM.INFO.${VALUES}`),
-  });
-  expect((await fleet.status()).reasons.join()).not.toContain('value stream');
 });
 
 test.concurrent('a backup taken under load restores, and `verify` and `doctor` find a set without values', async () => {

@@ -10,8 +10,7 @@ import { pathToFileURL } from 'node:url';
 const file = join(root, 'program.mts');
 /** `DiagnosticTag.Deprecated` in the Language Server Protocol. */
 const DEPRECATED_TAG = 2;
-const prelude = `import { declareActor, defineActor, defineTask, defineWorkflow, startHttpServer, type Fleet } from 'conclave';
-declare const fleet: Fleet;
+const prelude = `import { declareActor, defineActor, defineTask, defineWorkflow } from 'conclave';
 const state = () => ({ count: 0 });
 `;
 let [text, version] = ['', 0];
@@ -68,32 +67,6 @@ test.each([
   expect(struckIn(code)).toEqual([]);
 });
 
-// TypeScript 6 strikes out the key of an object only where it offers it. Its hover has the hint.
-test.each([
-  ['approval', "defineTask('a', { defaults: { § } })", /option `approval` of the definition/],
-  ['approval', "defineWorkflow('a', { defaults: () => ({ § }) })", /option `approval` of the definition/],
-  ['quorum', "defineTask('a', { approval: { § } })", /Replace it with `panel` and `needs`, or with `people`/],
-  ['quorum', "fleet.submit(defineTask('a'), null, { approval: { § } })", /Replace it/],
-  ['voters', "defineTask('a', { approval: { § } })", /use `people`/],
-  ['voters', "fleet.propose({ type: 'a', § })", /use `people`/],
-  ['proxyAuthenticates', 'startHttpServer({ § })', /Use `proxy`/],
-  ['approval', "defineTask('a', { § })", null],
-  ['approval', "fleet.submit(defineTask('a'), null, { § })", null],
-  ['panel', "defineTask('a', { approval: { § } })", null],
-  ['quorum', "fleet.propose({ type: 'a', § })", null],
-])('%s in %s has the hint %s', (name, code, hint) => {
-  open(code.replace('§', ''));
-  const position = prelude.length + code.indexOf('§');
-  const { kindModifiers } = service
-    .getCompletionsAtPosition(file, position, {})
-    .entries.find((each) => each.name === name);
-  const { tags = [] } = service.getCompletionEntryDetails(file, position, name, {}, undefined, {}, undefined);
-  expect(kindModifiers.includes('deprecated')).toBe(hint !== null);
-  expect(tags.map((tag) => ts.displayPartsToString(tag.text))).toEqual(
-    hint === null ? [] : [expect.stringMatching(hint)],
-  );
-});
-
 /** Asks the language server of TypeScript 7, as an editor does. Returns the texts that it strikes out. */
 async function struckByServer(code: string): Promise<string[]> {
   const tsc = join(root, 'node_modules/typescript-native/bin/tsc');
@@ -137,26 +110,13 @@ async function struckByServer(code: string): Promise<string[]> {
   throw new Error('the language server has ended');
 }
 
-test('TypeScript 7 also strikes out the keys that a program has written', async () => {
+test('TypeScript 7 strikes out the same', async () => {
   const lines = [
     prelude.replaceAll('\n', ' '),
-    "defineTask('a', { defaults: { approval: { people: ['ada'] } } });",
-    "defineWorkflow('a', { approval: { quorum: 1, voters: ['ada'] } });",
-    "fleet.submit({ type: 'a', approval: { quorum: 1 } });",
-    "fleet.propose({ type: 'a', quorum: 1, voters: ['ada'] });",
-    'startHttpServer({ proxyAuthenticates: true });',
     "defineActor('a', { state, methods: {} });",
     "defineTask('a').handle((_, { step, save }) => step('a', () => save('a', 1)));",
     "defineTask('a', { defaults: { priority: 9 }, approval: { panel: ['dns'], people: ['ada'] } });",
     "declareActor('a', { strict: true, state, methods: {} });",
   ];
-  expect([...new Set(await struckByServer(lines.join('\n')))].sort()).toEqual([
-    '1: approval',
-    '2: quorum',
-    '2: voters',
-    '3: quorum',
-    '4: voters',
-    '5: proxyAuthenticates',
-    '7: step',
-  ]);
+  expect([...new Set(await struckByServer(lines.join('\n')))]).toEqual(['2: step']);
 });

@@ -1,6 +1,5 @@
 /** What the history keeps of an ended call: its sender and its steps, and its caller on request. */
 import { expect, test } from 'vitest';
-import { formatFor } from '../../src/domain/base/format-table.ts';
 import { partsOfItem } from '../../src/domain/workflows/history.ts';
 import { actorFleet, counterWith } from '../simulation/support/actor-fleet.ts';
 import { MINUTE, SECOND } from '../simulation/support/value-fleet.ts';
@@ -106,15 +105,4 @@ test('the caller is kept only with keepCaller', async () => {
     }
   }
   expect(() => counterWith({}, { keepCaller: 'yes' })).toThrow(/keepCaller/);
-});
-
-test('an earlier format keeps none of it', async () => {
-  const method = ({ request }) => request('ask', two, { type: 'add' });
-  const settings = { formatMax: formatFor.callTraces - 1 };
-  const all = await actorFleet({ method }, { definition: { keepCaller: true }, settings });
-  await all.one.call('method', null, { as });
-  expect(JSON.stringify([await all.one.history(), await all.two.history()])).not.toMatch(
-    /sender|caller|steps/,
-  );
-  expect(JSON.stringify(all.entries)).not.toMatch(/lastSteps|keepsCaller/);
 });

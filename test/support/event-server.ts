@@ -61,7 +61,6 @@ export async function startEventServer(options: {
       tokens: null,
       origins: ['https://allowed.example'],
       publicUrl: null,
-      proxyAuthenticates: false,
     },
     silentLog,
   );

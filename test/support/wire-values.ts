@@ -87,7 +87,15 @@ export const sound: Readonly<Record<string, readonly Json[]>> = {
     { type: 'constructor' },
   ],
   propose: [
-    { type: 'x', data: {}, quorum: 0.5, timeoutMs: 100, weighting: 'health', voters: ['someone'] },
+    {
+      type: 'x',
+      data: {},
+      quorum: 0.5,
+      timeoutMs: 100,
+      weighting: 'health',
+      people: ['someone'],
+      agents: true,
+    },
     { type: 'x', timeoutMs: 100, people: ['stranger', 'ada'], approvals: 1, agents: true },
   ],
   vote: [{ proposal: 'p', voter: 'someone', decision: 'abstain' }],

@@ -9,7 +9,7 @@ import { remark } from '../output/terminal.ts';
 import { addPeopleOptions, peopleOf, type PeopleOptions } from '../input/people-options.ts';
 import { proposalText } from '../output/proposal-text.ts';
 import { jsonOption, type JsonOption } from '../input/json-input.ts';
-import { fraction, list, milliseconds, name, oneOf, repeated, text } from '../input/values.ts';
+import { fraction, milliseconds, name, oneOf, repeated, text } from '../input/values.ts';
 
 interface Options extends PeopleOptions {
   readonly description?: string;
@@ -17,7 +17,6 @@ interface Options extends PeopleOptions {
   readonly quorum?: number;
   readonly timeout?: number;
   readonly weighting?: Weighting;
-  readonly voter?: readonly string[];
   readonly choice?: readonly string[];
   readonly proposer?: string;
   readonly wait?: boolean;
@@ -44,11 +43,6 @@ export function addPropose(program: Command): void {
       '--weighting <how>',
       `vote weights: ${weightings.join(', ')} (default: equal)`,
       oneOf('weighting', weightings),
-    )
-    .option(
-      '--voter <name>',
-      'an external voter in addition to the agents; may be repeated',
-      list(name('voter', 'person')),
     );
   addPeopleOptions(command)
     .option(
@@ -66,7 +60,7 @@ export function addPropose(program: Command): void {
 }
 
 async function propose({ fleet, shared, print }: Connected, type: string, options: Options): Promise<void> {
-  const { description, data, quorum, timeout, weighting, voter, proposer, wait = false } = options;
+  const { description, data, quorum, timeout, weighting, proposer, wait = false } = options;
   const input = {
     type,
     ...given({
@@ -75,7 +69,6 @@ async function propose({ fleet, shared, print }: Connected, type: string, option
       quorum,
       timeoutMs: timeout,
       weighting,
-      voters: voter,
       choices: options.choice,
       proposer,
     }),

@@ -10,7 +10,7 @@ import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { fullestOf, fullFleet, useText } from '../../domain/capacity/fullness.ts';
 
-/** The advice for a reason whose cause this release does not know, or that an older leader gave only as text. */
+/** The advice for a reason whose cause this release does not know. */
 const SEE_GUIDE = 'see "Health" in docs/guides/monitor.md';
 const START_ONE = 'start an electable agent: `conclave agent --id …`, without --no-electable';
 
@@ -46,7 +46,6 @@ export function checkHealth({ status }: Diagnostics): Finding[] {
   return [health === 'degraded' ? warning('health', found, advice) : error('health', found, advice)];
 }
 
-/** A leader before 0.4.0 does not say how full it is. */
 export function checkCapacity({ status, subjects, streams: { ledger } }: Diagnostics): Finding[] {
   const capacity = 'failure' in status ? undefined : status.value.capacity;
   const fullest = capacity && fullestOf(capacity);

@@ -96,7 +96,7 @@ function checkSnapshotStream(diagnostics: Diagnostics): Finding {
   );
 }
 
-/** Checks that a missing snapshot stream could be created. Earlier releases create it only when they save the first snapshot. */
+/** Checks that a missing snapshot stream could be created. */
 function notCreatedYet(stream: string, replicas: number, { account }: Diagnostics): Finding {
   const check = 'snapshot stream';
   const found = `${stream} does not exist`;

@@ -40,7 +40,7 @@ async function readRun(fleet: Fleet, id: string): Promise<RetriedRun> {
   return { ...task, saved, title: task.name ?? `${task.type} ${task.id}` };
 }
 
-/** An older leader or a missing permission must not prevent the retry. Without a leader, it would only wait for as long again. */
+/** A missing permission must not prevent the retry. Without a leader, it would only wait for as long again. */
 function unlessLeaderless(error: unknown): null {
   if (error instanceof ConclaveError && error.code !== 'NO_LEADER') return null;
   throw error;

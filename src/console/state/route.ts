@@ -103,10 +103,8 @@ function readAddress(): Route {
   const [path = '', query = ''] = place.split('?');
   const [name = '', id = ''] = path.split('/');
   const entry = Number(search.get('at') ?? NaN);
-  // Releases before 0.4.0 had that form among the schedules.
-  const view = name === 'schedules' && id === NEW_PAUSE ? 'limits' : name;
   // The overview lists the types.
-  const isKnown = (each: View): boolean => each === view && (each !== 'types' || id !== '');
+  const isKnown = (each: View): boolean => each === name && (each !== 'types' || id !== '');
   return {
     view: views.find(isKnown) ?? 'overview',
     id: id === '' ? null : decoded(id),

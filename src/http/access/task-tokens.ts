@@ -40,8 +40,7 @@ interface Signer {
 const ALGORITHM = 'HS256';
 const KEY_ID_LENGTH = 16;
 const TOKEN_ID_BYTES = 12;
-/** A server before release 0.6.0 would ignore `as`. It rejects a token whose header lists an extension that it does not know. */
-const callerHeader = { crit: ['caller'], caller: true };
+/** A server of 0.9.0 lists this extension in the header of a token that has `as`. */
 const extensions = { crit: { caller: true } };
 
 export class TaskTokens {
@@ -83,10 +82,10 @@ export class TaskTokens {
     const { keyId, secret } = this.#signerOf(key, minter);
     const exp = Math.ceil((Date.now() + ttlMs) / 1_000);
     const jwt = await new SignJWT({ ...grants, exp })
-      .setProtectedHeader({ alg: ALGORITHM, kid: keyId, ...(grants.as !== undefined && callerHeader) })
+      .setProtectedHeader({ alg: ALGORITHM, kid: keyId })
       .setJti(randomBytes(TOKEN_ID_BYTES).toString('base64url'))
       .setIssuedAt()
-      .sign(secret, extensions);
+      .sign(secret);
     const token = TASK_TOKEN_PREFIX + jwt;
     if (token.length <= TASK_TOKEN_LENGTH_MAX) return { token, expiresAt: exp * 1_000 };
     const size = `${token.length} characters, and the limit is ${TASK_TOKEN_LENGTH_MAX}`;
@@ -100,10 +99,10 @@ export class TaskTokens {
     // Decoding ignores the last two bits, which would give each token four spellings.
     if (Buffer.from(signature, 'base64url').toString('base64url') !== signature) throw notValid();
     const { payload, protectedHeader } = await jwtVerify<
-      TaskGrants & { iat: number; exp: number; jti?: string }
+      TaskGrants & { iat: number; exp: number; jti: string }
     >(jwt, ({ kid }) => this.#signerWith(kid).secret, {
       algorithms: [ALGORITHM],
-      requiredClaims: ['exp'],
+      requiredClaims: ['exp', 'jti'],
       ...extensions,
     }).catch((error: unknown) => {
       if (!(error instanceof errors.JWTExpired)) throw notValid();
@@ -111,8 +110,7 @@ export class TaskTokens {
     });
     // Looked up again, since it may have been revoked meanwhile.
     const { keyId, minter } = this.#signerWith(protectedHeader.kid);
-    // A server before release 0.6.0 gives its tokens no id.
-    const { iat: _, exp, jti = signature, ...grants } = payload;
+    const { iat: _, exp, jti, ...grants } = payload;
     const about = [minter.name, grants.id ?? [grants.type, grants.name]];
     const subject = JSON.stringify(about);
     const identified =

@@ -5,10 +5,14 @@ import { isRecord } from '../../domain/base/fields.ts';
 
 const spellings = ['dry_run', 'dryRun', 'dry-run'];
 
-/** A hook that refuses a dry run in the query, and under these names in the body. */
-export function refusingDryRun(inBody: readonly string[] = spellings): preHandlerHookHandler {
+/** A hook that refuses a dry run in the query, and in the body of a route that has no schema for it. */
+export function refusingDryRun({
+  hasBodySchema,
+}: {
+  readonly hasBodySchema: boolean;
+}): preHandlerHookHandler {
   return ({ query, body }, _reply, done) => {
-    const field = spellings.find((name) => isSet(query, name)) ?? inBody.find((name) => isSet(body, name));
+    const field = spellings.find((name) => isSet(query, name) || (!hasBodySchema && isSet(body, name)));
     if (field === undefined) done();
     else
       done(invalidField(field, 'is not supported here; a call that has a dry run takes dry_run in its body'));

@@ -107,7 +107,7 @@ export function keysOf(
   if (typeof given !== 'string' || !/^[\x21-\x7e]([\x20-\x7e]{0,253}[\x21-\x7e])?$/.test(given)) {
     throw invalidField(IDEMPOTENCY_HEADER, 'must be 1–255 printable ASCII characters');
   }
-  // The IETF draft writes the key as a quoted string. Earlier releases stored the quotes, and retries of those requests must match.
+  // The IETF draft writes the key as a quoted string. A stored key may include the quotes, and a retry of its request must match.
   const bare = /^"((?:[^"\\]|\\["\\])+)"$/.exec(given)?.[1]?.replaceAll(/\\(.)/g, '$1') ?? given;
   const spellings = [given, bare, JSON.stringify(bare)].map((each) => ownKey(request, each));
   return { idempotencyKey: spellings.find(isKnownKey) ?? ownKey(request, bare) };

@@ -16,13 +16,11 @@ import { byId, pages, queries } from '../schemas/pages.ts';
 import { inputHeaders } from '../schemas/header-schemas.ts';
 import { fieldPath } from '../../wire/validation/naming.ts';
 import { addItem, addView, reading } from '../requests/read-route.ts';
-import { exactly, examples, shapes } from '../schemas/schemas.ts';
+import { exactly, examples, shapes, someOf } from '../schemas/schemas.ts';
 import { compileEither } from '../schemas/validation.ts';
 import { keysOf, ownKey } from '../requests/writes.ts';
-import { isUpgradeError } from '../../compat/older-operations.ts';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { whenOf } from '../schemas/moment-query.ts';
-import { refusingDryRun } from '../requests/stray-dry-run.ts';
 
 const path = '/coordination/tasks';
 const oneTask = { ...shapes.taskInput.schema, title: 'one task' };
@@ -201,12 +199,7 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
       description:
         'A waiting task is cancelled at once; a running task once its handler has been told to stop; a task with `cleanupMs` once it has cleaned up. A failed task stays failed, and the descendants that it left running are cancelled.',
       params: byId('task_id'),
-      // Other parameters are allowed, because earlier releases ignored the query.
-      querystring: {
-        type: 'object',
-        properties: { force: CancelSchema.properties.force },
-        additionalProperties: true,
-      },
+      querystring: someOf({ force: CancelSchema.properties.force }),
       response: {
         200: answers('cancelled', changed),
         202: answers('being cancelled', changed),
@@ -246,34 +239,26 @@ export function addDelete(app: FastifyInstance, { writes, reads, freshKey }: Bac
 
 export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
   const { fresh, from, only, skip, call, askAgain, now, dryRun } = RetrySchema.properties;
-  // Other fields are allowed, because earlier releases ignored the body.
   const body = {
     anyOf: [
-      {
-        type: 'object',
-        properties: { fresh, from, only, skip, call, ask_again: askAgain, now, dry_run: dryRun },
-        additionalProperties: true,
-      },
+      someOf({ fresh, from, only, skip, call, ask_again: askAgain, now, dry_run: dryRun }),
       { type: 'null' },
     ],
     examples: [{ fresh: true }],
   };
   app.post<ById & { Body: (RetryRequest & { ask_again?: boolean; dry_run?: boolean }) | null | undefined }>(
     `${path}/:task_id/retry`,
-    {
-      ...writing('operate', {
-        operationId: 'retryTask',
-        tags: ['tasks'],
-        summary: "Retry a failed task, or a suspended one from a step, or drop an actor's call",
-        params: byId('task_id'),
-        body,
-        response: {
-          200: answers('queued again, or unchanged after a dry run', retried),
-          ...problems(404, 409),
-        },
-      }),
-      preHandler: refusingDryRun(['dryRun', 'dry-run']),
-    },
+    writing('operate', {
+      operationId: 'retryTask',
+      tags: ['tasks'],
+      summary: "Retry a failed task, or a suspended one from a step, or drop an actor's call",
+      params: byId('task_id'),
+      body,
+      response: {
+        200: answers('queued again, or unchanged after a dry run', retried),
+        ...problems(404, 409),
+      },
+    }),
     async (request, reply) => {
       const { task_id: id } = request.params;
       const asked = request.body ?? {};
@@ -283,9 +268,8 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
         only: asked.only,
         skip: asked.skip,
         call: asked.call,
-        // An older leader rejects these two fields even if they are false.
-        askAgain: asked.ask_again === true || undefined,
-        now: asked.now === true || undefined,
+        askAgain: asked.ask_again,
+        now: asked.now,
         dryRun: asked.dry_run,
       });
       const { warnings, plan } = await writes
@@ -295,7 +279,7 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
           key: freshKey(),
         })
         .catch((error: unknown) => {
-          const isHidden = !isUpgradeError(error) && request.identity?.scopes.includes('read') === false;
+          const isHidden = request.identity?.scopes.includes('read') === false;
           throw isHidden ? withoutStepNames(error) : error;
         });
       const task = shapes.task.outward((await writtenTask(queries, id, { latest: true })) ?? { id });

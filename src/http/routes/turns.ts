@@ -1,6 +1,6 @@
 /**
  * A chat's turns, whole and newest first. The output has a piece for each word, which costs a page many times its text. The server joins
- * them with the page's own `Transcript`, so nothing is stored twice, and conversations of earlier releases load the same way.
+ * them with the page's own `Transcript`, so nothing is stored twice.
  */
 import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';

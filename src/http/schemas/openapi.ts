@@ -162,7 +162,7 @@ export function writing(
     },
 ) {
   const config = { scope, ...given({ echoes, grant, isForVoters, taskToken }) };
-  const preHandler = schema.body === undefined ? refusingDryRun() : refusingDryRun([]);
+  const preHandler = refusingDryRun({ hasBodySchema: schema.body !== undefined });
   return { config, preHandler, schema: { ...schema, response: { ...response, ...problems(413, 415) } } };
 }
 

@@ -61,10 +61,8 @@ const proposalFields: Readonly<Record<string, Difference>> = {
   type: { name: 'proposal_type', description: 'proposal type; agents may vote by it' },
   description: says('description for people'),
   data: says('data for voters to judge: any JSON'),
-  quorum: says("share of the electorate's weight that must take part; default 0.5"),
   timeoutMs: timeoutSeconds,
   weighting: says('how votes are weighted; default equal'),
-  voters: says('external voters, counted together with the agents'),
   people: says('people who must approve: they alone decide, unless agents is true'),
   approvals: says('number of people who must approve; default all'),
   agents: says('with people: the agents vote too, and both must approve'),
@@ -105,6 +103,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
     ProposeSchema,
     {
       ...proposalFields,
+      quorum: says("share of the electorate's weight that must take part; default 0.5"),
       choices: says('what the seats of the panel choose from; needs must then be a majority'),
       proposer: says("the proposer; default: the token's name, or http"),
       key: hidden,

@@ -60,9 +60,9 @@ test('a background process with redirected output gives no warning', async () =>
   expect(warnings).toEqual([]);
 });
 
-test('removes a backslash as a shell does, and warns at the start that 0.2.0 kept it', async () => {
+test('removes a backslash as a shell does', async () => {
   const { result, warnings } = run('#!/bin/sh\nprintf %s "$2"', String.raw`first \d+`);
-  expect(warnings).toEqual([expect.stringMatching(/^argument 2 .* 0\.2\.0/)]);
+  expect(warnings).toEqual([]);
   expect(await result).toEqual({ output: 'd+' });
 });
 

@@ -84,7 +84,7 @@ export async function retryTask(task: Task, { request, name, detail, yes = 'Retr
   });
 }
 
-/** What cannot be found out, as from an older leader, is said so. That is a reason to ask, and none to prevent a repair. */
+/** What cannot be found out is said so. That is a reason to ask, and none to prevent a repair. */
 async function consequencesOf(task: Task, request: Retry['request']): Promise<Point[]> {
   const [plan, since] = await Promise.all([
     planOf(task, request).catch(() => null),

@@ -136,7 +136,7 @@ function Step(props: {
       {child !== undefined && <Vote of={child} />}
       {until !== null && <Part title="Sleeps until">{clock(step.startedAt + until, shownAt.value)}</Part>}
       {step.kind === 'step' && <StepTries task={task} saved={workflow.saved} step={name} />}
-      {/* Before ledger format 5, only the latest error of a step is kept. */}
+      {/* An old record has only the step's latest error. */}
       {record?.kind === 'try' &&
         record.errors === undefined &&
         step.state !== 'failed' &&

@@ -16,8 +16,6 @@ export interface ProposalDraft {
   /** A duration, such as `5m`. */
   readonly timeout: string;
   readonly weighting: Proposal['weighting'];
-  /** Names of people and programs that vote with the agents. */
-  readonly voters: string;
   /** Names of people who must approve. */
   readonly people: string;
 }
@@ -29,7 +27,6 @@ export const emptyDraft: ProposalDraft = {
   quorum: '50%',
   timeout: '5m',
   weighting: 'equal',
-  voters: '',
   people: '',
 };
 
@@ -43,7 +40,6 @@ export function requestOf(draft: ProposalDraft): { readonly body: object; readon
   };
   const quorum = valueOf('quorum', parseFraction(draft.quorum));
   const timeoutMs = valueOf('timeout_seconds', parseDuration(draft.timeout, { min: 1_000 })) ?? 0;
-  const voters = valueOf('voters', parseList(draft.voters)) ?? [];
   const people = valueOf('people', parseList(draft.people)) ?? [];
   const body = {
     proposal_type: draft.type.trim(),
@@ -52,7 +48,6 @@ export function requestOf(draft: ProposalDraft): { readonly body: object; readon
     quorum,
     timeout_seconds: timeoutMs / 1_000,
     weighting: draft.weighting,
-    ...(voters.length === 0 ? {} : { voters }),
     // Without `agents` the people alone would decide.
     ...(people.length === 0 ? {} : { people, agents: true }),
   };

@@ -40,11 +40,6 @@ export function NewProposal({ known }: { readonly known: readonly Proposal[] }) 
         <Field name="Quorum" hint="share of the weight that must vote: 0.5 or 50%" {...bind('quorum')} />
         <Field name="Open for" hint="a duration: 30s, 5m, 2h" {...bind('timeout', 'timeout_seconds')} />
         <Field
-          name="Additional voters"
-          hint="people or programs besides the agents, separated by commas"
-          {...bind('voters')}
-        />
-        <Field
           name="Required approvers"
           hint="people who cannot be outvoted, separated by commas"
           {...bind('people')}
