@@ -13,9 +13,9 @@ const handlers = { order: (_, { sleep }) => sleep('pack', 10) };
 const noise = (bytes, salt) =>
   createHash('shake128', { outputLength: bytes }).update(String(salt)).digest('base64');
 
-describe.each([6, 7])('in format %i', (formatMax) => {
+describe('a shop', () => {
   async function shop(settings) {
-    const staged = await stage(handlers, { settings: { formatMax, ...settings } });
+    const staged = await stage(handlers, { settings });
     let orders = 0;
     const place = async (count, options = { once: true }) => {
       for (let i = 0; i < count; i += 1)
@@ -65,7 +65,7 @@ describe.each([6, 7])('in format %i', (formatMax) => {
 
 test.each([
   ['memory, without an archive', 'tasksMax', { ...tight, coldAfterMs: 0 }, 10],
-  ['bytes, without an archive', 'endedRunsBytesMax', { endedRunsBytesMax: 20_000, formatMax: 6 }, 1_000],
+  ['bytes, without an archive', 'endedRunsBytesMax', { endedRunsBytesMax: 20_000, coldAfterMs: 0 }, 1_000],
   ['memory and archive together', 'endedRunsMax', { ...eager, endedRunsMax: 10 }, 10],
   ['the archive', 'the size of the value stream', { ...eager, valueStreamBytesMax: 400_000 }, 5_000],
   ['memory, for runs that cannot be archived,', 'tasksMax', tight, 7_000],

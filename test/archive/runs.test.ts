@@ -73,7 +73,7 @@ describe('a recalled run', () => {
     expect(state.packs.size).toBe(0);
     await submit();
     const plain = without(entries, /^(archive|segments|values)\./);
-    expect(taskRow(state.tasks.get(id), state.format)).toEqual(taskRow(plain.tasks.get(id), state.format));
+    expect(taskRow(state.tasks.get(id))).toEqual(taskRow(plain.tasks.get(id)));
   });
 
   test('has the same place in a snapshot, a copy and a list', async () => {

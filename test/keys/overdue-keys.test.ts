@@ -1,7 +1,7 @@
 /** After a long stop every key is overdue. One entry visits a bounded number, and the others answer as if they had been visited. */
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import { formatFor } from '../../src/domain/base/format-table.ts';
+import { introducedIn } from '../../src/migrations/old-formats.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { applyEntry, beginEntry } from '../../src/domain/fleet/apply.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
@@ -16,15 +16,13 @@ import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 import { accept, Harness } from '../unit/support/harness.ts';
 
 const STOP_MS = 7_200_000;
-const BOUNDED = formatFor.boundedKeyExpiry;
-const formats = [BOUNDED - 1, BOUNDED];
 const keyed = (length) => Array.from({ length }, (_, i) => ({ type: 'scan', idempotencyKey: `key-${i}` }));
 const overdueIn = ({ keys, at }) => [...keys.values()].filter(({ expiresAt }) => expiresAt <= at).length;
 const begin = (state, ms) =>
   beginEntry(state, { sequence: state.sequence + 1, term: state.term, at: state.at + ms });
 
-function fleetWithKeys(format) {
-  const fleet = new Harness({ firstFormat: format });
+function fleetWithKeys() {
+  const fleet = new Harness();
   fleet.join('ada', { slots: 4 });
   fleet.submitAll(keyed(KEY_VISITS_MAX + 10));
   fleet.wait(1);
@@ -38,13 +36,14 @@ function replayed({ entries }) {
 }
 
 test('an entry of an earlier format visits every overdue key', () => {
-  const { state } = fleetWithKeys(BOUNDED - 1);
+  const { state } = fleetWithKeys();
+  state.format = introducedIn.boundedKeyExpiry - 1;
   begin(state, STOP_MS);
   expect(overdueIn(state)).toBe(0);
 });
 
 test('an entry visits a bounded number of keys, and the same ones after a snapshot', () => {
-  const { state } = fleetWithKeys(BOUNDED);
+  const { state } = fleetWithKeys();
   const copy = restore(structuredClone(snapshotOf(state, { lastHash: '' }))).state;
   for (const [ms, left] of [
     [STOP_MS, 10],
@@ -56,8 +55,8 @@ test('an entry visits a bounded number of keys, and the same ones after a snapsh
   }
 });
 
-test.each(formats)('an overdue key answers the same whether or not it was visited (format %i)', (format) => {
-  const fleet = fleetWithKeys(format);
+test('an overdue key answers the same whether or not it was visited', () => {
+  const fleet = fleetWithKeys();
   const names = ['open', 'ending', 'completed', 'retried'];
   const [, ending, completed, retried] = names.map((idempotencyKey) =>
     fleet.running('ada', { idempotencyKey }),
@@ -74,13 +73,13 @@ test.each(formats)('an overdue key answers the same whether or not it was visite
   expect(live).toEqual(['open', 'ending']);
 });
 
-test.each(formats)('renewing keys leaves cold actors compressed (format %i)', async (formatMax) => {
+test('renewing keys leaves cold actors compressed', async () => {
   const sim = simulateFleet({ seed: 1 });
   const account = defineActor('account', { state: () => ({}), methods: { touch: () => null } });
   const { fleet } = await sim.joinFleet({
     id: 'ada',
     tasks: [account.handle()],
-    settings: { warmBytes: 1, formatMax },
+    settings: { warmBytes: 1 },
   });
   for (const name of ['a', 'b', 'c'])
     await fleet.actor(account, name).call('touch', undefined, { idempotencyKey: 'event' });
@@ -132,7 +131,7 @@ test('the first key of a map is found through any changes', () => {
 });
 
 test('entries do not walk the keys from the start again', () => {
-  const { state } = fleetWithKeys(BOUNDED);
+  const { state } = fleetWithKeys();
   let walks = 0;
   for (const name of ['keys', 'entries', Symbol.iterator])
     state.keys[name] = () => {

@@ -18,8 +18,8 @@ async function running(settings = {}, options = {}) {
   return { ...simulation, task, begun, state, host: hostOf('busy') };
 }
 
-test.each([6, 7])('in format %i, it is suspect and keeps its task', async (formatMax) => {
-  const { host, pass, state, task, begun } = await running({ formatMax });
+test('it is suspect and keeps its task', async () => {
+  const { host, pass, state, task, begun } = await running();
   host.pause();
   await pass(4_000);
   expect(await state()).toBe('suspect');
@@ -53,23 +53,18 @@ test("its task's time limit still runs", async () => {
   expect(begun).toEqual(['busy', 'spare']);
 });
 
-test.each([6, 7])(
-  'a leader that has never heard it waits too, after a join in format %i',
-  async (formatMax) => {
-    const { host, pass, state, deploy, agentOf, hostOf, fleet } = await running({ formatMax });
-    const electable = { electable: true, settings: {} };
-    await deploy('second', {}, electable);
-    await agentOf('leader').leave();
-    // This needs format 7, and so raises it.
-    await fleet.retire('busy');
-    await pass(3_000);
-    host.pause();
-    hostOf('second').crash();
-    await deploy('third', {}, electable);
-    await pass(40_000);
-    expect(await state()).toBe('suspect');
-  },
-);
+test('a leader that has never heard it waits too', async () => {
+  const { host, pass, state, deploy, agentOf, hostOf } = await running();
+  const electable = { electable: true, settings: {} };
+  await deploy('second', {}, electable);
+  await agentOf('leader').leave();
+  await pass(3_000);
+  host.pause();
+  hostOf('second').crash();
+  await deploy('third', {}, electable);
+  await pass(40_000);
+  expect(await state()).toBe('suspect');
+});
 
 test('the silence holds from the join on, and not for the next process with that id', async () => {
   const { deploy, hostOf, pass, fleet } = await deployedFleet();

@@ -76,7 +76,7 @@ describe('a snapshot', () => {
   /** How much the snapshot grows by the last change, after the others. */
   function growth(input: Input, ...changes: Change[]): number {
     const fleet = fleetOf(input);
-    const sizeOf = (): number => encodedBytes(snapshotOf({ ...fleet.state, format: 4 }, { lastHash: '' }));
+    const sizeOf = (): number => encodedBytes(snapshotOf(fleet.state, { lastHash: '' }));
     for (const change of changes.slice(0, -1)) change(fleet);
     const before = sizeOf();
     changes.at(-1)?.(fleet);

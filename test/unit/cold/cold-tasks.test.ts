@@ -130,7 +130,7 @@ test.each([
     if (isOld) {
       // That release took the whole row of the first task for the model.
       const [model, sample] = [ann, bob].map((task) => ({
-        value: JSON.parse(JSON.stringify(taskRow(task, 4))) as unknown,
+        value: JSON.parse(JSON.stringify(taskRow(task))) as unknown,
         known: knownOf(state.tasks.head(task.spec.id) as CompressedTask),
       })) as [Sample, Sample];
       const stored = state.tasks.head(bob.spec.id) as CompressedTask;

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { column, rowOf } from '../../../src/domain/base/rows.ts';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
 import { decidePause } from '../../../src/domain/fleet/decide-pauses.ts';
-import { snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
 import { copyOf } from '../../../src/runtime/reads/past/copies.ts';
 import { accept, Harness } from '../support/harness.ts';
 
@@ -25,15 +24,6 @@ describe('a row built from columns', () => {
 });
 
 describe('the state of features', () => {
-  it('adds no field to a version 6 snapshot, and moves none', () => {
-    const { state } = new Harness();
-    state.format = 2;
-    expect(Object.keys(snapshotOf(state, { lastHash: '' })).join(' ')).toBe(
-      'v genesis sequence term at lastHash fencingToken leader handover previousLeader previousHandover leaderSince ' +
-        'lastElection terms tasksCreated proposalsCreated members removed tasks proposals pauses requests keys ended decided counts',
-    );
-  });
-
   it('does not change in a copy when the original changes', () => {
     const fleet = new Harness();
     const id = fleet.propose({ voters: ['eve', 'bob'] });

@@ -1,7 +1,7 @@
-/** How clients learn the causes of a status's reasons, from this release and from others, and what the doctor advises. */
+/** How clients learn the causes of a status's reasons, and what the doctor advises. */
 import { expect, test } from 'vitest';
 import { checkHealth } from '../../../src/cli/doctor/check-fleet.ts';
-import { causesHeader, hasCause, ledgerFaultIn } from '../../../src/wire/messages/status-causes.ts';
+import { causesHeader, ledgerFaultIn } from '../../../src/wire/messages/status-causes.ts';
 
 const replyOf = (reasons: string[], causes: string[] = []) => ({
   value: { health: 'degraded', reasons },
@@ -16,15 +16,6 @@ test('the header decides, whatever the texts say', () => {
   expect(ledgerFaultIn(quoting)).toBeNull();
 });
 
-test('without the header, the texts of release 0.4.0 still name a ledger fault and a second ledger', () => {
-  const fault = 'the ledger cannot be used: the disk is full';
-  expect(ledgerFaultIn(replyOf([fault, 'nobody leads']))).toBe(fault);
-  expect(ledgerFaultIn(replyOf(['nobody leads']))).toBeNull();
-  expect(ledgerFaultIn(replyOf([]))).toBeNull();
-  expect(hasCause(replyOf(['the fleet has two ledgers: a stream…']), 'two_ledgers')).toBe(true);
-  expect(hasCause(replyOf(['b is dead']), 'two_ledgers')).toBe(false);
-});
-
 test.each([
   [['dead_agents', 'suspect_agents'], '`conclave agents` shows who is missing; restart them'],
   [
@@ -34,7 +25,6 @@ test.each([
   [['hung_handlers', 'fleet_full'], 'each reason says how to fix it'],
   [['two_ledgers', 'dead_agents'], 'see `one ledger`; `conclave agents` shows who is missing; restart them'],
   [['not_invented_yet'], 'see "Health" in docs/guides/monitor.md'],
-  [[], 'see "Health" in docs/guides/monitor.md'],
 ])('for the causes %j, the doctor shows the reasons and advises: %s', (causes, advice) => {
   expect(checkHealth({ status: replyOf(['this', 'that'], causes) })).toEqual([
     { check: 'health', verdict: 'warning', found: 'degraded: this; that', advice },

@@ -1,6 +1,7 @@
 /** A state that went through a snapshot, and its bytes, is the same state: now, and whatever comes after. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { InvariantBroken } from '../../../src/lib/assert.ts';
 import { charts } from '../../../actors/table.ts';
 import { applyEntry } from '../../../src/domain/fleet/apply.ts';
 import { ConclaveError } from '../../../src/domain/base/errors.ts';
@@ -78,7 +79,7 @@ describe('a restored state', () => {
     fc.assert(
       fc.property(histories(60), fc.nat(), ways, (steps, n, way) => {
         const { entries } = live(steps);
-        const from = n % entries.length;
+        const from = 1 + (n % entries.length);
         const state = emptyState();
         entries.slice(0, from).forEach((entry, i) => {
           applyEntry(state, entry, i + 1, charts);
@@ -113,7 +114,7 @@ describe('a restored state', () => {
     fc.assert(
       fc.property(histories(60), fc.nat(), (steps, n) => {
         const { entries } = live(steps);
-        const from = n % entries.length;
+        const from = 1 + (n % entries.length);
         const state = emptyState();
         entries.slice(0, from).forEach((entry, i) => {
           applyEntry(state, entry, i + 1, charts);
@@ -141,8 +142,8 @@ describe('a restored state', () => {
     expect(again(fleet.state, throughBytes)).toEqual(fleet.state);
   });
 
-  it('of a fleet that has not begun is empty', () => {
-    expect(canonical(again(emptyState(), throughBytes))).toBe(canonical(emptyState()));
+  it('is never written below the floor', () => {
+    expect(() => again(emptyState(), throughBytes)).toThrow(InvariantBroken);
   });
 });
 

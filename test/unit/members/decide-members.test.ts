@@ -364,16 +364,6 @@ describe('a forgotten agent', () => {
     expect(refusalOf(decideRemove(fleet, agent('a')))).toBe('NOT_FOUND');
   });
 
-  it('leaves no record in format 8', () => {
-    const { fleet, lateResult } = withWork({ formatMax: 8 });
-    forget(fleet, 'a');
-    expect([fleet.events('member.forgotten'), lateResult()]).toEqual([
-      [{ type: 'member.forgotten', id: 'a' }],
-      null,
-    ]);
-    expect(snapshotOf(fleet.state, { lastHash: '' })).not.toHaveProperty('unlisted');
-  });
-
   it('has lost its attempt when too many others were forgotten after it', () => {
     const { fleet, lateResult } = withWork();
     const others = Array.from({ length: UNLISTED_MAX }, (_, i) => `other-${i}`);

@@ -1,6 +1,5 @@
 /** Retention from format 3 on: failed tasks have limits of their own, and young results use free capacity. */
 import { expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { decideRetry } from '../../../src/domain/tasks/decide-retry.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import { violations } from '../../../src/domain/checks/invariants.ts';
@@ -13,9 +12,8 @@ import { settingsWithin } from '../../../src/domain/capacity/ledger-size.ts';
 
 const DAY_MS = 86_400_000;
 
-/** The tasks fail in format 2, and then the format is raised. */
-function failedBeforeRaise(settings: Partial<Settings>, count: number, payload: unknown = null) {
-  const fleet = new Harness({ ...settingsFrom(settings), firstFormat: 2 });
+function withFailed(settings: Partial<Settings>, count: number, payload: unknown = null) {
+  const fleet = new Harness(settingsFrom(settings));
   fleet.join('a');
   const ids = Array.from({ length: count }, (): TaskId => {
     const id = fleet.running('a', { payload });
@@ -23,7 +21,6 @@ function failedBeforeRaise(settings: Partial<Settings>, count: number, payload: 
     return id;
   });
   const timers = watched(fleet);
-  fleet.emit({ type: 'format.raised', format: FORMAT_LATEST });
   const keptAfter = (ms: number): TaskId[] => {
     fleet.wait(ms);
     passed(fleet, timers);
@@ -40,7 +37,7 @@ test.each([
   { endedTasksMs: 1_000, days: 14 },
   { endedTasksMs: 30 * DAY_MS, days: 30 },
 ])('failed tasks are kept for $days days if endedTasksMs is $endedTasksMs', ({ endedTasksMs, days }) => {
-  const { ids, keptAfter } = failedBeforeRaise({ endedTasksMs }, 2);
+  const { ids, keptAfter } = withFailed({ endedTasksMs }, 2);
   expect(keptAfter(days * DAY_MS - 1)).toEqual(ids);
   expect(keptAfter(61_000)).toEqual([]);
 });
@@ -50,12 +47,12 @@ test.each([
   ['a low tasksMax', { tasksMax: 41, endedTasksMax: 20 }, null, 20],
   ['their bytes', { keptBytesMax: 6_000_000 }, 'x'.repeat(100_000), 9],
 ])('the newest failed tasks are kept within %s', (_, settings, payload, count) => {
-  const { ids, keptAfter } = failedBeforeRaise(settings, 30, payload);
+  const { ids, keptAfter } = withFailed(settings, 30, payload);
   expect(keptAfter(1)).toEqual(ids.slice(-count));
 });
 
 test('a failed task that is retried and completes is retained like any result', () => {
-  const { fleet, ids, keptAfter } = failedBeforeRaise({}, 2);
+  const { fleet, ids, keptAfter } = withFailed({}, 2);
   const [retried, other] = ids as [TaskId, TaskId];
   decideRetry(fleet, retried);
   fleet.assign(retried, 'a');
@@ -64,7 +61,7 @@ test('a failed task that is retried and completes is retained like any result', 
 });
 
 test('under a low tasksMax, results make room for failed tasks and new work', () => {
-  const { fleet, ids, keptAfter } = failedBeforeRaise({ tasksMax: 23, endedTasksMax: 20 }, 11);
+  const { fleet, ids, keptAfter } = withFailed({ tasksMax: 23, endedTasksMax: 20 }, 11);
   for (let i = 0; i < 40; i += 1) {
     fleet.completed(fleet.running('a'));
     expect(keptAfter(1).slice(0, ids.length)).toEqual(ids);
@@ -72,7 +69,7 @@ test('under a low tasksMax, results make room for failed tasks and new work', ()
 });
 
 test('recent results use no more room than fits in a snapshot, however high keptBytesMax is', () => {
-  const { fleet } = failedBeforeRaise(
+  const { fleet } = withFailed(
     settingsWithin({ ...defaultSettings, keptBytesMax: 1e9, endedTasksBytesMax: 1e7 }, undefined),
     0,
   );

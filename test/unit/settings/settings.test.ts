@@ -39,7 +39,6 @@ describe('a value must be a number above 0', () => {
     );
     expect(zeroes.sort()).toEqual([
       'carefulBalance',
-      'cleanupsWait',
       'coldAfterMs',
       'daemonProbationMs',
       'excludeAfterFailures',
@@ -52,7 +51,6 @@ describe('a value must be a number above 0', () => {
       'preemptMargin',
       'replacementsOvertake',
       'sourceWaitMs',
-      'unlistedAgentsResume',
       'warmBytesMax',
     ]);
   });

@@ -18,6 +18,8 @@ import type {
 } from '../../../src/domain/base/events.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../../../src/domain/base/ids.ts';
 import { defaultSettings, derivedSettings, type Settings } from '../../../src/domain/settings/settings.ts';
+import { FORMAT_FLOOR } from '../../../src/domain/base/format-table.ts';
+import { assert } from '../../../src/lib/assert.ts';
 import { supportedFormat } from '../../../src/domain/formats/format.ts';
 import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
 import type { Attempt, FleetState, Member, Proposal, Task } from '../../../src/domain/base/state.ts';
@@ -96,12 +98,11 @@ export class Harness implements DecisionContext {
     this.randomness = cycle(chances);
     this.lead();
     const format = firstFormat ?? supportedFormat(this.settings);
-    if (format > this.state.format) {
-      // A leader raises a new fleet's format in the entry that starts its term.
-      this.#isOpen = true;
-      this.emit({ type: 'format.raised', format });
-      this.#isOpen = false;
-    }
+    assert(format >= FORMAT_FLOOR, 'no leader decides below the floor');
+    // A leader raises a new fleet's format in the entry that starts its term.
+    this.#isOpen = true;
+    this.emit({ type: 'format.raised', format });
+    this.#isOpen = false;
   }
 
   emit = (event: LedgerEvent): void => {

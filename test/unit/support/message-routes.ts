@@ -29,7 +29,14 @@ export const sent = {
 const sha256 = (data) => createHash('sha256').update(data).digest('base64url');
 const to = { type: 'scan', name: 'recipient' };
 const start = taskOf({ ...named(to.name), payload: '"start"' });
-const snapshotBytesOf = ({ state }) => encode(snapshotOf(state, { lastHash: '' }), 'msgpack');
+/** A snapshot's fields are read by name, so their order does not count. */
+const snapshotBytesOf = ({ state }) =>
+  encode(
+    Object.fromEntries(
+      Object.entries(snapshotOf(state, { lastHash: '' })).sort(([a], [b]) => (a < b ? -1 : 1)),
+    ),
+    'msgpack',
+  );
 
 class RoutingFleet extends WaitingHarness {
   seeding = { sha256, termSalt: 'salt-one' };
@@ -37,33 +44,26 @@ class RoutingFleet extends WaitingHarness {
   snapshots = [];
   outgoing;
 
-  constructor({ format, formatMax }) {
-    // The recorded bytes include the raises of the format, from 2 by way of 3.
-    super({ formatMax, firstFormat: 2 });
-    this.emit({ type: 'format.raised', format });
+  constructor() {
+    super({ formatMax: 9 });
   }
-
-  announcedFormat = () => 7;
 
   recipient() {
     return this.running('ada', { ...named(to.name), payload: 'null' });
   }
 
-  /** Leaves out what the present format would refuse, so that the other fields show whether they raise it or are dropped. */
   message(fields) {
-    const { as, carried, reminder: _, ...others } = sent;
-    const { format } = this.state;
-    const required = { ...(format >= 6 && { as }), ...(format >= 7 && { carried }) };
-    return (this.outgoing = { to, ...others, ...required, minVersion: 2, start, ...fields });
+    const { reminder: _, ...others } = sent;
+    return (this.outgoing = { to, ...others, minVersion: 2, start, ...fields });
   }
 
-  fromClient(fields = this.state.format >= 5 && { request: { ticket: 'ticket' } }) {
+  fromClient(fields = { request: { ticket: 'ticket' } }) {
     return accept(this.send(to, this.message(fields)))[0].id;
   }
 
   /** A task cannot send `as`. */
   fromTask(fields) {
-    const seed = this.state.format >= 7 && { keySeed: 'seed-of-sender-1' };
+    const seed = { keySeed: 'seed-of-sender-1' };
     const { as: _, ...message } = this.message({ ...seed, ...fields });
     return [this.task(this.running('ada', { payload: 'null' })), message];
   }
@@ -162,22 +162,15 @@ export const routes = {
   },
 };
 
-export function travel(route, formats) {
-  const fleet = new RoutingFleet(formats);
+export function travel(route) {
+  const fleet = new RoutingFleet();
   const { durable } = routes[route](fleet) ?? fleet.holder();
   return { fleet, durable, message: [...durable.mailbox.values()][0] };
 }
 
-/** Digests of everything that the route stores, sends and publishes, and the message's size by each formula; or the code of its refusal. */
-export function traceOf(route, formats) {
-  let travelled;
-  try {
-    travelled = travel(route, formats);
-  } catch (error) {
-    if (error.message.startsWith('refused: CONFLICT')) return 'CONFLICT';
-    throw error;
-  }
-  const { fleet, durable, message } = travelled;
+/** Digests of everything that the route stores, sends and publishes, and the message's size by each formula. */
+export function traceOf(route) {
+  const { fleet, durable, message } = travel(route);
   const { state, entries, outgoing } = fleet;
   const digestOf = (parts) => sha256(Buffer.concat(parts.map((each) => Buffer.from(each)))).slice(0, 16);
   const page = pageOf({ ...durable, shown: durable.numbered }, { format: 'json', bytesMax: 1e6 });

@@ -31,7 +31,7 @@ const rarely = <T, U>(usual: T, ...others: U[]) =>
   );
 
 const heartbeat = fc.record({
-  features: rarely(['daemons', 'durable', 'anyKeys'], [], ['daemons'], ['durable']),
+  features: rarely(['daemons', 'durable'], [], ['daemons'], ['durable']),
   versions: fc.constantFrom<AnnouncedVersions>(
     [],
     'none',

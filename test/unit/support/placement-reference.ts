@@ -44,11 +44,7 @@ function needsOf(task: Task) {
     version,
     hasRunAboveFirst: ran > 1,
     mayNeedRetired: version > 1 && task.attempt > 0,
-    features: [
-      ...(isDaemon(task) ? ['daemons'] : []),
-      ...(task.durable === undefined ? [] : ['durable']),
-      ...(text.includes('"constructor":') ? ['anyKeys'] : []),
-    ],
+    features: [...(isDaemon(task) ? ['daemons'] : []), ...(task.durable === undefined ? [] : ['durable'])],
     bytes: text.length > SMALL_BYTES ? text.length : 0,
     isAlone: mustRunAlone(task),
   };

@@ -164,7 +164,7 @@ const opening: readonly Step[] = ['a', 'b', 'c'].flatMap((who, request) => [
 export const histories = (most: number): fc.Arbitrary<Step[]> =>
   fc.array(stepOf(), { maxLength: most, size: 'max' }).map((steps) => [...opening, ...steps]);
 
-/** A history that raises the format begins in any older one, and every other history in the latest. */
+/** A history that raises the format begins in the previous one, and every other history in the latest. */
 export function firstFormatOf(steps: readonly Step[]): number {
   const raise = steps.find(({ kind }) => kind === 'raise');
   return raise === undefined ? FORMAT_LATEST : FORMAT_FLOOR;

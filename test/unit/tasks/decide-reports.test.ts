@@ -1,6 +1,5 @@
 /** Decisions on agents' reports of their attempts. */
 import { describe, expect, it } from 'vitest';
-import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { decideDeath } from '../../../src/domain/members/decide-members.ts';
 import { decideRetry } from '../../../src/domain/tasks/decide-retry.ts';
 import { decideCancel } from '../../../src/domain/tasks/decide-tasks.ts';
@@ -271,17 +270,14 @@ describe('a run timeout', () => {
     ).toEqual([]);
   });
 
-  it.each([
-    [FORMAT_LATEST, ['task.cancelled']],
-    [2, []],
-  ])('of an attempt that is being cancelled decides, in format %i, %j', (formatMax, types) => {
-    const fleet = new Harness({ formatMax });
+  it('of an attempt that is being cancelled cancels its task', () => {
+    const fleet = new Harness();
     fleet.join('a');
     const id = fleet.running('a', { runTimeoutMs: 50 });
     decideCancel(fleet, id);
     expect(
       fleet.typesOf(() => decideTimer(fleet, { kind: 'task.timeout', at: fleet.at, id, attempt: 1 })),
-    ).toEqual(types);
+    ).toEqual(['task.cancelled']);
   });
 
   it('of an earlier attempt does not affect a later one', () => {

@@ -1,6 +1,5 @@
 /** Each path back to `pending` is bounded from format 3 on, and an attempt that was given up too early still counts. */
 import { describe, expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import {
   decideDeath,
   decideDrain,
@@ -18,11 +17,6 @@ import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
 import { Timers } from '../../../src/domain/fleet/timers.ts';
 import { agent, Harness } from '../support/harness.ts';
-
-function fleetIn(format = FORMAT_LATEST): Harness {
-  const fleet = new Harness({ firstFormat: format });
-  return fleet;
-}
 
 function expectSound(fleet: Harness): void {
   expect(violations(fleet.state)).toEqual([]);
@@ -66,16 +60,10 @@ const bounded: Record<string, [(fleet: Harness, id: TaskId, name: string) => unk
 
 describe.each(Object.entries(bounded))('a task that is %s', (_, [end, cause]) => {
   test('fails with that cause', () => {
-    const fleet = fleetIn();
+    const fleet = new Harness();
     const task = fleet.task(repeat(fleet, end));
     expect(task).toMatchObject({ status: 'failed', attempt: 1 + INTERRUPTIONS_MAX });
     expect(task.error?.message).toMatch(cause);
-  });
-
-  test('goes on in format 2', () => {
-    const fleet = fleetIn(2);
-    expect(fleet.task(repeat(fleet, end))).toMatchObject({ status: 'pending', attempt: 60 });
-    expect(fleet.events('task.attemptReturned').filter((event) => 'reason' in event)).toEqual([]);
   });
 });
 
@@ -89,12 +77,12 @@ test.each<[string, (fleet: Harness, id: TaskId, name: string) => unknown]>([
     },
   ],
 ])('a hand-back by an agent that %s never counts', (_, end) => {
-  const fleet = fleetIn();
+  const fleet = new Harness();
   expect(fleet.task(repeat(fleet, end))).toMatchObject({ status: 'pending', interruptions: 0 });
 });
 
 test('only the first few false deaths are refunded, and a manual retry resets the count', () => {
-  const fleet = fleetIn();
+  const fleet = new Harness();
   const id = fleet.submit({ maxRetries: 2 });
   for (let i = 0; fleet.task(id).status === 'pending' && i < 20; i += 1) {
     fleet.join(`a${i}`);
@@ -111,8 +99,8 @@ test('only the first few false deaths are refunded, and a manual retry resets th
 });
 
 describe('a late result', () => {
-  function lostTask(format = FORMAT_LATEST): { fleet: Harness; id: TaskId } {
-    const fleet = fleetIn(format);
+  function lostTask(): { fleet: Harness; id: TaskId } {
+    const fleet = new Harness();
     fleet.join('a');
     fleet.join('b');
     const id = fleet.running('a');
@@ -139,7 +127,7 @@ describe('a late result', () => {
   });
 
   test('of an assignment that was taken back is recorded, and its handler is not stopped', () => {
-    const fleet = fleetIn();
+    const fleet = new Harness();
     fleet.join('a');
     const id = fleet.submit();
     fleet.assign(id, 'a');
@@ -159,7 +147,7 @@ describe('a late result', () => {
   });
 
   test('is refused if its handler was told to stop, because it may be partial', () => {
-    const fleet = fleetIn();
+    const fleet = new Harness();
     fleet.join('a');
     const id = fleet.submit();
     fleet.assign(id, 'a');
@@ -168,17 +156,10 @@ describe('a late result', () => {
     expect([fleet.completed(id), fleet.completed(id)]).toEqual(['stale', 'stale']);
     expect(fleet.task(id).status).toBe('pending');
   });
-
-  test('is refused in format 2', () => {
-    const { fleet, id } = lostTask(2);
-    fleet.join('a');
-    expect(fleet.completed(id)).toBe('stale');
-    expect(fleet.task(id).status).toBe('pending');
-  });
 });
 
 test('a retry after a timeout waits for busy slots, and fails once they all hang', () => {
-  const fleet = fleetIn();
+  const fleet = new Harness();
   fleet.join('a', { slots: 2 });
   const id = fleet.running('a', { runTimeoutMs: 10 });
   const other = fleet.running('a', { runTimeoutMs: 3 * HUNG_RETRY_WAIT_MS, maxRetries: 0 });
@@ -220,8 +201,8 @@ describe('a retry whose only slot hangs, beside an idle agent', () => {
     [
       'that lacks a feature',
       'failed',
-      { payload: '{"constructor":1}' },
-      { featuresOf: only(['anyKeys'], []) },
+      { options: { values: 'exact' } },
+      { featuresOf: only(['exactValues'], []) },
     ],
     ['that cannot receive it', 'failed', { payload: large }, { maxPayloadOf: only(Infinity, 10_000) }],
     [
@@ -232,7 +213,7 @@ describe('a retry whose only slot hangs, beside an idle agent', () => {
       { retired: true },
     ],
   ])('%s is %s', (_, status, task, announcements, profile = {}) => {
-    const fleet = Object.assign(fleetIn(8), announcements);
+    const fleet = Object.assign(new Harness(), announcements);
     fleet.join('a', { slots: 1 });
     fleet.join('idle', profile);
     const id = fleet.running('a', { type: 'scan', runTimeoutMs: 10, ...task });
@@ -246,13 +227,13 @@ describe('a retry whose only slot hangs, beside an idle agent', () => {
   });
 });
 
-test('attemptToken is the sequence of the assignment, and grows across the raise of the format', () => {
-  const fleet = fleetIn(2);
+test('attemptToken is the sequence of the assignment', () => {
+  const fleet = new Harness();
   fleet.join('a');
   fleet.wait(1);
   const id = fleet.running('a');
   expectSound(fleet);
-  fleet.emit({ type: 'format.raised', format: 3 });
+  const first = fleet.state.sequence;
   const sequences = [1, 2].map(() => {
     fleet.wait(1);
     fleet.report(id, { kind: 'returned' });
@@ -261,7 +242,7 @@ test('attemptToken is the sequence of the assignment, and grows across the raise
   });
   const { fencingToken } = fleet.state;
   expect(fleet.task(id).attempts.map((each) => [each.fencingToken, each.attemptToken])).toEqual(
-    [fencingToken, ...sequences].map((token) => [fencingToken, token]),
+    [first, ...sequences].map((token) => [fencingToken, token]),
   );
   expectSound(fleet);
 });

@@ -33,11 +33,6 @@ const sampleOf = (value: ValueKind) =>
     flagOrFields: () => true,
   })[value.kind]();
 
-function fleetAt(format: number) {
-  const fleet = new Harness({ formatMax: format });
-  return fleet;
-}
-
 let requests = 0;
 function requestOf(fleet: Harness, task: object) {
   const message = { data: encode({ type: 'scan', ...task }, 'json'), headers: {} } as Incoming;
@@ -51,8 +46,8 @@ function requestOf(fleet: Harness, task: object) {
 }
 const submit = (fleet: Harness, task: object) => decideSubmit(fleet, requestOf(fleet, task));
 
-test('a plain task has the fields and the key digest that 0.2.0 gave it', () => {
-  const fleet = fleetAt(3);
+test('a plain task has the fields and the key digest that stored ledgers have', () => {
+  const fleet = new Harness();
   const given = { type: 'scan', payload: null, priority: 5, requiredCapabilities: [], target: null };
   expect(requestOf(fleet, { idempotencyKey: 'k' }).tasks[0]?.digest).toBe(
     digestOfValue({
@@ -85,11 +80,11 @@ const required: Readonly<Record<string, object>> = {
 };
 
 describe.each(storedOptionNames)('%s', (name) => {
-  const { value, format, isAdvisory = false } = taskOptions[name] as Storage & { value: ValueKind };
+  const { value, mayDiffer = false } = taskOptions[name] as Storage & { value: ValueKind };
   const options: Record<string, unknown> = { [name]: sampleOf(value), ...required[name] };
 
   test('is stored, survives a snapshot and is shown', () => {
-    const fleet = fleetAt(format);
+    const fleet = new Harness();
     const id = accept(submit(fleet, options))[0]!;
     const { state } = restore(snapshotOf(fleet.state, { lastHash: '' }));
     expect(state.tasks.get(id)).toMatchObject({ spec: { options }, valueBytes: fleet.task(id).valueBytes });
@@ -97,20 +92,8 @@ describe.each(storedOptionNames)('%s', (name) => {
     expect(violations(state)).toEqual([]);
   });
 
-  test('is refused or dropped in a lower format', () => {
-    const fleet = fleetAt(format - 1);
-    const verdict = submit(fleet, options);
-    expect(verdict.kind === 'refused' ? verdict.problem.message : 'stored').toMatch(
-      isAdvisory ? 'stored' : `${name} needs ledger format ${format}`,
-    );
-    expect(fleet.events('task.submitted').map(({ task }) => 'options' in task)).toEqual(
-      isAdvisory ? [false] : [],
-    );
-  });
-
-  const mayDiffer = isAdvisory || 'mayDiffer' in taskOptions[name];
   test(mayDiffer ? 'may differ under one key' : 'may not differ under one key', () => {
-    const fleet = fleetAt(format);
+    const fleet = new Harness();
     const first = submit(fleet, { ...options, idempotencyKey: 'k' });
     expect(submit(fleet, { ...options, idempotencyKey: 'k' })).toEqual(first);
     expect(submit(fleet, { ...required[name], idempotencyKey: 'k' }).kind).toBe(
@@ -120,7 +103,7 @@ describe.each(storedOptionNames)('%s', (name) => {
 });
 
 test('placement does not assign an expired task, and goes on with the others', () => {
-  const fleet = fleetAt(3);
+  const fleet = new Harness();
   fleet.join('ada', { slots: 2 });
   const ids = fleet.submitAll([{ options: { expiresMs: 1_000 } }, { type: 'other' }]);
   fleet.wait(1_000);
@@ -140,7 +123,7 @@ test('placement does not assign an expired task, and goes on with the others', (
 });
 
 test('a snapshot keeps the expiry of a retried task and the end of a timed pause', () => {
-  const fleet = fleetAt(3);
+  const fleet = new Harness();
   const id = fleet.submit({ options: { expiresMs: 1_000 } });
   fleet.wait(5_000);
   expireIfDue(fleet, fleet.task(id));
@@ -152,6 +135,6 @@ test('a snapshot keeps the expiry of a retried task and the end of a timed pause
 });
 
 test('the leader rounds the durations of a client that does not', () => {
-  const { tasks } = requestOf(fleetAt(3), { delayMs: -1, runTimeoutMs: 1.5 });
+  const { tasks } = requestOf(new Harness(), { delayMs: -1, runTimeoutMs: 1.5 });
   expect(tasks).toMatchObject([{ delayMs: null, runTimeoutMs: 2 }]);
 });

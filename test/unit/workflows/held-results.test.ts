@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { problem } from '../../../src/domain/base/errors.ts';
-import { formatFor } from '../../../src/domain/base/format-table.ts';
 import type { Clock } from '../../../src/ports.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import { HeldResults } from '../../../src/runtime/agent/workflows/held-results.ts';
@@ -33,7 +32,6 @@ function holder() {
   const clock = { setTimeout: (run: () => void) => timers.push(run), clearTimeout() {} } as unknown as Clock;
   const held = new HeldResults({
     report: (report) => reports.push(report),
-    format: () => formatFor.heldUploads,
     clock,
     log,
     onForgotten() {},

@@ -26,12 +26,12 @@ const kept = {
   snapshot: ofRequest,
 };
 
-/** Written by release 0.7.0. Never record it again: a difference is a change of a released format. */
+/** Written by release 0.9.0. Never record it again: a difference is a change of a released format. */
 const recorded = JSON.parse(readFileSync(new URL('message-routes.json', import.meta.url), 'utf8'));
 
 describe.each(Object.keys(routes))('%s', (route) => {
   test('keeps its fields, and drops the others', () => {
-    const { fleet, message } = travel(route, { format: 7, formatMax: 7 });
+    const { fleet, message } = travel(route);
     expect(Object.keys(message)).toEqual(['kind', 'number', 'at', 'type', 'data', ...kept[route]]);
     const expected = route === 'repeating reminder' ? { ...sent, carried: { tenant: 'açme' } } : sent;
     for (const name of Object.keys(expected))
@@ -39,13 +39,8 @@ describe.each(Object.keys(routes))('%s', (route) => {
     fleet.verify();
   });
 
-  test.each([
-    { format: 7, formatMax: 7 },
-    { format: 6, formatMax: 6 },
-    { format: 4, formatMax: 4 },
-    { format: 4, formatMax: 7 },
-  ])('has the recorded bytes and sizes from format $format up to $formatMax', (formats) => {
-    expect(traceOf(route, formats)).toEqual(recorded[`${route}, ${formats.format} to ${formats.formatMax}`]);
+  test('has the recorded bytes and sizes in format 9', () => {
+    expect(traceOf(route)).toEqual(recorded[route]);
   });
 });
 
@@ -54,7 +49,7 @@ test('a repeat under an idempotency key must have the same caller and the same n
 });
 
 test('a field that no allow-list names is not published', () => {
-  const { fleet } = travel('delayed', { format: 7, formatMax: 7 });
+  const { fleet } = travel('delayed');
   const publicEvents = new PublicEvents(() => fleet.state);
   const told = fleet.entries.flatMap((entry) =>
     publicEvents.tell({ ...entry, events: entry.events.map((event) => ({ ...event, unlisted: 1 })) }),

@@ -4,7 +4,6 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { noChanges, savesOnlyPlainSteps } from '../../../src/domain/reports/changes.ts';
 import { changesBytesOf, storedChanges } from '../../../src/runtime/agent/reports/stored-changes.ts';
 import { bytesOfChanges, readChanges } from '../../../src/runtime/leader/requests/read-changes.ts';
@@ -27,9 +26,9 @@ const steps = fc
   }));
 
 /** Takes each commit from the agent to the state, and returns what every stage has made of it. */
-function stagesOf(commits, format, isShort) {
+function stagesOf(commits, isShort) {
   const steered = (fields) => (isShort ? fields : { ...fields, further: undefined });
-  const fleet = new WaitingHarness({ keptBytesMax: 4_000, firstFormat: format });
+  const fleet = new WaitingHarness({ keptBytesMax: 4_000 });
   const id = fleet.running('ada');
   const message = { data: new Uint8Array(), headers: { 'Content-Type': contentTypes.columns } };
   const reports = commits.map((values) => {
@@ -51,11 +50,10 @@ function stagesOf(commits, format, isShort) {
 test('a plain step is sent, measured, refused, logged and kept as on the general paths', () => {
   const answers = new Set();
   const commits = fc.array(fc.array(steps, { minLength: 1, maxLength: 2 }), { minLength: 1, maxLength: 5 });
-  const formats = fc.oneof(fc.constant(FORMAT_LATEST), fc.integer({ min: 3, max: FORMAT_LATEST }));
   fc.assert(
-    fc.property(commits, formats, (given, format) => {
-      const short = stagesOf(given, format, true);
-      expect(JSON.stringify(short)).toBe(JSON.stringify(stagesOf(given, format, false)));
+    fc.property(commits, (given) => {
+      const short = stagesOf(given, true);
+      expect(JSON.stringify(short)).toBe(JSON.stringify(stagesOf(given, false)));
       for (const { answer } of short.reports) answers.add(answer);
     }),
   );

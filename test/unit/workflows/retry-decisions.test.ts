@@ -1,6 +1,5 @@
 /** Manual retries of tasks that wait: from a step, without a message, and together with children. */
 import { describe, expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import type { JournalEntry, NamedValue } from '../../../src/domain/workflows/workflows-model.ts';
 import type { Blame, TaskError } from '../../../src/domain/base/events.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
@@ -177,17 +176,6 @@ describe('a retry from a step', () => {
       expect(fleet.suspend(id, changes)).toBe('recorded');
     },
   );
-
-  test('needs format 4; below it, blame is ignored and a retry affects only one task', () => {
-    const { fleet, id, pay } = withFailedChild({}, { formatMax: 3 });
-    fail(fleet, id, { step: 'pay', isStored: true }, childFailed);
-    expect(fleet.task(id).attempts.at(-1)).not.toHaveProperty('blame');
-    retry(fleet, id);
-    expect(fleet.statusOf(pay)).toBe('failed');
-    fleet.assign(id, 'ada');
-    fleet.suspend(id, { values: [saved('a')] });
-    expect(refusal(fleet, id, { from: 'a' })).toMatch(/^CONFLICT: a retry from a step needs ledger format 4/);
-  });
 });
 
 describe('a stored failure', () => {
@@ -338,17 +326,6 @@ describe('a failed child', () => {
     retry(fleet, pay);
     expect(fleet.task(id).durable?.open).toBe(1_000);
     fleet.runs(pay, 'paid');
-    expect(fleet.mailOf(id)).toMatchObject([{ result: 'paid' }]);
-  });
-
-  test('that was retried in format 3 gives its parent the result in format 4', () => {
-    const { fleet, id, pay } = withFailedChild({}, { firstFormat: 3 });
-    Object.assign(fleet, { announcedFormat: () => FORMAT_LATEST });
-    fail(fleet, id);
-    fleet.emit({ type: 'task.retried', id: pay });
-    fleet.runs(pay, 'paid');
-    expect(fleet.mailOf(id)).toMatchObject([{ status: 'failed' }]);
-    retry(fleet, id, { skip: true });
     expect(fleet.mailOf(id)).toMatchObject([{ result: 'paid' }]);
   });
 });

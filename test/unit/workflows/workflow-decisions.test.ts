@@ -1,18 +1,16 @@
 /** The rules of saving, suspending, children and messages. */
 import { describe, expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
+import { SAVED_VALUES_MAX } from '../../../src/domain/base/workflow-bounds.ts';
 import { decideFollowUps } from '../../../src/domain/tasks/decide-follow-ups.ts';
 import { decideDeath } from '../../../src/domain/members/decide-members.ts';
 import type { ProposalId } from '../../../src/domain/base/ids.ts';
 import { decideTasksDrop } from '../../../src/domain/retention/decide-drops.ts';
-import { snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
 import { lose } from '../../../src/domain/tasks/decide-attempts.ts';
 import { decideRetry } from '../../../src/domain/tasks/decide-retry.ts';
 import { decideCancel, decideSubmit } from '../../../src/domain/tasks/decide-tasks.ts';
 import { mustRunAlone } from '../../../src/domain/tasks/running-alone.ts';
-import { noChanges } from '../../../src/domain/reports/changes.ts';
 import { pageOf } from '../../../src/runtime/leader/dispatch/workflow-pages.ts';
-import { accept, Harness, proposalOf, refusalOf, taskOf } from '../support/harness.ts';
+import { accept, type Harness, proposalOf, refusalOf, taskOf } from '../support/harness.ts';
 import { child, waitingTask } from '../support/waiting-harness.ts';
 
 const KIB = 1_024;
@@ -56,13 +54,11 @@ describe('saving', () => {
     expect(fleet.events('task.submitted')).toHaveLength(2);
   });
 
-  test('a task keeps 1,000 values and 2 MiB in format 3, and may always replace a value by a smaller one', () => {
-    const { fleet, id } = waitingTask({}, { formatMax: 3 });
-    expect(fleet.save(id, { values: many(1_000, value) })).toBe('recorded');
+  test('a task keeps a bounded number of values, and may always replace one', () => {
+    const { fleet, id } = waitingTask();
+    expect(fleet.save(id, { values: many(SAVED_VALUES_MAX, value) })).toBe('recorded');
     expect(fleet.save(id, { values: [value('more')] })).toBe('TOO_LARGE');
-    expect(fleet.save(id, { values: many(8, (name) => value(name, 255 * KIB)) })).toBe('recorded');
-    expect(fleet.save(id, { values: [value('8', 10 * KIB)] })).toBe('TOO_LARGE');
-    expect(fleet.save(id, { values: [value('0'), value('8', 10 * KIB)] })).toBe('recorded');
+    expect(fleet.save(id, { values: [value('0', KIB)] })).toBe('recorded');
   });
 
   test('a task keeps 256 MiB, of which 16 MiB without a value stream', () => {
@@ -79,19 +75,6 @@ describe('saving', () => {
     expect(fleet.save(id, { values: [value('2', 3 * KIB * KIB)] })).toBe('TOO_LARGE');
     expect(fleet.save(id, { values: [value('large 0'), large('8')] })).toBe('recorded');
     expect([...fleet.state.values.keys()]).toEqual(many(9, String).slice(1));
-  });
-
-  test('requires format 3, and a format 2 snapshot does not count its status', () => {
-    const fleet = new Harness({ formatMax: 2 });
-    fleet.join('ada');
-    const id = fleet.running('ada');
-    expect(fleet.report(id, { kind: 'saved', commit: 1, changes: noChanges })).toMatchObject({
-      problem: { code: 'CONFLICT' },
-    });
-    expect(fleet.report(id, { kind: 'suspended', wake: {} })).toMatchObject({
-      problem: { code: 'CONFLICT' },
-    });
-    expect(JSON.stringify(snapshotOf(fleet.state, { lastHash: '' }))).not.toMatch(/suspended|names|orphans/);
   });
 });
 
@@ -237,43 +220,32 @@ describe('children', () => {
     expect(fleet.statusOf(b)).toBe('cancelled');
   });
 
-  test.each([
-    [FORMAT_LATEST, { status: 'completed' }],
-    [3, { status: 'failed', error: { message: 'broke' } }],
-  ])(
-    'in format %i a result outlives its child, and a child that is retried reports once',
-    (formatMax, end) => {
-      const { fleet, id } = waitingTask({}, { formatMax });
-      fleet.suspend(id, { children: [child('a'), child('b')] }, { children: 'none' });
-      const [a, b] = [fleet.childOf(id, 'a'), fleet.childOf(id, 'b')];
-      fleet.runs(a, 'result');
-      fleet.assign(b, 'ada');
-      fleet.failed(b, true);
-      accept(decideRetry(fleet, b));
-      fleet.runs(b);
-      fleet.pass(2 * DAY);
-      expect(fleet.state.tasks.has(a)).toBe(false);
-      expect(fleet.mailOf(id)).toMatchObject([{ result: 'result' }, end]);
-    },
-  );
+  test('a result outlives its child, and a child that is retried reports once', () => {
+    const { fleet, id } = waitingTask();
+    fleet.suspend(id, { children: [child('a'), child('b')] }, { children: 'none' });
+    const [a, b] = [fleet.childOf(id, 'a'), fleet.childOf(id, 'b')];
+    fleet.runs(a, 'result');
+    fleet.assign(b, 'ada');
+    fleet.failed(b, true);
+    accept(decideRetry(fleet, b));
+    fleet.runs(b);
+    fleet.pass(2 * DAY);
+    expect(fleet.state.tasks.has(a)).toBe(false);
+    expect(fleet.mailOf(id)).toMatchObject([{ result: 'result' }, { status: 'completed' }]);
+  });
 
-  test.each([
-    [FORMAT_LATEST, 66],
-    [3, 9],
-  ])(
-    'in format %i a result that does not fit arrives as TOO_LARGE, even in a full mailbox',
-    (formatMax, count) => {
-      const { fleet, id } = waitingTask({}, { formatMax });
-      fleet.suspend(id, { children: many(count, child) });
-      for (let i = 0; i < 1_000; i += 1) accept(fleet.send(id));
-      const ids = many(count, (key) => fleet.childOf(id, key));
-      for (const each of ids) fleet.runs(each, 'x'.repeat(250 * KIB));
-      expect(fleet.mailOf(id).slice(-2)).toMatchObject([
-        { status: 'completed' },
-        { status: 'failed', id: ids.at(-1), error: { code: 'TOO_LARGE' } },
-      ]);
-    },
-  );
+  test('a result that does not fit arrives as TOO_LARGE, even in a full mailbox', () => {
+    const { fleet, id } = waitingTask();
+    const count = 66;
+    fleet.suspend(id, { children: many(count, child) });
+    for (let i = 0; i < 1_000; i += 1) accept(fleet.send(id));
+    const ids = many(count, (key) => fleet.childOf(id, key));
+    for (const each of ids) fleet.runs(each, 'x'.repeat(250 * KIB));
+    expect(fleet.mailOf(id).slice(-2)).toMatchObject([
+      { status: 'completed' },
+      { status: 'failed', id: ids.at(-1), error: { code: 'TOO_LARGE' } },
+    ]);
+  });
 
   test('the end of a cancelled child is not reported, even if it came first', () => {
     const { fleet, id } = waitingTask();

@@ -1,7 +1,6 @@
 /** Random histories of tasks that wait: no decision breaks an invariant, and copies of the state stay as they were. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { violations } from '../../../src/domain/checks/invariants.ts';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
 import type { TaskChanges } from '../../../src/domain/reports/changes.ts';
@@ -140,16 +139,12 @@ test('every history keeps the invariants, replays, and leaves earlier copies unc
   const property = fc.property(
     fc.array(fc.nat(), { minLength: 1_000, maxLength: 1_000 }).map((each) => [...each]),
     (numbers) => {
-      // The first part of every other history is in format 3.
-      const firstFormat = numbers[0] % 2 === 0 ? 3 : FORMAT_LATEST;
       const fleet = new WaitingHarness({
         endedTasksMax: 4,
         failedTasksMax: 2,
         endedRunsMax: 4,
         failedRunsMax: 2,
-        firstFormat,
       });
-      Object.assign(fleet, { announcedFormat: () => (numbers.length < 800 ? FORMAT_LATEST : firstFormat) });
       while (numbers.length > 0) {
         step(fleet, (count) => (numbers.pop() ?? 0) % count);
         const found = violations(fleet.state);
