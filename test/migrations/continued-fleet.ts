@@ -26,6 +26,7 @@ export const frequentSnapshots = {
 
 export function continuedFleet(store: ReturnType<typeof withStore>, name: string) {
   const agents: Agent[] = [];
+  let leader: Agent;
   const address = () => store.addressOf(name);
   const join = async (options: JoinOptions): Promise<Agent> => {
     const agent = await joinFleet({
@@ -43,8 +44,11 @@ export function continuedFleet(store: ReturnType<typeof withStore>, name: string
   };
   /** The leader has no handlers. Resolves when it has raised the format. */
   const startLeader = async (more: JoinOptions['settings'] = {}): Promise<Fleet> => {
-    const { fleet } = await join({ id: 'leader', settings: { ...settings, ...more } });
-    await expect.poll(async () => (await fleet.status()).format?.current).toBe(FORMAT_LATEST);
+    leader = await join({ id: 'leader', settings: { ...settings, ...more } });
+    const { fleet } = leader;
+    await expect
+      .poll(async () => (await fleet.status()).format?.current)
+      .toBe(more.formatMax ?? FORMAT_LATEST);
     return fleet;
   };
   /** What has run since the store was opened, with its key if it is a step. */
@@ -59,15 +63,16 @@ export function continuedFleet(store: ReturnType<typeof withStore>, name: string
     noteRun: (what: string, key?: string) => void ran.set(what, key),
     startLeader,
     /** Replaces a leader that has `frequentSnapshots` by one that starts from a snapshot of this release. */
-    startSuccessor: async (fleet: Fleet): Promise<Fleet> => {
+    startSuccessor: async (fleet: Fleet, more: JoinOptions['settings'] = {}): Promise<Fleet> => {
       const { sequence } = await fleet.status();
       await until(async () => {
         for (let n = 0; n < frequentSnapshots.snapshotEntries; n += 1)
           await fleet.limit('type:filler', n % 2 === 0 ? { running: 1 } : null);
         return (await verifyLedger(address())).snapshotSequence > sequence;
       });
-      await leave();
-      return startLeader(frequentSnapshots);
+      agents.splice(agents.indexOf(leader), 1);
+      await leader.leave();
+      return startLeader({ ...frequentSnapshots, ...more });
     },
     startWorker: (tasks: JoinOptions['tasks'], more: JoinOptions = {}) =>
       join({ id: 'worker', electable: false, slots: 16, tasks, ...more }),

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
 import { startPrivateServer, type PrivateServer } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { answerOf } from '../support/command.ts';
 import { binary } from '../support/nats-server.ts';
 
 /** `commit` is that of the release which wrote the archive. A backup's server starts empty. Use the result inside tests and hooks. */
@@ -30,6 +31,10 @@ export function withStore(commit: string, kind: 'store' | 'backup' = 'store') {
 
   return {
     addressOf: (fleet: string) => ({ servers: server.url, fleet, log: silentLog }),
+    /** Restores the fleet from the backup. */
+    restore: async (fleet: string, ...flags: string[]): Promise<void> => {
+      await answerOf(['restore', join(storeDir, fleet), '--servers', server.url, '--fleet', fleet, ...flags]);
+    },
     /** Where a file or folder of the archive is. */
     pathOf: (name: string) => join(storeDir, name),
     /** What the release showed of the fleet before it stopped. */

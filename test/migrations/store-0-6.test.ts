@@ -4,7 +4,6 @@
  */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { replayLedger, verifyLedger, type Fleet } from '../../src/index.ts';
-import { answerOf } from '../support/command.ts';
 import { continuedFleet } from './continued-fleet.ts';
 import { withStore } from './old-store.ts';
 import { DAY_MS, YEAR_MS } from './store-0-4-values.mjs';
@@ -74,15 +73,7 @@ describe.each([
   beforeAll(async () => {
     was = archive.expectedOf(fleetName);
     ({ ids } = was);
-    if (isBackup)
-      await answerOf([
-        'restore',
-        archive.pathOf(fleetName),
-        '--servers',
-        address().servers,
-        '--fleet',
-        fleetName,
-      ]);
+    if (isBackup) await archive.restore(fleetName);
   });
 
   test('verifies, and replays to the tasks that release showed', async () => {

@@ -1,7 +1,7 @@
 /** Stores that earlier releases wrote open without loss, and their open work continues. */
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
+import { FORMAT_FLOOR } from '../../src/domain/base/format-table.ts';
 import {
   joinFleet,
   replayLedger,
@@ -49,9 +49,9 @@ function inVotes(proposal: ProposalView, unit: number): object {
 }
 
 describe.each([
-  { commit: '688384a', weightUnit: 1_000, formatAtStart: FORMAT_LATEST },
-  { commit: 'c4dd4a9', weightUnit: 1, formatAtStart: 2 },
-])('the store of $commit', ({ commit, weightUnit, formatAtStart }) => {
+  { commit: '688384a', weightUnit: 1_000 },
+  { commit: 'c4dd4a9', weightUnit: 1 },
+])('the store of $commit', ({ commit, weightUnit }) => {
   const store = withStore(commit);
 
   describe.each(['whole', 'purged'])('fleet %s', (fleet) => {
@@ -116,7 +116,7 @@ describe.each([
       test('is led by that agent, which finishes its open tasks', async () => {
         expect(await agent.fleet.status()).toMatchObject({
           term: was.status.term + 1,
-          format: { current: formatAtStart },
+          format: { current: FORMAT_FLOOR },
         });
         await Promise.all(was.finish.map(finished));
       });
