@@ -130,8 +130,6 @@ function ofBody(document: ApiDocument, { operation, body, contentType }: FuzzReq
   if (operation.body === null) return body === null ? 'valid' : 'open';
   if (body === null || body.length === 0) return document.allowsBody(operation, {}) ? 'open' : 'refused';
   if (!isGoodType(contentType)) return 'refused';
-  // The server also reads UTF-16, which the document does not promise.
-  if (body[1] === 0) return 'open';
   const value = parsed(body);
   if (value === undefined || !isSendable(value, DEPTH_MAX) || changesIntegers(body)) return 'refused';
   if (!document.allowsBody(operation, value)) return 'refused';

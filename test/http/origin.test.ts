@@ -33,6 +33,8 @@ describe('loopback detection rejects lookalike hosts', () => {
     ['::', false],
     ['localhost.evil.example', false],
     ['127.0.0.1.evil.example', false],
+    ['evil.example@localhost', false],
+    ['127.0.0.256', false],
     ['192.168.1.1', false],
     ['', false],
     [undefined, false],

@@ -36,6 +36,13 @@ test('refuses millions of empty objects within the size limit, with a heap of 25
   expect(exitCode).toBe(2);
 });
 
+test('checks a long string with a heap of 256 MB', async () => {
+  const input = `["${'x'.repeat(30e6)}",1e999]`;
+  const { exitCode, stderr } = await conclave(['submit', 'a', '--payload', '-'], { env: capped, input });
+  expect(stderr).toContain('payload.1 must be a finite number');
+  expect(exitCode).toBe(2);
+});
+
 test('a URL in the wrong place is printed without its password', async () => {
   for (const words of [
     ['status', '--server=nats://ada:s3,cret@a:1'],

@@ -53,7 +53,7 @@ const bad: readonly (readonly [readonly string[], string])[] = [
     ['submit', 'echo', '--payload', '@/nowhere.json'],
     'payload names the file /nowhere.json, which cannot be read (ENOENT)',
   ],
-  [['submit', 'echo', '--payload', `@${latin1}`], 'which is not valid UTF-8 at line 1'],
+  [['submit', 'echo', '--payload', `@${latin1}`], 'save it as UTF-8'],
   [['submit', 'echo', '--payload', `@${marked}`], 'payload.n must be a finite number'],
   [['submit', 'echo', '--payload', '-'], 'standard input, which is not valid JSON'],
   [['submit', 'echo', '--priority', '11'], 'priority must be an integer from 1 to 10'],

@@ -111,7 +111,7 @@ test('an answer with thousands of items is truncated to the size budget, and say
 });
 
 test.each([
-  [`{"id":7,"params":${'['.repeat(500_000)}${']'.repeat(500_000)}}`, 'nested too deeply'],
+  [`{"id":7,"params":${'['.repeat(400_000)}${']'.repeat(400_000)}}`, 'nested too deeply'],
   ['{"params":{"id":1234567890123456789},"jsonrpc":"2.0","id":7}', 'would arrive as'],
 ])('invalid input %# is refused under its request id, and the next line still works', (line, cause) => {
   const refused: Refused[] = [];

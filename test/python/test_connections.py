@@ -17,11 +17,11 @@ from conclave._addresses import addresses_in
 from conclave._connection import Connection, settings_of
 
 IN_NODE = """
-import { checkedAddresses, serverUrls } from './src/nats/connection/server-urls.ts';
+import { serverUrls } from './src/nats/connection/server-urls.ts';
 console.log(JSON.stringify(process.argv.slice(1).map((text) => {
   try {
     const { servers, login } = serverUrls(text);
-    const urls = checkedAddresses('servers', servers).map((url) => (url.includes('://') ? url : `nats://${url}`));
+    const urls = servers.map((url) => (url.includes('://') ? url : `nats://${url}`));
     return urls.map((url) => [url, login.token ?? login.user ?? null, login.pass ?? null]);
   } catch (error) {
     return error.code;
@@ -31,7 +31,7 @@ console.log(JSON.stringify(process.argv.slice(1).map((text) => {
 
 
 def test_addresses_are_read_as_in_node():
-    passwords = ["p%40ss", "p@ss", "a/b?c#d", "a,b", "4222,b", "100%", "%41%", "%ff", "a:b", "[x]", ""]
+    passwords = ["p%40ss", "p@ss", "a/b?c#d", "a,b", "4222,b", "100%", "%41%", "%ff", "a:b", "%5Bx%5D", "12/b", "é", ""]
     logins = ["", "token@", *(f"ada:{each}@" for each in passwords)]
     hosts = ["one", "[::1]:4223", "one:4222, two,", "one,nats://two", "one:port", "one:70000"]
     texts = [scheme + login + host for scheme in ("", " TLS://", "http://") for login in logins for host in hosts]

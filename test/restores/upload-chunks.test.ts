@@ -2,8 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { checksumOf } from '../../src/nats/backup/s2-checksum.ts';
-import { blocksOf, DamagedDump } from '../../src/nats/backup/s2.ts';
+import { blocksOf, checksumOf, DamagedDump } from '../../src/nats/backup/s2.ts';
 import { chunksOf, densityGauge } from '../../src/nats/backup/upload-chunks.ts';
 import { UploadWindow } from '../../src/nats/backup/upload-window.ts';
 import { newFolder } from '../support/backups.ts';

@@ -137,6 +137,8 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/lib/chart-graph.ts': ['type:xstate'],
   'src/lib/state-paths.ts': ['type:xstate'],
   'src/lib/parse/command-line.ts': ['npm:shlex'],
+  'src/lib/parse/json.ts': ['npm:lossless-json'],
+  'src/lib/parse/timestamp.ts': ['npm:@internationalized/date'],
   ...inOrder('src/domain/', ['src/migrations/old-formats.ts'], domainOrder),
   'src/domain/fleet/apply-format.ts': ['src/domain/', 'src/migrations/conversions.ts'],
   ...Object.fromEntries(assembledTypes.map((file) => [file, ['src/domain/base/', 'type:src/domain/']])),
@@ -184,6 +186,8 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     ...belowAdapters,
     'npm:nats',
     'npm:pino',
+    'npm:modern-tar',
+    'npm:crc-32',
     'node:',
   ],
   'src/simulation/': [
@@ -256,7 +260,9 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
 export const packageHomes: Readonly<Record<string, readonly string[]>> = {
   nats: ['src/nats/'],
   msgpackr: ['src/wire/'],
-  'lossless-json': ['src/wire/'],
+  'lossless-json': ['src/wire/', 'src/lib/parse/json.ts'],
+  'modern-tar': ['src/nats/backup/'],
+  'crc-32': ['src/nats/backup/'],
   typebox: ['src/wire/validation/schema.ts'],
   fastify: ['src/http/'],
   '@fastify/cors': ['src/http/'],

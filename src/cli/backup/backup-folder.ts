@@ -54,10 +54,10 @@ export interface BackupManifest {
   readonly fleet: string;
   /** When the backup began, in Unix milliseconds. It holds everything that was acknowledged before. */
   readonly at: number;
-  /** The ledger's JetStream domain, or empty if it had none. Absent before 0.9.0. */
+  /** The ledger's JetStream domain, or empty if it had none. Absent if the backup does not record it. */
   readonly domain?: string;
   readonly ranges: MessageRanges;
-  /** The streams whose frames a restore may have to split. Absent before 0.7.0, which means all. */
+  /** The streams whose frames a restore may have to split. Absent means all. */
   readonly dense?: readonly StreamKind[];
   /** By path within the backup, with `/` as the separator. */
   readonly files: Readonly<Record<string, FileDigest>>;

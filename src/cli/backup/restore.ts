@@ -65,10 +65,6 @@ interface CheckedBackup {
   readonly messageBytesMax?: number;
 }
 
-const HOLD_WARNING =
-  'electable agents of releases before 0.7.0 ignore --hold: if one of them leads, work and timers run at once, so stop or upgrade them';
-const SUPERSEDE_WARNING =
-  'electable agents and HTTP servers of releases before 0.9.0 refuse a copy that was restored with --supersede, so upgrade them';
 const POLL_MS = 250;
 
 /** No agent creates a ledger while this runs. */
@@ -130,9 +126,8 @@ async function prepare(
   };
   const backup = { ...checked, copies: withConfigs(checked.copies, choices, mark, precedence) };
   const target = await job.steps.run('checking the servers', () => checkTarget(job, backup));
-  if (choices.hold) job.steps.warn(HOLD_WARNING);
-  if (choices.supersede) job.steps.warn(SUPERSEDE_WARNING);
-  else if (domain !== (checked.domain ?? '')) job.steps.warn(originalWinsText(checked.domain));
+  if (!choices.supersede && domain !== (checked.domain ?? ''))
+    job.steps.warn(originalWinsText(checked.domain));
   return { backup, target };
 }
 

@@ -20,7 +20,7 @@ import {
   type NumberRange,
 } from '../../lib/parse/number.ts';
 import { quoted, type Parsed } from '../../lib/parse/parsed.ts';
-import { checkedAddresses, SERVERS_ALLOWED, splitAddresses } from '../../nats/connection/server-urls.ts';
+import { SERVERS_ALLOWED, splitAddresses } from '../../nats/connection/server-urls.ts';
 import { list, name, oneOf, pair, text, withChoices, type Parser } from '../input/values.ts';
 import { ID_PATTERN, nameRules, TYPE_PATTERN } from '../../lib/parse/name.ts';
 
@@ -237,9 +237,9 @@ export const publicUrl = url(PUBLIC_URL_ALLOWED, '^https?://[^/@?#]+(/[A-Za-z0-9
 export const servers: ValueShape<readonly string[]> = {
   allowed: SERVERS_ALLOWED,
   schema: { type: ['string', 'array'], minLength: 1, minItems: 1, items: { type: 'string', minLength: 1 } },
-  parse: (field) => (given) => checkedAddresses(field, splitAddresses(field, given)),
+  parse: (field) => (given) => splitAddresses(field, given),
   // YAML splits an unquoted password at its comma inside `[ ]`.
-  fromList: (field, items) => checkedAddresses(field, splitAddresses(field, items)),
+  fromList: splitAddresses,
 };
 
 /** Splits the `key=value` pairs of a variable. A comma separates pairs only where a key follows it. */

@@ -31,7 +31,7 @@ export function json(field: string): (text: string) => unknown {
     const parsed = parseJson(text);
     if (parsed.ok) return parsed.value;
     const isJsonLines =
-      field === 'payload' && parsed.message.includes('after one value') && /\n\s*\S/.test(text);
+      field === 'payload' && parsed.path === undefined && parseJson(text.split('\n', 1).join('')).ok;
     const hint = isJsonLines ? '; to submit one task per line, use --jsonl' : '';
     throw jsonError({ field, path }, { ...parsed, message: parsed.message + hint });
   };

@@ -18,13 +18,10 @@ export function isAllowedOrigin(
 
 /** Whether a Host header or listen address is a loopback address. */
 export function isLoopback(host: string | undefined): boolean {
-  if (host === undefined) return false;
-  const name = host
-    .toLowerCase()
-    .replace(/:\d+$/, '')
-    .replace(/^\[(.*)\]$/, '$1')
-    .replace(/\.$/, '');
-  return name === 'localhost' || name === '::1' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(name);
+  if (host === '::1') return true;
+  if (host === undefined || !URL.canParse(`http://${host}`)) return false;
+  const { href, origin, hostname } = new URL(`http://${host}`);
+  return href === `${origin}/` && /^(?:localhost\.?|\[::1\]|127(?:\.\d+){3})$/.test(hostname);
 }
 
 /** Whether the text is a normalised web origin: scheme, host, and a port only if it is not the default. */

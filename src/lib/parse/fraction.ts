@@ -19,8 +19,7 @@ function shareOf(text: string): number | null {
   const [, numerator, denominator] = /^(\d{1,15}) ?\/ ?([1-9]\d{0,14})$/.exec(text) ?? [];
   if (numerator !== undefined) return Number(numerator) / Number(denominator);
   const isPercentage = text.endsWith('%');
-  // No share reaches 1000, so a comma is always a decimal comma.
-  const value = readNumber((isPercentage ? text.slice(0, -1) : text).replace(',', '.'), { max: 100 });
+  const value = readNumber(isPercentage ? text.slice(0, -1) : text, { max: 100 });
   if (typeof value !== 'number') return null;
   // Removes floating-point error: 1.1 / 100 is not 0.011.
   return isPercentage ? Number((value / 100).toPrecision(15)) : value;

@@ -1,7 +1,7 @@
 /** The three kinds of name. Every interface takes its rule from here; docs/reference/limits.md describes them. */
 import { accept, mustBe, type Parsed } from './parsed.ts';
 
-/** Fleets and agents. They appear unescaped in NATS subjects and stream names. Releases up to 0.2.0 use this rule for every name. */
+/** Fleets and agents. They appear unescaped in NATS subjects and stream names. */
 export const ID_PATTERN = '^[A-Za-z0-9_-]{1,63}$';
 
 /**

@@ -32,12 +32,12 @@ export function parseNumber(text: string, options: NumberOptions = {}): Parsed<n
 }
 
 /**
- * Returns a finite number, a refusal if the text is ambiguous, or null if it is not a number. The range is not enforced: it only
+ * Returns a finite number, a refusal if the text is ambiguous or has other separators than `_` and a decimal point, or null if it is not a number. The range is not enforced: it only
  * rules out a reading, so `1.000` is 1 where 1000 is too large.
  */
 export function readNumber(given: string, options: NumberOptions = {}): number | ParseFailure | null {
-  const text = given.trim().replace(/^\u2212/, '-');
-  if (text.length > NUMBER_LENGTH_MAX) return null;
+  const text = given.trim();
+  if (text === '' || text.length > NUMBER_LENGTH_MAX) return null;
   if (/^[+-]?[1-9]\d{0,2}[.,]\d{3}$/.test(text)) {
     const [decimal, thousands] = [Number(text.replace(',', '.')), Number(text.replace(/[.,]/, ''))];
     const hasComma = text.includes(',');
@@ -49,21 +49,12 @@ export function readNumber(given: string, options: NumberOptions = {}): number |
       );
     }
   }
-  const digits = withoutGrouping(text);
-  if (!/^(?:[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|0x[\da-f]+|0o[0-7]+|0b[01]+)$/i.test(digits)) return null;
-  const value = Number(digits);
-  const hasUnderflow = value === 0 && /^[^e]*[1-9]/i.test(digits);
+  const value = Number(text.replaceAll(/(?<=\d)_(?=\d)/g, ''));
+  if (Number.isNaN(value) && /^[+-]?\d[\d\s.,'’]*\d$/.test(text))
+    return mustBe('a number like 50000, 50_000 or 0.5', text);
+  const hasUnderflow = value === 0 && /^[^e]*[1-9]/i.test(text);
   // Adding 0 turns −0 into 0.
   return Number.isFinite(value) && !hasUnderflow ? value + 0 : null;
-}
-
-/** Removes digit grouping that has one reading only (`1_000`, `1 000`, `1,000,000`, `1.234,5`), and converts a decimal comma. */
-function withoutGrouping(text: string): string {
-  if (/^[+-]?\d+(?:_\d+)+(?:\.\d+)?$/.test(text)) return text.replaceAll('_', '');
-  if (/^[+-]?\d+[.,]\d+$/.test(text)) return text.replace(',', '.');
-  const [, whole, separator = '', point, decimals = '0'] =
-    /^([+-]?[1-9]\d{0,2}([.,'’ \u00a0\u202f])\d{3}(?:\2\d{3})*)(?:([.,])(\d+))?$/.exec(text) ?? [];
-  return whole === undefined || point === separator ? text : `${whole.replaceAll(separator, '')}.${decimals}`;
 }
 
 export function isInRange(

@@ -2,6 +2,7 @@
  * Parses points in time, with the same result on every machine. The language's own parser does not fit: it uses the machine's
  * time zone, and turns 30 February into 2 March.
  */
+import { CalendarDate } from '@internationalized/date';
 import { accept, mustBe, quoted, refuse, type Parsed, type ParseFailure } from './parsed.ts';
 
 export const TIMESTAMP_SYNTAX =
@@ -9,7 +10,6 @@ export const TIMESTAMP_SYNTAX =
 
 const iso8601 =
   /^(\d{4})-(\d\d)-(\d\d)(?:[T ](\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?: ?(?:Z|UTC|GMT|([+-])(\d\d)(?::?(\d\d))?))?)?$/i;
-const monthDays = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 /** Numbers in this range are seconds (the years 2001 to 5138). As milliseconds they would lie before March 1973. */
 const SECONDS_MIN = 1e9;
 const SECONDS_END = 1e11;
@@ -23,16 +23,17 @@ export function parseTimestamp(given: string): Parsed<number> {
   const part = (index: number): number => Number(match[index] ?? 0);
   const [year, month, day, hour, minute, second] = [part(1), part(2), part(3), part(4), part(5), part(6)];
   const ms = millisecondsOf(match[7]);
-  const days = daysIn(year, month);
-  if (days === undefined) return impossible(text, `there is no month ${month}`);
+  if (year === 0) return impossible(text, 'there is no year 0');
+  if (month < 1 || month > 12) return impossible(text, `there is no month ${month}`);
+  const date = new CalendarDate(year, month, day);
+  const days = date.calendar.getDaysInMonth(date);
   if (day < 1 || day > days) return impossible(text, `that month has ${days} days`);
   const isEndOfDay = hour === 24 && minute + second + ms === 0;
   if ((hour > 23 && !isEndOfDay) || minute > 59 || second > 59)
     return impossible(text, 'there is no such time of day');
   if (part(9) > 23 || part(10) > 59) return impossible(text, 'there is no such offset');
   const offset = (match[8] === '-' ? -1 : 1) * (part(9) * 60 + part(10));
-  const minutes = (daysSince1970(year, month, day) * 24 + hour) * 60 + minute - offset;
-  return accept((minutes * 60 + second) * 1_000 + ms);
+  return accept(date.toDate('UTC').getTime() + ((hour * 60 + minute - offset) * 60 + second) * 1_000 + ms);
 }
 
 function fromUnixTime(text: string): Parsed<number> {
@@ -48,19 +49,6 @@ function fromUnixTime(text: string): Parsed<number> {
 
 function millisecondsOf(decimals = ''): number {
   return Number(decimals.slice(0, 3).padEnd(3, '0'));
-}
-
-function daysIn(year: number, month: number): number | undefined {
-  const isLeap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
-  return month === 2 && isLeap ? 29 : monthDays[month - 1];
-}
-
-function daysSince1970(year: number, month: number, day: number): number {
-  const leapDays = (last: number): number =>
-    Math.floor(last / 4) - Math.floor(last / 100) + Math.floor(last / 400);
-  let days = (year - 1970) * 365 + leapDays(year - 1) - leapDays(1969) + day - 1;
-  for (let each = 1; each < month; each += 1) days += daysIn(year, each) ?? 0;
-  return days;
 }
 
 function hintFor(text: string): string | undefined {

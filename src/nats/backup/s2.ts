@@ -1,17 +1,19 @@
 /**
- * Decodes S2, the extension of Snappy with which nats-server compresses a stream's dump. No package on npm reads it.
+ * Decodes S2, the extension of Snappy with which nats-server compresses a stream's dump. No package on npm reads it: those for
+ * Snappy lack its repeated offsets.
  *
  * A file is a series of frames: one byte of type, three of length, and a body. The body of a data frame has a checksum and one block,
  * compressed or not. Decoding skips the checksum, because the callers check what they read against SHA-256.
  */
 import { open, type FileHandle } from 'node:fs/promises';
-import { checksumOf } from './s2-checksum.ts';
+import crc32c from 'crc-32/crc32c.js';
 
 /** The file is not what a server writes. */
 export class DamagedDump extends Error {}
 
 const HEAD_BYTES = 4;
 const CHECKSUM_BYTES = 4;
+const CHECKSUM_OFFSET = 0xa282ead8;
 const BLOCK_BYTES_MAX = 4 * 1024 ** 2;
 /** Enough of a frame to know the size of its block: a length has at most five bytes. */
 const PREAMBLE_BYTES = HEAD_BYTES + CHECKSUM_BYTES + 5;
@@ -60,6 +62,12 @@ export function* splitFrame(
     checksum.writeUInt32LE(checksumOf(part));
     yield frameOf(frameTypes.plain, [checksum, part]);
   }
+}
+
+/** The CRC-32C of a decoded block, rotated and offset. */
+export function checksumOf(block: Uint8Array): number {
+  const crc = crc32c.buf(block);
+  return (((crc >>> 15) | (crc << 17)) + CHECKSUM_OFFSET) >>> 0;
 }
 
 function frameOf(type: number, body: readonly Buffer[]): Buffer {

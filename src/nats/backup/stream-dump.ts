@@ -6,6 +6,9 @@
  * - Before, a tar file of the stream's folder (server/filestore.go). Its blocks may also have messages that were purged before the
  *   backup, or stored after it began.
  */
+import { ReadableStream } from 'node:stream/web';
+import { createTarDecoder } from 'modern-tar';
+import { errorMessage } from '../../lib/error-message.ts';
 import { blocksOf, DamagedDump, varintAt } from './s2.ts';
 
 export type DumpFormat = 'messages' | 'tar';
@@ -35,24 +38,24 @@ export async function formatOf(path: string): Promise<DumpFormat> {
 /** The messages from the sequence `first` on, in order. Throws `DamagedDump`, also if the dump's end is missing. */
 export async function* messagesOf(path: string, first: number): AsyncGenerator<DumpedMessage, void> {
   const read = (await formatOf(path)) === 'messages' ? listedMessages : messagesInTar;
-  const bytes = new ByteReader(blocksOf(path));
-  try {
-    for await (const message of read(bytes)) if (message.sequence >= first) yield message;
-  } finally {
-    await bytes.close();
-  }
+  for await (const message of read(path)) if (message.sequence >= first) yield message;
 }
 
 /** An entry has five numbers, a name, headers and data. Those without a sequence describe the stream and its consumers. */
-async function* listedMessages(bytes: ByteReader): AsyncGenerator<DumpedMessage, void> {
-  await bytes.take(MAGIC.length);
-  for (;;) {
-    const [nameBytes = 0, , sequence = 0, headerBytes = 0, dataBytes = 0] =
-      await bytes.varints(ENTRY_NUMBERS);
-    if (nameBytes === 0 && sequence === 0) return;
-    const entry = await bytes.take(nameBytes + headerBytes + dataBytes);
-    const subject = entry.toString('utf8', 0, nameBytes);
-    if (sequence > 0) yield { sequence, subject, data: entry.subarray(nameBytes + headerBytes) };
+async function* listedMessages(path: string): AsyncGenerator<DumpedMessage, void> {
+  const bytes = new ByteReader(blocksOf(path));
+  try {
+    await bytes.take(MAGIC.length);
+    for (;;) {
+      const [nameBytes = 0, , sequence = 0, headerBytes = 0, dataBytes = 0] =
+        await bytes.varints(ENTRY_NUMBERS);
+      if (nameBytes === 0 && sequence === 0) return;
+      const entry = await bytes.take(nameBytes + headerBytes + dataBytes);
+      const subject = entry.toString('utf8', 0, nameBytes);
+      if (sequence > 0) yield { sequence, subject, data: entry.subarray(nameBytes + headerBytes) };
+    }
+  } finally {
+    await bytes.close();
   }
 }
 
@@ -87,17 +90,30 @@ export function entryScanner(): (block: Buffer) => number[] {
   };
 }
 
-const TAR_RECORD_BYTES = 512;
-
-async function* messagesInTar(bytes: ByteReader): AsyncGenerator<DumpedMessage, void> {
-  for (;;) {
-    const head = await bytes.take(TAR_RECORD_BYTES);
-    if (head.every((byte) => byte === 0)) return;
-    const name = head.toString('latin1', 0, head.indexOf(0));
-    const size = Number.parseInt(head.toString('latin1', 124, 136), 8);
-    const file = (await bytes.take(Math.ceil(size / TAR_RECORD_BYTES) * TAR_RECORD_BYTES)).subarray(0, size);
+async function* messagesInTar(path: string): AsyncGenerator<DumpedMessage, void> {
+  for await (const [name, file] of filesInTar(path)) {
     if (name === 'errors.txt') throw new DamagedDump(`has the server's error: ${file.toString()}`);
     if (/^msgs\/\d+\.blk$/.test(name)) yield* messagesInBlock(file);
+  }
+}
+
+async function* filesInTar(path: string): AsyncGenerator<readonly [name: string, file: Buffer], void> {
+  // The decoder keeps a block while the next one is read.
+  async function* copies(): AsyncGenerator<Buffer, void> {
+    for await (const block of blocksOf(path)) yield Buffer.from(block);
+  }
+  try {
+    for await (const { header, body } of ReadableStream.from(copies()).pipeThrough(
+      createTarDecoder({ strict: true }),
+    )) {
+      if (header.size > FIELD_BYTES_MAX) throw new DamagedDump('has an invalid length');
+      const parts: Uint8Array[] = [];
+      for await (const part of body) parts.push(part);
+      yield [header.name, Buffer.concat(parts)];
+    }
+  } catch (error) {
+    if (error instanceof DamagedDump || (error as NodeJS.ErrnoException).syscall !== undefined) throw error;
+    throw new DamagedDump(`is cut off or is no tar file (${errorMessage(error)})`, { cause: error });
   }
 }
 

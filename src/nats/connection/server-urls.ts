@@ -1,9 +1,10 @@
 /**
  * Parses NATS server addresses: `nats://host:4222`, `tls://host` or `host`, optionally with credentials before the host.
- * Credentials are removed here because the library mistakes digits in a password for the port.
+ * Credentials are removed here because the library mistakes digits in a password for the port. No error quotes an invalid address,
+ * since any part of it may be a password.
  */
+import { unescape } from 'node:querystring';
 import { invalidField } from '../../domain/base/errors.ts';
-import { quoted } from '../../lib/parse/parsed.ts';
 
 export interface ServerUrls {
   /** URLs with credentials removed. */
@@ -15,73 +16,35 @@ export interface ServerUrls {
 }
 
 export const SERVERS_ALLOWED = 'like nats://127.0.0.1:4222, several separated by commas';
+const ENCODING_ADVICE = 'in a login, write , / ? # as %2C %2F %3F %23';
+const protocols = ['nats:', 'tls:', 'ws:', 'wss:'];
 
-/** Throws `INVALID` if a comma is ambiguous. */
+/** Throws `INVALID`. */
 export function serverUrls(given: string | readonly string[]): ServerUrls {
-  const urls = typeof given === 'string' ? splitAddresses('servers', given) : given.map(normalized);
-  const logins = urls.flatMap((url) => loginIn(url) ?? []);
+  const addresses = typeof given === 'string' ? splitAddresses('servers', given) : given;
+  const urls = addresses.map((address) => urlOf('servers', address));
+  const withLogin = urls.find(({ username, password }) => username !== '' || password !== '');
   return {
-    servers: urls.map(withoutLogin),
-    login: logins[0] === undefined ? {} : loginOf(logins[0]),
-    isTls: urls.some((url) => url.startsWith('tls:')),
+    // Without a scheme, the user's `connect` chooses one.
+    servers: urls.map((url, index) => (hasScheme(addresses[index] ?? '') ? withoutLogin(url) : url.host)),
+    login: withLogin === undefined ? {} : loginOf(withLogin),
+    isTls: urls.some(({ protocol }) => protocol === 'tls:'),
   };
 }
 
-/**
- * Splits at commas, except those inside a password. Throws `INVALID`, without quoting anything, where a comma could be either. A
- * list is treated as text that has been split at every comma.
- */
-export function splitAddresses(field: string, given: string | readonly string[]): string[] {
+/** Splits at commas. A list is treated as text that has been split already. Throws `INVALID`. */
+export function splitAddresses(field: string, given: string | readonly string[]): readonly string[] {
   const pieces = typeof given === 'string' ? given.replace(/,\s*$/, '').split(',') : given;
-  // Each group starts at a scheme, so a password cannot span two of them.
-  const groups: string[][] = [];
-  for (const piece of pieces) {
-    if (groups.length === 0 || scheme.test(piece.trim())) groups.push([]);
-    groups.at(-1)?.push(piece);
-  }
-  return groups.flatMap((group) => addressesIn(field, group)).map(normalized);
-}
-
-function addressesIn(field: string, pieces: readonly string[]): readonly string[] {
-  const last = pieces.findLastIndex((piece) => piece.includes('@'));
-  if (last < 1) return pieces;
-  const [first = '', ...others] = pieces.slice(0, last + 1).map((piece) => piece.trim());
-  const login = loginIn(others.at(-1) ?? '') ?? '';
-  const endsAddress = (piece: string): boolean =>
-    loginIn(piece) === login ||
-    (login.includes(':') && /^[\w.-]+$|^(?:.*@)?[\w.-]+:\d{4,5}$/.test(piece.replace(scheme, '')));
-  if ([first, ...others.slice(0, -1)].every(endsAddress)) return pieces;
-  if (!isAddress(first) && !first.includes('@'))
-    return [pieces.slice(0, last + 1).join(','), ...pieces.slice(last + 1)];
-  throw invalidField(
-    field,
-    'has a comma that can separate two addresses or belong to a password; ' +
-      'write a comma in a password as %2C, and start each address with nats://',
-  );
-}
-
-/** Returns the addresses, or throws `INVALID`. */
-export function checkedAddresses(field: string, addresses: readonly string[]): readonly string[] {
-  const wrong = addresses.length === 0 ? '' : addresses.find((address) => !isAddress(address));
-  if (wrong === undefined) return addresses;
-  // If the @ is missing, what follows a colon is the password.
-  const shown = withoutLogin(wrong).replace(/:(?!\/\/|\d{1,5}$).*/s, ':…');
-  throw invalidField(field, `must be ${SERVERS_ALLOWED}, not ${quoted(shown)}`);
-}
-
-const scheme = /^[a-z]+:\/\//i;
-
-function isAddress(address: string): boolean {
-  const url = scheme.test(address) ? address : `nats://${address}`;
-  return address !== '' && /^(?:nats|tls|wss?):/i.test(url) && URL.canParse(withoutLogin(url));
-}
-
-function normalized(address: string): string {
-  return address.trim().replace(scheme, (found) => found.toLowerCase());
-}
-
-function loginIn(address: string): string | undefined {
-  return /^(?:[a-z]+:\/\/)?(.*)@/is.exec(address)?.[1];
+  if (pieces.length === 0) throw invalidField(field, `must be ${SERVERS_ALLOWED}`);
+  return pieces.map((piece, index) => {
+    if (index > 0 && piece.includes('@') && !hasScheme(piece))
+      throw invalidField(
+        field,
+        `has a comma that can separate two addresses or belong to a password; start each address with nats://, and ${ENCODING_ADVICE}`,
+      );
+    urlOf(field, piece);
+    return piece.trim();
+  });
 }
 
 /** Throws `INVALID` for a WebSocket address: Conclave itself dials only TCP. */
@@ -95,23 +58,31 @@ export function refuseWebSocket(servers: readonly string[]): void {
   );
 }
 
-/** `nats://ada:secret@host` → `nats://host`. */
-function withoutLogin(url: string): string {
-  return url.replace(/^([a-z]+:\/\/)?.*@/is, '$1');
+function urlOf(field: string, address: string): URL {
+  const text = hasScheme(address) ? address.trim() : `nats://${address.trim()}`;
+  const url = URL.canParse(text) ? new URL(text) : null;
+  // An `@` after the host shows that the start of a login was taken for the host.
+  if (
+    url === null ||
+    !protocols.includes(url.protocol) ||
+    url.hostname === '' ||
+    (url.pathname + url.search + url.hash).includes('@')
+  )
+    throw invalidField(field, `must be ${SERVERS_ALLOWED}; ${ENCODING_ADVICE}`);
+  return url;
 }
 
-/** A name without a password is a token, as in other NATS clients. */
-function loginOf(text: string): ServerUrls['login'] {
-  const at = text.indexOf(':');
-  if (at < 0) return { token: decoded(text) };
-  return { user: decoded(text.slice(0, at)), pass: decoded(text.slice(at + 1)) };
+function hasScheme(address: string): boolean {
+  return address.includes('://');
 }
 
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    // Not percent-encoded: treat the percent sign literally.
-    return text;
-  }
+function withoutLogin({ protocol, host, pathname, search }: URL): string {
+  return `${protocol}//${host}${pathname === '/' ? '' : pathname}${search}`;
+}
+
+/** A name without a password is a token, as in other NATS clients. A percent sign that starts no escape is taken literally. */
+function loginOf({ username, password }: URL): ServerUrls['login'] {
+  return password === ''
+    ? { token: unescape(username) }
+    : { user: unescape(username), pass: unescape(password) };
 }

@@ -4,13 +4,15 @@ import argparse
 import importlib
 import importlib.util
 import logging
-import os
 import sys
 
 from ._check.command import check
+from ._connection import checked_switch, variable
 from .app import App
 from .errors import ConclaveError
 from .worker import Worker
+
+_RETIRED = "CONCLAVE_AGENT_RETIRED"
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -20,19 +22,18 @@ def _parser() -> argparse.ArgumentParser:
         "To try changed code on the open tasks first, see python -m conclave check --help.",
         epilog="Credentials and TLS come from the variables that the conclave command reads, such as NATS_CREDS.",
     )
-    add, variable = parser.add_argument, os.environ.get
+    add = parser.add_argument
     add("app", metavar="MODULE:NAME", help="the app, such as orders:app")
     add("--servers", metavar="URLS", help="NATS servers, comma-separated (default: NATS_URL, or this machine)")
     add("--only-given-servers", action="store_true", default=None, help="ignore the servers that NATS advertises")
     add("--fleet", metavar="NAME", help="fleet name (default: CONCLAVE_FLEET, or default)")
     add("--id", help="agent id, unique in the fleet (default: CONCLAVE_AGENT_ID, or a new one)")
-    add("--slots", type=int, default=variable("CONCLAVE_AGENT_SLOTS", "10"), help="handlers at once (default: 10)")
+    add("--slots", type=int, default=variable("CONCLAVE_AGENT_SLOTS") or 10, help="handlers at once (default: 10)")
     add("--capability", action="append", default=[], help="a capability that tasks can require; may be repeated")
     add("--drain", type=float, default=30, metavar="SECONDS", help="time for running tasks at the end (default: 30)")
     add("--threads", type=int, help="threads that all plain functions share (default: up to 32 for each attempt)")
     add("--max-silence", type=float, default=60, metavar="SECONDS", help="time until it counts as dead (default: 60)")
-    is_retired = variable("CONCLAVE_AGENT_RETIRED") == "true"
-    add("--retired", action="store_true", default=is_retired, help="take only the tasks that need this build")
+    add("--retired", action="store_true", help="take only the tasks that need this build")
     add("--log-level", choices=["debug", "info", "warning", "error"], default="info", help="default: info")
     return parser
 
@@ -78,7 +79,7 @@ def main() -> None:
             drain=arguments.drain,
             threads=arguments.threads,
             max_silence=arguments.max_silence,
-            retired=arguments.retired,
+            retired=arguments.retired or checked_switch(variable(_RETIRED) or False, _RETIRED),
         ).run()
     except ConclaveError as error:
         sys.exit(f"{error.code}: {error}")

@@ -17,6 +17,7 @@ import nats.errors
 
 from ._addresses import addresses_in
 from ._certificates import CertificateFiles
+from ._credentials import CredentialsFile, seed_in
 from ._forks import renew_after_fork
 from ._marked import FIELD, Marked, from_text, json_of
 from ._nats_client import NatsClient
@@ -88,18 +89,23 @@ def settings_of(servers: str | Sequence[str] | None, options: Mapping[str, objec
         raise invalid(key, f"is not an option; the options are {', '.join(VARIABLES)}")
     settings: Json = {"servers": "nats://127.0.0.1:4222", "fleet": "default"}
     for key, names in VARIABLES.items():
-        if value := next(filter(None, map(os.environ.get, names)), None):
+        if value := next(filter(None, map(variable, names)), None):
             settings[key] = value
     settings |= {key: value for key, value in {**options, "servers": servers}.items() if value is not None}
     settings["servers"] = addresses_in(settings["servers"])
-    settings["only_given_servers"] = _checked_flag(settings.get("only_given_servers", False), "only_given_servers")
+    settings |= {key: checked_switch(settings.get(key, False), key) for key in ("only_given_servers", "tls_first")}
     checked_id(settings["fleet"], "fleet")
     return settings
 
 
-def _checked_flag(value: object, field: str) -> bool:
-    """Accepts the words that the command accepts in a variable."""
-    word = str(value).strip().lower()
+def variable(name: str) -> str | None:
+    """As for the command, an empty variable counts as unset, and a line end is not part of the value."""
+    return os.environ.get(name, "").rstrip("\r\n") or None
+
+
+def checked_switch(value: object, field: str) -> bool:
+    """Accepts the words that the command accepts in a variable, also in the quotes of an environment file."""
+    word = re.sub(r"""^(["'])(.*)\1$""", r"\2", str(value).strip()).strip().lower()
     if word not in ("true", "yes", "on", "1", "false", "no", "off", "0"):
         raise invalid(field, "must be true or false")
     return word in ("true", "yes", "on", "1")
@@ -111,14 +117,17 @@ def _client_for(settings: Json) -> NatsClient:
 
 def _nats_options(settings: Json) -> Json:
     names = {"user": "user", "password": "password", "token": "token", "inbox_prefix": "inbox_prefix"}
-    names |= {"creds": "user_credentials", "nkey": "nkeys_seed"}
     options = {theirs: settings[ours] for ours, theirs in names.items() if ours in settings}
     if "user" in options and "password" not in options:
         options["token"] = options.pop("user")
     for key in ("creds", "nkey", "tls_ca", "tls_cert", "tls_key"):
         if key in settings and not os.path.isfile(settings[key]):
             raise invalid(key, f"names no file: {settings[key]}")
-    is_first = settings.get("tls_first") in (True, "true")
+    if "creds" in settings:
+        options["user_credentials"] = CredentialsFile(settings["creds"])
+    if "nkey" in settings:
+        options["nkeys_seed_str"] = seed_in(settings["nkey"])
+    is_first = settings["tls_first"]
     if is_first or "tls_ca" in settings or "tls_cert" in settings:
         files = CertificateFiles(settings.get("tls_ca"), settings.get("tls_cert"), settings.get("tls_key"))
         options |= {"tls": files, "tls_handshake_first": is_first}

@@ -60,7 +60,7 @@ export function texts(value: unknown): string | null {
     : 'must be a list of strings';
 }
 
-/** Checks only for non-empty strings. The NATS client validates the addresses. */
+/** Checks only for non-empty strings. `serverUrls` validates the addresses. */
 export function addresses(value: unknown): string | null {
   const all: readonly unknown[] = Array.isArray(value) ? value : [value];
   const isText = (each: unknown): boolean => typeof each === 'string' && each.trim() !== '';

@@ -12,7 +12,7 @@ import { readLayers } from '../../../src/cli/config/layers.ts';
 import { json, readJson } from '../../../src/cli/input/json-input.ts';
 import { list, name, recordId } from '../../../src/cli/input/values.ts';
 import { ConclaveError } from '../../../src/domain/base/errors.ts';
-import { TextStreamDecoder } from '../../../src/files/decode-text.ts';
+import { chunkDecoder } from '../../../src/files/decode-text.ts';
 import { tokensFrom } from '../../../src/http/access/tokens.ts';
 import { whenOf } from '../../../src/http/schemas/moment-query.ts';
 import { parseBody, parseParameters } from '../../../src/http/schemas/request-text.ts';
@@ -56,7 +56,7 @@ describe('the configuration file', () => {
       'agent.run',
       { a: 'sh -c "echo ${CONCLAVE_TASK_ID}"' },
     ],
-    [Buffer.from('\ufefffleet: a\r\nlogLevel: INFO\r\n', 'utf16le'), 'logLevel', 'info'],
+    [Buffer.from('\ufefffleet: a\r\nlogLevel: INFO\r\n'), 'logLevel', 'info'],
   ])('%j sets %s', async (content, path, value) => {
     expect((await configured(content, { LOGIN: 'ada' })).value(path)).toEqual(value);
   });
@@ -120,18 +120,24 @@ describe('variables', () => {
   });
 });
 
-describe('a comma in a password', () => {
-  test('is read where it is unambiguous', () => {
-    expect(serverUrls('nats://ada:se,cret@a:1,nats://b')).toMatchObject({
+describe('a delimiter in a password', () => {
+  test('is written as %2C', () => {
+    expect(serverUrls('nats://ada:se%2Ccret@a:1,nats://b')).toMatchObject({
       servers: ['nats://a:1', 'nats://b'],
       login: { pass: 'se,cret' },
     });
-    expect(serverUrls('ada:x@a:1,ada:x@b:1').servers).toEqual(['a:1', 'b:1']);
   });
+
+  test.each(['ada:se,cret@a:1', 'ada:4222,b@a', 'to,ken@a', 'ada:12/b@a', 'ada:12#b@a', 'ada:12?b@a'])(
+    'nats://%s is refused',
+    (rest) => {
+      expect(() => serverUrls(`nats://${rest}`)).toThrow(expect.objectContaining({ code: 'INVALID' }));
+    },
+  );
 
   test('never puts part of it in an address or an error', () => {
     const password = fc.string({
-      unit: fc.constantFrom('Q', 'Q', '9', ',', '@', ':', '/', ' '),
+      unit: fc.constantFrom('Q', 'Q', '9', ',', '@', ':', '/', '?', '#', ' '),
       maxLength: 8,
     });
     const check = (text: string) => {
@@ -165,38 +171,40 @@ describe('flags and files', () => {
 
   test('JSON errors name cause, file and line', () => {
     const payload = (content: string | Buffer) => () => json('payload')(`@${file('p.json', content)}`);
-    expect(payload(Buffer.from('\ufeff{"a":"é"}\n', 'utf16le'))()).toEqual({ a: 'é' });
-    expect(payload(Buffer.from('{\r\n"name":"José"}', 'latin1'))).toThrow(
-      /p.json, which is not valid UTF-8 at line 2.*Latin-1/,
-    );
+    expect(payload('\ufeff{"a":"é"}\r\n')()).toEqual({ a: 'é' });
+    for (const bytes of [
+      Buffer.from('"José"', 'latin1'),
+      Buffer.from('\ufeff"a"', 'utf16le'),
+      Buffer.from('"a"', 'utf16le'),
+      Buffer.from('"a"', 'utf16le').swap16(),
+    ])
+      expect(payload(bytes)).toThrow(/p.json, .*save it as UTF-8/);
     expect(payload('{"id":1234567890123456789}')).toThrow('payload.id is the integer 1234567890123456789');
     expect(payload('{"a":1}\n{"a":2}\n')).toThrow('use --jsonl');
     const path = file('t.json', '{"tokens":[\n{},\n]}');
-    expect(() => readJson({ field: 'tokens', path, bytesMax: 99 })).toThrow(
-      /t.json, .*line 2, column 3: trailing comma/,
+    expect(() => readJson({ field: 'tokens', path, bytesMax: 99 })).toThrow(/t.json, .*line 3, column 1/);
+  });
+
+  test('an endless device is refused at the limit', () => {
+    expect(() => readJson({ field: 'tokens', path: '/dev/zero', bytesMax: 99 })).toThrow(
+      expect.objectContaining({ code: 'TOO_LARGE' }),
     );
   });
 
-  test('text is decoded alike in every encoding, wherever the chunks end', () => {
+  test('text is decoded alike with every line end, wherever the chunks end', () => {
     const text = fc
       .string({ unit: fc.constantFrom('a', 'é', '😀', '\ufffd', '\n') })
       .map((rest) => `{${rest}`);
     const form = fc.record({
       mark: fc.constantFrom('', '\ufeff'),
       end: fc.constantFrom('\n', '\r\n', '\r'),
-      kind: fc.nat(2),
     });
-    const check = (
-      clean: string,
-      { mark, end, kind }: { mark: string; end: string; kind: number },
-      size: number,
-    ) => {
-      const bytes = Buffer.from(mark + clean.replaceAll('\n', end), kind === 0 ? 'utf8' : 'utf16le');
-      if (kind === 2) bytes.swap16();
-      const decoder = new TextStreamDecoder();
+    const check = (clean: string, { mark, end }: { mark: string; end: string }, size: number) => {
+      const bytes = Buffer.from(mark + clean.replaceAll('\n', end));
+      const decode = chunkDecoder();
       let read = '';
-      for (let at = 0; at < bytes.length; at += size) read += decoder.write(bytes.subarray(at, at + size));
-      expect(read + decoder.write(new Uint8Array(0), true)).toBe(clean);
+      for (let at = 0; at < bytes.length; at += size) read += decode(bytes.subarray(at, at + size), false);
+      expect(read + decode(new Uint8Array(0), true)).toBe(clean);
     };
     fc.assert(fc.property(text, form, fc.integer({ min: 1, max: 9 }), check));
   });
@@ -232,8 +240,8 @@ describe('HTTP', () => {
 
   test.each([
     ['{"payload":{"id":1234567890123456789}}', 'payload.id is the integer'],
-    ['{"type":"a",}', 'body is not valid JSON: line 1, column 12: trailing comma'],
-    ['['.repeat(1e6), 'the limit is 32 levels'],
+    ['{"type":"a",}', 'body is not valid JSON: line 1, column 13'],
+    ['['.repeat(4e5), 'the limit is 32 levels'],
   ])('parses request body %#', (body, message) => {
     expect(() => parseBody(Buffer.from(body))).toThrow(message);
   });
