@@ -56,6 +56,8 @@ export interface BusRequest extends Outgoing {
   readonly onLateReply?: (reply: Extract<RequestOutcome, { readonly kind: 'reply' }>) => void;
   /** A permission violation ends it at once, as a `timeout` with `why`. For a sender that does not then try again. Default false. */
   readonly endsIfForbidden?: boolean;
+  /** The sender can do without the permission, so a violation is not logged. Default false. */
+  readonly mayBeForbidden?: boolean;
   /** The request may bypass the broker if this process leads and is its receiver (`src/runtime/messaging/local-bus.ts`). Default false. */
   readonly mayStayLocal?: boolean;
 }
@@ -349,7 +351,7 @@ export interface LedgerConnection {
   readBounds(done: (outcome: BoundsOutcome) => void): void;
   /**
    * Describes the configuration and the replicas of the fleet's streams. It asks about the value stream only if the
-   * fleet has one, because older roles may not. Absent if the broker's streams have no configuration that an operator can change.
+   * fleet has one, because a role may lack that permission. Absent if the broker's streams have no configuration that an operator can change.
    */
   inspectStreams?(hasValueStream: boolean, done: (inspection: StreamInspection) => void): void;
   /**

@@ -15,6 +15,7 @@ import { Rejections } from './messaging/rejections.ts';
 import { Roster } from './heartbeats/roster.ts';
 import { openDiscovery } from './agent/discovery.ts';
 import type { Condition, Standing } from './agent/membership/heartbeat.ts';
+import { belowFloor } from './agent/membership/format-floor.ts';
 import { RestoreWatch } from './agent/membership/restore-watch.ts';
 import { LeaderWork } from './agent/leader-work.ts';
 import { Worker } from './agent/worker.ts';
@@ -29,6 +30,7 @@ interface Shared extends NodeOptions, Ports, AgentDependencies {
   readonly inspector: Inspector;
   /** Called with the term of a message from a current or former leader, and an entry that this leader had committed. */
   readonly onTerm: (term: number, sequence?: number) => void;
+  readonly onBelowFloor: (format: number) => void;
 }
 
 const RESTORED = 'the ledger lacks entries that this agent has seen: it was restored from an older backup';
@@ -95,6 +97,7 @@ export class FleetNode {
       ...dependencies,
       inspector,
       onTerm: (term, sequence) => this.#restoreWatch.saw(term, sequence),
+      onBelowFloor: (format) => this.leave(belowFloor(options.subjects.fleet, format)),
     };
     this.#shared = shared;
     const presumedMs = (): number => this.worker.heartbeatTimer.directedMs;

@@ -5,7 +5,7 @@ import { electionMachine as election } from '../../actors/election.ts';
 import { memberMachine as member } from '../../actors/member.ts';
 import { proposalMachine as proposal } from '../../actors/proposal.ts';
 import { taskMachine as task } from '../../actors/task.ts';
-import type { UncheckedJson } from '../compat/types.ts';
+import type { UncheckedJson } from '../lib/unchecked-json.ts';
 
 /**
  * An XState machine, deliberately untyped. Importing XState's declarations would break programs that use

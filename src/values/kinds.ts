@@ -2,7 +2,7 @@
  * The kinds of value that JSON lacks. The serializer, the deserializer, stored errors, `conclave/ai` and the type `Exact` follow from this
  * table. The first row that recognises a value applies. The name of a row is stored in its marks, and never changes.
  */
-import { fieldNameOf } from '../compat/values.ts';
+import { fieldNameOf } from '../wire/encoding/instances.ts';
 import { formatFor } from '../domain/base/format-table.ts';
 import { hasLoneSurrogate, wellFormed } from '../lib/cut-text.ts';
 import type { ClassNames, KindGroup, KindRules } from './kind.ts';

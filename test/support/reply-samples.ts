@@ -1,4 +1,5 @@
 /** A valid reply for each request, and a valid event of each kind that clients wait for. The fuzzer mutates them. */
+import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { apiSubjects, type ApiSubject } from '../../src/wire/operations.ts';
 import { blocksByHeading, textOf } from './docs.ts';
 
@@ -10,7 +11,15 @@ export const soundAnswers: Readonly<Record<ApiSubject, unknown>> = Object.fromEn
 ) as Record<ApiSubject, unknown>;
 
 export const soundReplies = {
-  join: { term: 1, heartbeatIntervalMs: 1_000, ledgerAt: 1 },
+  join: {
+    term: 1,
+    incarnation: 'leader',
+    fencingToken: 1,
+    terms: [],
+    format: FORMAT_LATEST,
+    heartbeatIntervalMs: 1_000,
+    ledgerAt: 1,
+  },
   report: { term: 1, answers: ['recorded'] },
   ballot: { term: 1 },
   inbox: { incarnation: 'i', isLeading: true, term: 1, sequence: 1 },

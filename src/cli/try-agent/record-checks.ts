@@ -1,6 +1,5 @@
 /** Checks of what the console and a repair read: an attempt's progress, and the records of steps and waits. */
 import { isDeepStrictEqual } from 'node:util';
-import { FORMAT_LATEST } from '../../domain/base/format-table.ts';
 import type { Assignment } from '../../wire/messages/work.ts';
 import type { Check } from './check.ts';
 import { Broken, type Trial } from './trial.ts';
@@ -78,7 +77,7 @@ async function runFlow(
   const at = Date.now();
   const durable = { at, now: at, open: [], shown: page.messages.at(-1)?.number ?? 0, ...page };
   const given = { ...trial.assignment('flow', null), durable };
-  await trial.send({ assign: [given], at, format: FORMAT_LATEST });
+  await trial.send({ assign: [given], at });
   const { value: outcome } = await trial.outcome(given);
   if (outcome.kind !== 'suspended' && outcome.kind !== 'completed')
     throw new Broken(`it reported ${JSON.stringify(outcome)}`);

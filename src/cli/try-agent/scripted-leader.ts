@@ -3,6 +3,8 @@
  * indistinguishable from a real leader.
  */
 import type { Problem } from '../../domain/base/errors.ts';
+import { FORMAT_LATEST } from '../../domain/base/format-table.ts';
+import { defaultSettings } from '../../domain/settings/settings.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
 import type { NatsBus } from '../../nats/bus/bus.ts';
 import type { Incoming, RequestOutcome, Subscription } from '../../ports.ts';
@@ -66,6 +68,13 @@ export type TriedOutcome = { readonly kind: 'reply'; readonly reply: InboxReply 
 
 export const LEADER_TERM = 7;
 const position = { term: LEADER_TERM, sequence: 1 };
+/** What a leader says about its term, in its directives and in its reply to a join. */
+const ownTerm = {
+  incarnation: 'scripted-leader',
+  term: LEADER_TERM,
+  fencingToken: LEADER_TERM,
+  terms: [{ term: LEADER_TERM, sequence: LEADER_TERM, startedAt: 0 }],
+};
 const DIRECTIVES_MS = 1_000;
 
 const joinValidator = validatorFor(JoinSchema) as MessageValidator<JoinMessage>;
@@ -270,12 +279,12 @@ export class ScriptedLeader {
   /** Publishes the directives that a leader repeats throughout its term. */
   #say(): DirectivesMessage {
     const orders: DirectivesMessage = {
-      incarnation: 'scripted-leader',
-      term: LEADER_TERM,
+      ...ownTerm,
       heartbeatIntervalMs: this.#intervalMs,
       repeatMs: DIRECTIVES_MS,
       standbys: [],
       hasRoom: false,
+      entryBytesMax: defaultSettings.entryBytesMax,
       ledgerAt: Date.now(),
     };
     const subject = this.#subjects.agent('orders', 'leader' as AgentId);
@@ -331,7 +340,9 @@ function withResult(report: SentReport, format: Format): SentReport {
 function friendly(intervalMs: () => number): Manner {
   const term = LEADER_TERM;
   return {
-    join: () => ({ value: { term, heartbeatIntervalMs: intervalMs(), ledgerAt: Date.now() } }),
+    join: () => ({
+      value: { ...ownTerm, format: FORMAT_LATEST, heartbeatIntervalMs: intervalMs(), ledgerAt: Date.now() },
+    }),
     report: ({ reports }) => ({ value: { term, answers: reports.map(() => 'recorded') } }),
     ballot: () => ({ value: { term } }),
     fetch: () => null,

@@ -2,6 +2,7 @@
  * The context of a check: the agent's process, the scripted leader, and helpers that wait for the agent. A process is reused
  * until a check fails or needs a new one.
  */
+import { FORMAT_LATEST } from '../../domain/base/format-table.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
 import type { NatsBus } from '../../nats/bus/bus.ts';
 import type { InboxMessage, WorkMessage } from '../../wire/messages/work.ts';
@@ -170,7 +171,8 @@ export class Trial {
   work(work: Partial<WorkMessage>): WorkMessage {
     const to = this.join.incarnation;
     const nothing = { assign: [], abort: [], vote: [], isUnknown: false };
-    return { kind: 'work', term: LEADER_TERM, to, ...nothing, ...work };
+    const withAssignments = work.assign && { at: Date.now(), format: FORMAT_LATEST };
+    return { kind: 'work', term: LEADER_TERM, to, ...nothing, ...withAssignments, ...work };
   }
 
   probe(): InboxMessage {

@@ -144,7 +144,7 @@ export class NatsLedgerConnection implements LedgerConnection {
       this.#isAccountHidden ||= isOfAccount;
       const isOfValues = subject.endsWith(`.${subjects.valueStream}`);
       this.#areValuesForbidden ||= isOfValues;
-      // Roles of earlier releases lack this stream. A page of the console should not wait for a timeout to learn that.
+      // A role may lack this optional stream. A page of the console should not wait for a timeout to learn that.
       if (isOfValues) this.#mux.endRefused(subject, valuesForbidden(subject, subjects.valueStream));
       // A forbidden append is reported by the writer.
       return isOfAccount || isOfValues || subject === this.#subject ? 'handled' : options.refused(refusal);

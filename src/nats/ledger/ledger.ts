@@ -361,7 +361,7 @@ export class NatsLedger implements Ledger {
     return setUp(false);
   }
 
-  /** Why no ledger may be created now, or null. Roles of release 0.1.0 may not ask, so their agents go ahead. */
+  /** Why no ledger may be created now, or null. An agent whose role may not ask goes ahead. */
   async #findObjection(): Promise<string | null> {
     const { address, bus, clock } = this.#options;
     const hold = await findHold(bus, { ...address, isForced: false });

@@ -36,8 +36,8 @@ export interface StreamPlacement {
 export type StreamConfig = Readonly<Record<string, unknown>>;
 
 /**
- * The `max_msg_size` of a copy that was restored with `--supersede`. It limits nothing, but releases before 0.9.0 refuse to open such a
- * ledger. Their agents would announce the server's time of creation, and give up the copy just as others give up the original.
+ * The `max_msg_size` of a copy that was restored with `--supersede`. It limits nothing. It keeps a release that does not know
+ * superseding copies from opening the ledger: its agents would give up the copy just as others give up the original.
  */
 export const SUPERSEDING_MESSAGE_BYTES = 2 ** 31 - 1;
 

@@ -4,6 +4,7 @@
  */
 import { doubledMs } from '../../lib/backoff.ts';
 import type { Candidate, ElectionCause } from '../../domain/base/events.ts';
+import { FORMAT_FLOOR } from '../../domain/base/format-table.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
 import { outranks, ranked } from '../../domain/leadership/score.ts';
 import { presentMember, type FleetState } from '../../domain/base/state.ts';
@@ -47,7 +48,7 @@ export class Candidacy {
   mayCampaign(isLeaderAlive: boolean): boolean {
     const { clock, id, incarnation, state } = this.#options;
     if (clock.now() < this.#nextClaimAt || !this.#knowsTheTime()) return false;
-    if (state().removed.has(incarnation)) return false;
+    if (state().removed.has(incarnation) || this.#isOldFleetLive()) return false;
     // A non-member or draining agent may campaign only while there is no leader (ledger rule 1 in docs/internals/design.md).
     return !isLeaderAlive || (this.#isMember() && state().members.get(id)?.status === 'alive');
   }
@@ -119,6 +120,17 @@ export class Candidacy {
     const lacks = (agent: AgentId): boolean =>
       agent === id ? lacksDirectory() : roster.get(agent)?.lacksDirectory === true;
     return Number(lacks(a)) - Number(lacks(b));
+  }
+
+  /**
+   * A term of this process raises an old ledger's format, which stops every standby that cannot read it. So it leaves the election to
+   * those, and to the fleet that has admitted it.
+   */
+  #isOldFleetLive(): boolean {
+    const { roster, state } = this.#options;
+    if (state().format >= FORMAT_FLOOR) return false;
+    const isOld = ({ id }: Candidate): boolean => (roster.get(id)?.format ?? FORMAT_FLOOR) < FORMAT_FLOOR;
+    return this.#isMember() || roster.candidates().some(isOld);
   }
 
   #isMember(): boolean {

@@ -3,7 +3,7 @@
  * members and their heartbeats and never stored in the ledger. They are repeated periodically, so an agent that misses them gets
  * the next ones, and their absence shows that there is no leader.
  */
-import { FORMAT_BASE } from '../../domain/base/format-table.ts';
+import { FORMAT_UNKNOWN } from '../../domain/base/format-table.ts';
 import type { AgentId, Incarnation } from '../../domain/base/ids.ts';
 import { intervalFor } from '../../domain/settings/pace.ts';
 import {
@@ -160,7 +160,7 @@ export class Directives {
     )
       return null;
     // An agent that cannot read the ledger would exit as soon as it followed it.
-    if ((heartbeat?.format ?? FORMAT_BASE) < state.format) return null;
+    if ((heartbeat?.format ?? FORMAT_UNKNOWN) < state.format) return null;
     return {
       id,
       priority: profile.priority,

@@ -14,7 +14,7 @@ export function announcedMaxPayload(roster: {
 }
 
 /** Why an agent on a server with this `max_payload` must not follow the leader's ledger; null if it may. */
-export function whyCannotFollow({ entryBytesMax = 0 }: DirectivesMessage, maxPayload: number): string | null {
+export function whyCannotFollow({ entryBytesMax }: DirectivesMessage, maxPayload: number): string | null {
   // An entry that is nearly full may take one more message.
   const needed = 2 * entryBytesMax;
   if (needed <= maxPayload) return null;

@@ -16,8 +16,6 @@ import { Timeout } from '../messaging/timeout.ts';
 
 interface OpenEntry {
   readonly at: number;
-  /** The fleet's format before its first event. */
-  readonly format: number;
   readonly events: LedgerEvent[];
   inputBytes: number;
   readonly waiters: (() => void)[];
@@ -163,7 +161,7 @@ export class Committer {
     assert(!this.#isFinished, 'nothing follows the last entry of a term');
     const { replica, author, ledgerNow } = this.#options;
     const at = Math.max(replica.state.at, ledgerNow());
-    const entry: OpenEntry = { at, format: replica.state.format, events: [], inputBytes: 0, waiters: [] };
+    const entry: OpenEntry = { at, events: [], inputBytes: 0, waiters: [] };
     this.#queue.push(entry);
     beginEntry(replica.state, { sequence: this.#sequence + this.#queue.length - 1, term: author.term, at });
     this.poke();
@@ -187,7 +185,7 @@ export class Committer {
       previous: replica.lastHash,
       events: next.events,
     };
-    const data = encodeEntry(entry, next.format);
+    const data = encodeEntry(entry);
     const sentAt = clock.now();
     appender.write(data, this.#sequence, (outcome) => {
       if (this.#isStopped) return;

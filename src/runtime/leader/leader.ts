@@ -313,7 +313,7 @@ export class Leader {
     this.committer.afterCommit(() => this.workHealth.reportUnfinished(kind, task, reason));
   };
 
-  /** Each poll of the ledger's stream reads its mark again, so a restore that an older member holds up is recorded later. */
+  /** Each poll of the ledger's stream reads its mark again, so a mark that appears during a term is recorded too. */
   #recordRestore(): void {
     const mark = this.options.ledger.broker?.restore;
     if (mark !== undefined)

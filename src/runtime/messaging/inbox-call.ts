@@ -4,9 +4,8 @@
  * `noResponders` reveals a death at once, but a wildcard subscriber keeps the broker from sending it. So if no reply comes soon,
  * the broker is asked who subscribes to the inbox, and an absent agent is reported as `noResponders` too.
  */
-import { inboxReplyHeaders } from '../../compat/wire.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
-import type { BusRequest, RequestOutcome } from '../../ports.ts';
+import type { BusRequest, Headers, RequestOutcome } from '../../ports.ts';
 import { contentTypes, type Format } from '../../wire/encoding/codec.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
 import { InboxReplySchema, type InboxReply } from '../../wire/messages/work.ts';
@@ -25,6 +24,11 @@ export interface InboxCaller extends Dependencies {
 export const RESEND_MS = 500;
 /** A live agent that is not busy replies within this time. */
 const DOUBT_MS = 125;
+/**
+ * The headers by which a reply is decoded: none, so that its first byte decides. nats-py copies the headers of a request to its reply,
+ * which declares JSON for an agent that answers in MessagePack.
+ */
+const inboxReplyHeaders: Headers = {};
 const validator = validatorFor(InboxReplySchema);
 
 export function askInbox(

@@ -59,7 +59,7 @@ export class AgentOutput {
   readonly #running = new Map<string, AttemptBuffer>();
   /** In order of expiry. */
   readonly #ended = new Map<string, { readonly buffer: AttemptBuffer; readonly until: number }>();
-  /** The counts of expired buffers, so that a reader learns of its gap even if the ledger is in format 2. */
+  /** The counts of expired buffers, so that a reader learns of its gap even if the ledger has no record of the attempt's output. */
   readonly #counts = new Map<string, number>();
   readonly #unpublished = new Set<AttemptBuffer>();
   readonly #withheld = new Withheld();

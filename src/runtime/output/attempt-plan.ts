@@ -41,7 +41,7 @@ export function planOf(facts: OutputFacts, attempt: number, stored?: StoredAttem
   const agent = known?.agent ?? record?.agent ?? null;
   const end = known === undefined ? 'forgotten' : known.end;
   const isLatest = attempt === facts.attempt;
-  // Only format 3 records output, and only there does an attempt have a token of its own.
+  // A stored attempt without a token of its own has no record of its output either.
   const isRecorded = known !== undefined && (known.attemptToken ?? 0) > known.fencingToken;
   const isReported = end === 'completed' || end === 'failed' || end === 'suspended';
   const isSilent = isRecorded && isReported && record === undefined;

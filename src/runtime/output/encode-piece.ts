@@ -54,7 +54,7 @@ export function withStep(line: EncodedPiece, step: string, stepTry: object | und
   return { ...line, members: `${line.members},"step":${json}`, bytes: line.bytes + Buffer.byteLength(json) };
 }
 
-/** Announces that a try's pieces are withdrawn. It is a log line, so that a reader of release 0.3.0 accepts it. */
+/** Announces that a try's pieces are withdrawn. It is a log line, so that a reader that ignores `withdraws` still shows it. */
 export function encodeWithdrawal(withdrawal: Withdrawal): EncodedPiece {
   const text = `a step is tried again, and writes again what it wrote from piece ${withdrawal.try} on`;
   const { members, bytes } = logPiece(text, null);

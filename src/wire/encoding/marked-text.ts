@@ -1,6 +1,6 @@
 /**
  * JSON text with marks, which say where the value is more than JSON (`src/values/exact.ts`). The marks follow the JSON as white space, two
- * bits in each character. Every JSON parser skips them, so HTTP, other languages and earlier releases see the plain JSON. And whatever
+ * bits in each character. Every JSON parser skips them, so HTTP and other languages see the plain JSON. And whatever
  * stores or moves the text, such as an upload, a cold task or a retry, keeps the marks with it and counts them towards its size.
  *
  * Type marks are those of the Python package, which reads a value by its annotation. They end differently, so the SDK of every release takes

@@ -3,7 +3,7 @@
  * plain data, identical in JSON and MessagePack: null, booleans, finite numbers, strings, arrays, and objects with string keys.
  * `docs/reference/values.md` lists the conversions.
  */
-import { convertInstance, fieldNameOf } from '../../compat/values.ts';
+import { convertInstance, fieldNameOf } from './instances.ts';
 import { hasLoneSurrogate, truncated, wellFormed } from '../../lib/cut-text.ts';
 import { ConclaveError, invalidFields, PROBLEMS_MAX, type FieldProblem } from '../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';

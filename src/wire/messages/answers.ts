@@ -15,15 +15,17 @@ export const ProblemSchema = Type.Object({
 
 export const JoinReplySchema = Type.Object({
   term: Count,
-  /** The leader's incarnation, and the sequence of its term's first entry. A leader before 0.6.0 omits both. */
-  incarnation: Type.Optional(Id),
-  fencingToken: Type.Optional(Count),
-  /** All that the leader keeps. A leader before 0.7.0 omits them. */
-  terms: Type.Optional(TermStarts),
+  /** The leader's incarnation, and the sequence of its term's first entry. */
+  incarnation: Id,
+  fencingToken: Count,
+  /** All that the leader keeps. */
+  terms: TermStarts,
   heartbeatIntervalMs: Type.Integer({ minimum: 1, maximum: 3_600_000 }),
   /** Ledger time of the leader. */
   ledgerAt: Type.Number({ minimum: 0 }),
-  /** The ledger has stored the failure hooks that the agent announced. */
+  /** The fleet's ledger format. A leader of 0.9.0 omits it. */
+  format: Type.Optional(Count),
+  /** The ledger has stored the failure hooks that the agent announced. An agent of 0.9.0 repeats its join until then. */
   hasFailureHooks: Type.Optional(Type.Boolean()),
   /** Likewise, its sources. */
   hasSources: Type.Optional(Type.Boolean()),

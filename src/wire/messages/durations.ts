@@ -1,6 +1,6 @@
 /**
  * Normalizes computed durations, such as `deadline - Date.now()` or `base * 1.5`: fractions are rounded, and a delay that has passed
- * means none. The leader does this for every client. The SDK does it too, because a 0.2.0 leader accepts only positive integers.
+ * means none. The leader does this for every client. The SDK does it too, before it validates a task or a vote itself.
  */
 import { isRecord } from '../../domain/base/fields.ts';
 import { mapTaskOptions } from '../../domain/tasks/option-fields.ts';

@@ -4,7 +4,7 @@ import { SLOTLESS_MAX } from '../../domain/base/actor-tasks.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { HELD_TYPES_MAX } from '../../domain/capacity/holding.ts';
-import { FORMAT_BASE } from '../../domain/base/format-table.ts';
+import { FORMAT_UNKNOWN } from '../../domain/base/format-table.ts';
 import { ALLOWED_SILENCE_MS_MAX } from '../../domain/members/failure-detector.ts';
 import { HEARTBEAT_MS_MAX } from '../../domain/settings/pace.ts';
 import {
@@ -46,7 +46,6 @@ const RunningSchema = Closed({
 
 /** Names of running steps per attempt. */
 export const STEP_NAMES_MAX = 10;
-/** Not part of `running`, where a 0.3.0 leader would reject it. */
 const RunningStepsSchema = Type.Object({
   ...ofAttempt,
   names: Type.Array(Text(NAME_LENGTH_MAX), { maxItems: STEP_NAMES_MAX }),
@@ -67,7 +66,7 @@ export const heartbeatDefaults = {
   isStandby: false,
   ledgerAt: null,
   term: 0,
-  format: FORMAT_BASE,
+  format: FORMAT_UNKNOWN,
 } as const;
 const WorkProblemSchema = Type.Object({
   cause: Text(64),
@@ -107,9 +106,9 @@ export const HeartbeatSchema = Type.Object({
   /** The agent's estimate of ledger time, or null if it has only its wall clock. */
   ledgerAt: Type.Optional(Type.Union([Type.Number(), Type.Null()], { default: heartbeatDefaults.ledgerAt })),
   term: Type.Optional(Type.Integer({ minimum: 0, default: heartbeatDefaults.term })),
-  /** The highest ledger format that the agent can read and allows. */
-  format: Type.Optional(Type.Integer({ minimum: FORMAT_BASE, default: heartbeatDefaults.format })),
-  /** What it can receive beyond release 0.2.0: see `agent-features.ts`. Unknown features are ignored. Default: none. */
+  /** The highest ledger format that the agent can read and allows. Only that of an electable agent counts. */
+  format: Type.Optional(Type.Integer({ minimum: FORMAT_UNKNOWN, default: heartbeatDefaults.format })),
+  /** What it can receive beyond plain tasks and votes: see `agent-features.ts`. Unknown features are ignored. Default: none. */
   features: Type.Optional(Type.Array(Text(32), { maxItems: 32 })),
   /** The proposals for which its vote function is running. The leader names those that are closed in `closedVotes`. */
   voting: Type.Optional(Type.Array(Id, { maxItems: VOTING_LISTED_MAX })),
@@ -209,10 +208,10 @@ export type Heartbeat = HeartbeatMessage & Required<Pick<HeartbeatMessage, keyof
 export const DirectivesSchema = Type.Object({
   incarnation: Id,
   term: Count,
-  /** The sequence of the term's first entry. A leader before 0.6.0 omits it. */
-  fencingToken: Type.Optional(Count),
-  /** This term and the one before. A leader before 0.7.0 omits them. */
-  terms: Type.Optional(TermStarts),
+  /** The sequence of the term's first entry. */
+  fencingToken: Count,
+  /** This term and the one before. */
+  terms: TermStarts,
   /** The heartbeat interval that agents must use. */
   heartbeatIntervalMs: Ms(3_600_000),
   /** The interval between directives, which is the leader's own heartbeat interval. */
@@ -222,7 +221,7 @@ export const DirectivesSchema = Type.Object({
   /** There are free standby places, so any electable agent may follow the ledger. */
   hasRoom: Type.Boolean(),
   /** The leader's setting. Following its ledger needs a `max_payload` of twice this size. */
-  entryBytesMax: Type.Optional(Count),
+  entryBytesMax: Count,
   /** With `leadNearLedger`: the setbacks in a row (`src/domain/leadership/preemption.ts`), for the next leader. Default 0. */
   setbacks: Type.Optional(Count),
   /** Current ledger time, so that the next leader knows it. */

@@ -42,9 +42,7 @@ const CallStepSchema = Closed({
 
 export const HistoryEntrySchema = Closed({
   number: Count('counts from 1 within the instance'),
-  call: Type.Optional(
-    Count("only of an actor's call, from ledger format 6: its number, as `retry` takes it"),
-  ),
+  call: Type.Optional(Count("only of an actor's call: its number, as `retry` takes it")),
   at: Time('when the event was stored, or the timer was due'),
   kind: words(moveKinds, '`actor`: the end of an actor, or an event or snapshot from one'),
   type: Text('type of the event, or the label of a timer'),
@@ -56,9 +54,7 @@ export const HistoryEntrySchema = Closed({
   from: Texts('leaf states before it, as dotted paths'),
   to: Texts('leaf states after it'),
   isIgnored: Flag('no transition took it'),
-  sender: Type.Optional(
-    Text("only of an actor's call, from ledger format 7: id of the other task that sent it"),
-  ),
+  sender: Type.Optional(Text("only of an actor's call: id of the other task that sent it")),
   caller: Type.Optional(Type.Unknown(described("the call's `as`, if its actor has `keepCaller`"))),
   steps: Type.Optional(Type.Array(CallStepSchema, described("the call's steps, without their results"))),
   hasMoreSteps: Type.Optional(Flag('present if some of its steps were not kept')),

@@ -126,7 +126,7 @@ export interface ReadableState {
   readonly version: number;
   readonly snapshot: { readonly value: unknown; readonly context: unknown };
   readonly timers: readonly { readonly label: string; readonly at: number }[];
-  /** May be absent if there are none, and always is if release 0.3.0 stored it. */
+  /** May be absent if there are none, or if the stored state has no record of them. */
   readonly tags?: readonly string[];
   /** The latest ones, oldest first. */
   readonly dropped?: readonly DroppedEvent[];

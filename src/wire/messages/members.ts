@@ -12,7 +12,7 @@ export const ProfileSchema = Closed({
   electable: Type.Boolean(),
   labels: Type.Record(TypeName, Text(255), closed),
   handles: Type.Array(Type.Union([TypeName, Type.Literal('*')]), { maxItems: 256 }),
-  /** It gets only the tasks that need its code. Only the first join of a process sets this. Format 7. */
+  /** It gets only the tasks that need its code. Only the first join of a process sets this. */
   retired: Type.Optional(Type.Literal(true)),
   /** Encoding of the messages sent to its inbox. Default `json`. */
   encoding: Type.Optional(Type.Enum([...encodings])),

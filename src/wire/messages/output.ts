@@ -59,11 +59,11 @@ export const BacklogReplySchema = Type.Object({
 });
 export type BacklogReply = Static<typeof BacklogReplySchema>;
 
-/** In the reports of an attempt that has written. A 0.2.0 leader rejects it. */
+/** In the reports of an attempt that has written. */
 export const ReportedOutputSchema = Closed({
   /** Number of pieces written so far. In a `saved` report, up to the last one that a later attempt does not write again. */
   pieces: Count,
-  /** The tries among those pieces that are not saved. Stored from format 4; a 0.3.0 leader rejects it. */
+  /** The tries among those pieces that are not saved. */
   unsaved: Type.Optional(Type.Array(number, { minItems: 1, maxItems: UNSAVED_TRIES_MAX })),
   /** The end of the log. Stored only from a `failed` report. */
   log: Type.Optional(Text(LOG_TAIL_BYTES)),
@@ -76,7 +76,7 @@ export const ChunkTextSchema = Type.Array(
   Type.Union([Type.Object({ ...ofPiece, values: Type.Array(Type.Unknown()) }), pieces.items]),
 );
 
-/** A report that stores pieces: see `OutputChunk`. It is never refused. Only if the fleet can reach format 4. */
+/** A report that stores pieces: see `OutputChunk`. It is never refused. */
 export const ChunkReportSchema = Closed({
   kind: Type.Literal('wrote'),
   ...ofAttempt,

@@ -2,7 +2,7 @@
 import { taskStatuses } from '../../domain/base/statuses.ts';
 import { EVERY_MS_MIN, RECENT_MAX, skipCauses } from '../../domain/schedules/schedule.ts';
 import { key, LONGEST_MS, page, reason, TypeName } from './fields.ts';
-import { TaskSchema, SubmittedTaskSchema } from './submit.ts';
+import { SentTaskSchema, SubmittedTaskSchema, TaskSchema } from './submit.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import {
   Closed,
@@ -131,7 +131,7 @@ export const ScheduleViewSchema = Closed({
   ),
   warning: Type.Optional(Text('why its time zone may not be the intended one')),
   /** Only if the schedule was requested by name. */
-  task: Type.Optional(TaskSchema),
+  task: Type.Optional(SentTaskSchema),
   /** Only with `task`, if its payload is large. */
   payloadPreview: Type.Optional(PreviewSchema),
   payloadMarks: Type.Optional(

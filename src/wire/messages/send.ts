@@ -49,7 +49,7 @@ const messageFields = {
 /** The sender will wait for the snapshot. The reply does not have it, since a user who may send need not be allowed to read. */
 const isFollowed = Type.Optional(Type.Literal(true));
 
-/** Makes the message a request. Format 5. */
+/** Makes the message a request. */
 const ticket = Type.Optional(Ticket);
 /** The tickets of earlier requests whose answers the sender has, so that the fleet need not keep them. */
 const delivered = Type.Optional(Type.Array(Ticket, { maxItems: SENDS_MAX }));
@@ -65,7 +65,7 @@ const idempotencyKey = Type.Optional(
 
 /** The attachments of a message that none of the shared groups of fields has. `marks` arrive as `eventMarks` or `values`. */
 const attachmentFields = {
-  /** The JSON text of an object, which the method of an actor gets as `caller`. Format 6. */
+  /** The JSON text of an object, which the method of an actor gets as `caller`. */
   as: Type.Optional(Type.String()),
 } satisfies Record<
   Exclude<keyof Attachments, 'marks' | 'routed' | keyof typeof messageFields | keyof typeof reminderFields>,
@@ -109,7 +109,7 @@ export const SendOneSchema = Closed({
   ticket,
   ...attachmentFields,
   delivered,
-  /** Makes the message a request, and holds the reply for up to this long, until it can include the answer. Format 5. */
+  /** Makes the message a request, and holds the reply for up to this long, until it can include the answer. */
   answerWaitMs: Type.Optional(Type.Integer({ minimum: 0, maximum: 60_000 })),
 });
 
@@ -165,7 +165,7 @@ const SavedViewSchema = Closed({
     }),
   ),
   startedAt: Type.Optional(
-    Time('when the step or wait began; absent, like the next fields, for a wait before ledger format 4'),
+    Time('when the step or wait began; absent, like the next fields, if the ledger has not recorded it'),
   ),
   endedAt: Type.Optional(Nullable(Type.Number(), 'when it ended; null while it is open')),
   tries: Type.Optional(Count('tries of a step that have ended')),

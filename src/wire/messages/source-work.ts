@@ -1,4 +1,4 @@
-/** Schemas of what the leader and an agent tell each other about a source. Format 7. */
+/** Schemas of what the leader and an agent tell each other about a source. */
 import { PROBLEM_TEXT_MAX } from '../../domain/base/work-problems.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
@@ -7,7 +7,6 @@ import { Count, Elapsed, ofAttempt, Text } from './fields.ts';
 const CountOrNull = Type.Union([Count, Type.Null()]);
 const TextOrNull = Type.Union([Type.String(), Type.Null()]);
 
-/** Format 8, and `group` format 9. */
 const identityFields = {
   origin: Type.Optional(Closed({ stream: Text(255), created: Text(64) })),
   lastRead: Type.Optional(Closed({ sequence: Count, time: Type.Number(), nanos: Count })),
@@ -27,7 +26,7 @@ export const AssignedSourceSchema = Type.Object({
       ...identityFields,
       /** The version that had taken over, and whose agents have left. */
       departedVersion: Type.Optional(Count),
-      /** The subjects of that version, if it may return. This attempt's commits then have `skipsAdded`. Format 9. */
+      /** The subjects of that version, if it may return. This attempt's commits then have `skipsAdded`. */
       awaitedSubjects: Type.Optional(Type.Array(Type.String())),
     }),
   ),

@@ -1,35 +1,40 @@
 /** Schemas of the submit request. */
 import { Type, type Static } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
-import { idempotencyKey, key, LONGEST_MS, Ms, Name, Text, PersonName, TypeName } from './fields.ts';
-import { panel, people } from './votes.ts';
+import { idempotencyKey, key, LONGEST_MS, Ms, Name, Text, TypeName } from './fields.ts';
+import { panel, people, ProposeSchema } from './votes.ts';
 import { optionSchemas } from './task-options.ts';
 import { typeMarks, UploadId } from './values.ts';
 
+const approvalFields = {
+  type: Type.Optional(TypeName),
+  description: Type.Optional(Text(4_096)),
+  timeoutMs: Type.Optional(Ms(LONGEST_MS)),
+  ...people,
+  ...panel,
+};
+
+/** A task as users give it. */
 export const TaskSchema = Closed({
   type: TypeName,
   payload: Type.Optional(Type.Unknown()),
   ...optionSchemas,
-  approval: Type.Optional(
-    Closed({
-      type: Type.Optional(TypeName),
-      description: Type.Optional(Text(4_096)),
-      quorum: Type.Optional(Type.Number({ exclusiveMinimum: 0, maximum: 1 })),
-      timeoutMs: Type.Optional(Ms(LONGEST_MS)),
-      voters: Type.Optional(Type.Array(PersonName, { maxItems: 256, deprecated: true })),
-      ...people,
-      ...panel,
-    }),
-  ),
+  approval: Type.Optional(Closed(approvalFields)),
 });
-export type TaskMessage = Static<typeof TaskSchema>;
 
-export const ApprovalSchema = TaskSchema.properties.approval;
+/** An approval as the leader gets and stores it. `quorum` is no option: it carries the sender's setting of that name. */
+export const ApprovalSchema = Type.Optional(
+  Closed({ ...approvalFields, quorum: ProposeSchema.properties.quorum }),
+);
 export type ApprovalMessage = Static<typeof ApprovalSchema>;
+
+/** A task with its sender's settings filled in. */
+export const SentTaskSchema = Closed({ ...TaskSchema.properties, approval: ApprovalSchema });
+export type TaskMessage = Static<typeof SentTaskSchema>;
 
 /** A task as the leader gets it, which may name an upload in place of its payload. */
 export const SubmittedTaskSchema = Closed({
-  ...TaskSchema.properties,
+  ...SentTaskSchema.properties,
   payloadUpload: Type.Optional(UploadId),
   typeMarks,
 });

@@ -57,7 +57,6 @@ const askAgain = Type.Optional(
 );
 export const BulkRetrySchema = Closed({ ...BulkSchema.properties, askAgain });
 export type BulkRetryMessage = Static<typeof BulkRetrySchema>;
-/** A leader before release 0.5.0 takes it for a bulk cancel with an unknown field, and so refuses it. */
 export const BulkDeleteSchema = Closed({ ...BulkSchema.properties, delete: Type.Literal(true) });
 export const CancelSchema = Closed({
   ...ChangeSchema.properties,
@@ -135,7 +134,6 @@ export const TasksSchema = Closed({
   /** `open` matches every task that has not ended. */
   status: Type.Optional(Type.Enum([...taskStatuses, 'open'])),
   sort: Type.Optional(Type.Enum([...taskSorts])),
-  /** A leader before release 0.7.0 rejects it. */
   archived: Type.Optional(Type.Boolean()),
   order,
   preview,
@@ -144,5 +142,5 @@ export const TasksSchema = Closed({
 });
 export type TasksQuery = Static<typeof TasksSchema>;
 
-/** A 0.2.0 leader rejects `preview`. With `latest`, which a 0.3.0 leader rejects, a task that was continued gives its latest successor. */
+/** With `latest`, a task that was continued gives its latest successor. */
 export const OneTaskSchema = Closed({ id: Id, preview, latest: Type.Optional(Type.Boolean()) });

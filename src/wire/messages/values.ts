@@ -6,7 +6,7 @@ import { Type, type Static } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
 import { Count, Id } from './fields.ts';
 
-/** Request header. Its value is `upload` or `read`; `probe` on `api.barrier` asks whether the leader can reach the stream; `accept` says that the sender of another request can read and upload large values. */
+/** Request header. Its value is `upload` or `read`; `probe` on `api.barrier` asks whether the leader can reach the stream; `accept` says that the sender of another request repeats it with uploads if it is too large. A leader of 0.9.0 shows large values only with `accept`. */
 export const VALUE_HEADER = 'Conclave-Value';
 
 /** Chosen at random by the uploader. */
@@ -32,7 +32,7 @@ export const UploadSchema = Closed({
   hash: Type.Optional(Hash),
   /**
    * A client's payload that is small enough for a request, but not together with the others of its list. `keyed`: its task has an
-   * idempotency key. A leader before 0.5.0 refuses the field.
+   * idempotency key.
    */
   overflow: Type.Optional(Type.Enum(['plain', 'keyed'])),
 });
@@ -66,8 +66,8 @@ export const ValuePartSchema = Type.Object({ data: Base64 });
 export type ValuePart = Static<typeof ValuePartSchema>;
 
 /**
- * `obstacle` is absent if the leader can ask about the stream. A leader of release 0.3.0 never has one. `damage` describes the live
- * records that it has failed to read, from release 0.5.0 on.
+ * `obstacle` is absent if the leader can ask about the stream. `damage` describes the live
+ * records that it has failed to read.
  */
 export const ProbeReplySchema = Type.Object({
   obstacle: Type.Optional(Type.String()),
@@ -77,7 +77,7 @@ export type ProbeReply = Static<typeof ProbeReplySchema>;
 
 /**
  * Gives up the data that lies outside the value stream's range. With `scan`, which the client chooses at random, the leader also reads
- * every live record, and gives up the unreadable ones. A leader of release 0.4.0 refuses both optional fields as unknown.
+ * every live record, and gives up the unreadable ones.
  */
 export const AcceptLossSchema = Closed({
   lostValues: Type.Literal(true),
@@ -98,5 +98,5 @@ export const LossReplySchema = Type.Object({
 });
 export type LossReply = Static<typeof LossReplySchema>;
 
-/** Beside a value: see `marked-text.ts`. An upload has its marks in its text, and a client sends an empty string beside it. Format 7. */
+/** Beside a value: see `marked-text.ts`. An upload has its marks in its text, and a client sends an empty string beside it. */
 export const typeMarks = Type.Optional(Type.String());

@@ -37,7 +37,7 @@ export const AgentBallotSchema = Closed({
 export type AgentBallot = Static<typeof AgentBallotSchema>;
 
 export const LISTED_BALLOTS_MAX = 64;
-/** Several ballots in one request. Every leader that asks for seats accepts it. */
+/** Several ballots in one request. */
 export const BallotListSchema = Closed({
   ballots: Type.Array(AgentBallotSchema, { minItems: 1, maxItems: LISTED_BALLOTS_MAX }),
 });
@@ -48,7 +48,6 @@ export function voteKey({ id, seat }: { readonly id: string; readonly seat?: str
   return seat === undefined ? id : `${id} ${seat}`;
 }
 
-/** Format 8, and `distinct` format 9. */
 export const panel = {
   panel: Type.Optional(Type.Array(TypeName, { minItems: 1, maxItems: 64, uniqueItems: true })),
   needs: Type.Optional(Type.Integer({ minimum: 1 })),
@@ -70,7 +69,6 @@ export const ProposeSchema = Closed({
   quorum: Type.Optional(Type.Number({ exclusiveMinimum: 0, maximum: 1 })),
   timeoutMs: Type.Optional(Ms(LONGEST_MS)),
   weighting: Type.Optional(Type.Enum([...weightings])),
-  voters: Type.Optional(Type.Array(PersonName, { maxItems: 256 })),
   ...people,
   ...panel,
   choices: Type.Optional(Type.Array(Choice, { minItems: 2, maxItems: 64, uniqueItems: true })),
@@ -88,7 +86,6 @@ true satisfies Covers<
   | 'quorum'
   | 'timeoutMs'
   | 'weighting'
-  | 'voters'
   | keyof typeof people
   | 'key'
   | 'idempotencyKey'

@@ -34,15 +34,15 @@ const ErrorSchema = Closed({
 });
 
 export const PAUSE_NAME_LENGTH_MAX = 255;
-/** Asks for another attempt after this time, without using a retry. A 0.2.0 leader rejects it. */
+/** Asks for another attempt after this time, without using a retry. */
 const RetryLaterSchema = Closed({
   afterMs: Type.Number({ maximum: YEAR_MS }),
   pause: Type.Optional(Text(PAUSE_NAME_LENGTH_MAX)),
-  /** The agent holds commits that were refused for lack of capacity. The task waits until it has been asked for them. Format 4. */
+  /** The agent holds commits that were refused for lack of capacity. The task waits until it has been asked for them. */
   isHeld: Type.Optional(Type.Boolean()),
   /**
    * With `isHeld`: the value stream has not taken a value of `bytes`, and the agent may hold the attempt's outcome too. `isResult`:
-   * that outcome is `completed`. The agent repeats this report while it waits, and forgets all if the answer is `stale`. Format 5.
+   * that outcome is `completed`. The agent repeats this report while it waits, and forgets all if the answer is `stale`.
    */
   upload: Type.Optional(Closed({ bytes: Count, isResult: Type.Boolean() })),
 });
@@ -58,10 +58,10 @@ const OneReportSchema = Type.Union([
     kind: Type.Literal('completed'),
     ...ofAttempt,
     result: Type.Unknown(),
-    /** The result is this upload, and `result` is ignored. Only if the fleet can reach format 4. */
+    /** The result is this upload, and `result` is ignored. */
     resultUpload: Type.Optional(UploadId),
     typeMarks,
-    /** The leader may refuse the result of a child with the field `resultUpload`, to have it uploaded. Likewise format 4. */
+    /** The leader may refuse the result of a child with the field `resultUpload`, to have it uploaded. */
     mayUpload: Type.Optional(Type.Literal(true)),
     changes: Type.Optional(ChangesSchema),
     output,
@@ -73,11 +73,11 @@ const OneReportSchema = Type.Union([
     isFinal: Type.Boolean(),
     retryLater: Type.Optional(RetryLaterSchema),
     blame: Type.Optional(BlameSchema),
-    /** A child's whole error, which its parent gets as the `result` of the failure. Only if the fleet can reach format 5. */
+    /** A child's whole error, which its parent gets as the `result` of the failure. */
     thrown: Type.Optional(Text(THROWN_BYTES_MAX)),
     output,
   }),
-  // The handler cannot follow the task's records, so the task is to wait for other code. Only if the fleet can reach format 6.
+  // The handler cannot follow the task's records, so the task is to wait for other code.
   Closed({
     kind: Type.Literal('diverged'),
     ...ofAttempt,
@@ -86,12 +86,12 @@ const OneReportSchema = Type.Union([
     expected: Type.Optional(OperationSchema),
     /** What the handler began in its place. Omitted if it ended or stalled. */
     instead: Type.Optional(OperationSchema),
-    /** Lets the task's schedule pass over it. Only if the fleet can reach format 7. */
+    /** Lets the task's schedule pass over it. */
     isLenient: Type.Optional(Type.Literal(true)),
     output,
   }),
-  // `needsVersion`: the task was not run, and must go to an agent with at least this version. Only if the fleet can reach format 4.
-  // `approval`: the task was not run, because its type requires this vote first. Only if the fleet can reach format 8.
+  // `needsVersion`: the task was not run, and must go to an agent with at least this version.
+  // `approval`: the task was not run, because its type requires this vote first.
   Closed({
     kind: Type.Literal('returned'),
     ...ofAttempt,
@@ -99,7 +99,7 @@ const OneReportSchema = Type.Union([
     approval: ApprovalSchema,
     output,
   }),
-  // A branch reached this step after its attempt had suspended. The task is woken, and its next attempt is told. Format 4.
+  // A branch reached this step after its attempt had suspended. The task is woken, and its next attempt is told.
   Closed({ kind: Type.Literal('late'), ...ofAttempt, step: Label }),
   ChunkReportSchema,
   // The attempt continues. `commit` grows from 1 within an attempt, so that a repeat is applied once.
@@ -161,8 +161,7 @@ const FailureSchema = Type.Object({
 export const AssignmentSchema = Type.Object({
   ...ofAttempt,
   fencingToken: Count,
-  /** A 0.2.0 leader omits it: use `fencingToken` then. */
-  attemptToken: Type.Optional(Count),
+  attemptToken: Count,
   type: TypeName,
   payload: Type.Unknown(),
   /** `payload` is null, and the agent takes it from its replica. Only after that incarnation has replied `hasPayloads`. */
@@ -198,7 +197,7 @@ export const AssignmentSchema = Type.Object({
   beforeRollback: Type.Optional(Type.Object({ start: Count, ran: Count })),
   /** The lower version that ran the previous attempt, if that was lost. */
   lostVersion: Type.Optional(Count),
-  /** The task's option `minVersion`, which tells the version that wrote its payload. Not from a leader before 0.7.0. */
+  /** The task's option `minVersion`, which tells the version that wrote its payload. */
   payloadVersion: Type.Optional(Count),
   /** The task has the approval that its type requires, or continues another task. A submitter's own approval does not count. */
   isApproved: Type.Optional(Type.Boolean()),
@@ -238,13 +237,13 @@ export const InboxSchema = Type.Union([
     term: Count,
     /** The target incarnation. Any other drops the message. */
     to: Id,
-    /** The leader's ledger time. Only with assignments, and only from a leader that supports tasks that wait. */
+    /** The leader's ledger time. Only with assignments. */
     at: Type.Optional(Type.Number()),
-    /** The fleet's ledger format. Only with assignments, and not from a leader of 0.3.0 or earlier. */
+    /** The fleet's ledger format. Only with assignments. */
     format: Type.Optional(Count),
     /** The format to which the leader would raise the fleet now, if a report needed it. Default: `format`. */
     reachableFormat: Type.Optional(Count),
-    /** The leader's setting `maxRetries`. Only with assignments, and only from a leader that sends `ownOptions`. */
+    /** The leader's setting `maxRetries`. Only with assignments. */
     defaultRetries: Type.Optional(Count),
     assign: Type.Array(AssignmentSchema),
     /** Further assignments, and their unread messages. Only to an agent with the feature `residents`. */

@@ -47,16 +47,16 @@ const {
 /** The payload and options of the task that a message starts if nothing holds the name. */
 export const StartSchema = Closed(startFields);
 
-/** With an upload, the value beside it is ignored. Only if the fleet can reach format 4. */
+/** With an upload, the value beside it is ignored. */
 const upload = Type.Optional(UploadId);
 /** The fields of a message as the leader gets it. `messageType` is the field `type` of an uploaded one. */
 export const uploadFields = {
   messageUpload: upload,
   typeMarks,
   messageType: Type.Optional(Text(NAME_LENGTH_MAX)),
-  /** For a machine: like the task option `inputMarks`. A leader before 0.5.0 rejects it. */
+  /** For a machine: like the task option `inputMarks`. */
   eventMarks: startFields.inputMarks,
-  /** The message's text has marks, so its task needs an agent that reads them. Format 6. */
+  /** The message's text has marks, so its task needs an agent that reads them. */
   values: startFields.values,
   orStart: Type.Optional(Closed({ ...startFields, payloadUpload: upload, typeMarks })),
 };
@@ -69,10 +69,10 @@ export const versionFields = {
   machineVersion: startFields.machineVersion,
 };
 
-/** What a message or an assignment carries: see `CarriedFields`. Format 7. */
+/** What a message or an assignment carries: see `CarriedFields`. */
 export const carriedFields = { carried: startFields.carried, propagated: startFields.propagated };
 
-/** They make a message a reminder. Format 5, and 6 for `everyMs`. */
+/** They make a message a reminder. */
 export const reminderFields = {
   delayMs: Type.Optional(
     Type.Number({
@@ -101,15 +101,15 @@ export const reminderFields = {
 const addresses = [Closed({ id: Id }), Closed({ type: TypeName, name: Label })] as const;
 const AddressSchema = Type.Union([...addresses]);
 
-/** `false` exempts a child or vote from the cancellation with which its owner's cleanup begins. Format 4. */
+/** `false` exempts a child or vote from the cancellation with which its owner's cleanup begins. */
 const cancellable = Type.Optional(Type.Literal(false));
-/** If the child's name or idempotency key is in use, it fails at once, and the report is not refused. Format 6. */
+/** If the child's name or idempotency key is in use, it fails at once, and the report is not refused. */
 const settled = Type.Optional(Type.Literal(true));
-/** `awaited`: the child is cancelled then, and a message reports its end once its descendants have ended too. Format 5. */
+/** `awaited`: the child is cancelled then, and a message reports its end once its descendants have ended too. */
 const childCancellable = Type.Optional(Type.Union([Type.Literal(false), Type.Literal('awaited')]));
-/** The child is an actor of a statechart: see `ActorRole`. Format 4. */
+/** The child is an actor of a statechart: see `ActorRole`. */
 const actor = Type.Optional(Type.Enum([...actorRoles]));
-/** Names the step that starts a task or sends a message, for the seed of its step keys: see `ChildRequest`. Only in format 7. */
+/** Names the step that starts a task or sends a message, for the seed of its step keys: see `ChildRequest`. */
 const cause = Type.Optional(Label);
 /** From a statechart: the number of the event in `read` from which a child or message inherits. Only if that event carries anything. */
 const carriedOf = Type.Optional(Count);
@@ -131,7 +131,7 @@ const journalFields = {
   hasErrors: Type.Optional(Type.Literal(true)),
   mark: Type.Optional(Type.Enum([...journalMarks])),
 };
-/** Tries of a step that have just failed. The leader appends them to those that it has. Only if the fleet can reach format 5. */
+/** Tries of a step that have just failed. The leader appends them to those that it has. */
 const errors = Type.Optional(
   Type.Array(
     Closed({
@@ -202,15 +202,15 @@ export const ChangesSchema = Closed({
         typeMarks,
         kind: Type.Optional(Text(KIND_LENGTH_MAX)),
         tookMs: Type.Optional(Elapsed),
-        /** When a step without `journal` ended. Default: when it is stored. Only in format 6. */
+        /** When a step without `journal` ended. Default: when it is stored. */
         at: Type.Optional(Elapsed),
         journal: Type.Optional(Closed({ ...journalFields, errors })),
-        /** `value` and `copies` are a `TextEdit` of the saved text, which has this length. Only in `columns`: with a suspension from format 4, and in a commit from format 6. */
+        /** `value` and `copies` are a `TextEdit` of the saved text, which has this length. Only in `columns`, in a suspension or a commit. */
         edit: Type.Optional(
           Closed({
             length: Count,
             copies: Type.Array(Count, { maxItems: 3 * COPIES_MAX }),
-            /** The saved text is a large state with the hash `before`, and the edit counts bytes. The others describe the new text. Format 6. */
+            /** The saved text is a large state with the hash `before`, and the edit counts bytes. The others describe the new text. */
             large: Type.Optional(Closed({ before: Hash, hash: Hash, preview: Text(PREVIEW_LENGTH) })),
           }),
         ),
@@ -237,12 +237,12 @@ export const ChangesSchema = Closed({
       }),
     ),
   ),
-  /** Like `cancel`, but after `children` have started and `sends` are stored. Format 4. */
+  /** Like `cancel`, but after `children` have started and `sends` are stored. */
   stop: Type.Optional(Type.Array(Label)),
   votes: Type.Optional(Type.Array(Closed({ key: Label, proposal: ProposeSchema, cancellable }))),
-  /** Tasks without a parent. For each, the task gets a `started` message with the same key. Format 4. */
+  /** Tasks without a parent. For each, the task gets a `started` message with the same key. */
   starts: Type.Optional(Type.Array(Closed({ key: Label, task: SubmittedTaskSchema, cause, refusal }))),
-  /** Only in a commit of a source: its new position. The task gets no `started` messages. Format 7. */
+  /** Only in a commit of a source: its new position. The task gets no `started` messages. */
   source: Type.Optional(SourceAdvanceSchema),
   /** A message to a child that has ended is dropped. */
   sends: Type.Optional(
@@ -255,24 +255,24 @@ export const ChangesSchema = Closed({
         ...reminderFields,
         cause,
         carriedOf,
-        /** From a source: what its route gives, and the trace of the stream's message. A leader before 0.8.0 rejects `carried`. */
+        /** From a source: what its route gives, and the trace of the stream's message. */
         ...carriedFields,
         /** With `orStart`: a name whose task has ended and is still kept gives `ALREADY_ENDED`. */
         once: Type.Optional(Type.Literal(true)),
         /** It is between a statechart and an actor, and so may have the reserved type `xstate.actor`. */
         isActorMessage: Type.Optional(Type.Literal(true)),
-        /** Makes it a request, which counts as a child with this key until a message brings its answer. Not with `states`. Format 5. */
+        /** Makes it a request, which counts as a child with this key until a message brings its answer. Not with `states`. */
         request: Type.Optional(Closed({ key: Label, cancellable })),
       }),
     ),
   ),
-  /** Before `sends` are stored. A task or reminder that does not exist is ignored. Only if the fleet can reach format 5. */
+  /** Before `sends` are stored. A task or reminder that does not exist is ignored. */
   cancelReminders: Type.Optional(Type.Array(Closed({ to: AddressSchema, reminder: Label }))),
-  /** Like a request, whose answer has the status of that task when it has ended, and its result or error. Only in a commit. Format 5. */
+  /** Like a request, whose answer has the status of that task when it has ended, and its result or error. Only in a commit. */
   awaits: Type.Optional(Closed({ key: Label, to: AddressSchema, cancellable })),
-  /** Cancels another open task. Only in a commit. Format 5. */
+  /** Cancels another open task. Only in a commit. */
   cancelTask: Type.Optional(AddressSchema),
-  /** Answers to requests, by the numbers of their messages. With `isError`, the value is what the caller throws. Only in format 5. */
+  /** Answers to requests, by the numbers of their messages. With `isError`, the value is what the caller throws. */
   answers: Type.Optional(
     Type.Array(
       Closed({
@@ -284,35 +284,35 @@ export const ChangesSchema = Closed({
       }),
     ),
   ),
-  /** The requests in `read` that will be answered later. Any other that has no answer gets null. Only in format 5. */
+  /** The requests in `read` that will be answered later. Any other that has no answer gets null. */
   accepted: Type.Optional(Type.Array(Count)),
-  /** For a plain actor: the number of the unread message whose method is about to begin its first step. Format 5. */
+  /** For a plain actor: the number of the unread message whose method is about to begin its first step. */
   call: Type.Optional(Count),
-  /** That call has ended. Its children go, and all saved values but the state. Format 5. */
+  /** That call has ended. Its children go, and all saved values but the state. */
   endsCall: Type.Optional(Type.Literal(true)),
-  /** With the first state of an actor. From then on, no retention drops the task if it fails. Format 5. */
+  /** With the first state of an actor. From then on, no retention drops the task if it fails. */
   isActor: Type.Optional(Type.Literal(true)),
-  /** Only with a result: the task ends, and a new one continues in its place. Format 4. */
+  /** Only with a result: the task ends, and a new one continues in its place. */
   successor: Type.Optional(Closed({ payload: Type.Unknown(), payloadUpload: upload, typeMarks })),
-  /** From now on, a cancellation or expiry leaves the task this long to clean up. Format 4. */
+  /** From now on, a cancellation or expiry leaves the task this long to clean up. */
   cleanupMs: Type.Optional(Type.Integer({ minimum: 1, maximum: YEAR_MS })),
   /** Only with a suspension: the attempt knows of the cancellation. Without it, a task that is cleaning up is woken at once. */
   isCancelSeen: Type.Optional(Type.Literal(true)),
   /** The attempt has not got past the place of the last failure, so these steps give no retries back. Only after `failed` in the assignment. */
   keepsFailures: Type.Optional(Type.Literal(true)),
-  /** The attempt only waits from now on, so its agent may be given other work. Only if the fleet can reach format 5. */
+  /** The attempt only waits from now on, so its agent may be given other work. */
   freesSlot: Type.Optional(Type.Literal(true)),
-  /** Tags to add to the task. Those beyond its limit are left out. Only if the fleet can reach format 5. */
+  /** Tags to add to the task. Those beyond its limit are left out. */
   tags: TaskSchema.properties.tags,
   /** Where the task stands, such as "waits for 20 children of scan". */
   note: Type.Optional(Text(NOTE_LENGTH_MAX)),
   /** The active leaf states of a statechart, as dotted paths. */
   states: Type.Optional(States),
-  /** For the history of a statechart's instance, oldest first. Only if the fleet can reach format 4. */
+  /** For the history of a statechart's instance, oldest first. */
   moves: Type.Optional(Type.Array(MoveSchema)),
-  /** The calls in `read` that an actor has ended, for the fleet's counts. Only if the fleet has format 6. */
+  /** The calls in `read` that an actor has ended, for the fleet's counts. */
   calls: Type.Optional(Type.Array(EndedCallSchema)),
-  /** The events that calls in `read` have emitted, as JSON texts. Only if the fleet can reach format 6. */
+  /** The events that calls in `read` have emitted, as JSON texts. */
   emitted: Type.Optional(Type.Array(Closed({ number: Count, events: Type.Array(Type.String()) }))),
   /** The chart of the task's type, for display. Send it only if the assignment's `charts` lacks its digest. `shape` is JSON text. */
   chart: Type.Optional(
@@ -325,7 +325,7 @@ export const ChangesSchema = Closed({
 });
 export type Changes = Shown<typeof ChangesSchema>;
 
-/** What made an attempt fail. A leader before 0.4.0 rejects it. */
+/** What made an attempt fail. */
 export const BlameSchema = Closed({
   /** The step or wait that threw. */
   step: Type.Optional(Label),
@@ -421,7 +421,7 @@ export const MessageSchema = Type.Union([
     id: Id,
     status: Type.Enum([...proposalOutcomes]),
     approved: Type.Boolean(),
-    /** People first. Absent if the vote ended before ledger format 4. */
+    /** People first. Absent if the stored message has none. */
     ballots: Type.Optional(Type.Array(AskBallotSchema)),
     /** The choice that a panel approved. */
     choice: Type.Optional(Type.String()),
@@ -511,7 +511,7 @@ export const WorkflowInputSchema = Type.Object({
   at: Type.Number(),
   /** The leader's ledger time when it sent this. */
   now: Type.Number(),
-  /** Number of the latest message that the attempt is shown, read or not. Not from a leader of 0.3.0. */
+  /** Number of the latest message that the attempt is shown, read or not. */
   shown: Type.Optional(Count),
   /** A step that an earlier attempt reached after it had suspended. This one must wait for it before it suspends. */
   late: Type.Optional(Label),

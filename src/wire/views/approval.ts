@@ -7,7 +7,7 @@ export interface GatedTask {
   readonly type: string;
   readonly target: string | null;
   readonly payload: unknown;
-  /** The authenticated sender, or `client` if there was none. A 0.2.0 leader records its own id instead. */
+  /** The authenticated sender, or `client` if there was none. An old stored vote may have its leader's id instead. */
   readonly submitter: string;
 }
 

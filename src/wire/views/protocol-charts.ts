@@ -56,7 +56,7 @@ const standing = {
   regions: Type.Optional(
     Type.Array(
       Closed({ name: Text('heartbeat or voting'), ...track }),
-      described('regions that run in parallel with `state`; only in the agent chart, from release 0.3.0'),
+      described('regions that run in parallel with `state`; only in the agent chart'),
     ),
   ),
 };

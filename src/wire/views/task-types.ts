@@ -16,7 +16,7 @@ export const Quantiles = (description: string) =>
 
 export const TypeViewSchema = Closed({
   type: Text('task type'),
-  open: Type.Optional(Count('tasks that have not ended; absent from a leader before 0.6.0')),
+  open: Count('tasks that have not ended'),
   pending: Count('tasks that wait for an agent now'),
   running: Count('tasks that are assigned or running now'),
   completed: Count('tasks that completed in the window'),

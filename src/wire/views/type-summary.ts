@@ -66,7 +66,7 @@ const MethodSummarySchema = Closed({
     described(`share of rejections among the latest ${TALLY_CALLS} to ${2 * TALLY_CALLS} calls`),
   ),
   durationMs: Quantiles(
-    'time for which those latest calls held their actor, to within 5 %; null if only agents before 0.6.0 ran them',
+    'time for which those latest calls held their actor, to within 5 %; null if none of them was timed',
   ),
   firstAt: Time('when the first counted call ended'),
   lastAt: Time('when the latest call ended'),
@@ -87,9 +87,7 @@ const VersionSummarySchema = Closed({
   openStarted: Count('open tasks that started on it, whichever version they have now'),
   completed: Count('retained tasks that completed with it'),
   failed: Count('retained tasks that failed with it'),
-  remaining: Type.Optional(
-    Count('open or failed tasks that may still run on its handler; absent from a leader before 0.6.0'),
-  ),
+  remaining: Count('open or failed tasks that may still run on its handler'),
   isRemovable: Type.Optional(
     Flag(
       'its handler can go: no task remains, an agent has a higher version, and none begins tasks on this one',

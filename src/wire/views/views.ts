@@ -97,11 +97,7 @@ export const AttemptViewSchema = Closed({
   attempt: Type.Integer({ minimum: 1, description: 'attempt number, from 1' }),
   agent: Text('who ran it'),
   fencingToken: Count('sequence of the term-start under which it was assigned'),
-  attemptToken: Type.Optional(
-    Count(
-      'sequence of the entry that assigned it: it grows from one attempt to the next; a 0.2.0 leader omits it',
-    ),
-  ),
+  attemptToken: Count('sequence of the entry that assigned it: it grows from one attempt to the next'),
   assignedAt: Time('when it was assigned'),
   startedAt: Nullable(Type.Number(), 'when its handler started'),
   endedAt: Nullable(Type.Number(), 'when it ended'),
@@ -473,7 +469,7 @@ export const DurabilityViewSchema = Described('what an acknowledgement means on 
   ),
 });
 
-const FormatViewSchema = Described('the ledger format; absent in responses from release 0.2.0', {
+const FormatViewSchema = Described('the ledger format', {
   current: Count('the format that the fleet writes'),
   latest: Count('the newest format that the answering process knows'),
   behind: Type.Array(
@@ -579,9 +575,7 @@ export const StatusViewSchema = Described('fleet status', {
     retries: Count('attempts after the first'),
     droppedEarly: Type.Optional(Count('ended tasks dropped for space in the value stream; absent if none')),
     completedPerMinute: Type.Number(described('completed in the last minute of ledger time')),
-    failedPerMinute: Type.Optional(
-      Type.Number(described('failed in the last minute and not retried since; a 0.2.0 leader omits it')),
-    ),
+    failedPerMinute: Type.Number(described('failed in the last minute and not retried since')),
     waitingMs: Nullable(
       Type.Number(),
       'mean time from submission, or from notBefore, to the first assignment, of those first assigned in the last minute, milliseconds; null: none was',
@@ -596,13 +590,10 @@ export const StatusViewSchema = Described('fleet status', {
     byStatus: CountsOf(proposalStatuses, 'by status'),
   }),
   history: Type.Optional(
-    Described(
-      'how far the completed and cancelled runs reach back; absent if none is kept, and from a leader before 0.7.0',
-      {
-        since: Time('the end of the oldest kept run, or of a later one that a limit has dropped'),
-        reachMs: Count('the time since then, milliseconds'),
-      },
-    ),
+    Described('how far the completed and cancelled runs reach back; absent if none is kept', {
+      since: Time('the end of the oldest kept run, or of a later one that a limit has dropped'),
+      reachMs: Count('the time since then, milliseconds'),
+    }),
   ),
   archive: Type.Optional(
     Described(
@@ -623,14 +614,14 @@ export const StatusViewSchema = Described('fleet status', {
   ledgerRoundTripMs: Type.Optional(
     Type.Number(
       described(
-        'the round trip from the leader to the NATS server that leads the ledger, milliseconds; absent without a leader, in the past, and from a leader before 0.9.0',
+        'the round trip from the leader to the NATS server that leads the ledger, milliseconds; absent without a leader, and in the past',
       ),
     ),
   ),
   durability: DurabilityViewSchema,
-  format: Type.Optional(FormatViewSchema),
+  format: FormatViewSchema,
   capacity: Type.Optional(
-    Described('how full the fleet is; absent without a leader, in the past, and from a leader before 0.4.0', {
+    Described('how full the fleet is; absent without a leader, and in the past', {
       limits: Type.Array(
         Closed({
           setting: Text('the setting that is the limit, such as keptBytesMax'),

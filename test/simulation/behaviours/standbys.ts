@@ -113,7 +113,18 @@ export const standbys: Behaviours = {
       await stage.run(1_000);
       for (const term of [1, 9_999]) {
         const orders = { incarnation: 'x', term, heartbeatIntervalMs: 1_000, repeatMs: 60_000 };
-        const data = encode({ ...orders, standbys: [], hasRoom: false, ledgerAt: 0 }, 'json');
+        const data = encode(
+          {
+            ...orders,
+            standbys: [],
+            hasRoom: false,
+            fencingToken: 1,
+            terms: [],
+            entryBytesMax: 1_024,
+            ledgerAt: 0,
+          },
+          'json',
+        );
         bus.publish({ subject: subjectsOf(stage.fleet.name).agent('orders', 'stranger' as AgentId), data });
         await stage.run(2_000);
         expectThat(sleepers(stage).length === 0, `${sleepers(stage).join()} sleep`);

@@ -442,6 +442,9 @@ test('commands from a past term are ignored', () => {
       repeatMs: 1_000,
       standbys: [],
       hasRoom: true,
+      fencingToken: 1,
+      terms: [],
+      entryBytesMax: 1_024,
       ledgerAt: 0,
     };
     say(subjects.agent('orders', agent('a')), { ...orders, term });

@@ -3,6 +3,7 @@
  * test whose process throws.
  */
 import { expect, test } from 'vitest';
+import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import type { AgentId, Incarnation, TaskId } from '../../../src/domain/base/ids.ts';
 import { defaultSettings } from '../../../src/domain/settings/settings.ts';
 import type { Headers, Incoming } from '../../../src/ports.ts';
@@ -129,7 +130,15 @@ function requestsOn(world: SimulatedWorld) {
   return { requests, rejections, welcomed };
 }
 
-const welcome = { term: 1, heartbeatIntervalMs: 1_000, ledgerAt: 5 };
+const welcome = {
+  term: 1,
+  incarnation: 'leader',
+  fencingToken: 1,
+  terms: [],
+  format: FORMAT_LATEST,
+  heartbeatIntervalMs: 1_000,
+  ledgerAt: 5,
+};
 
 test.each(names)('a join that is answered with %s is postponed', (name) => {
   const world = worldOf();

@@ -28,7 +28,7 @@ export interface AttemptContext {
   readonly log: (text: string, fields?: object) => void;
 }
 
-/** Apart from `AttemptContext`, which test doubles of earlier releases implement. */
+/** Apart from `AttemptContext`, so that a test double of that need not implement it. */
 export interface Tagging {
   /**
    * `tag('invoice:17')` adds tags to the task, and to the children that it starts from now on. It never waits, and a repeat changes

@@ -24,8 +24,8 @@ export interface RunningAttempt {
   readonly startedAt: number;
   /** The same moment on `Clock.ledgerClock`. */
   readonly startedOnLedgerClock: number;
-  /** The leader's ledger time when it sent the assignment. A 0.2.0 leader does not send it. */
-  readonly sentAt: number | undefined;
+  /** The leader's ledger time when it sent the assignment. */
+  readonly sentAt: number;
   /** The work message's `format`, `reachableFormat` and `defaultRetries`. */
   readonly formats: Formats;
   /** Created before the handler starts if the task has durable state, and otherwise on first use. */
@@ -68,7 +68,7 @@ export function runningAttemptOf(
   };
 }
 
-export type Formats = Pick<WorkMessage, 'format' | 'reachableFormat'> & {
+export type Formats = Required<Pick<WorkMessage, 'format' | 'reachableFormat'>> & {
   readonly defaultRetries?: number | undefined;
 };
 

@@ -72,7 +72,7 @@ export function assignedTaskOf(assignment: Assignment): CarryingTask {
     attempt,
     type,
     fencingToken,
-    attemptToken = fencingToken,
+    attemptToken,
     target,
     priority,
     traceparent = null,

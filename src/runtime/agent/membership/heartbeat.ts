@@ -83,6 +83,8 @@ type Present = Required<
 /** Maximum number of unresponsive members listed in one heartbeat. */
 const UNRESPONSIVE_REPORTED_MAX = 256;
 const FAULT_CHARS_MAX = 512;
+/** A leader of 0.9.0 gives some types and payloads only to an agent that announces the first two. */
+const announcedFeatures = ['wideNames', 'anyKeys', ...agentFeatures];
 
 export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const { incarnation, profile, condition, standing, term } = source;
@@ -116,7 +118,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ledgerAt,
     term: term(),
     format: supportedFormat(source.settings),
-    features: agentFeatures.filter((each) => each !== 'panels' || now.voting !== null),
+    features: announcedFeatures.filter((each) => each !== 'panels' || now.voting !== null),
     versions: (source.versions ?? []).map(({ higher, ...each }) =>
       higher === undefined ? each : { ...each, higher: [...higher] },
     ),

@@ -15,12 +15,11 @@ import { lacksEntry, lastEntryOf, type SeenEntry, type TermStart } from '../../.
 /** What a leader says about its term. */
 export interface TermClaim {
   readonly term: number;
-  /** A leader before 0.6.0 omits it from its reply to a join. */
-  readonly incarnation?: string;
-  /** The sequence of the term's first entry. A leader before 0.6.0 omits it. */
-  readonly fencingToken?: number;
-  /** The latest terms, up to its own. A leader before 0.7.0 omits them. */
-  readonly terms?: readonly TermStart[];
+  readonly incarnation: string;
+  /** The sequence of the term's first entry. */
+  readonly fencingToken: number;
+  /** The latest terms, up to its own. */
+  readonly terms: readonly TermStart[];
 }
 
 export interface RestoreWatchOptions {
@@ -110,7 +109,7 @@ export class RestoreWatch {
   }
 
   #noteEntry(): void {
-    const start = this.#latestClaim?.terms?.at(-1);
+    const start = this.#latestClaim?.terms.at(-1);
     if (start?.term !== this.term) return;
     const sequence = Math.max(start.sequence, this.#seen.sequence);
     this.#entry = { term: start.term, startedAt: start.startedAt, sequence };
@@ -118,22 +117,19 @@ export class RestoreWatch {
 
   /** Directives name only two terms. An agent that has missed more needs the whole list, which the reply to a join has. */
   #followsLatest({ term, terms }: TermClaim): boolean {
-    const latest = this.#latestClaim?.terms?.at(-1);
-    if (latest === undefined || terms === undefined || this.#entry === null) return true;
+    const latest = this.#latestClaim?.terms.at(-1);
+    if (latest === undefined || this.#entry === null) return true;
     const last = lastEntryOf(terms, latest);
     return last === null ? term < latest.term : last > 0;
   }
 
   /** Whether the claim contradicts what was seen, given that its sender still led at the monotonic time `ledAt`. */
-  #isImpossible(
-    { term, incarnation, fencingToken = Infinity, terms = [] }: TermClaim,
-    ledAt: number,
-  ): boolean {
+  #isImpossible({ term, incarnation, fencingToken, terms }: TermClaim, ledAt: number): boolean {
     if (this.#entry !== null && lacksEntry(terms, this.#entry)) return true;
     const seen = this.#seen;
     if (term < seen.term) return seen.since < ledAt;
     if (term > seen.term) return fencingToken <= seen.sequence;
-    const isOtherLeader = incarnation !== undefined && incarnation !== (seen.leader ?? incarnation);
+    const isOtherLeader = incarnation !== (seen.leader ?? incarnation);
     return isOtherLeader || fencingToken <= seen.earlierSequence;
   }
 }

@@ -23,7 +23,7 @@ export interface SavedValue {
   readonly marks?: string | undefined;
   readonly kind?: string | undefined;
   readonly journal?: JournalEntry | undefined;
-  /** Of work that has ended: how long it took, or else, for a step without a journal entry, when it ended. Not from a leader before 0.6.0. */
+  /** Of work that has ended: how long it took, or else, for a step without a journal entry, when it ended. */
   readonly tookMs?: number | undefined;
   readonly at?: number | undefined;
   /** The stored form, which a change to `value` does not affect. A step or wait may lack it. */
@@ -58,7 +58,7 @@ export interface LaterMessages {
   readonly messages: readonly MailboxMessage[];
   /** The ledger time up to which there are no others. */
   readonly at: number;
-  /** The attempt's `Listener` will be told of the next one. A leader before 0.5.0 does not do that. */
+  /** The attempt's `Listener` will be told of the next one. */
   readonly isWatched: boolean;
 }
 
@@ -99,7 +99,7 @@ export interface WorkflowAttempt {
   readonly shown: number;
   /** Never settles if the attempt ends first. */
   fetchMessages(after: number): Promise<LaterMessages>;
-  /** The fleet's ledger format, or `FORMAT_UNKNOWN` if its leader runs release 0.3.0 or an earlier one. */
+  /** The fleet's ledger format. */
   readonly format: number;
   /** The format to which a commit could raise the fleet. */
   readonly reachableFormat: number;
@@ -127,11 +127,11 @@ export interface WorkflowAttempt {
   isStrict?: boolean;
   /** Digests of the stored statecharts of the task's type. */
   readonly charts: readonly string[];
-  /** Only for an instance of a statechart, and not from a leader before 0.5.0. */
+  /** Only for an instance of a statechart. */
   readonly instance: InstanceInput | undefined;
   /** Only for the task of a source, or of a message that it has refused. */
   readonly source?: AssignedSource | undefined;
-  /** Lets the agent take other work while this attempt only waits. A fleet below format 5 cannot. */
+  /** Lets the agent take other work while this attempt only waits. */
   freeSlot(): void;
   /** Stores the tags before every later commit and before the attempt's end. Throws `INVALID`. */
   tag(tags: readonly string[]): void;

@@ -207,7 +207,8 @@ function joined(leader: Leader, id: AgentId): JoinReply {
   const { author, ledgerNow } = leader.options;
   const { heartbeatIntervalMs } = leader.directives;
   const { term, incarnation } = author;
-  const { fencingToken, terms } = leader.state;
+  const { fencingToken, terms, format, members } = leader.state;
+  const profile = members.get(id)?.profile;
   return {
     term,
     incarnation,
@@ -215,9 +216,10 @@ function joined(leader: Leader, id: AgentId): JoinReply {
     terms: startsOf(terms),
     heartbeatIntervalMs,
     ledgerAt: ledgerNow(),
-    ...(leader.state.members.get(id)?.profile.failureHooks !== undefined && { hasFailureHooks: true }),
-    ...(leader.state.members.get(id)?.profile.sources !== undefined && { hasSources: true }),
-    ...(leader.state.members.get(id)?.profile.sources?.[0]?.code !== undefined && { hasSourceCode: true }),
+    format,
+    ...(profile?.failureHooks !== undefined && { hasFailureHooks: true }),
+    ...(profile?.sources !== undefined && { hasSources: true }),
+    ...(profile?.sources?.[0]?.code !== undefined && { hasSourceCode: true }),
   };
 }
 

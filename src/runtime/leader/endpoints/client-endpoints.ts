@@ -55,7 +55,6 @@ import { removeSource, seekSource } from './source-requests.ts';
 import { cancelReminder, send } from './send-endpoint.ts';
 import { keptOrLatest, latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
 import { replayInputOf } from '../dispatch/replay-input.ts';
-import { unlessUnreadable } from '../values/places.ts';
 import { decidePause, decideUnpause } from '../../../domain/fleet/decide-pauses.ts';
 import { needsDetails } from '../../../domain/tasks/filters.ts';
 import { foundSummary } from '../../../wire/views/type-summary.ts';
@@ -106,9 +105,7 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   send,
   cancelReminder,
   workflow: (leader, query, message) => {
-    list(({ queries }, _, limit) =>
-      unlessUnreadable(message, query, queries.workflow(query, fitting(limit))),
-    )(leader, query, message);
+    list(({ queries }, _, limit) => queries.workflow(query, fitting(limit)))(leader, query, message);
   },
   outcomeWaits: ({ waits }, body, message) => waits.outcomeSessions.serve(message, body),
   instanceWaits: ({ waits }, body, message) => waits.instanceSessions.serve(message, body),
@@ -358,7 +355,7 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
     return;
   }
   const request = proposalRequest(body);
-  const name = nameOf(body, message.data, () => leader.options.random.id(), leader.state.format);
+  const name = nameOf(body, message.data, () => leader.options.random.id());
   leader.retention.freeCapacity(0);
   leader.requestQueue.decide(message, {
     bytes: bytesOfProposals([request], leader.state),

@@ -1,5 +1,5 @@
 /** Answers a client that asks for the outcomes of tasks, at once or when one of them ends. */
-import { ConclaveError, errorOf, problemOf, type Problem } from '../../../domain/base/errors.ts';
+import { ConclaveError, errorKinds, errorOf, problemOf, type Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { isEnded, type Task } from '../../../domain/base/state.ts';
 import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
@@ -12,7 +12,7 @@ import type { OutcomeView } from '../../../wire/views/views.ts';
 import { answerFormat } from '../../messaging/respond.ts';
 import { outcomeView } from '../../reads/views/views.ts';
 import type { Leader } from '../leader.ts';
-import { fittingOutcomes, isWhole, readableBy } from '../requests/fitting.ts';
+import { fittingOutcomes, isWhole } from '../requests/fitting.ts';
 import { withResult } from '../waits/outcome-waits.ts';
 import type { KeptTasks } from '../../values/kept-tasks.ts';
 
@@ -61,7 +61,7 @@ function answer(leader: Leader, asked: readonly Asked[], waitMs: number | null, 
   }
   const format = answerFormat(message);
   const reply = (views: readonly (OutcomeView | null)[]): object => {
-    const sent = fittingOutcomes(readableBy(message, views), requestQueue.limitFor(message), format);
+    const sent = fittingOutcomes(views, requestQueue.limitFor(message), format);
     const ended = views
       .slice(0, sent.length)
       .flatMap((view, i) =>
@@ -80,6 +80,10 @@ function answer(leader: Leader, asked: readonly Asked[], waitMs: number | null, 
       const latest = task === undefined ? undefined : (latestOf(state, id) ?? task);
       const whole = latest === undefined || 'code' in latest ? latest : withResult(queries.cold, latest);
       if (whole !== undefined && 'code' in whole) {
+        if (latest !== undefined && !('code' in latest) && !errorKinds[whole.code].isRetryable) {
+          views.push({ ...outcomeWithoutResult(latest, whole), id });
+          continue;
+        }
         // A long poll may leave out a task whose result cannot be read now, so that the client still gets the other outcomes.
         if (areAllShown) throw errorOf(whole);
         unreadable = whole;
@@ -96,4 +100,10 @@ function answer(leader: Leader, asked: readonly Asked[], waitMs: number | null, 
     if ('value' in outcome) requestQueue.read(message, () => reply(outcome.value), areAllShown);
     else requestQueue.refuse(message, outcome.problem);
   });
+}
+
+/** The task keeps its status, and `error` says why its result is lost. A refusal would keep the client from the other outcomes. */
+function outcomeWithoutResult(task: Task, { code, message }: Problem): OutcomeView {
+  const { result: _, resultPreview: __, ...outcome } = outcomeView(task, 'json');
+  return { ...outcome, error: { code, message } };
 }

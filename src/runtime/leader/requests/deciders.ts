@@ -10,27 +10,17 @@ import { majorityOf } from '../../../domain/votes/panel.ts';
 
 type Given = Pick<
   ProposeMessage,
-  | 'people'
-  | 'approvals'
-  | 'agents'
-  | 'quorum'
-  | 'weighting'
-  | 'voters'
-  | 'panel'
-  | 'needs'
-  | 'choices'
-  | 'distinct'
+  'people' | 'approvals' | 'agents' | 'quorum' | 'weighting' | 'panel' | 'needs' | 'choices' | 'distinct'
 >;
 type Rule = readonly [isWrong: boolean, field: string, message: string];
 
 /** Fields that configure the agents' vote, and are meaningless if only people decide. */
-const ofFleet = ['quorum', 'weighting', 'voters'] as const;
+const ofFleet = ['quorum', 'weighting'] as const;
 
 /** `at` is the prefix for field names in the result. */
 export function wrongDeciders(given: Given, at = ''): FieldProblem[] {
   const { approvals, agents } = given;
   const people = given.people?.map(normalizePerson);
-  const voters = given.voters?.map(normalizePerson) ?? [];
   const rules: Rule[] =
     people === undefined
       ? [
@@ -56,11 +46,6 @@ export function wrongDeciders(given: Given, at = ''): FieldProblem[] {
                 'applies only when agents vote, but only people decide here: omit it, or set agents: true',
               ] as const,
           ),
-          [
-            agents === true && voters.some((each) => people.includes(each)),
-            'voters',
-            'must not include names that are also in people',
-          ],
         ];
   return [...rules, ...panelRules(given)]
     .filter(([isWrong]) => isWrong)

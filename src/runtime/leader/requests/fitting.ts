@@ -3,11 +3,9 @@ import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { valueBytes } from '../../../domain/base/bytes.ts';
 import { encode, type Format } from '../../../wire/encoding/codec.ts';
-import type { ProposalView, TaskView, PreviewView } from '../../../wire/views/views.ts';
+import type { ProposalView, TaskView } from '../../../wire/views/views.ts';
 import type { Cut } from '../../reads/paging/cursor.ts';
 import type { RequestQueue } from './request-queue.ts';
-import { VALUE_HEADER } from '../../../wire/messages/values.ts';
-import type { Incoming } from '../../../ports.ts';
 
 export type Limit = ReturnType<RequestQueue['limitFor']>;
 
@@ -51,21 +49,6 @@ type AnyOutcome = { readonly [field: string]: unknown } | null;
 /** False if the client has yet to read the result, so that retention must keep its task. */
 export function isWhole(outcome: AnyOutcome | undefined): boolean {
   return outcome?.['resultPreview'] === undefined;
-}
-
-/** A client that cannot read a large result would take it for null. It gets the failure that an earlier release would have stored. */
-export function readableBy<Outcome extends AnyOutcome>(
-  { headers }: Incoming,
-  outcomes: readonly Outcome[],
-): readonly Outcome[] {
-  if (headers[VALUE_HEADER] !== undefined || outcomes.every(isWhole)) return outcomes;
-  return outcomes.map((outcome) => {
-    if (outcome === null || isWhole(outcome)) return outcome;
-    const { result: _, resultPreview, ...rest } = outcome;
-    const { bytes } = resultPreview as PreviewView;
-    const message = `the task has completed, but this client cannot read its result of ${bytes} bytes: upgrade it, or send the header ${VALUE_HEADER}`;
-    return { ...rest, status: 'failed', error: { message, code: 'TOO_LARGE' } } as unknown as Outcome;
-  });
 }
 
 function leading<Item>(items: readonly Item[], bytesMax: number, bytesOf: (item: Item) => number): Item[] {

@@ -355,10 +355,9 @@ function bytesOfEvents(emitted: readonly ReportedEvents[]): number {
   );
 }
 
-/** The leader adds a cause to each rejection. For an older agent it makes the calls from the moves of an actor, which has no states. */
-function bytesOfCalls({ calls, moves = [], states }: TaskChanges): number {
-  const ended = calls ?? (states?.length === 0 ? moves : []);
-  return sumOf<{ readonly error?: unknown }>(ended, ({ error }) =>
+/** The leader adds a cause to each rejection. */
+function bytesOfCalls({ calls = [] }: TaskChanges): number {
+  return sumOf(calls, ({ error }) =>
     error === undefined ? bytesInEntry.field : bytesInEntry.event + valueBytes(error),
   );
 }

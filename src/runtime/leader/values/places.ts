@@ -19,9 +19,7 @@ import { noTask } from '../../../domain/tasks/missing-task.ts';
 import { refusalOfUpload } from '../../../domain/values/decide-values.ts';
 import { largeValuesOf } from '../../../domain/values/task-values.ts';
 import { latestOf } from '../../../domain/workflows/chains.ts';
-import type { Incoming } from '../../../ports.ts';
-import { asksForOneValue, type WorkflowQuery, type WorkflowView } from '../../../wire/messages/send.ts';
-import { VALUE_HEADER, type ReadValueMessage, type UploadMessage } from '../../../wire/messages/values.ts';
+import type { ReadValueMessage, UploadMessage } from '../../../wire/messages/values.ts';
 import { largeIn } from '../../../wire/encoding/json-text.ts';
 import { answerOf } from '../../../domain/answers/answer-tables.ts';
 import { answerGone } from '../../../domain/answers/decide-answers.ts';
@@ -125,21 +123,5 @@ export function mayRead(state: FleetState, agent: AgentId, read: ReadValueMessag
     proposal?.status === 'open' &&
     (proposal.spec.electorate.some(({ id }) => id === agent) ||
       seatsFor(proposal.spec, state.members.get(agent)).length > 0)
-  );
-}
-
-/** Throws `TOO_LARGE` if the client asks for one whole value, and would take the null beside its preview for it. */
-export function unlessUnreadable(
-  { headers }: Incoming,
-  query: WorkflowQuery,
-  view: WorkflowView,
-): WorkflowView {
-  if (!asksForOneValue(query) || headers[VALUE_HEADER] !== undefined) return view;
-  const bytes = [...view.saved, ...view.messages].find(({ preview }) => preview !== undefined)?.preview
-    ?.bytes;
-  if (bytes === undefined) return view;
-  throw new ConclaveError(
-    'TOO_LARGE',
-    `the value has ${bytes} bytes, which a client reads from release 0.4.0 on; upgrade this one, or ask for a preview`,
   );
 }

@@ -1,4 +1,4 @@
-/** Waits that last for a single request. The `nats` command, the MCP server and clients before release 0.5.0 wait this way. */
+/** Waits that last for a single request. Plain NATS clients and the MCP server wait this way. */
 import { ConclaveError } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Clock, Incoming, Subscription } from '../../../ports.ts';
@@ -7,7 +7,7 @@ import type { OutcomeView } from '../../../wire/views/views.ts';
 import { answerFormat } from '../../messaging/respond.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import type { AwaitedResults } from '../dispatch/awaited-results.ts';
-import { fittingOutcomes, isWhole, readableBy } from '../requests/fitting.ts';
+import { fittingOutcomes, isWhole } from '../requests/fitting.ts';
 import type { RequestQueue } from '../requests/request-queue.ts';
 import type { InstanceWaits } from './instance-waits.ts';
 import { tooManyWait, type OutcomeWaits } from './outcome-waits.ts';
@@ -57,7 +57,7 @@ export class LongPolls {
       this.#release(timeout);
       for (const wait of waits) wait.close();
       // Outcomes that do not fit are returned at once by the client's next request.
-      const sent = fittingOutcomes(readableBy(message, ended), requestQueue.limitFor(message), format);
+      const sent = fittingOutcomes(ended, requestQueue.limitFor(message), format);
       awaited.delivered(
         message,
         sent.filter(isWhole).map(({ id }) => id as TaskId),

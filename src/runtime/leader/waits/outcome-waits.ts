@@ -2,7 +2,7 @@
  * Waits for the outcomes of tasks. The outcome of a task that was continued is that of its latest successor, under the id that was
  * asked for. Retention keeps a task for as long as a wait for it is open, also after that wait has its result.
  */
-import { ConclaveError, errorKinds, errorOf, problem, type Problem } from '../../../domain/base/errors.ts';
+import { ConclaveError, errorOf, problem, type Problem } from '../../../domain/base/errors.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import { IdMap } from '../../../domain/base/id-map.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
@@ -140,11 +140,9 @@ function storedOutcome(task: Task, format: Format): Readonly<Record<string, unkn
   return Object.assign(outcomeView(task, format), typeMarksFor(format, task.result));
 }
 
-/** A result that is lost for good becomes an error, which must not keep the client from the other outcomes. One that cannot be read now gives the reason. */
+/** The task with its result in memory, or the reason why that cannot be read. */
 export function withResult(cold: ColdReader, stored: Task): Task | Problem {
   if (!needsRead(stored.result)) return stored;
   const { task, problem: why } = cold.shown(stored);
-  if (why === undefined) return task;
-  if (errorKinds[why.code].isRetryable) return why;
-  return { ...task, status: 'failed', result: undefined, error: { message: why.message, code: why.code } };
+  return why ?? task;
 }

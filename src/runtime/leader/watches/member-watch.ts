@@ -89,7 +89,7 @@ export class MemberWatch {
         const heartbeat = roster.get(id);
         return heartbeat?.incarnation === incarnation ? heartbeat.intervalMs : null;
       },
-      // Below format 7, only the heartbeats tell.
+      // An agent may announce it only in its heartbeats.
       maxSilenceMs: ({ id, incarnation, profile }) => {
         const heartbeat = roster.get(id);
         return (

@@ -10,7 +10,7 @@ export function hasActors(catalog: Catalog, type: string): boolean {
   );
 }
 
-/** The counts of calls also tell of a type whose actors are all busy or gone, but they need format 6. */
+/** The counts of calls also tell of a type whose actors are all busy or gone. */
 export function isTypeOfActors(catalog: Catalog, type: string): boolean {
   for (const counts of catalog.state.methodCounts.values()) if (counts.type === type) return true;
   return hasActors(catalog, type);

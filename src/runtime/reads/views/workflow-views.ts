@@ -162,7 +162,7 @@ export function addressedTask(state: FleetState, kept: KeptTasks, address: Addre
   throw new ConclaveError('NOT_FOUND', id === undefined ? noNamedTask(type, name) : noTask(id, state));
 }
 
-/** The ids of started tasks are left out: the task reads them at once, and clients of 0.3.0 would reject their kind. */
+/** The ids of started tasks are left out: the task reads them at once. */
 type ShownMessage = Exclude<StoredMessage, { readonly kind: 'started' }>;
 
 function messagesOf(durable: WorkflowState | undefined): ShownMessage[] {

@@ -1,4 +1,4 @@
-/** Converts values that are not plain data, as 0.1.0 did. `src/wire/encoding/plain.ts` validates and copies the result. */
+/** Converts class instances and the keys of maps to plain data. `plain.ts` validates and copies the result. */
 
 /**
  * The list or map that represents a class instance, or null if its state is not in its properties (as with a promise) and would be

@@ -1,0 +1,24 @@
+/** The parts of an agent's profile that travel in the headers of its membership requests. */
+import type { Profile } from '../../../domain/base/events.ts';
+import type { Headers } from '../../../ports.ts';
+import {
+  FAILURE_HOOKS_HEADER,
+  MAX_SILENCE_HEADER,
+  SOURCE_CODE_HEADER,
+  SOURCES_HEADER,
+} from '../../../wire/messages/headers.ts';
+
+export function joinHeadersOf({ failureHooks = [], sources, maxSilenceMs }: Profile): Headers {
+  const streams = sources?.map(({ name, stream }): [string, string] => [name, stream]);
+  const codes = (sources ?? []).flatMap(({ name, code }): [string, string][] =>
+    code === undefined ? [] : [[name, [code.version, ...code.subjects].join(' ')]],
+  );
+  return {
+    ...(failureHooks.length > 0 && {
+      [FAILURE_HOOKS_HEADER]: failureHooks.map(({ type }) => type).join(','),
+    }),
+    ...(streams !== undefined && { [SOURCES_HEADER]: new URLSearchParams(streams).toString() }),
+    ...(codes.length > 0 && { [SOURCE_CODE_HEADER]: new URLSearchParams(codes).toString() }),
+    ...(maxSilenceMs !== undefined && { [MAX_SILENCE_HEADER]: String(maxSilenceMs) }),
+  };
+}
