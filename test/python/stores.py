@@ -10,7 +10,9 @@ import conclave
 
 
 def unpacked(commit, folder):
-    subprocess.run(["tar", "-xzf", ROOT / f"test/migrations/stores/store-python-{commit}.tar.gz", "-C", folder], check=True)
+    subprocess.run(
+        ["tar", "-xzf", ROOT / f"test/migrations/stores/store-python-{commit}.tar.gz", "-C", folder], check=True
+    )
     return folder
 
 

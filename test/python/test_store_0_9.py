@@ -1,0 +1,106 @@
+"""The work that a Python worker of release 0.9.0 left open continues, and runs no saved step again."""
+
+import time
+
+import pytest
+import store_0_9
+from store_0_9 import ran
+from stores import continued_fleet, steps_made, unpacked
+from support import ask_leader, result, until, until_status
+
+SUSPENDED, KILLED = ["made", "made", "opened"], ["made", "opened", "opened"]
+
+
+@pytest.fixture(scope="module")
+def store(tmp_path_factory):
+    return unpacked("53f6dd4b", tmp_path_factory.mktemp("store"))
+
+
+@pytest.fixture(scope="module")
+def continued(store):
+    with continued_fleet(store, store_0_9.app) as continued:
+        yield continued
+
+
+@pytest.fixture(scope="module")
+def fleet(continued):
+    return continued[1]
+
+
+def finish(run):
+    run.send({"type": "go"})
+    return result(run)
+
+
+def steps_of(name):
+    return [step.removeprefix(f"{name} ") for step, _ in ran if step.startswith(f"{name} ")]
+
+
+def skip_if_year_old(run):
+    if time.time() - run.info()["submittedAt"] / 1000 > 364 * 86_400:
+        pytest.skip("a cleanup or a vote lasts at most a year, and the store is older")
+
+
+@pytest.mark.parametrize("type", ["bare", "guarded", "waived"])
+def test_suspended_and_killed_runs(fleet, type):
+    assert finish(fleet.find(type, f"{type} suspended")) == SUSPENDED
+    assert finish(fleet.find(type, f"{type} killed")) == KILLED
+
+
+def test_a_cleanup_begins(fleet):
+    run = fleet.find("guarded", "to cancel")
+    run.cancel()
+    until_status(run, "cancelled")
+    assert steps_of("to cancel") == ["release", "refund"]
+
+
+def test_a_cleanup_continues(fleet):
+    run = fleet.find("guarded", "cleaning")
+    skip_if_year_old(run)
+    until_status(run, "cancelled")
+    assert steps_of("cleaning") == ["refund"]
+
+
+def test_typed_and_large_values_and_an_unread_message(fleet):
+    assert finish(fleet.find("values", "values")) == [True, True, True, {"type": "unread", "era": "made"}]
+
+
+def test_parallel_steps_and_children(fleet):
+    assert result(fleet.find("parallel", "parallel")) == [["made", "made"], ["made", "opened"]]
+    assert finish(fleet.find("bare", "child")) == SUSPENDED
+    assert result(fleet.find("parent", "parent")) == ["made", SUSPENDED, "opened"]
+
+
+def test_a_sleep_a_backoff_and_a_delay_end(fleet):
+    assert result(fleet.find("sleeper", "sleeper")) == ["made", "opened"]
+    assert result(fleet.find("tried", "tried")) == ["made", "opened"]
+    assert result(fleet.find("job", "later")) == "opened"
+
+
+def test_a_failed_run_is_retried_from_its_step(fleet):
+    run = fleet.find("fragile", "fragile")
+    run.retry()
+    assert result(run) == ["made", "opened"]
+
+
+def test_a_person_decides_an_open_vote(continued):
+    cluster, fleet = continued
+    run = fleet.find("asker", "asker")
+    skip_if_year_old(run)
+    [proposal] = ask_leader(fleet, "proposals")["proposals"]
+    cluster.command("vote", proposal["id"], "approve", "--as", "alice", "--yes", "--fleet", "python")
+    assert result(run) == ["made", "approved", "opened"]
+
+
+def test_a_daemon_continues_with_a_higher_token(fleet):
+    run = fleet.find("watch", "watch")
+    token, earlier_token = until(lambda: run.saved("opened"))
+    assert token > earlier_token > 0
+
+
+def test_only_open_steps_run_again_and_keep_their_keys(fleet, store):
+    cut_off = ["bare killed pack", "fragile b", "guarded killed pack", "parallel 1 b", "tried b", "waived killed pack"]
+    # A cleanup that is a year old has expired.
+    cut_off += {"cleaning refund"} & dict(ran).keys()
+    made = steps_made(store)
+    assert sorted(each for each in ran if each[0] in made) == [(step, made[step]) for step in sorted(cut_off)]
