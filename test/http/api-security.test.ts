@@ -19,7 +19,7 @@ async function tasksTotal(): Promise<unknown> {
 const open = ['isAlive', 'isReady', 'whoAmI', 'logIn', 'logOut'];
 
 describe('API1, object level', () => {
-  const proposal = { proposal_type: 'who', people: ['grace', 'linus'], agents: true, timeout_seconds: 600 };
+  const proposal = { proposal_type: 'who', people: ['grace', 'linus'], timeout_seconds: 600 };
 
   test('a token votes under its own name, and under no other', async () => {
     const { body } = await site().call(`${root}/consensus/propose`, { as: 'operate', json: proposal });
@@ -31,7 +31,7 @@ describe('API1, object level', () => {
   });
 
   test('no scope allows voting on behalf of an agent', async () => {
-    const { body } = await site().call(`${root}/consensus/propose`, { as: 'all', json: proposal });
+    const { body } = await site().call(`${root}/consensus/propose`, { as: 'all', json: { ...proposal, people: undefined } });
     const ballots = `${root}/consensus/proposals/${String(body['proposal_id'])}/ballots`;
     const forged = { voter: 'ada', decision: 'approve' };
     expect(await site().call(ballots, { as: 'all', json: forged })).toMatchObject({

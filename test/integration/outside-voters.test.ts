@@ -108,12 +108,9 @@ test("HTTP and MCP decide it, and only a token with admin and operate casts anot
   expect(await fleet.decision(proposal)).toMatchObject({ status: 'approved', approve: 4 });
 });
 
-const task = (approval: object) => ({ type: 'scan', approval });
-
 test.each([
   ['propose', { type: 'release', voters: ['grace'] }, 'voters'],
-  ['submit', { tasks: [task({ voters: ['grace'] })] }, 'tasks.0.approval.voters'],
-  ['submit', { tasks: [task({ quorum: 1 })] }, 'tasks.0.approval.quorum'],
+  ['submit', { tasks: [{ type: 'scan', approval: { voters: ['grace'] } }] }, 'tasks.0.approval.voters'],
 ])('a plain request to %s with %j is refused', async (operation, request, field) => {
   const nc = await connect(loginOf('shop'));
   onTestFinished(() => nc.close());

@@ -1,6 +1,6 @@
 /** Votes with outside voters. No request opens one, so it is written to the ledger as an earlier release has stored it. */
 import { connect, type ConnectionOptions } from 'nats';
-import type { ProposalId } from '../../src/domain/base/events.ts';
+import type { LedgerEvent, ProposalId } from '../../src/domain/base/events.ts';
 import type { ProposalSpec } from '../../src/domain/base/proposal.ts';
 import { decodeEntry, encodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
 
@@ -29,11 +29,13 @@ export async function storeOutsideVote(
     people: null,
     task: null,
   };
-  const entry = encodeEntry({
-    ...last,
-    previous: hashOf(data),
-    events: [{ type: 'proposal.opened', proposal }],
-  });
+  // The last term has ended, so the entry is a term of its own.
+  const first = decodeEntry((await streams.getMessage(`CONCLAVE_${fleet}`, { seq: 1 })).data);
+  const events: LedgerEvent[] = [
+    ...first.events.filter(({ type }) => type === 'term.started'),
+    { type: 'proposal.opened', proposal },
+  ];
+  const entry = encodeEntry({ ...last, term: last.term + 1, previous: hashOf(data), events });
   await nc.jetstream().publish(subject, entry, { expect: { lastSequence: seq } });
   await nc.close();
   return proposal.id;

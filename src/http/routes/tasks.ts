@@ -240,10 +240,8 @@ export function addDelete(app: FastifyInstance, { writes, reads, freshKey }: Bac
 export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
   const { fresh, from, only, skip, call, askAgain, now, dryRun } = RetrySchema.properties;
   const body = {
-    anyOf: [
-      someOf({ fresh, from, only, skip, call, ask_again: askAgain, now, dry_run: dryRun }),
-      { type: 'null' },
-    ],
+    ...someOf({ fresh, from, only, skip, call, ask_again: askAgain, now, dry_run: dryRun }),
+    type: ['object', 'null'],
     examples: [{ fresh: true }],
   };
   app.post<ById & { Body: (RetryRequest & { ask_again?: boolean; dry_run?: boolean }) | null | undefined }>(
