@@ -42,7 +42,7 @@ export interface AgentPool {
 }
 
 export interface AgentOptions extends JoinOptions {
-  /** The main module of an earlier release to run. Default: the working tree. */
+  /** The main module of the previous release to run. Default: the working tree. */
   readonly library?: string | undefined;
   /** Runs the workflows and statecharts of the benchmark, instead of plain tasks. Default false. */
   readonly isDurable?: boolean | undefined;

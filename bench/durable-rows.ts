@@ -48,8 +48,6 @@ export interface DurableRequest extends DurablePace {
   readonly row: Row;
   readonly contestants: readonly ContestantName[];
   readonly release: Release | null;
-  /** A further release, if the row has one. */
-  readonly olderRelease: Release | null;
   /** The number of workflows that a fleet has run before its steps are measured. */
   readonly endedRuns: number;
   /** The number of actors that are too many to stay resident. */
@@ -91,8 +89,8 @@ export async function measureDurableRow(request: DurableRequest): Promise<Durabl
 }
 
 interface FleetOptions extends Partial<ConclaveOptions> {
-  /** Each gets a fleet of its own. Default: none. */
-  readonly releases?: readonly (Release | null)[];
+  /** It gets a fleet of its own. Default: none. */
+  readonly baseline?: Release | null;
   /** Starts a Restate with these options. Default: none. */
   readonly restate?: RestateOptions;
 }
@@ -139,11 +137,9 @@ class DurableRun {
     options: FleetOptions,
     run: (sides: DurableSides) => Promise<readonly Finding[]>,
   ): Promise<void> {
-    const { releases: builds = [], restate: restateOptions, ...given } = options;
+    const { baseline = null, restate: restateOptions, ...given } = options;
     const ours = await this.start(given);
-    const releases: DurableConclave[] = [];
-    for (const release of builds)
-      if (release !== null) releases.push(await this.start({ ...given, release }));
+    const releases = baseline === null ? [] : [await this.start({ ...given, release: baseline })];
     const restate =
       restateOptions === undefined ? null : await this.rival('restate', () => startRestate(restateOptions));
     this.results.findings.push(...(await run({ ours, releases, restate })));
@@ -162,7 +158,7 @@ async function delayedUrlOf(proxy: DelayingProxy, url: string): Promise<string> 
   return `nats://127.0.0.1:${await proxy.portTo(Number(new URL(url).port))}`;
 }
 
-const besideBoth = ({ release }: DurableRequest): FleetOptions => ({ releases: [release], restate: {} });
+const besideBoth = ({ release }: DurableRequest): FleetOptions => ({ baseline: release, restate: {} });
 const withIdleLeader = { agents: 1 + PROCESSES, hasIdleLeader: true };
 
 const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest) => Promise<void>>> = {
@@ -170,10 +166,7 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
     const dbos = await run.rival('dbos', startDbos);
     const temporal = await run.rival('temporal', startTemporal);
     const others = temporal?.forSteps ?? [];
-    const releases = [request.release, request.olderRelease];
-    await run.withSides({ releases, restate: {} }, (sides) =>
-      workflowsOf({ ...sides, dbos, others }, request),
-    );
+    await run.withSides(besideBoth(request), (sides) => workflowsOf({ ...sides, dbos, others }, request));
     for (const rival of [dbos, temporal]) await rival?.close();
   },
   'workflow-defaults': (run, request) =>
@@ -187,8 +180,7 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
   actors: async (run, request) => {
     const rival = await run.rival('temporal', startTemporal);
     const temporal = rival?.forCalls ?? null;
-    const releases = [request.release, request.olderRelease];
-    await run.withSides({ releases, restate: {} }, (sides) => actorCallsOf({ ...sides, temporal }, request));
+    await run.withSides(besideBoth(request), (sides) => actorCallsOf({ ...sides, temporal }, request));
     await rival?.close();
     await run.withSides({ agents: 1 }, ({ ours }) => lateCallOf(ours, request));
   },
@@ -226,14 +218,14 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
           name: agents === 1 ? 'one agent' : `${agents} agents`,
           targets: { workflow: atMost(1.7) },
         };
-        await run.withSides({ ...options, agents, releases: [request.release] }, (sides) =>
+        await run.withSides({ ...options, agents, baseline: request.release }, (sides) =>
           delayedOf({ ...sides, proxy }, layout, request),
         );
       }
     }),
   arrivals: (run, request) =>
     run.withProxy((proxy, options) =>
-      run.withSides({ ...options, releases: [request.release] }, (sides) =>
+      run.withSides({ ...options, baseline: request.release }, (sides) =>
         arrivalsOf({ ...sides, proxy }, request),
       ),
     ),
@@ -276,8 +268,8 @@ const durableRows: Partial<Record<Row, (run: DurableRun, request: DurableRequest
   },
   suspended: async (run, request) => {
     const { release, suspended } = request;
-    await run.withSides({ releases: [release] }, (sides) => suspendedOf(sides, suspended, request));
-    await run.withSides({ releases: [release] }, (sides) => openInstancesOf(sides, suspended / 2));
+    await run.withSides({ baseline: release }, (sides) => suspendedOf(sides, suspended, request));
+    await run.withSides({ baseline: release }, (sides) => openInstancesOf(sides, suspended / 2));
   },
 };
 

@@ -8,6 +8,7 @@
 import { startPrivateServer, type PrivateServer } from 'conclave';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PREVIOUS_RELEASE } from '../test/support/old-release.ts';
 import { withCluster } from './cluster.ts';
 import { startBareElection } from './contestants/bare-election.ts';
 import { startBare } from './contestants/bare.ts';
@@ -19,7 +20,7 @@ import { startFleetElection } from './contestants/fleet-election.ts';
 import { startGraphileWorker } from './contestants/graphile-worker.ts';
 import { startJetStreamQueue } from './contestants/jetstream.ts';
 import { Missing } from './contestants/programs.ts';
-import { earlierRelease, isReleaseName } from './contestants/release.ts';
+import { previousRelease, isReleaseName } from './contestants/release.ts';
 import { isDurableRow, measureDurableRow } from './durable-rows.ts';
 import { backlogOf, backlogSettings } from './measures/backlog.ts';
 import { failOverOf, frozenLeaderOf } from './measures/fail-over.ts';
@@ -43,7 +44,7 @@ import {
 } from './report/page.ts';
 import { plotOf } from './report/plot.ts';
 import { ceilingRows, nearRows, summaryRows, type Row } from './rows.ts';
-import { olderReleases, RELEASE, selectionOf, type ContestantName } from './selection.ts';
+import { selectionOf, type ContestantName } from './selection.ts';
 
 const selection = selectionOf(process.argv.slice(2));
 const { isShort, isComplete } = selection;
@@ -177,7 +178,7 @@ async function ifAsked<Rival>(name: ContestantName, start: () => Promise<Rival>)
 }
 
 async function startRelease(options: ConclaveOptions): Promise<Contestant> {
-  return startConclave({ ...options, fleet: 'release', release: await earlierRelease(RELEASE) });
+  return startConclave({ ...options, fleet: 'release', release: await previousRelease() });
 }
 
 /** Starts both releases and the limit on one broker, warms up all but the limit, and measures. */
@@ -186,7 +187,7 @@ async function withSides(
   rivals: readonly Contestant[],
   measure: (sides: Sides) => Promise<void>,
 ): Promise<void> {
-  const release = await ifAsked(RELEASE, () => startRelease(options));
+  const release = await ifAsked(PREVIOUS_RELEASE, () => startRelease(options));
   const ours = await startConclave(options);
   const limit = await ifAsked('limit', () => startBare(options));
   // Five processes on two cores need this long to warm up the JIT compiler.
@@ -218,7 +219,9 @@ async function measureFailOver({ url }: PrivateServer): Promise<readonly string[
   const ours = await startFleetElection(url);
   const limit = await startBareElection(url);
   const rival = await ifAsked('etcd', startEtcdElection);
-  const release = await ifAsked(RELEASE, async () => startFleetElection(url, await earlierRelease(RELEASE)));
+  const release = await ifAsked(PREVIOUS_RELEASE, async () =>
+    startFleetElection(url, await previousRelease()),
+  );
   add(await failOverOf({ ours, rival, release, limit }, scale));
   for (const each of [ours, limit, rival, release]) await each?.close();
   return rival === null ? [] : [rival.name];
@@ -259,16 +262,13 @@ async function measureGroups({ url, pid }: PrivateServer): Promise<void> {
 /** Returns the names of the rivals. */
 async function measureDurable(row: Row): Promise<readonly string[]> {
   // Built here, because the process that measures has no network.
-  const release = await ifAsked(RELEASE, () => earlierRelease(RELEASE));
-  const older = olderReleases[row];
-  const olderRelease = older === undefined ? null : await ifAsked(older, () => earlierRelease(older));
-  const asked = {
+  const release = await ifAsked(PREVIOUS_RELEASE, previousRelease);
+  const results = await measureDurableRow({
+    ...scale,
     row,
     contestants: [...selection.contestants],
     release,
-    olderRelease,
-  };
-  const results = await measureDurableRow({ ...scale, ...asked });
+  });
   for (const reason of results.skipped) console.log(`SKIPPED: ${reason}`);
   skipped.push(...results.skipped.filter((reason) => !skipped.includes(reason)));
   add(results.findings);

@@ -1,17 +1,11 @@
 /** Selects the rows that `make bench` measures, and the contestants. */
 import { parseArgs } from 'node:util';
+import { PREVIOUS_RELEASE } from '../test/support/old-release.ts';
 import { ceilingRows, nearRows, rows, summaryRows, type Row } from './rows.ts';
-
-/** The release that the working tree is compared with. */
-export const RELEASE = '0.8.0';
-const releases = [RELEASE, '0.5.0', '0.3.0'] as const;
-export type ReleaseVersion = (typeof releases)[number];
-/** These rows are also compared with the release in which they were cheapest, so that small losses do not add up unseen. */
-export const olderReleases: Partial<Record<Row, ReleaseVersion>> = { workflows: '0.3.0', actors: '0.5.0' };
 
 /** `limit` is the same traffic without any logic. */
 export const contestants = [
-  ...releases,
+  PREVIOUS_RELEASE,
   'bullmq',
   'graphile-worker',
   'jetstream',

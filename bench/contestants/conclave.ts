@@ -64,7 +64,7 @@ export interface ConclaveOptions {
   readonly seats?: readonly string[];
   /** Spreads the tasks over this many groups, each limited to two at once. Default: plain tasks. */
   readonly groups?: number;
-  /** An earlier release, for agents and client alike. Default: the working tree. */
+  /** The previous release, for agents and client alike. Default: the working tree. */
   readonly release?: Release;
 }
 

@@ -1,6 +1,5 @@
 /** Conclave with workflows, statecharts and actors, in its default settings. */
 import { randomUUID } from 'node:crypto';
-import { present } from '../../src/lib/assert.ts';
 import { startConclave, type Conclave, type ConclaveOptions } from './conclave.ts';
 import { durableTypesOf } from './durable-types.ts';
 import { checkResult, EventCounts, type Actors, type ActorSize, type DurableContestant } from './durable.ts';
@@ -28,10 +27,7 @@ export async function startDurableConclave(options: ConclaveOptions): Promise<Du
   };
   const calls = new EventCounts();
   const actorOf = (number: number) =>
-    (clients[number % clients.length] ?? fleet).actor(
-      present(types.actor, 'actor type'),
-      `counter-${number}`,
-    );
+    (clients[number % clients.length] ?? fleet).actor(types.actor, `counter-${number}`);
   const methods: Actors = {
     request: (number) => calls.add(number, () => actorOf(number).call('add')),
     check: () => calls.check('small', (number) => actorOf(number).state()),

@@ -12,16 +12,6 @@ interface Question {
   readonly bytes?: number;
 }
 
-/** Null for a release before 0.5.0, which has no actors. */
-function counterActorOf(library: string | undefined) {
-  const conclave = moduleOf('conclave', library);
-  if (!Object.hasOwn(conclave, 'defineActor')) return null;
-  return conclave.defineActor('counter', {
-    state: () => ({ text: randomText(CONTEXT_BYTES.small), count: 0 }),
-    methods: { add: ({ state }) => (state.count += 1) },
-  });
-}
-
 /** Only for the working tree. Two types with the same steps, each of which returns a small row. */
 export function plainStepTypesOf() {
   const { defineTask, defineWorkflow } = moduleOf('conclave', undefined);
@@ -41,9 +31,9 @@ export function plainStepTypesOf() {
   return { workflow, task, handlers };
 }
 
-/** A definition works only with the build that made it. `library`: the main module of an earlier release. */
+/** A definition works only with the build that made it. `library`: the main module of the previous release. */
 export function durableTypesOf(library?: string) {
-  const { defineTask } = moduleOf('conclave', library);
+  const { defineActor, defineTask } = moduleOf('conclave', library);
   const { defineMachine } = moduleOf('conclave/machines', library);
   const { assign, createMachine, setup } = moduleOf('xstate', library);
   const steps = defineTask('steps');
@@ -69,7 +59,10 @@ export function durableTypesOf(library?: string) {
     );
 
   const counters = { small: counterOf('small'), large: counterOf('large') };
-  const actor = counterActorOf(library);
+  const actor = defineActor('counter', {
+    state: () => ({ text: randomText(CONTEXT_BYTES.small), count: 0 }),
+    methods: { add: ({ state }) => (state.count += 1) },
+  });
 
   /** Holds 1 KB of context and a timer. */
   const reminder = defineMachine(
@@ -113,7 +106,7 @@ export function durableTypesOf(library?: string) {
     counters.small.handle(),
     counters.large.handle(),
     reminder.handle(),
-    ...(actor === null ? [] : [actor.handle()]),
+    actor.handle(),
     ...(library === undefined ? plainStepTypesOf().handlers : []),
   ];
   return { steps, waitingSteps, sleeper, conversation, counters, actor, reminder, handlers };

@@ -1,7 +1,6 @@
-/** Earlier releases of Conclave, as the baselines of the working tree. */
-import { oldRelease } from '../../test/support/old-release.ts';
+/** The previous release of Conclave, as the baseline of the working tree. */
+import { oldRelease, PREVIOUS_RELEASE } from '../../test/support/old-release.ts';
 import { atLeast, atMost, type Target } from '../measures/finding.ts';
-import type { ReleaseVersion } from '../selection.ts';
 import { Missing } from './programs.ts';
 
 export interface Release {
@@ -24,8 +23,8 @@ export function isReleaseName(name: string | null): boolean {
 }
 
 /** Builds it on first use. Throws `Missing` in a clone that lacks its commit. */
-export async function earlierRelease(version: ReleaseVersion): Promise<Release> {
-  const built = await oldRelease(version);
-  if (built === null) throw new Missing(`release ${version} cannot be built from a shallow clone`);
-  return { name: `Conclave ${version}`, library: built.index };
+export async function previousRelease(): Promise<Release> {
+  const built = await oldRelease();
+  if (built === null) throw new Missing(`release ${PREVIOUS_RELEASE} cannot be built from a shallow clone`);
+  return { name: `Conclave ${PREVIOUS_RELEASE}`, library: built.index };
 }

@@ -44,7 +44,7 @@ export async function cpuTimesOf(works: readonly Work[], { rounds, turnMs }: Pac
   );
 }
 
-/** Compares the CPU time of all processes with that of earlier releases. */
+/** Compares the CPU time of all processes with that of the previous release. */
 export async function cpuBesideReleases(
   { ours, releases }: DurableSides,
   pace: Pace,

@@ -9,7 +9,7 @@ import type { Pace } from './throughput.ts';
 
 export interface DurableSides {
   readonly ours: DurableConclave;
-  /** Earlier releases of Conclave. */
+  /** The previous release of Conclave, or nothing if it is not selected. */
   readonly releases: readonly DurableConclave[];
   readonly restate: DurableContestant | null;
 }

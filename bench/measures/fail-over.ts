@@ -11,7 +11,7 @@ import { because } from './reasons.ts';
 export interface Elections {
   readonly ours: Election;
   readonly rival: Election | null;
-  /** An earlier release of Conclave. */
+  /** The previous release of Conclave. */
   readonly release: Election | null;
   readonly limit: Election;
 }

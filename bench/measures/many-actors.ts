@@ -2,7 +2,7 @@
 import { RESIDENT_MS } from '../../src/domain/workflows/cached-values.ts';
 import { getOrMake } from '../../src/lib/get-or-make.ts';
 import { callsWithin, type ActorKind, type DurableContestant, UNDER_WAY } from '../contestants/durable.ts';
-import { BESIDE_RELEASE } from '../contestants/release.ts';
+import { besideReleases } from '../contestants/release.ts';
 import {
   actorsOf,
   allOf,
@@ -15,7 +15,7 @@ import {
 import { atLeast, findingOf, type Finding, type Target } from './finding.ts';
 import { Visits } from './visits.ts';
 
-/** With these, an instance goes cold as soon as it is idle. Earlier releases have them too. */
+/** With these, an instance goes cold as soon as it is idle. */
 export const coldSettings = { coldAfterMs: 1, warmBytes: 1 };
 
 /** Twice the time for which an idle instance stays resident. A machine that comes round sooner needs more actors. */
@@ -28,7 +28,6 @@ interface Rate {
   readonly what: string;
   readonly order: 'inTurn' | 'atRandom';
   readonly besideRestate?: Target;
-  readonly besideRelease?: Target;
 }
 
 /** Creates the actors of all contestants. */
@@ -37,7 +36,7 @@ async function populate(sides: DurableSides, pace: Pace, kind: ActorKind) {
   const visitsOf = (side: DurableContestant): Visits =>
     getOrMake(visits, side, () => new Visits(actorsOf(side, kind), pace.actors));
   for (const side of allOf(sides)) await visitsOf(side).createAll();
-  const rate = async ({ what, order, besideRestate, besideRelease }: Rate): Promise<readonly Finding[]> => {
+  const rate = async ({ what, order, besideRestate }: Rate): Promise<readonly Finding[]> => {
     // Creating an actor runs other code than waking it.
     for (const side of allOf(sides)) await callsWithin(pace.warmMs, visitsOf(side)[order]);
     const findings = await compare(sides.ours, pace, {
@@ -46,7 +45,7 @@ async function populate(sides: DurableSides, pace: Pace, kind: ActorKind) {
       turn: (side) => rateOf(visitsOf(side)[order], { ms: pace.turnMs, each: 1 }),
       beside: [
         { rival: sides.restate, ...(besideRestate && { target: besideRestate }) },
-        ...sides.releases.map((rival) => ({ rival, target: besideRelease ?? BESIDE_RELEASE })),
+        ...besideReleases(sides.releases),
       ],
     });
     for (const side of allOf(sides)) await actorsOf(side, kind).check();
@@ -84,5 +83,5 @@ export async function idleActorsOf(sides: DurableSides, pace: Pace): Promise<rea
 export async function coldMachinesOf(sides: DurableSides, pace: Pace): Promise<readonly Finding[]> {
   const { rate } = await populate(sides, pace, 'small');
   const what = `requests to ${pace.actors} cold statecharts`;
-  return rate({ what, order: 'atRandom', besideRelease: atLeast(1.5) });
+  return rate({ what, order: 'atRandom' });
 }

@@ -11,7 +11,7 @@ import { withReasons } from './reasons.ts';
 export interface Sides {
   readonly ours: Conclave;
   readonly rivals: readonly Contestant[];
-  /** An earlier release of Conclave. It gets a row of its own, and does not count among the rivals. */
+  /** The previous release of Conclave. It gets a row of its own, and does not count among the rivals. */
   readonly release: Contestant | null;
   readonly limit: Bare | null;
 }

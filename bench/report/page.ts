@@ -60,7 +60,7 @@ export function pageOf(report: Report): string {
   ].join('\n\n');
 }
 
-/** Like `pageOf`, with the project's targets and its earlier releases. */
+/** Like `pageOf`, with the project's targets and its previous release. */
 export function outputOf(report: Report): string {
   const rows = report.findings.map((finding) => {
     const { target, reached } = finding.result;
@@ -96,7 +96,7 @@ export function profilesOf(findings: readonly Finding[]): readonly string[] {
 }
 
 /**
- * Leaves out the comparisons with earlier releases and with hidden rivals, which follow the other rows of their measure. A measure without
+ * Leaves out the comparisons with the previous release and with hidden rivals, which follow the other rows of their measure. A measure without
  * others keeps our figure.
  */
 function published(

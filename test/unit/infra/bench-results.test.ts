@@ -54,9 +54,9 @@ it('gives no verdict when the rival is missing', () => {
 it('publishes only a complete run', () => {
   const all = selectionOf(['--rows', '', '--with', '', '--rounds', '']);
   expect([all.isComplete, [...all.rows]]).toEqual([true, rows]);
-  const part = selectionOf(['--rows', 'single,batches', '--with', '0.3.0', '--rounds', '15']);
+  const part = selectionOf(['--rows', 'single,batches', '--with', 'etcd', '--rounds', '15']);
   expect(part).toMatchObject({ isComplete: false, rounds: 15 });
-  expect([...part.rows, ...part.contestants]).toEqual(['batches', 'single', '0.3.0']);
+  expect([...part.rows, ...part.contestants]).toEqual(['batches', 'single', 'etcd']);
   expect(() => selectionOf(['--rows', 'batch'])).toThrow('ROWS has no batch; choose from batches');
 });
 
@@ -69,7 +69,7 @@ it('publishes the summary from a run of its rows, at full length and with all ri
     expect(selectionOf(less)).toMatchObject({ hasSummary: false, hasActors: false });
 });
 
-const release = { name: 'Conclave 0.4.0', values: [1, 2, 3] };
+const release = { name: 'Conclave 0.9.0', values: [1, 2, 3] };
 const report = {
   findings: [
     findingOf({ ...measured, measure: 'batches of 100', rival, target: atLeast(5) }),
@@ -87,7 +87,7 @@ const bodyOf = (text: string) =>
     .filter((line) => line.startsWith('|'))
     .slice(2);
 
-it('shows targets and earlier releases in the output, and not on the page', () => {
+it('shows targets and the previous release in the output, and not on the page', () => {
   expect(bodyOf(pageOf(report))).toEqual([
     '| batches of 100 | tasks/s | 200 (90–310) | 100, other |  | 2 (2–3) |',
     '| batches of 20, 10 KB each | tasks/s | 200 (90–310) |  |  |  |',
@@ -179,9 +179,9 @@ it('attributes the busy time of a CPU profile to its functions', () => {
 
 it("plots a rival's whole name, and a row of zeros", () => {
   const plot = plotOf([
-    findingOf({ ...measured, rival: { ...rival, name: 'Conclave 0.7.0' } }),
+    findingOf({ ...measured, rival: { ...rival, name: 'Conclave 0.9.0' } }),
     findingOf({ ...measured, ours: [0] }),
   ]);
-  expect(plot).toContain('>100 Conclave 0.7.0<');
+  expect(plot).toContain('>100 Conclave 0.9.0<');
   expect(plot).not.toContain('NaN');
 });
