@@ -62,7 +62,7 @@ describe.each(Object.entries(releaseGroups))('the release group of %s', (_, grou
 });
 
 test('CI neither builds the nats command nor fetches other runtimes and packages', () => {
-  const costly = /\/support\/(nats-command|other-runtimes|packages|packed-package)\.ts'/;
+  const costly = /\/support\/(nats-command|other-runtimes|packages|packed-package|reader)\.ts'/;
   const importers = inCi.filter((file) => costly.test(textOf(file)));
   expect(importers, 'add them to a release group in test/selection.ts').toEqual([]);
 });

@@ -68,7 +68,7 @@ const orders = [
     const effect = effectsOf(task, context);
     const rounds = async () => {
       for (let i = 0; ; i += 1) {
-        const paid = await effect(`card ${i}`, decline, { errors: [Declined] }).catch((error) =>
+        const paid = await effect(`card ${i}`, decline, { errors: [Declined], retries: 0 }).catch((error) =>
           effect(error instanceof Declined ? `wallet ${i}` : `alert ${i}`),
         );
         await step(`pack ${i}`, () => Promise.all([effect(`box ${i}`), effect(`label ${i}`)]));
