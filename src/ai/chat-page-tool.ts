@@ -1,6 +1,6 @@
 /** A tool without `execute`, whose result a page gives with `addToolOutput`. The task waits for it as it does for an approval. */
 import { asSchema, type FlexibleSchema } from 'ai';
-import type { WorkflowContext } from '../sdk/tasks/handler.ts';
+import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { digestOf } from '../wire/encoding/digest.ts';
 import { anyMessage } from './conditions.ts';
 import { fits, shown } from './ui-chunks.ts';
@@ -15,7 +15,7 @@ export interface PageToolCall {
 
 /** Throws what the model is to see as the tool's error. */
 export async function runInPage(
-  { step, write, receive }: WorkflowContext,
+  { step, write, receive }: TaskContext,
   { outputSchema }: { readonly outputSchema?: FlexibleSchema },
   input: unknown,
   { name, toolCallId, abortSignal: signal }: PageToolCall,

@@ -7,7 +7,7 @@ import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
 import { checkedOptions, journalOf, libraryStep, misuse, type LibraryJournal } from '../sdk/steps/library.ts';
-import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
+import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { FormerAnswer } from './chat-former-answer.ts';
 import { ChatHistory } from './chat-history.ts';
 import { runInPage, type PageToolCall } from './chat-page-tool.ts';
@@ -119,7 +119,7 @@ interface Result {
 
 /** `chatSession(context, options)` connects a handler to the pages that use `remoteChat`. Call it once in a handler. Throws `INVALID`. */
 export function chatSession(
-  context: HandlerContext | Pick<WorkflowContext, 'step' | 'call' | 'signal'>,
+  context: TaskContext | Pick<TaskContext, 'step' | 'call' | 'signal'>,
   options: ChatOptions = {},
 ): Conversation {
   const { errorText, history = [] } = checkedOptions(
@@ -131,11 +131,11 @@ export function chatSession(
     throw invalidField('history', 'must be a list of model messages, such as []');
   if (errorText !== undefined && typeof errorText !== 'function')
     throw invalidField('errorText', 'must be a function');
-  return new Chat(context as WorkflowContext, options);
+  return new Chat(context as TaskContext, options);
 }
 
 export class Chat implements Conversation {
-  readonly #context: WorkflowContext;
+  readonly #context: TaskContext;
   readonly #options: ChatOptions;
   readonly #history: ChatHistory;
   readonly #stoppedIds = new Set<unknown>();
@@ -143,7 +143,7 @@ export class Chat implements Conversation {
   #isInAnswer = false;
   #latest: Turn | null = null;
 
-  constructor(context: WorkflowContext, options: ChatOptions) {
+  constructor(context: TaskContext, options: ChatOptions) {
     this.#context = context;
     this.#options = options;
     this.#history = new ChatHistory(options.history ?? []);
@@ -219,7 +219,7 @@ export class Chat implements Conversation {
       if (failure !== null && result === undefined) await turn.latestCall?.endWith(failure.error);
       turn.latestCall?.stopped.throwIfAborted();
       const messages = await this.#finish(failure, text);
-      // A handler for release 0.4.0, which had no `history`, may learn of the failure from a rejection.
+      // Without `history`, the handler learns of the failure from a rejection.
       if (failure !== null && isRecord(result) && this.#options.history !== undefined)
         settleWithAnswerSoFar(result, turn.rounds, messages, turn.stop.signal.aborted ? 'other' : 'error');
       return messages;
@@ -334,7 +334,7 @@ export class Chat implements Conversation {
       : this.#history.completed(question);
   }
 
-  /** Returns whether the question is refused. A page of release 0.4.0 ignores `replaces`, and shows an edit as one more turn. */
+  /** Returns whether the question is refused. */
   #show(question: ChatQuestion): boolean {
     const { write } = this.#context;
     const { id, problem, request } = question;

@@ -2,10 +2,10 @@
 import { deferralOf } from '../runtime/agent/attempts/retry-later.ts';
 import { Cancelled } from '../values/errors/cancelled.ts';
 import type { StandardSchema } from '../values/standard-schema.ts';
-import type { WorkflowContext } from '../sdk/tasks/handler.ts';
+import type { TaskContext } from '../sdk/tasks/handler.ts';
 
 /** Whether the error is Conclave's own, which neither a model nor a page may get. */
-export function isCondition(error: unknown, { signal }: WorkflowContext): boolean {
+export function isCondition(error: unknown, { signal }: TaskContext): boolean {
   return error instanceof Cancelled || deferralOf(error) !== null || signal.aborted;
 }
 

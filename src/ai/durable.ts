@@ -1,7 +1,7 @@
 /** `durable`: runs the SDK's own loop with a step for each model call and tool call, or replays a call that has ended. */
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
-import type { HandlerContext, WorkflowContext } from '../sdk/tasks/handler.ts';
+import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { Generation } from './generation.ts';
 import type { Invocation } from './history/call-record.ts';
 import { loopOptions } from './loop-options.ts';
@@ -39,12 +39,12 @@ const modelKinds = new Map(
  * `streamText` or `embed`. It returns the same, with each model call and each tool call as a step. Throws `INVALID`.
  */
 export function durable<Target extends object>(
-  context: HandlerContext | Pick<WorkflowContext, 'step' | 'call' | 'signal'>,
+  context: TaskContext | Pick<TaskContext, 'step' | 'call' | 'signal'>,
   target: Target,
   options: DurableOptions = {},
 ): Target {
   checkOptions(options);
-  const begin = (call: SdkOptions): Generation => new Generation(context as WorkflowContext, options, call);
+  const begin = (call: SdkOptions): Generation => new Generation(context as TaskContext, options, call);
   if (typeof target === 'function') {
     // By name, because the application may have the SDK's ES module, and this package its CommonJS module.
     const kind = modelKinds.get((target as Call).name.replace(/^experimental_|\d+$/g, ''));

@@ -73,7 +73,7 @@ function endActor(tree: ActorTree, node: TreeNode, error: Cancelled): void {
   const { actor, parent, key } = node;
   const snapshot = parent?.actor.getSnapshot() as AnyMachineSnapshot | undefined;
   if (snapshot?.can({ type: `xstate.error.actor.${actor.id}`, error, actorId: actor.id }) === true) {
-    tree.effects.push(cancelOf(tree, key));
+    tree.effects.push(cancelOf(key));
     update(node, { status: 'error', error });
   } else deliver(actor, { type: STOP });
 }

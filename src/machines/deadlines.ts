@@ -34,13 +34,13 @@ export function withDeadlines(
   timers: readonly NewTimer[],
   effects: readonly StepEffect[],
 ): StoredTimer[] {
-  const { time, hasEventTimes } = tree.site;
+  const { time } = tree.site;
   const started = effects.flatMap((each) => ('child' in each ? (tree.nodes.get(each.child.key) ?? []) : []));
   const hasSent = effects.some(({ kind }) => kind === 'send');
   return timers.map((each) => {
     if (each.setting === undefined) return each;
     const { setting, ...timer } = each;
-    if (time === null || !hasEventTimes) return timer;
+    if (time === null) return timer;
     const tables = tablesOfLogic(tree.nodes.get(ownerOf(timer))?.logic);
     const after = tables?.delays.get(timer.id);
     return withDeadline(timer, time, {

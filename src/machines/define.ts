@@ -22,6 +22,7 @@ import {
   versionFieldsOf,
   type TaskHandler,
   type TaskType,
+  type TaskDefaults,
 } from '../sdk/tasks/task-type.ts';
 import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
@@ -56,7 +57,7 @@ export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, O
   /** Schema of the output. Default: any value, typed from the machine. */
   readonly output?: StandardSchema<unknown, Output> | undefined;
   /** Default options for the tasks of instances, as in `defineTask`. Default none. */
-  readonly defaults?: TaskOptions | ((input: Input) => TaskOptions) | undefined;
+  readonly defaults?: TaskDefaults | ((input: Input) => TaskDefaults) | undefined;
   /** Raise it when stored instances need `migrate`, or the machine has new events. It steers placement as in `defineTask`. Default 1. */
   readonly version?: number | undefined;
   /** Converts an instance that a lower version stored, before it takes its next event. Returns the fields that change. Default none. */

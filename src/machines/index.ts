@@ -6,15 +6,7 @@ export { eventTime } from './event-time.ts';
 export { reject, reply } from './answers.ts';
 export { tagTask } from './tag-task.ts';
 export { defineMachine, fromSnapshot, type MachineOptions, type MachineType } from './define.ts';
-export type {
-  InstanceHandle,
-  InstanceObserver,
-  InstanceSnapshot,
-  MachineInstance,
-  MachineInstanceSnapshot,
-  RequestOptions,
-  RequestSnapshot,
-} from './instance.ts';
+export type { InstanceHandle, InstanceObserver, InstanceSnapshot, RequestSnapshot } from './instance.ts';
 export type { HistoryOptions } from '../sdk/fleet/history.ts';
 export type { HistoryEntry, InstanceHistory } from '../wire/messages/instance-history.ts';
 export type { WaitForOptions } from '../sdk/requests/wait-limit.ts';

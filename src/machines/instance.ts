@@ -17,9 +17,9 @@ import { statePaths, type StateOf, type StateValueOf } from '../lib/state-paths.
 import { requestChecks, sendByName } from '../sdk/fleet/named.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { followSnapshots, untilTaken, type Followed } from '../sdk/requests/instances.ts';
-import type { NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
+import type { NamedHandle, NamedRequestOptions, NamedSendOptions } from '../sdk/tasks/named.ts';
 import type { TaskType } from '../sdk/tasks/task-type.ts';
-import type { Receipt, ReminderOptions } from '../sdk/tasks/task.ts';
+import type { Receipt } from '../sdk/tasks/task.ts';
 import { instanceView, type InstanceRecord } from '../wire/messages/instances.ts';
 import { checkNames, unknownText } from '../wire/validation/unknown-name.ts';
 import type { TaskView } from '../wire/views/views.ts';
@@ -39,7 +39,7 @@ import type { StoredRequest } from '../sdk/requests/answers.ts';
 import { historyOf, type HistoryOptions } from '../sdk/fleet/history.ts';
 import { codecFor } from '../values/codec.ts';
 
-/** An instance as the ledger has it. */
+/** An instance as the ledger has it. The methods are not enumerable, so it can be compared, cloned and sent as JSON. */
 export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMachine> {
   /** The state value, as in XState. */
   readonly value: StateValueOf<Machine>;
@@ -55,12 +55,6 @@ export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMach
   readonly timers: readonly { readonly label: string; readonly at: number }[];
   /** How many stored messages it has not taken yet. */
   readonly unread: number;
-}
-
-/** A snapshot with the methods of XState's. They are not enumerable, so it can still be compared, cloned and sent as JSON. */
-export interface MachineInstanceSnapshot<
-  Machine extends AnyStateMachine = AnyStateMachine,
-> extends InstanceSnapshot<Machine> {
   /** The machine's output, if the status is `completed`. */
   readonly output?: OutputFrom<Machine>;
   /** Why it failed, if the status is `failed`. */
@@ -76,7 +70,7 @@ export interface MachineInstanceSnapshot<
 /** What `request` resolves with. The snapshot may include later events, but these two fields concern only the event of the request. */
 export interface RequestSnapshot<
   Machine extends AnyStateMachine = AnyStateMachine,
-> extends MachineInstanceSnapshot<Machine> {
+> extends InstanceSnapshot<Machine> {
   /**
    * The event has caused no transition. Like the methods, this is not enumerable. It is undefined if the snapshot comes so late, as after
    * a repeated `idempotencyKey`, that the instance has ignored 16 further runs of events.
@@ -86,12 +80,9 @@ export interface RequestSnapshot<
   readonly answer?: unknown;
 }
 
-export interface RequestOptions<Input = unknown>
-  extends Omit<NamedSendOptions<Input>, keyof ReminderOptions>, WaitForOptions {}
-
 export interface InstanceObserver<Machine extends AnyStateMachine = AnyStateMachine> {
   /** Gets each snapshot. */
-  readonly next?: ((snapshot: MachineInstanceSnapshot<Machine>) => unknown) | undefined;
+  readonly next?: ((snapshot: InstanceSnapshot<Machine>) => unknown) | undefined;
   /**
    * Gets `ALREADY_ENDED` when the instance fails; the subscription goes on, since a retry may continue the instance. Any other error
    * has ended the subscription. Default: such an error is logged.
@@ -102,7 +93,7 @@ export interface InstanceObserver<Machine extends AnyStateMachine = AnyStateMach
 }
 
 /** A handle for the instance with a name. It also has the methods of any named handle, such as `result` and `cancel`. */
-export interface MachineInstance<
+export interface InstanceHandle<
   Machine extends AnyStateMachine = AnyStateMachine,
   Input = unknown,
   Event = EventFromLogic<Machine>,
@@ -122,23 +113,12 @@ export interface MachineInstance<
    * instance, and `INVALID` if the machine has no such state.
    */
   waitFor(state: StateOf<Machine>, options?: WaitForOptions): Promise<void>;
-}
-
-/** What `fleet.named` returns for a machine. */
-export interface InstanceHandle<
-  Machine extends AnyStateMachine = AnyStateMachine,
-  Input = unknown,
-  Event = EventFromLogic<Machine>,
-  Output = unknown,
-> extends MachineInstance<Machine, Input, Event, Output> {
-  /** Returns the stored state. If the instance has none yet, it waits for the first. Throws `NOT_FOUND`, or like `waitFor`. */
-  snapshot(): Promise<MachineInstanceSnapshot<Machine>>;
   /**
    * Sends an event, and resolves with the first stored snapshot that includes it. Throws like `send`; `ALREADY_ENDED` if the instance
    * fails or ends without taking the event; `INVALID` if its agent drops the event; and what the action `reject` gives.
    * A timeout or abort does not withdraw the event.
    */
-  request(event: Event, options?: RequestOptions<Input>): Promise<RequestSnapshot<Machine>>;
+  request(event: Event, options?: NamedRequestOptions<Input>): Promise<RequestSnapshot<Machine>>;
   /**
    * Gives the current snapshot, and then each stored one in order, until the instance has completed or was cancelled. If no task has
    * the name yet, it waits for one. After an election or a long outage it continues with the latest snapshot.
@@ -173,7 +153,7 @@ export function instanceOf(
   const members: Omit<InstanceHandle, Exclude<keyof NamedHandle, 'send'>> = {
     send: (event, options) => withChecked(event, (checked) => handle.send(checked, options)),
     request: async (event, options = {}) => {
-      checkNames<RequestOptions>(options, requestChecks);
+      checkNames<NamedRequestOptions>(options, requestChecks);
       const { timeoutMs, signal, ...sending } = options;
       const send = (): Promise<Followed> =>
         withChecked(event, (message) =>
@@ -300,15 +280,15 @@ function subscribe(
 }
 
 /** `stored` must be decoded. */
-function snapshotOf(chart: CompiledChart, stored: InstanceRecord): MachineInstanceSnapshot {
+function snapshotOf(chart: CompiledChart, stored: InstanceRecord): InstanceSnapshot {
   const view = instanceView(stored);
   if (view === null) throw new ConclaveError('CONFLICT', `task ${stored.id} is no instance of a statechart`);
   const { tags: _tags, sequence: _sequence, ...fields } = view;
   const state = stored.state as StoredMachine;
   const { value } = state.snapshot;
-  const methods: Pick<MachineInstanceSnapshot, 'matches' | 'hasTag' | 'can'> = {
+  const methods: Pick<InstanceSnapshot, 'matches' | 'hasTag' | 'can'> = {
     matches: (wanted) => matchesState(wanted, value),
-    // Release 0.3.0 stored no tags.
+    // A stored state may lack its tags.
     hasTag: (tag: string) => (state.tags ?? tagsOf(chart, value)).includes(tag),
     can: (event: AnyEventObject) =>
       !isOneOf(endStatuses, view.status) &&
@@ -316,7 +296,7 @@ function snapshotOf(chart: CompiledChart, stored: InstanceRecord): MachineInstan
       restoredSnapshot(chart, state, stored.id).can(event),
   };
   for (const [key, method] of Object.entries(methods)) Object.defineProperty(fields, key, { value: method });
-  return fields as MachineInstanceSnapshot;
+  return fields as InstanceSnapshot;
 }
 
 /** A misspelt state would wait for ever. */

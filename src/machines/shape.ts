@@ -31,9 +31,9 @@ export function withShape(
   if (durable.charts.includes(identity.digest)) return durable;
   const fits = utf8Length(shape) <= Math.min(SHAPE_BYTES_MAX, durable.changesBytesMax);
   const chart = fits ? { ...identity, shape } : identity;
-  const { at, saved, messages, open, isLowered, reachableFormat, changesBytesMax, cancellation } = durable;
+  const { at, saved, messages, open, isLowered, changesBytesMax, cancellation } = durable;
   return {
-    ...{ at, saved, messages, open, isLowered, reachableFormat, changesBytesMax, cancellation },
+    ...{ at, saved, messages, open, isLowered, changesBytesMax, cancellation },
     now: () => durable.now(),
     instance: durable.instance,
     freeSlot: () => durable.freeSlot(),

@@ -1,7 +1,6 @@
 /**
- * Waits for a state that the leader cannot watch, because it runs a release before 0.5.0, or because the machine has more states or
- * longer paths than a save reports. Public events tell of each save. Since they can be lost, the instance is also read at growing
- * intervals.
+ * Waits for a state that the leader cannot watch, because the machine has more states or longer paths than a save reports. Public events
+ * tell of each save. Since they can be lost, the instance is also read at growing intervals.
  */
 import { errorOf } from '../domain/base/errors.ts';
 import { isInState } from '../domain/workflows/runs.ts';
@@ -60,7 +59,7 @@ export async function pollStates(session: FleetSession, poll: StatePoll): Promis
     };
     const hear = (item: Item): void => {
       const { states, lastRead } = item as { states?: string[]; lastRead?: number };
-      // An instance takes its messages in order. A leader of release 0.3.0 does not say which were read.
+      // An instance takes its messages in order.
       isTaken ||= (lastRead ?? 0) >= message;
       if (states === undefined || (!isTaken && lastRead === undefined)) void read();
       else if (isTaken && wanted.every((path) => isInState(states, path))) resolve();

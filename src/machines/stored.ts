@@ -113,7 +113,7 @@ export interface StoredMachine extends ReadableState {
   /** In the order in which they were set. */
   readonly timers: readonly StoredTimer[];
   readonly actors: readonly StoredActor[];
-  /** The latest events that are not in the history, oldest first: those of release 0.3.0, or of a fleet below ledger format 4. */
+  /** The latest events that are not in the history, oldest first: those that format 3 has stored. */
   readonly moves: readonly StoredMove[];
   /** XState's own list of the active states, by id, if the machine needs it (`CompiledChart.keepsNodes`). */
   readonly nodes?: readonly string[];
@@ -147,26 +147,6 @@ export function tagsOf({ machine, paths }: TaggedChart, value: StateValue): stri
     for (let node = paths.get(path); node !== undefined; node = node.parent)
       for (const tag of node.tags) tags.add(tag);
   return [...tags];
-}
-
-const earlierActorFields: ReadonlySet<string> = new Set([
-  'id',
-  'src',
-  'key',
-  'isInvoked',
-  'isReplaced',
-  'end',
-]);
-
-/** Whether an agent of release 0.3.0 would misread it. */
-export function needsTreeFormat({ snapshot, timers, actors }: StoredMachine): boolean {
-  return (
-    snapshot.marks !== undefined ||
-    timers.some(({ marks, owner, to }) => (marks ?? owner ?? to) !== undefined) ||
-    actors.some(
-      (actor) => actor.end === 'stopped' || Object.keys(actor).some((name) => !earlierActorFields.has(name)),
-    )
-  );
 }
 
 /** The paths that fit into a report. */

@@ -47,7 +47,6 @@ function trials(Machine: MachineClass): [part: string, holds: () => boolean][] {
     schedule: ({ delay, id }) => seen.add(`schedule ${delay} ${id}`),
     cancel: (_, id) => seen.add(`cancel ${id}`),
     log: ignore,
-    checkLookUp: ignore,
     lacks: (method) => {
       throw new Error(`it calls system.${method}`);
     },

@@ -58,7 +58,7 @@ export interface SystemHost {
   cancel(source: AnyActor, id?: string): void;
   log(...values: unknown[]): void;
   /** Throws if actors cannot be found by `systemId`. */
-  checkLookUp(): void;
+  checkLookUp?(): void;
   /** `system.get` has found no actor. */
   missed?(systemId: string): void;
   /** The machine has called a method of the system that this one lacks. */
@@ -97,7 +97,7 @@ export class System {
   }
 
   #lookUp(): ReadonlyMap<string, AnyActor> {
-    this.#host.checkLookUp();
+    this.#host.checkLookUp?.();
     return this.#actors;
   }
 

@@ -12,7 +12,6 @@ import {
   codecOwnerOf,
 } from '../plain-actors/code.ts';
 import type { ActorHandler } from '../plain-actors/declaration-types.ts';
-import { FORMAT_LATEST } from '../domain/base/format-table.ts';
 import { eventIdOf } from '../lib/event-ids.ts';
 import type { ActorListener } from '../lib/listening.ts';
 import { CallEvents, eventIn } from '../plain-actors/call-events.ts';
@@ -82,7 +81,7 @@ export function fakeActor<State, Methods, Event = unknown>(
       guard.refuseInStep('end');
       next = code.state(name);
     };
-    const events = new CallEvents(code, FORMAT_LATEST);
+    const events = new CallEvents(code);
     const emit = (event: unknown): void => {
       guard.refuseInStep('emit');
       events.add(event, { before: stored, state });

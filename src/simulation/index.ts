@@ -20,7 +20,7 @@ export type { SnapshotShelf } from './broker/snapshot-shelf.ts';
 export type { StoredEntry } from './broker/stream.ts';
 export type { Trace, TraceSink } from './engine/trace.ts';
 export { SimulatedWorld, type WorldOptions } from './world.ts';
-export { simulateFleet, type Simulation, type SimulationOptions, type StreamSimulation } from './sdk.ts';
+export { simulateFleet, type Simulation, type SimulationOptions } from './sdk.ts';
 export type { SimulatedUserStream } from './user-streams.ts';
 export type { TroubleOptions } from './trouble.ts';
 export type { HistoryReport } from '../domain/checks/history.ts';

@@ -42,8 +42,8 @@ export interface KindReader {
 }
 
 export interface KindRules<Value = unknown> {
-  /** The first ledger format whose readers know its mark. From format 7 on, a mark is written so that earlier readers get the JSON. */
-  readonly format: number;
+  /** A blank mark follows its mark, so that a reader which does not know the kind gets the JSON. A new kind needs this. Default false. */
+  readonly isOptional?: true;
   /** Default: every use with marks keeps it. */
   readonly group?: KindGroup;
   /** Its JSON is useful by itself, so its mark is dropped from a value that has too many. Default false. */

@@ -3,7 +3,6 @@
  * table. The first row that recognises a value applies. The name of a row is stored in its marks, and never changes.
  */
 import { fieldNameOf } from '../wire/encoding/instances.ts';
-import { formatFor } from '../domain/base/format-table.ts';
 import { hasLoneSurrogate, wellFormed } from '../lib/cut-text.ts';
 import type { ClassNames, KindGroup, KindRules } from './kind.ts';
 import { membersOf, tagOf } from './objects.ts';
@@ -34,13 +33,11 @@ const binaryClasses: Readonly<Record<string, (items: never[]) => unknown>> = {
 /** These come back with the type that they had. */
 const wholeKinds = {
   undefined: kind<undefined>({
-    format: formatFor.actorTrees,
     is: (value) => value === undefined,
     write: () => [null],
     revive: () => undefined,
   }),
   number: kind<number>({
-    format: formatFor.actorTrees,
     is: (value) => typeof value === 'number' && (!Number.isFinite(value) || Object.is(value, -0)),
     write: (number) => (number === 0 ? [0, '-0'] : [null, String(number)]),
     revive: ({ data }) => Number(data),
@@ -48,7 +45,6 @@ const wholeKinds = {
     inError: { write: (number, isResult) => (isResult ? undefined : String(number)), revive: Number },
   }),
   bigint: kind<bigint>({
-    format: formatFor.actorTrees,
     is: (value) => typeof value === 'bigint',
     write: (integer) => [safeNumberOf(integer) ?? String(integer)],
     revive: ({ json }) => BigInt(json as string | number),
@@ -60,7 +56,6 @@ const wholeKinds = {
   }),
   // `slice` can cut an emoji in two. The JSON has the replacement character there, and the text of the marks an escape.
   string: kind<string>({
-    format: formatFor.exactValues,
     group: 'cutText',
     is: isCutText,
     write: (text) => [wellFormed(text), text],
@@ -69,14 +64,13 @@ const wholeKinds = {
   }),
   // The same for marks that are stored as JSON, whose strings the leader requires to be valid Unicode.
   escaped: kind<string>({
-    format: formatFor.optionalMarks,
+    isOptional: true,
     group: 'escapedText',
     is: isCutText,
     write: (text) => [wellFormed(text), JSON.stringify(text)],
     revive: ({ data }) => String(JSON.parse(data as string)),
   }),
   Date: kind<Date>({
-    format: formatFor.actorTrees,
     is: ofClass('Date'),
     write: (date) => [date.toJSON()],
     revive: ({ json }) => new Date((json as string | null) ?? NaN),
@@ -84,20 +78,17 @@ const wholeKinds = {
     inError: { write: (date) => date.toISOString(), revive: (text: string) => new Date(text) },
   }),
   RegExp: kind<RegExp>({
-    format: formatFor.actorTrees,
     is: ofClass('RegExp'),
     write: (pattern, writer) => [writer.list([pattern.source, pattern.flags])],
     revive: ({ contents }) => new RegExp(...(contents() as [string, string])),
   }),
   URL: kind<URL>({
-    format: formatFor.actorTrees,
     is: ofClass('URL'),
     write: (url) => [url.href],
     revive: ({ json }) => new URL(json as string),
     inError: { write: (url) => url.href, revive: (text: string) => new URL(text) },
   }),
   Buffer: kind<Uint8Array>({
-    format: formatFor.actorTrees,
     is: (value) => Buffer.isBuffer(value),
     write: (bytes, writer) => [writer.json(bytes)],
     revive: ({ json }) => Buffer.from(json as number[]),
@@ -111,7 +102,6 @@ const wholeKinds = {
     },
   }),
   binary: kind<ArrayBuffer | ArrayBufferView>({
-    format: formatFor.exactValues,
     group: 'binary',
     is: (_, { tag }) => Object.hasOwn(binaryClasses, tag),
     write: (value, writer) => {
@@ -123,13 +113,11 @@ const wholeKinds = {
     revive: ({ data, contents }) => binaryClasses[data as string]?.(contents() as never[]) as ArrayBufferView,
   }),
   Uint8Array: kind<Uint8Array>({
-    format: formatFor.actorTrees,
     is: ofClass('Uint8Array'),
     write: (bytes, writer) => [writer.json(bytes)],
     revive: ({ json }) => Uint8Array.from(json as number[]),
   }),
   Headers: kind<Headers>({
-    format: formatFor.actorTrees,
     asInstance: HEADERS,
     is: (_, { tag }) => tag === 'Headers',
     write: (headers) => [
@@ -149,7 +137,7 @@ const wholeKinds = {
 /** These hold other values, on which the type of what comes back depends. */
 const holderKinds = {
   Array: kind<readonly unknown[]>({
-    format: formatFor.optionalMarks,
+    isOptional: true,
     isDispensable: true,
     is: (value) => Array.isArray(value) && fieldNamesOf(value).length > 0,
     write: (array, writer) => [writer.list(array), storedFieldsOf(array)],
@@ -157,14 +145,12 @@ const holderKinds = {
       withFields(contents() as unknown[], data as string, warnOfDropped),
   }),
   Set: kind<ReadonlySet<unknown>>({
-    format: formatFor.actorTrees,
     is: ofClass('Set'),
     write: (set, writer) => [writer.list([...set])],
     revive: ({ contents }) => new Set(contents() as unknown[]),
     inError: { write: (set) => [...set], revive: (items: unknown[]) => new Set(items) },
   }),
   Map: kind<ReadonlyMap<unknown, unknown>>({
-    format: formatFor.actorTrees,
     is: ofClass('Map'),
     // An object if the keys can be names of fields, and otherwise a list of pairs.
     write: (map, writer) => {
@@ -191,7 +177,6 @@ const holderKinds = {
   }),
   // Its body is a stream, and is not stored.
   Response: kind<Response>({
-    format: formatFor.actorTrees,
     asInstance: RESPONSE,
     is: (_, { tag }) => tag === 'Response',
     write: (response, writer) => {
@@ -212,7 +197,7 @@ const holderKinds = {
 /** These come back with their class only in a type that asks for it. */
 const optionalKinds = {
   Temporal: kind<unknown>({
-    format: formatFor.temporalValues,
+    isOptional: true,
     group: 'temporal',
     is: (_, { tag }) => isTemporalTag(tag),
     write: (value, writer) => [writer.json(value), markDataOf(value as object)],

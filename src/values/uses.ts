@@ -14,7 +14,7 @@ export interface UseRules {
    * - `list`: they are a list in the record that also has the JSON.
    */
   readonly carrier: 'none' | 'text' | 'textIfRefused' | 'beside' | 'list';
-  /** The kinds that it keeps beyond those which every use with marks keeps. They need ledger format 6. */
+  /** The kinds that it keeps beyond those which every use with marks keeps. */
   readonly keeps?: readonly KindGroup[];
   /** An object that converts itself, such as a decimal, comes back as its JSON, and not as a placeholder. */
   readonly prefersJson?: true;

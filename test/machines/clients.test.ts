@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { assign, createMachine } from 'xstate';
 import { z } from 'zod';
 import type { ConclaveError, Log } from '../../src/index.ts';
-import { defineMachine, type MachineInstanceSnapshot } from '../../src/machines/index.ts';
+import { defineMachine, type InstanceSnapshot } from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { seedsOf } from '../support/sample.ts';
@@ -43,7 +43,7 @@ async function start({ agents = ['ada'], seed = 1, log = silentLog as Log, isSta
 }
 
 function recorded(instance: Awaited<ReturnType<typeof start>>['instance']) {
-  const seen: MachineInstanceSnapshot<typeof machine>[] = [];
+  const seen: InstanceSnapshot<typeof machine>[] = [];
   const ends: (ConclaveError | 'complete')[] = [];
   const subscription = instance.subscribe({
     next: (snapshot) => seen.push(snapshot),

@@ -3,7 +3,7 @@ import { reasonOfDivergence } from '../simulation/support/divergence.ts';
 import { getEventListeners } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { defineTask, type WorkflowHandler } from '../../src/index.ts';
+import { defineTask, type Handler } from '../../src/index.ts';
 import { workflowOf } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 
@@ -23,7 +23,7 @@ describe('a race', () => {
     expect(winners).toEqual(['fast', 'fast']);
   });
 
-  test.each<[string, WorkflowHandler]>([
+  test.each<[string, Handler]>([
     ['a sleep', (_, { sleep }) => sleep('other', 1_000)],
     ['a message', (_, { receive }) => receive('other')],
     ['a child', (_, { call }) => call('other', { type: 'child' })],
@@ -85,7 +85,7 @@ describe('a race', () => {
 
 describe('receive', () => {
   const talk =
-    (withdraws: boolean): WorkflowHandler =>
+    (withdraws: boolean): Handler =>
     async (_, { receive, sleep }) => {
       const loser = new AbortController();
       await Promise.race([receive('first', { signal: loser.signal }), sleep('limit', 1_000)]);
@@ -310,7 +310,7 @@ test('a suspension aborts the signal, and a wrapper that then throws does not ke
 
 describe('a deployment', () => {
   /** Runs `before` until it waits for a message, and `after` from then on. */
-  const deploy = async (before: WorkflowHandler, after: WorkflowHandler) => {
+  const deploy = async (before: Handler, after: Handler) => {
     const { fleet, pass } = await stage({
       price: ({ payload }) => payload,
       stock: ({ payload }) => payload,
@@ -328,7 +328,7 @@ describe('a deployment', () => {
     return { task, fleet, pass };
   };
   const steps =
-    (...groups: string[][]): WorkflowHandler =>
+    (...groups: string[][]): Handler =>
     async (_, { step }) => {
       const results = [];
       for (const names of groups)
@@ -336,7 +336,7 @@ describe('a deployment', () => {
       return results.join('');
     };
   const call =
-    (...tasks: [string, number][]): WorkflowHandler =>
+    (...tasks: [string, number][]): Handler =>
     (_, context) =>
       context.call(
         'facts',

@@ -2,7 +2,7 @@
 import { reasonOfDivergence } from '../simulation/support/divergence.ts';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { DoNotRetry, RetryLater, type WorkflowHandler } from '../../src/index.ts';
+import { DoNotRetry, RetryLater, type Handler } from '../../src/index.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 
 const fail = (message = '503'): never => {
@@ -50,7 +50,7 @@ describe('a caught step failure', () => {
     expect(names).toEqual(['poll (failure 1)', 'pause-0', 'poll (failure 2)', 'pause-1', 'poll']);
   });
 
-  test.each<[string, WorkflowHandler]>([
+  test.each<[string, Handler]>([
     [
       'catch',
       (_, { step }) =>

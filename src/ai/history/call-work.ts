@@ -126,7 +126,7 @@ export class CallWork {
     return saved?.kind === recordKinds.part ? JSON.parse(saved.value as string) : undefined;
   }
 
-  /** Saves JSON text for later attempts. Agents of release 0.4.0 ignore it. */
+  /** Saves JSON text for later attempts. */
   note(name: string, json: string, when: NoteTime): void {
     this.journal.note(name, json, when, this.scope);
   }

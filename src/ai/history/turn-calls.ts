@@ -1,8 +1,8 @@
 /**
- * Which calls belong to which turn of a chat. Calls are numbered across the task, because release 0.4.0 must be able to continue it. But
+ * Which calls belong to which turn of a chat. Calls are numbered across the task, and their stored steps have those numbers. But
  * a guardrail that decides otherwise on replay adds or removes calls, and counting would then give the later ones each other's records. So
- * each call saves its turn beside its steps, and a replay looks its name up by that. For a call without such a note, as that release
- * made them, the position of its first step stands in.
+ * each call saves its turn beside its steps, and a replay looks its name up by that. For a call without such a note, as release 0.4.0
+ * stored them, the position of its first step stands in.
  */
 import { recordKinds } from '../../domain/workflows/step-kinds.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';

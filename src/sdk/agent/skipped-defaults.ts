@@ -6,13 +6,13 @@ import { getOrMake } from '../../lib/get-or-make.ts';
 import type { RunningAttempt, Surround } from '../../runtime/agent/attempts/running-attempt.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import { codeOf, handlerFor, handlerTableOf } from '../tasks/handler-version.ts';
-import type { AnyHandler } from '../tasks/handler.ts';
+import type { Handler } from '../tasks/handler.ts';
 import { changedNames, differencesIn, submittedOptionsFor } from '../tasks/submitted-options.ts';
 
 /** `defaults` may be the user's function, so it is evaluated for at most this many tasks of a type. */
 const EVALUATIONS_MAX = 10;
 
-type Handlers = Readonly<Record<string, AnyHandler>>;
+type Handlers = Readonly<Record<string, Handler>>;
 
 interface Watch {
   evaluationsLeft: number;
@@ -70,17 +70,14 @@ export function warningOfSkippedDefaults(surround: Surround, handlers: Handlers,
 }
 
 /** The options in which the type's defaults for this payload differ from the fleet's. None if its function throws. */
-function changedBy(defaults: object, payload: unknown, maxRetries: number): string[] {
+function changedBy(defaults: object, payload: unknown, maxRetries: number): readonly string[] {
   try {
-    const isComputed = typeof defaults === 'function';
     // The function gets a copy, since the handler is yet to read the payload.
-    const options = isComputed
-      ? (defaults as (payload: unknown) => object)(structuredClone(payload))
-      : defaults;
-    // A fixed `defaults.approval` has a warning of its own.
-    return changedNames(differencesIn(options), maxRetries).filter(
-      (name) => isComputed || name !== 'approval',
-    );
+    const options =
+      typeof defaults === 'function'
+        ? (defaults as (payload: unknown) => object)(structuredClone(payload))
+        : defaults;
+    return changedNames(differencesIn(options), maxRetries);
   } catch {
     return [];
   }

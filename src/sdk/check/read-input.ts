@@ -15,7 +15,7 @@ export interface CheckedInput {
   readonly durable: WorkflowInput;
   /** The fleet's ledger format. */
   readonly format: number;
-  /** A cancellation would end the task at once. False if the leader does not tell. */
+  /** A cancellation would end the task at once. */
   readonly lacksCleanup: boolean;
   /** Estimated size of its texts. */
   readonly bytes: number;

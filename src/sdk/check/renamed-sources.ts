@@ -2,11 +2,11 @@
 import { commandText, problemReason } from '../../domain/base/work-problems.ts';
 import type { FleetSession } from '../fleet/session.ts';
 import { announcedSourcesOf } from '../options/source-handlers.ts';
-import type { AnyHandler } from '../tasks/handler.ts';
+import type { Handler } from '../tasks/handler.ts';
 
 export async function renameWarnings(
   session: FleetSession,
-  handlers: Readonly<Record<string, AnyHandler>>,
+  handlers: Readonly<Record<string, Handler>>,
 ): Promise<string[]> {
   const deployed = announcedSourcesOf(handlers, []);
   if (deployed.length === 0) return [];

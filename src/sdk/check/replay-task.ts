@@ -18,7 +18,7 @@ import { CheckingRule, type AwaitedTypes, type CheckListener } from '../steps/st
 import { plainWaitMsOf } from '../steps/strict/notes.ts';
 import { REMEDY } from '../steps/strict/strict-rule.ts';
 import { withSteps } from '../steps/with-steps.ts';
-import type { AnyHandler } from '../tasks/handler.ts';
+import type { Handler } from '../tasks/handler.ts';
 import { checkedAttemptOf, type CheckedAttempt } from './checked-attempt.ts';
 import { findingOf, type ReplayFinding, type Skip } from './findings.ts';
 import { type CheckedInput, hasCheckpoints } from './read-input.ts';
@@ -71,7 +71,7 @@ export class TaskReplay implements CheckListener {
     return this.#values?.kept;
   }
 
-  start(handler: AnyHandler, timeoutMs: number | undefined): void {
+  start(handler: Handler, timeoutMs: number | undefined): void {
     const records = new StepRecords(this.#attempt);
     // Without records the journal has no rule, and nothing shows that the handler keeps its effects in steps.
     if (records.namesIn(null) === undefined) return this.#resolve('withoutSteps');
@@ -99,7 +99,7 @@ export class TaskReplay implements CheckListener {
     this.#end('checkpoints');
   }
 
-  async #run(handler: AnyHandler): Promise<void> {
+  async #run(handler: Handler): Promise<void> {
     const attempt = this.#attempt;
     const origin = { version: this.#input.assignment.payloadVersion ?? null };
     const host = {
@@ -126,7 +126,7 @@ export class TaskReplay implements CheckListener {
       });
     };
     // A handler that begins nothing would have no journal, and so no rule that knows what it leaves out.
-    const journaled: AnyHandler = (task, given) => (requireJournal(given), handler(task, given));
+    const journaled: Handler = (task, given) => (requireJournal(given), handler(task, given));
     const { checked } = withSteps({ checked: journaled }, modeFor);
     try {
       const result = await checked?.(assignedTaskOf(this.#input.assignment), context);

@@ -1,11 +1,11 @@
 /** The options and the report of `fleet.check` for handlers. */
 import type { NamedOperation } from '../../runtime/agent/attempts/divergence.ts';
 import type { CheckOptions, CheckReport } from '../fleet/statecharts.ts';
-import type { AnyHandler } from '../tasks/handler.ts';
+import type { Handler } from '../tasks/handler.ts';
 import type { TaskHandler } from '../tasks/task-type.ts';
 
 /** One result of `handle`, or what the option `tasks` of `joinFleet` takes. */
-export type CheckedHandlers = TaskHandler | readonly TaskHandler[] | Readonly<Record<string, AnyHandler>>;
+export type CheckedHandlers = TaskHandler | readonly TaskHandler[] | Readonly<Record<string, Handler>>;
 
 export interface HandlerCheckOptions extends CheckOptions {
   /** How long one replay may take before its task counts as `undecided`. Default one minute, or more if the task has recorded longer I/O outside steps. */

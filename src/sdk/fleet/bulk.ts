@@ -71,10 +71,8 @@ export async function inSteps(
   selection: TaskSelection,
   options: BulkRetryOptions,
 ): Promise<BulkResult> {
-  // An older leader rejects `askAgain` even if it is false.
-  const askAgain = options.askAgain === false ? { askAgain: undefined } : {};
   // Copy the arguments: the caller may mutate them between batches.
-  const request: Sendable<BulkRetryMessage> = { ...selection, ...options, ...askAgain };
+  const request: Sendable<BulkRetryMessage> = { ...selection, ...options };
   const body = plain(request) as typeof request;
   // With an `id`, the leader would take the request for the change of a single task.
   if ('id' in body && body.id !== undefined)

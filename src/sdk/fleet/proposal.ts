@@ -44,11 +44,6 @@ export interface ProposalInput extends PeopleInput, PanelInput {
   readonly timeoutMs?: number | undefined;
   /** How much a vote counts: `equal` (1 each), `health` (0–1) or `priority` (the agent's priority). Default `equal`. */
   readonly weighting?: Weighting | undefined;
-  /**
-   * Names of outside voters, who vote alongside the agents. Any client may vote under these names. Default none.
-   * @deprecated The agents can outvote them. To require somebody's approval, use `people`.
-   */
-  readonly voters?: readonly string[] | undefined;
   /** 2 to 64 texts, of which each seat of the `panel` returns one as `{ choice }`. `needs` must then be a majority. Default none. */
   readonly choices?: readonly string[] | undefined;
 }
@@ -64,7 +59,7 @@ interface Ballot {
   readonly reason?: string | undefined;
 }
 
-/** A `person` ballot is sent on that person's own subject. Any client may send a `voter` ballot for an outside voter. */
+/** A `person` ballot is sent on that person's own subject. Any client may send a `voter` ballot for an outside voter of a stored vote. */
 export type BallotInput = (Ballot & { readonly person: string }) | (Ballot & { readonly voter: string });
 
 /** The result of a proposal. The weights cover agents and outside voters; people's ballots are in `proposal.people`. */

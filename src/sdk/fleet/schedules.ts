@@ -50,7 +50,7 @@ export async function setSchedule(
   if (spec === null) return (await caller.call('unschedule', { ...request, remove: true })).schedule;
   checkSpec(spec);
   // The active trace is not added: it would become the parent of every tick.
-  let task = taskWith(session.defaults, untyped(spec.task));
+  let task = taskWith(session.defaults, untyped(spec.task), 'task.');
   session.carrier.warnOfSchedule(name, task);
   if (hasSchema(spec.task)) {
     const copies = checkedCopies([task], [typeOf(spec.task)]).catch((error: unknown) => {

@@ -103,10 +103,7 @@ export function signalIn(options: ResultOptions | undefined): AbortSignal | unde
 
 export async function listTasks(session: FleetSession, filter: TaskFilter): Promise<TaskPage> {
   checkObject(filter, 'filter');
-  // An older leader rejects the field even if it is false.
-  const { archived, ...others }: TaskFilter = filter;
-  const query = archived === false ? others : filter;
-  return await readFiltered(session, 'tasks', query);
+  return await readFiltered(session, 'tasks', filter);
 }
 
 export async function cancelTask(
@@ -115,11 +112,10 @@ export async function cancelTask(
   options: CancelOptions,
 ): Promise<'cancelled' | 'cancelling'> {
   checkNames<CancelOptions>(options, { force: flag });
-  // A 0.3.0 leader does not know the field.
   const { force } = options;
   const sent = sends.flushRequests();
   if (sent !== null) await wait(sent);
-  const answer = await caller.call('cancel', { id, key: random.id(), ...(force === true && { force }) });
+  const answer = await caller.call('cancel', { id, key: random.id(), force });
   return answer.status;
 }
 
@@ -167,15 +163,7 @@ function askForRetry(
     onWarning: callback,
   });
   const { fresh, from, only, skip, call, askAgain, now } = options;
-  // An older leader rejects the fields that it does not know.
-  const discards = {
-    ...(fresh === true && { fresh }),
-    ...(skip === true && { skip }),
-    ...(askAgain === true && { askAgain }),
-    ...(now === true && { now }),
-    ...given({ from, only, call }),
-  };
-  return caller.call('retry', { ...request, ...discards });
+  return caller.call('retry', { ...request, fresh, from, only, skip, call, askAgain, now });
 }
 
 export async function sendToTask(

@@ -4,7 +4,7 @@ import { given } from '../../domain/base/fields.ts';
 import type { AttemptHooks, HookedWork } from '../../runtime/agent/attempts/attempt-hooks.ts';
 import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
 import type { RunningAttempt } from '../../runtime/agent/attempts/running-attempt.ts';
-import type { CarryingTask } from '../../runtime/agent/attempts/running-task.ts';
+import type { RunningTask } from '../../runtime/agent/attempts/running-task.ts';
 import type { AgentReport } from '../../runtime/agent/reports/reports.ts';
 import type { EncodedPiece } from '../../runtime/output/encode-piece.ts';
 import { isCancellation } from '../../values/errors/cancelled.ts';
@@ -24,11 +24,11 @@ export class HookedAttempt implements AttemptHooks {
   /** In the order in which it began. */
   readonly #open = new Map<Work, (outcome: WorkOutcome) => void>();
   /** In an actor, it carries what the latest call does. */
-  #task: CarryingTask;
+  #task: RunningTask;
   #thrown: unknown;
   #isOver = false;
 
-  constructor(parts: Parts, task: CarryingTask) {
+  constructor(parts: Parts, task: RunningTask) {
     this.#parts = parts;
     this.#task = task;
   }

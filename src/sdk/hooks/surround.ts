@@ -3,7 +3,7 @@ import { onlyTrace, partsOfCall, type Carried } from '../../domain/base/carried.
 import type { RunningAttempt, Surround } from '../../runtime/agent/attempts/running-attempt.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import { isOfActor } from '../tasks/handler-version.ts';
-import type { AnyHandler } from '../tasks/handler.ts';
+import type { Handler } from '../tasks/handler.ts';
 import type { OpenTelemetryApi } from '../tasks/tracing.ts';
 import { HookedAttempt } from './hooked-attempt.ts';
 import { currentContext, inOwnContext } from '../tasks/own-context.ts';
@@ -15,7 +15,7 @@ import { UserHooks, type HookOptions } from './user-hooks.ts';
  */
 export function surroundOf(
   options: HookOptions & { readonly openTelemetry?: OpenTelemetryApi | undefined },
-  handlers: Readonly<Record<string, AnyHandler>>,
+  handlers: Readonly<Record<string, Handler>>,
   log: Log,
 ): Surround {
   const { openTelemetry } = options;

@@ -1,6 +1,6 @@
 /** The public types of `around` and `onLog`. */
 import type { Carried } from '../../domain/base/carried.ts';
-import type { CarryingTask } from '../../runtime/agent/attempts/running-task.ts';
+import type { RunningTask } from '../../runtime/agent/attempts/running-task.ts';
 
 /** What a hook of `around` surrounds. */
 export interface Work {
@@ -11,7 +11,7 @@ export interface Work {
   /** From 1: the number of the attempt, or of the step's try. That of a call grows only with crashes. */
   readonly try: number;
   /** The task, with its payload as JSON, before any schema. */
-  readonly task: CarryingTask;
+  readonly task: RunningTask;
   /** What the task carries or, in an actor, the call. The same as `task.carried`. */
   readonly carried: Carried;
 }

@@ -3,12 +3,12 @@ import type { FieldProblem } from '../../domain/base/errors.ts';
 import type { Profile } from '../../domain/base/events.ts';
 import { failureHookOf } from '../../wire/companion-types.ts';
 import { codeOf, versionOf, withCode, withHigher } from '../tasks/handler-version.ts';
-import type { AnyHandler } from '../tasks/handler.ts';
+import type { Handler } from '../tasks/handler.ts';
 
-type Handlers = Readonly<Record<string, AnyHandler>>;
+type Handlers = Readonly<Record<string, Handler>>;
 
 /** A hook has the version of its handler, so an open one continues on the code that began it. */
-function hooksIn(entry: AnyHandler): AnyHandler[] {
+function hooksIn(entry: Handler): Handler[] {
   if (typeof entry !== 'function') return [];
   return [entry, ...(codeOf(entry)?.higher ?? [])].flatMap((handler) => {
     const hook = codeOf(handler)?.onFailure;

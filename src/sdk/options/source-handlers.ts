@@ -2,10 +2,10 @@
 import type { FieldProblem } from '../../domain/base/errors.ts';
 import type { AnnouncedSource } from '../../domain/base/source.ts';
 import { codeOf, versionOf } from '../tasks/handler-version.ts';
-import type { AnyHandler } from '../tasks/handler.ts';
+import type { Handler } from '../tasks/handler.ts';
 
 export function announcedSourcesOf(
-  handlers: Readonly<Record<string, AnyHandler>>,
+  handlers: Readonly<Record<string, Handler>>,
   fields: FieldProblem[],
 ): AnnouncedSource[] {
   const sourceOf = (type: string): AnnouncedSource | undefined => {

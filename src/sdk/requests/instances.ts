@@ -1,6 +1,6 @@
 /**
  * A client's waits for the snapshots of an instance. They need no code of its machine, so the SDK, the HTTP server and the command
- * share them. They go into the client's session, or are long polls under a leader of release 0.4.0.
+ * share them. They go into the client's session, or are long polls if the leader has refused that.
  */
 import { errorText } from '../../domain/base/error-text.ts';
 import { ConclaveError, problemOf } from '../../domain/base/errors.ts';

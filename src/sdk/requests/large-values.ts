@@ -138,8 +138,8 @@ async function uploadAll(
     const to: Upload['to'] = isOverflow ? { upload: id, overflow } : { upload: id };
     const outcome = await settled(upload(how.channel, to, text));
     const code = outcome.kind === 'failed' ? outcome.problem.code : null;
-    // The leader takes this value as it is, and so all smaller ones. One of an earlier release or format takes no such upload.
-    if (code === 'INVALID' || (isOverflow && (code === 'CONFLICT' || code === 'TOO_LARGE'))) break;
+    // The leader takes this value as it is, and so all smaller ones.
+    if (code === 'INVALID' || (isOverflow && code === 'TOO_LARGE')) break;
     valueOf(outcome, NOT_DONE);
     const { message } = owner;
     if (field === 'payload') delete Object.assign(owner, { payloadUpload: id })['payload'];

@@ -7,18 +7,21 @@ import type { GivenSettings } from '../../domain/settings/settings.ts';
 import { checkObject } from '../../wire/validation/unknown-name.ts';
 import type { PanelInput, PeopleInput, ProposalInput } from '../fleet/proposal.ts';
 import type { TaskInput } from '../tasks/task.ts';
+import { checkApproval } from '../tasks/type-approval.ts';
 
 export type RequestDefaults = Pick<
   GivenSettings,
   'maxRetries' | 'quorum' | 'proposalTimeoutMs' | 'requestWindowMs'
 >;
 
-export function taskWith(defaults: RequestDefaults, task: TaskInput): TaskInput {
+/** `at` precedes the field in an error. Throws `INVALID`. */
+export function taskWith(defaults: RequestDefaults, task: TaskInput, at = ''): TaskInput {
   // An untyped caller can pass anything. Validation rejects it later and reports its index.
   if (!isRecord(task)) return task;
   const { maxRetries } = defaults;
   const { approval } = task;
   if (maxRetries === undefined && approval === undefined && task.constructor === Object) return task;
+  checkApproval(approval, `${at}approval`);
   return {
     ...(maxRetries === undefined ? {} : { maxRetries }),
     ...given(task),

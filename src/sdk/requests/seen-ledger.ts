@@ -3,7 +3,7 @@ import type { SeenEntry, TermId } from '../../lib/term-starts.ts';
 import type { Clock, Subscription } from '../../ports.ts';
 import { termChangeIn, termText } from '../../wire/messages/term-change.ts';
 
-/** A leader before 0.7.0 cannot prove a restore, so a lower term also counts once the highest has not been seen for this long. */
+/** A leader cannot prove a restore if it does not know where the seen term ended, so a lower term also counts once the highest has not been seen for this long. */
 const TERM_REMEMBERED_MS = 30_000;
 
 export class SeenLedger {

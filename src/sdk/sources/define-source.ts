@@ -21,7 +21,7 @@ export interface RunsSource {
 
 /**
  * Defines a source, which turns each message of a JetStream stream into tasks and messages, once and in the stream's order. It runs on one
- * of the agents that have its handler. Needs ledger format 7. Throws `INVALID`.
+ * of the agents that have its handler. Throws `INVALID`.
  *
  * ```ts
  * const readings = defineSource('readings', {

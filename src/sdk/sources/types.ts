@@ -32,7 +32,7 @@ export type RouteItem =
   | {
       readonly to: Recipient;
       readonly message: unknown;
-      /** Strings that travel with the message, such as a tenant. Needs ledger format 8. */
+      /** Strings that travel with the message, such as a tenant. */
       readonly carried?: Readonly<Record<string, string | undefined>> | undefined;
     };
 

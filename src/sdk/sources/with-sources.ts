@@ -2,16 +2,16 @@
 import { workflowOf } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import { DoNotRetry } from '../../values/errors/do-not-retry.ts';
 import { codeOf } from '../tasks/handler-version.ts';
-import type { AnyHandler } from '../tasks/handler.ts';
+import type { Handler } from '../tasks/handler.ts';
 import { runSourceKey, type RunsSource } from './define-source.ts';
 import { runSource } from './driver.ts';
 import { routeAgain } from './refused.ts';
 import type { SourceDefinition, SourceHost } from './types.ts';
 
 export function withSources(
-  handlers: Readonly<Record<string, AnyHandler>>,
+  handlers: Readonly<Record<string, Handler>>,
   host: SourceHost,
-): Record<string, AnyHandler> {
+): Record<string, Handler> {
   return Object.fromEntries(
     Object.entries(handlers).map(([type, handler]) => [
       type,
@@ -20,7 +20,7 @@ export function withSources(
   );
 }
 
-function hosted(handler: AnyHandler, host: SourceHost): AnyHandler {
+function hosted(handler: Handler, host: SourceHost): Handler {
   return (task, context) => {
     const run = async (definition: SourceDefinition): Promise<void> => {
       const attempt = workflowOf(context);

@@ -6,7 +6,7 @@ import {
   type TypeVersion,
   type TypeVersions,
 } from '../../domain/versions/versions.ts';
-import type { AnyHandler } from './handler.ts';
+import type { Handler } from './handler.ts';
 import { processWide } from '../../lib/process-wide.ts';
 import type { InputRules } from './stored-input.ts';
 import type { AnnouncedSource } from '../../domain/base/source.ts';
@@ -16,7 +16,7 @@ type InstanceCheck = (session: never, options: never) => unknown;
 
 interface Code extends Omit<TypeVersion, 'type' | 'higher'> {
   /** The process's other handlers for the type, in ascending order of their versions. Only the lowest handler has this. */
-  readonly higher?: readonly AnyHandler[];
+  readonly higher?: readonly Handler[];
   readonly isActor?: true;
   /** For a handler of `defineTask`. */
   readonly input?: InputRules;
@@ -27,13 +27,13 @@ interface Code extends Omit<TypeVersion, 'type' | 'higher'> {
   /** For an actor or a machine: checks the stored states of its instances. */
   readonly check?: InstanceCheck;
   /** The handler of the type's `TYPE:failed`. */
-  readonly onFailure?: AnyHandler;
+  readonly onFailure?: Handler;
   /** It is such a handler. */
   readonly isHook?: true;
   /** For the handler of a source, and for that of its refused messages. */
   readonly source?: AnnouncedSource;
   /** The handlers, by type, that an agent with this one needs too. */
-  readonly companions?: Readonly<Record<string, AnyHandler>>;
+  readonly companions?: Readonly<Record<string, Handler>>;
 }
 
 /** The same symbol in every copy of this package. */
@@ -52,24 +52,24 @@ const actors = processWide('actorTypes', () => new Set<string>());
 const checks = processWide('instanceChecks', () => new Map<string, InstanceCheck | undefined>());
 
 /** Undefined for a plain function. */
-export function codeOf(handler: AnyHandler): Code | undefined {
+export function codeOf(handler: Handler): Code | undefined {
   return (handler as { readonly [codeKey]?: Code })[codeKey];
 }
 
 /** Leaves `handler` unchanged, since other types may share it. */
-export function withCode<Given extends AnyHandler>(handler: Given, code: Code | undefined): Given {
+export function withCode<Given extends Handler>(handler: Given, code: Code | undefined): Given {
   if (code === undefined) return handler;
   const marked = ((task, context) => handler(task, context)) as Given;
   return Object.assign(marked, { [codeKey]: code });
 }
 
-export function withMachineCode<Given extends AnyHandler>(type: string, handler: Given, code: Code): Given {
+export function withMachineCode<Given extends Handler>(type: string, handler: Given, code: Code): Given {
   machines.set(type, code);
   checks.set(type, code.check);
   return withCode(handler, code);
 }
 
-export function withActorCode<Given extends AnyHandler>(
+export function withActorCode<Given extends Handler>(
   type: string,
   handler: Given,
   code: Pick<Code, 'version' | 'check' | 'defaults' | 'onFailure'>,
@@ -80,30 +80,30 @@ export function withActorCode<Given extends AnyHandler>(
 }
 
 /** Undefined unless it is the handler of an actor or a machine, or a plain function around one. */
-export function instanceCheckOf(type: string, handler: AnyHandler): InstanceCheck | undefined {
+export function instanceCheckOf(type: string, handler: Handler): InstanceCheck | undefined {
   const code = codeOf(handler);
   return code === undefined ? checks.get(type) : code.check;
 }
 
 /** Whether it is the handler of an actor, or a plain function around one. */
-export function isOfActor(type: string, handler: AnyHandler): boolean {
+export function isOfActor(type: string, handler: Handler): boolean {
   const code = codeOf(handler);
   return code === undefined ? actors.has(type) : code.isActor === true;
 }
 
 /** Whether it is the handler of an actor or a machine, which continues from a stored state that it can migrate. */
-export function migratesState(type: string, handler: AnyHandler): boolean {
+export function migratesState(type: string, handler: Handler): boolean {
   const code = codeOf(handler);
   if (code === undefined) return machines.has(type) || actors.has(type);
   return code.digest !== undefined || code.isActor === true;
 }
 
-export function versionOf(handler: AnyHandler): number {
+export function versionOf(handler: Handler): number {
   return codeOf(handler)?.version ?? FIRST_VERSION;
 }
 
 /** The entry for a type in a record of handlers: its lowest handler, which carries the others. Their versions must differ. */
-export function withHigher(handlers: readonly [AnyHandler, ...AnyHandler[]]): AnyHandler {
+export function withHigher(handlers: readonly [Handler, ...Handler[]]): Handler {
   const [lowest = handlers[0], ...higher] = handlers.toSorted((a, b) => versionOf(a) - versionOf(b));
   return higher.length === 0
     ? lowest
@@ -114,22 +114,22 @@ export function withHigher(handlers: readonly [AnyHandler, ...AnyHandler[]]): An
  * The handler that a process runs a task on. `entry` is the type's entry in `handlersOf`, and `ran` is the highest version that has run
  * the task, or null if it has not begun. Undefined if all handlers are too low.
  */
-export function handlerFor(entry: AnyHandler, ran: number | null): AnyHandler | undefined {
+export function handlerFor(entry: Handler, ran: number | null): Handler | undefined {
   const version = chooseVersion(versionsOfEntry(entry), ran);
   return handlersIn(entry).find((each) => versionOf(each) === version);
 }
 
 /** The versions of a type's handlers. */
-export function versionsOfEntry(entry: AnyHandler): number[] {
+export function versionsOfEntry(entry: Handler): number[] {
   return handlersIn(entry).map(versionOf);
 }
 
-function handlersIn(entry: AnyHandler): AnyHandler[] {
+function handlersIn(entry: Handler): Handler[] {
   return [entry, ...(codeOf(entry)?.higher ?? [])];
 }
 
 /** The table in which the runtime finds every handler. */
-export function handlerTableOf(handlers: Readonly<Record<string, AnyHandler>>): Record<string, AnyHandler> {
+export function handlerTableOf(handlers: Readonly<Record<string, Handler>>): Record<string, Handler> {
   const higher = Object.entries(handlers).flatMap(([type, entry]) =>
     (codeOf(entry)?.higher ?? []).map((each) => [higherHandlerKey(type, versionOf(each)), each] as const),
   );
@@ -137,13 +137,13 @@ export function handlerTableOf(handlers: Readonly<Record<string, AnyHandler>>): 
 }
 
 interface ListItem {
-  readonly handler: AnyHandler;
+  readonly handler: Handler;
   readonly version?: number;
   readonly [codeKey]?: Code | undefined;
 }
 
 /** The result of `handle`. It has the function's code too, which so survives in `{ ...item, handler: wrapper }`. */
-export function listItem<Given extends AnyHandler>(
+export function listItem<Given extends Handler>(
   type: string,
   handler: Given,
   version: number,
@@ -152,7 +152,7 @@ export function listItem<Given extends AnyHandler>(
 }
 
 /** The handler of an item in a list of `tasks`, with all that the item declares. */
-export function listedHandler({ handler, version, [codeKey]: declared }: ListItem): AnyHandler {
+export function listedHandler({ handler, version, [codeKey]: declared }: ListItem): Handler {
   const own = codeOf(handler);
   const code = own ?? declared;
   if (version !== undefined && version !== code?.version) return withCode(handler, { ...code, version });
@@ -161,8 +161,8 @@ export function listedHandler({ handler, version, [codeKey]: declared }: ListIte
 
 /** Adds the handlers that run the promises and callbacks of machines. */
 export function withCompanions(
-  handlers: Readonly<Record<string, AnyHandler>>,
-): Readonly<Record<string, AnyHandler>> {
+  handlers: Readonly<Record<string, Handler>>,
+): Readonly<Record<string, Handler>> {
   const companions = Object.entries(handlers).flatMap(([type, handler]) =>
     typeof handler === 'function'
       ? Object.entries((codeOf(handler) ?? machines.get(type))?.companions ?? {})
@@ -172,7 +172,7 @@ export function withCompanions(
 }
 
 /** What an agent with these handlers announces. */
-export function versionsOfHandlers(handlers: Readonly<Record<string, AnyHandler>>): TypeVersions {
+export function versionsOfHandlers(handlers: Readonly<Record<string, Handler>>): TypeVersions {
   return Object.entries(handlers).flatMap(([type, handler]) => {
     const code = codeOf(handler) ?? machines.get(type);
     const { version = FIRST_VERSION, digest, higher } = code ?? {};

@@ -9,7 +9,7 @@ import { callback } from '../options/option-values.ts';
 import { workflowStepDefaults } from '../options/step-defaults.ts';
 import { Continuation } from '../steps/continuation.ts';
 import { define, requireJournal, type Definition } from '../steps/definition.ts';
-import type { AnyHandler, ExactContext } from './handler.ts';
+import type { Handler, ExactContext } from './handler.ts';
 
 /** The task that has failed, as it was at that failure. */
 export interface FailedTask {
@@ -21,7 +21,7 @@ export interface FailedTask {
   readonly name?: string;
   /** The payload as it was submitted. Neither the schema nor `migrate` has seen it, since either may be what refused it. */
   readonly payload: unknown;
-  /** The version of the type that submitted the payload. Absent if the task named none, as with version 1, and below ledger format 8. */
+  /** The version of the type that submitted the payload. Absent if the task named none, as with version 1. */
   readonly payloadVersion?: number;
   /** Set if the value stream has lost the payload, which is then null. */
   readonly isPayloadLost?: true;
@@ -42,8 +42,7 @@ export type FailureHandler<Functions = unknown> = (
 /** The options of a type's `handle`. */
 export interface HandleOptions<Functions = unknown> {
   /**
-   * Runs as the workflow `TYPE:failed` each time a task of this type fails for good, whatever the cause. Needs ledger format 7.
-   * Default none.
+   * Runs as the workflow `TYPE:failed` each time a task of this type fails for good, whatever the cause. Default none.
    */
   readonly onFailure?: FailureHandler<Functions> | undefined;
 }
@@ -55,14 +54,14 @@ type Shared = Pick<Definition, 'errors' | 'changed' | 'temporal'>;
 export function hookCodeOf(
   options: HandleOptions | undefined,
   shared: Shared,
-): { readonly onFailure?: AnyHandler } {
+): { readonly onFailure?: Handler } {
   // `functions.map(type.handle)` passes an index.
   if (options === undefined || typeof options === 'number') return {};
   checkNames<HandleOptions>(options, { onFailure: callback });
   return options.onFailure === undefined ? {} : { onFailure: handlerOf(options.onFailure, shared) };
 }
 
-function handlerOf(run: FailureHandler, { errors = [], changed = [], temporal }: Shared): AnyHandler {
+function handlerOf(run: FailureHandler, { errors = [], changed = [], temporal }: Shared): Handler {
   const definition: Definition = {
     replay: 'strict',
     values: 'exact',

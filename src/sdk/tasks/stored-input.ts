@@ -1,6 +1,5 @@
 /** How a type reads a payload that other code may have written. Its handlers and the check before a deployment share these rules. */
-import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
-import { formatFor } from '../../domain/base/format-table.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import type { PayloadOrigin } from '../../runtime/agent/attempts/payload-origin.ts';
 import type { StandardSchema } from '../../values/standard-schema.ts';
@@ -34,11 +33,6 @@ async function migrated(
   sent: PackedValue,
   fromVersion: PayloadOrigin['version'],
 ): Promise<PackedValue> {
-  if (fromVersion === 'unknown')
-    throw new ConclaveError(
-      'CONFLICT',
-      `migrate needs ledger format ${formatFor.payloadVersions}: upgrade every electable agent, and raise any formatMax`,
-    );
   if (fromVersion !== null && fromVersion >= rules.version) return sent;
   try {
     const codec = codecFor(rules, 'payload');

@@ -30,21 +30,10 @@ export interface TaskApproval extends PeopleInput, PanelInput {
   /** The description shown to voters. Default: `may a task of type … run?`. */
   readonly description?: string | undefined;
   /**
-   * Fraction of the voting weight that must take part. Default: this client's `settings.quorum`, else the leader's (0.5).
-   * @deprecated Abstentions fill a quorum, so one approval can decide. Replace it with `panel` and `needs`, or with `people`. Without a
-   * replacement, the default quorum applies.
-   */
-  readonly quorum?: number | undefined;
-  /**
    * How long the vote stays open. Default: this client's `settings.proposalTimeoutMs`, else the leader's (30 s); one day if
    * `people` are named.
    */
   readonly timeoutMs?: number | undefined;
-  /**
-   * Outside voters, who vote alongside the agents. Default none.
-   * @deprecated The agents can outvote them. To require somebody's approval, use `people`.
-   */
-  readonly voters?: readonly string[] | undefined;
 }
 
 /** A task's fields other than its type and payload. */

@@ -58,13 +58,6 @@ export function storedInResult(error: Error): unknown {
   return copyOfThrown(error, true);
 }
 
-/** An error as release 0.3.0 can read it: a plain object. */
-export function withoutClasses(stored: unknown): unknown {
-  return JSON.parse(
-    JSON.stringify(stored, (key, value: unknown) => (describing.has(key) ? undefined : value)),
-  );
-}
-
 /** A copy in which every stored error is an error again. A class that is neither listed nor built in comes back at `instanceof`. */
 export function restored(stored: unknown, listed: readonly ErrorClass[] = []): unknown {
   if (Array.isArray(stored)) return stored.map((each) => restored(each, listed));

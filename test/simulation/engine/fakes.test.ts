@@ -4,7 +4,7 @@ import { z } from 'zod';
 import {
   defineTask,
   type Handler,
-  type HandlerContext,
+  type TaskContext,
   type RunningTask,
   type TaskHandle,
 } from '../../../src/index.ts';
@@ -23,7 +23,7 @@ test('a task and a context written for 0.2.0 get the missing members', () => {
   const shares: number[] = [];
   const { signal } = new AbortController();
   const task: RunningTask<string> = fakeTask({ id: 'a', attempt: 2, payload: 'text' });
-  const context: HandlerContext = fakeContext({ signal, progress: (share) => shares.push(share) });
+  const context: TaskContext = fakeContext({ signal, progress: (share) => shares.push(share) });
   const handler: Handler = ({ id, attempt, payload }, given) => {
     given.progress(0.5);
     given.log('ignored');

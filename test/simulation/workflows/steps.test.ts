@@ -2,7 +2,7 @@
 import { reasonOfDivergence } from '../support/divergence.ts';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { defineTask, type ConclaveError, type Handler, type HandlerContext } from '../../../src/index.ts';
+import { defineTask, type ConclaveError, type Handler, type TaskContext } from '../../../src/index.ts';
 import { DAY, HOUR, MINUTE, stage } from '../support/workflow-stage.ts';
 
 describe('save', () => {
@@ -237,10 +237,10 @@ describe('step', () => {
 });
 
 const waits = {
-  sleep: ({ sleep }: HandlerContext) => sleep('wait', 1_000),
-  receive: ({ receive }: HandlerContext) => receive('wait', { timeoutMs: 1_000 }),
-  call: ({ call }: HandlerContext) => call('wait', { type: 'child' }),
-  ask: ({ ask }: HandlerContext) => ask('wait', { type: 'may', people: ['alice'], timeoutMs: 1_000 }),
+  sleep: ({ sleep }: TaskContext) => sleep('wait', 1_000),
+  receive: ({ receive }: TaskContext) => receive('wait', { timeoutMs: 1_000 }),
+  call: ({ call }: TaskContext) => call('wait', { type: 'child' }),
+  ask: ({ ask }: TaskContext) => ask('wait', { type: 'may', people: ['alice'], timeoutMs: 1_000 }),
 };
 
 test.each(Object.entries(waits))(
@@ -262,7 +262,7 @@ test.each(Object.entries(waits))(
   },
 );
 
-const mistakes: Record<string, readonly [RegExp, (context: HandlerContext) => Promise<unknown>]> = {
+const mistakes: Record<string, readonly [RegExp, (context: TaskContext) => Promise<unknown>]> = {
   'a repeated name': [
     /name a is used twice/,
     ({ step }) => step('a', () => 1).then(() => step('a', () => 2)),
@@ -325,7 +325,7 @@ test('the members work through a copy, a proxy or an object that inherits from t
   const { outcome } = await stage({
     copy: (task, context) => inner(task, { ...context }),
     proxy: (task, context) => inner(task, new Proxy(context, {})),
-    heir: (task, context) => inner(task, Object.create(context) as HandlerContext),
+    heir: (task, context) => inner(task, Object.create(context) as TaskContext),
   });
   for (const type of ['copy', 'proxy', 'heir']) expect((await outcome(type)).result).toEqual({ a: 1 });
 });

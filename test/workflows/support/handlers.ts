@@ -5,8 +5,8 @@ import {
   DoNotRetry,
   type RunningTask,
   type TaskHandler,
-  type TryInfo,
-  type WorkflowContext,
+  type StepInfo,
+  type TaskContext,
 } from '../../../src/index.ts';
 import type { Simulation } from '../../../src/simulation/index.ts';
 import { PADDING } from '../../support/caches.ts';
@@ -84,7 +84,7 @@ class Attempt {
   readonly #index: number;
   readonly #run: Run;
   readonly #number: number;
-  readonly #context: WorkflowContext;
+  readonly #context: TaskContext;
   readonly #isAlive: () => boolean;
   /** The latest try of each step, by `name#use`. */
   readonly #tries = new Map<string, Effect>();
@@ -92,7 +92,7 @@ class Attempt {
   readonly #watch: StableValueWatch | undefined;
   #hasStepSeenCancellation = false;
 
-  constructor(setting: Setting, agent: string, index: number, number: number, context: WorkflowContext) {
+  constructor(setting: Setting, agent: string, index: number, number: number, context: TaskContext) {
     this.#setting = setting;
     this.#index = index;
     this.#run = setting.runs[index]!;
@@ -223,7 +223,7 @@ class Attempt {
 
   #step(step: Step, beginning: Beginning, prefix: string): Promise<unknown> {
     const { hasFaults } = this.#setting;
-    const attempt = (info: TryInfo) => this.#try(step, beginning, prefix, info);
+    const attempt = (info: StepInfo) => this.#try(step, beginning, prefix, info);
     const options = {
       ...(step.atMostOnce === true ? { atMostOnce: true } : { retries: step.retries }),
       signal: step.onAbort && beginning.signal,
@@ -258,7 +258,7 @@ class Attempt {
     step: Step,
     { use, state, facts, signal }: Beginning,
     prefix: string,
-    info: TryInfo,
+    info: StepInfo,
   ): Promise<string> {
     const run = this.#run;
     if (!this.#isAlive()) await this.#pause(0);
@@ -324,7 +324,7 @@ class Attempt {
   }
 
   /** It throws an error of its own, as some clients do. Like the other steps, it ignores a cancellation. */
-  #pauseUntilAbort(ms: number, signal: AbortSignal, info: TryInfo): Promise<void> {
+  #pauseUntilAbort(ms: number, signal: AbortSignal, info: StepInfo): Promise<void> {
     return new Promise((resolve, reject) => {
       info.signal.addEventListener(
         'abort',

@@ -28,7 +28,7 @@ export interface RecordedWork extends Interval {
   readonly followers: RecordedWork[];
 }
 
-/** Later than every other value of 0.3.0, in which a sleep never ended beside a running step. */
+/** Later than every other value of format 3, in which a sleep never ended beside a running step. */
 const EARLIER_SLEEP_ORDER = -0.5;
 
 export class History {
@@ -256,7 +256,7 @@ function entryOf(records: StepRecords, name: string, position: number): Recorded
   if (kind === recordKinds.try && records.openUseOf(name, saved) === null) return null;
   const order =
     journal === undefined ? (kind === 'sleep' ? EARLIER_SLEEP_ORDER : position) : (journal.order ?? Infinity);
-  // Release 0.4.0 could number its outcomes from 1 again after steps without an entry.
+  // Records of format 4 may number their outcomes from 1 again after steps without an entry.
   const after = journal === undefined ? order : journal.after < order ? journal.after : 0;
   const isGivenUp = order === Infinity && journal?.mark !== undefined;
   const state = isGivenUp ? 'done' : 'unclaimed';

@@ -9,8 +9,6 @@ export class OpenWork {
   readonly executing = new Set<Operation>();
   /** Commits that bypass the outbox, as that of a `save` does, and are not answered yet. */
   commits = 0;
-  /** How many of the operations are waits. */
-  waits = 0;
   /** Called when some work has ended. */
   onProgress: (() => void) | null = null;
   /** Whether a library's code is on its way to the next operation, so that the attempt must not suspend. */
@@ -25,11 +23,10 @@ export class OpenWork {
 
   add(operation: Operation): void {
     this.operations.add(operation);
-    this.waits += Number(isWait(operation.kind));
   }
 
   remove(operation: Operation): void {
-    if (this.operations.delete(operation)) this.waits -= Number(isWait(operation.kind));
+    this.operations.delete(operation);
     this.executing.delete(operation);
     operation.release?.();
     operation.stopListening?.();

@@ -48,8 +48,6 @@ export interface EndRecord extends Pick<JournalEntry, 'message' | 'tries' | 'mar
   readonly isChecked?: true | undefined;
   /** A failed step's record has a name of its own, so that the step's name can be used again. */
   readonly isFailure?: true;
-  /** The value has the form of release 0.3.0, and so gets no journal entry. */
-  readonly isEarlier?: true;
 }
 
 /** What an operation waits for while it runs no code. */
@@ -77,7 +75,7 @@ export interface OpenWait {
 /** How one kind of step does its work. */
 export interface Behaviour {
   readonly kind: StepKind;
-  /** Whether a value without a journal entry, as release 0.3.0 saves it, is an outcome. Default true. */
+  /** Whether a value without a journal entry, as format 3 has it, is an outcome. Default true. */
   readonly hasEnded?: (value: unknown) => boolean;
   /** The outcome that a recorded end gives. */
   readonly replay: (saved: SavedValue, operation: Operation) => StepOutcome | Promise<StepOutcome>;
@@ -94,8 +92,6 @@ export interface Behaviour {
   /** Whether this record of another name could be that of the same `receive`, `ask` or `call`. */
   readonly resembles?: (saved: SavedValue) => boolean;
   readonly cancellable?: boolean | undefined;
-  /** What about it needs ledger format 4, as in `the signal of sleep`. */
-  readonly needsOrder?: string | undefined;
   /** The classes that a stored error may get back. */
   readonly errors?: readonly ErrorClass[] | undefined;
   /** Withdraws a wait, or ends a step in the pause between two tries. */

@@ -1,6 +1,6 @@
 /**
  * What it means for a vote if a deployment has changed or renamed its `ask`. A decision belongs to the question that was put to the voters,
- * so the record has a digest of that. Records of earlier releases have none, and are not checked.
+ * so the record has a digest of that. Records below format 5 have none, and are not checked.
  */
 import { isRecord } from '../../../domain/base/fields.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
@@ -26,17 +26,7 @@ true satisfies Covers<ProposalOptions, 'panel' | 'distinct'>;
 /** The digest of who decides about what. Undefined for an invalid proposal, which is refused only if its vote has yet to be opened. */
 export function questionOf(input: () => Record<string, unknown>): string | undefined {
   try {
-    const {
-      type,
-      data = null,
-      people = [],
-      voters = [],
-      approvals,
-      panel,
-      needs,
-      choices,
-      distinct,
-    } = input();
+    const { type, data = null, people = [], approvals, panel, needs, choices, distinct } = input();
     const sorted = (names: unknown): string[] => [names].flat().map(String).sort();
     const seats =
       panel === undefined
@@ -47,7 +37,8 @@ export function questionOf(input: () => Record<string, unknown>): string | undef
             choices: choices === undefined ? undefined : sorted(choices),
             ...(distinct === true && { distinct }),
           };
-    return digestOfValue({ type, data, people: sorted(people), voters: sorted(voters), approvals, ...seats });
+    // Stored digests include the key `voters`.
+    return digestOfValue({ type, data, people: sorted(people), voters: [], approvals, ...seats });
   } catch {
     return undefined;
   }

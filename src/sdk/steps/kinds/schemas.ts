@@ -31,7 +31,7 @@ export async function replayedInput(
   saved: SavedValue,
   checked: Promise<unknown>,
 ): Promise<StepOutcome> {
-  // Release 0.3.0 did not record whether the schema had refused it.
+  // A record of format 3 does not say whether the schema had refused it.
   if (saved.journal === undefined) return outcomeOf(checked);
   if (saved.journal.mark !== 'refused') return replayedThrough(journal, operation, checked);
   const outcome = await outcomeOf(checked);

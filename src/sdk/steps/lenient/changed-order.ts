@@ -35,7 +35,7 @@ export class ChangedOrder {
     const { kind, name, isAdded } = operation;
     const entry = this.#history.get(name) ?? this.#history.get(failureName(name, 1));
     const wait = this.#waits.get(cause);
-    // The records of added work, and those of release 0.3.0, do not show where it began.
+    // The records of added work, and those of format 3, do not show where it began.
     const latest = isWait(kind) && !isAdded && entry?.saved.journal !== undefined ? entry : wait;
     if (latest !== undefined) this.#waits.set(operation, latest);
     const effect = this.#firstEffects.get(cause);

@@ -168,7 +168,7 @@ export class Replay {
   next(): ClaimedEnd | null {
     const first = this.#claims.peek();
     if (first === undefined || this.#isFree(first)) return first ?? null;
-    // Work that an earlier deployment added comes later in the history, and may lead to what is missing. Release 0.4.0 did not mark it, so
+    // Work that an earlier deployment added comes later in the history, and may lead to what is missing. Old records do not mark it, so
     // any later work is tried that began in the place of an earlier outcome. `take` has the handler's reaction checked then.
     const claims = [...this.#claims.values()];
     const missing = this.#missingFor(first.operation, first.entry.order);

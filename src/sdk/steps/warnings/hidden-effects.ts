@@ -1,5 +1,4 @@
 /** Warns when work throws `Cancelled` although it has had an effect, or may have. The cleanup gets no result, and so may not undo that. */
-import { formatFor } from '../../../domain/base/format-table.ts';
 import { counted } from '../../../lib/counted.ts';
 import type { Mailbox } from '../journal/mailbox.ts';
 import type { Operation } from '../journal/operation.ts';
@@ -25,7 +24,7 @@ export function warningOfHiddenEffects(
 /** Call when a wait throws `Cancelled`. A `call` can wait for its children only if it has asked for that when it submitted them. */
 export function warningOfUnawaitedChildren({ kind, name, wait }: Operation): string | null {
   if (kind !== 'call' || wait?.stoppedAt !== undefined || (wait?.keys?.() ?? []).length === 0) return null;
-  return `call ${name} throws Cancelled without waiting for its children, because it began before ledger format ${formatFor.awaitedChildren} or without cleanupMs; their cleanup may come after this task's`;
+  return `call ${name} throws Cancelled without waiting for its children, because it did not ask for that when it began, as without cleanupMs; their cleanup may come after this task's`;
 }
 
 export function warningOfAbortedRepeat(step: string): string {
