@@ -11,7 +11,7 @@ import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
 import { callback, flag, positiveNumber } from '../sdk/options/option-values.ts';
 import { checkStepDefaults, replayChecks, schemaCheck } from '../sdk/steps/library.ts';
 import { listItem, withActorCode } from '../sdk/tasks/handler-version.ts';
-import type { Handler, TaskContext } from '../sdk/tasks/handler.ts';
+import type { Handler } from '../sdk/tasks/handler.ts';
 import { actorKey, callCheckKey, type CallCheck, type NamedTaskHandle } from '../sdk/tasks/named.ts';
 import { intervalCheck } from '../sdk/tasks/reminders.ts';
 import { defineTask } from '../sdk/tasks/task-type.ts';
@@ -94,7 +94,7 @@ export function actorTypeOf(type: string, options: AnyDefinition): ActorType<obj
     isRecord(options) && options['strict'] === true ? withWorkflowDefaults(options) : options;
   const code = codeOf(definition);
   const { version, values, temporal } = code;
-  const handler: Handler = (task, context) => runActor(code, task, context as TaskContext);
+  const handler: Handler = (task, context) => runActor(code, task, context);
   const check: MachineCheck = (session, options) =>
     checkInstances(session, [[type, actorLoader(code)]], options, { readsMessages: true });
   const checkCall: CallCheck = (message) => {

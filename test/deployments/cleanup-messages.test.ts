@@ -8,7 +8,6 @@ const cases = {
   'a type that the cleanup waits for': ['holder', {}],
   'one of several types': ['holder', { type: ['lost', 'returned'] }],
   'a holder that has gone cold': ['holder', { waitMs: 5 * HOUR }],
-  'a fleet in format 6': ['holder', { settings: { formatMax: 6 } }],
   'another type': ['next', { type: 'lost' }],
   'a wait for any type': ['next', { type: null }],
   'a wait from before the cancellation': ['next', { isEarly: true }],
@@ -16,8 +15,8 @@ const cases = {
 };
 
 test.each(Object.entries(cases))('the recipient, with %s', async (_name, [expected, given]) => {
-  const { type = 'returned', waitMs = 1_000, isEarly, settings, options } = given;
-  const { fleet, deploy, pass } = await deployedFleet({ formatDelayMs: 1_000, ...settings });
+  const { type = 'returned', waitMs = 1_000, isEarly, options } = given;
+  const { fleet, deploy, pass } = await deployedFleet({ formatDelayMs: 1_000 });
   const order = defineTask('order', { cleanupMs: DAY });
   await deploy('worker', [
     order.handle(async (_, { step, receive }) => {

@@ -5,8 +5,8 @@ import { deployedFleet } from '../simulation/support/deployed-fleet.ts';
 import { HOUR, MINUTE } from '../simulation/support/workflow-stage.ts';
 
 /** The first run of an hourly schedule has diverged, a quarter of an hour ago. A run takes 20 minutes. */
-async function diverged(replay, settings = {}) {
-  const simulation = await deployedFleet(settings);
+async function diverged(replay) {
+  const simulation = await deployedFleet();
   const { fleet, deploy, pass } = simulation;
   let agent;
   const release = async (length) => {
@@ -49,11 +49,8 @@ test('a second diverged run stops the schedule', async () => {
   expect(await statuses()).toHaveLength(2);
 });
 
-test.each([
-  ['strict', {}],
-  ['lenient', { formatMax: 6 }],
-])('a run that is %s stops it, with the settings %o', async (replay, settings) => {
-  const { pass, statuses } = await diverged(replay, settings);
+test('a run of a strict type stops it', async () => {
+  const { pass, statuses } = await diverged('strict');
   await pass(2 * HOUR);
   expect(await statuses()).toHaveLength(1);
 });

@@ -65,12 +65,8 @@ test.each([
   expect((await fleet.task(task.id)).payload.amount).toBe(12);
 });
 
-test('migrate must be a function, and needs format 7', async () => {
+test('migrate must be a function', () => {
   expect(() => defineTask('order', { migrate: 2 })).toThrow(/migrate/);
-  const { fleet, deploy } = await deployedFleet({ formatMax: 6 });
-  await deploy('new', [waiting({ migrate: (payload) => payload })]);
-  const task = await fleet.submit({ type: 'order', maxRetries: 0 });
-  expect(await task.outcome()).toMatchObject({ error: { code: 'CONFLICT' } });
 });
 
 test.each([

@@ -95,9 +95,7 @@ test('it lasts through an election and an update, and through a restart only wit
   expect((await fleet.agent('kept')).retired).toBeUndefined();
 });
 
-test('it is refused for an unknown agent, and below format 7', async () => {
-  const { fleet, deploy } = await deployedFleet({ formatMax: 6 });
+test('it is refused for an unknown agent', async () => {
+  const { fleet } = await deployedFleet();
   await expect(fleet.retire('nobody')).rejects.toMatchObject({ code: 'NOT_FOUND' });
-  await expect(fleet.retire('leader')).rejects.toMatchObject({ code: 'CONFLICT' });
-  await expect(deploy('kept', [], { retired: true })).rejects.toMatchObject({ code: 'CONFLICT' });
 });

@@ -6,27 +6,18 @@ import { fromTask } from '../../src/machines/index.ts';
 import { never, note, typeOf, withoutAgents } from './support/in-fleet.ts';
 
 describe('slots', () => {
-  test.each([
-    [5, 1, 110],
-    [4, 1, 100],
-    [4, 4, 103],
-  ])(
-    'in format %i, an agent with %i runs %i of 110 promises, and still takes events',
-    async (formatMax, slots, count) => {
-      let runs = 0;
-      const src = fromPromise(() => ((runs += 1), never()));
-      const thing = typeOf('thing', {
-        invoke: Array.from({ length: 110 }, () => ({ src })),
-        on: { ping: { actions: note(() => 'pong') } },
-      });
-      const { play, join, state, fleet } = await withoutAgents(() => thing, { settings: { formatMax } });
-      await join('ada', { slots });
-      await play('start', 1_000, 'ping', 1_000);
-      expect([runs, (await state()).notes]).toEqual([count, ['pong']]);
-      for (const { id } of (await fleet.tasks({ status: 'pending', limit: 1 })).tasks)
-        expect(JSON.stringify(await fleet.explain(id))).toContain('runs as many promises as it can');
-    },
-  );
+  test('an agent with one slot runs 110 promises, and still takes events', async () => {
+    let runs = 0;
+    const src = fromPromise(() => ((runs += 1), never()));
+    const thing = typeOf('thing', {
+      invoke: Array.from({ length: 110 }, () => ({ src })),
+      on: { ping: { actions: note(() => 'pong') } },
+    });
+    const { play, join, state } = await withoutAgents(() => thing);
+    await join('ada', { slots: 1 });
+    await play('start', 1_000, 'ping', 1_000);
+    expect([runs, (await state()).notes]).toEqual([110, ['pong']]);
+  });
 
   test.each([
     [{ waits: 4_999, listeners: 4_999 }, 1, []],

@@ -80,8 +80,8 @@ test('answers may be large, alone or together', async () => {
   expect(snapshots.map(({ answer }) => answer)).toEqual(sizes.map((bytes) => textOf(bytes)));
 });
 
-test('each request is told whether its event was ignored, also in format 4, and never wrongly', async () => {
-  const { quiet, fleet } = await started({ settings: { formatMax: 4 } });
+test('each request is told whether its event was ignored, and never wrongly', async () => {
+  const { quiet, fleet } = await started();
   const first = () => quiet.request({ type: 'other' }, { idempotencyKey: 'a', ...start });
   expect((await first()).isIgnored).toBe(true);
   const ignored = times(120).map((i) => i % 3 > 0);
@@ -92,8 +92,8 @@ test('each request is told whether its event was ignored, also in format 4, and 
   expect((await first()).isIgnored).toBeUndefined();
 });
 
-test('reply does nothing for a plain event in format 4, or in a live actor', async () => {
-  const { one } = await started({ settings: { formatMax: 4 } });
+test('reply does nothing for a plain event, or in a live actor', async () => {
+  const { one } = await started();
   for (const type of ['add', 'close']) await one.send({ type }, start);
   expect((await one.outcome()).status).toBe('completed');
   const actor = createActor(machine).start();

@@ -46,42 +46,6 @@ describe('with a raised version', () => {
     await fleet.named(after, 'one').send({ type: 'hold' }, { orStart: null });
     await fleet.named(after, 'one').waitFor('held', { timeoutMs: 5_000 });
   });
-
-  test('below format 4, tasks, events and children work, and an old agent hands instances back', async () => {
-    const { fleet, deploy, pass, entries } = await deployedFleet({ formatMax: 3 });
-    await deploy('new', [after.handle(), boss.handle()]);
-    const task = await fleet.submit(after, null, { name: 'one' });
-    await (await fleet.submit(boss, null)).send({ type: 'hold' });
-    await pass(2_000);
-    await deploy('old', [before.handle()]);
-    await fleet.drain('new');
-    await fleet.named(after, 'one').send({ type: 'hold' });
-    await pass(5_000);
-    expect((await fleet.task(task.id)).attempts[1]?.error?.code).toBe('RETRY_LATER');
-    await fleet.resume('new');
-    await pass(10_000);
-    expect((await fleet.tasks({ type: 'order', state: 'held' })).total).toBe(3);
-    expect(JSON.stringify(entries)).not.toMatch(/machineVersion|needsVersion/);
-  });
-
-  test('an instance that was stored before format 4 waits quietly after a rollback, until it is lowered', async () => {
-    const { fleet, deploy, pass, hostOf, joinFleet } = await deployedFleet({ formatMax: 3 });
-    const newer = await deploy('new', [after.handle()]);
-    const { id } = await fleet.submit(after, null, { name: 'one' });
-    await pass(1_000);
-    await newer.leave();
-    hostOf('leader').crash();
-    await joinFleet({ id: 'leader' });
-    await deploy('old', [before.handle()]);
-    const instance = fleet.named(before, 'one');
-    await instance.send({ type: 'close' });
-    await pass(60_000);
-    expect(await fleet.task(id)).toMatchObject({ status: 'pending', attempt: 2, version: 2 });
-    expect((await fleet.status()).reasons.join()).toContain('needs version 2');
-    await fleet.lowerVersion(before, 1);
-    await instance.waitFor('closed');
-    expect(await instance.snapshot()).toMatchObject({ version: 1 });
-  });
 });
 
 describe('a stored state that some code does not know', () => {

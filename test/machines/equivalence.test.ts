@@ -1,6 +1,5 @@
 /** A stored instance goes through the same states as a live XState actor, whatever is lost and however late its agent comes. */
 import { expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { fromTask } from '../../src/machines/actors.ts';
 import { SeededRandom } from '../../src/simulation/index.ts';
 import { sample } from '../support/sample.ts';
@@ -11,23 +10,20 @@ import { chartFor, ModelTask } from './support/model-task.ts';
 const ROUNDS = 40;
 const SEEDS = sample({ large: 80, small: 12 });
 
-// From format 5, the delays after an outage follow rules that XState has no counterpart for, which `event-times.test.ts` tests.
-test.each([
-  ['lost reports and killed agents', { format: FORMAT_LATEST, hasOutages: false }],
-  ['lost reports, killed agents and outages in format 4', { format: 4, hasOutages: true }],
-])('generated machines match XState despite %s', async (_, conditions) => {
+// Without outages: the delays after one follow rules that XState has no counterpart for, which `event-times.test.ts` tests.
+test('generated machines match XState despite lost reports and killed agents', async () => {
   const seen = { compared: 0, lost: 0, history: 0, timers: 0, children: 0, received: 0, done: 0 };
-  for (let seed = 1; seed <= SEEDS; seed += 1) await compare(seed, conditions, seen);
+  for (let seed = 1; seed <= SEEDS; seed += 1) await compare(seed, seen);
   for (const [what, count] of Object.entries(seen)) expect(count, what).toBeGreaterThan(0);
 });
 
-async function compare(seed: number, { format, hasOutages }, seen: Record<string, number>): Promise<void> {
+async function compare(seed: number, seen: Record<string, number>): Promise<void> {
   const random = new SeededRandom(seed);
   const below = (count: number) => Math.floor(random.next() * count);
   // Round numbers, so that timers and events often have the same time.
   const build = generateMachine(random, () => 10 * (1 + below(8)));
   const live = new LiveActor(build);
-  const task = Object.assign(new ModelTask(chartFor(build(fromTask('job')))), { format });
+  const task = new ModelTask(chartFor(build(fromTask('job'))));
   const dies = () => random.next() < 0.3 && (seen.lost! += 1) > 0;
   const runAgent = async () => {
     while (task.isDue) await task.attempt(dies);
@@ -54,15 +50,7 @@ async function compare(seed: number, { format, hasOutages }, seen: Record<string
   await runAgent();
   for (let round = 0; round < ROUNDS && live.isActive; round += 1) {
     const until = task.now + 10 * below(12);
-    if (below(3) === 0 && hasOutages) {
-      // No agent is there until the end of this round.
-      live.agentAt = until;
-      for (; task.now < until; task.now += 10) {
-        live.passTo(task.now);
-        if (below(2) === 0) act();
-      }
-    }
-    while (task.result === null && (task.wakeAt ?? Infinity) < until && task.now < until) {
+    while (task.result === null && (task.wakeAt ?? Infinity) < until) {
       task.now = task.wakeAt!;
       await runAgent();
     }

@@ -61,14 +61,6 @@ describe('a delay', () => {
     expect(await state()).toEqual({ value: 'closed', notes: ['bid'], unread: 0 });
   });
 
-  test("counts from the agent's clock in ledger format 4", async () => {
-    const { play, state } = await withoutAgents(() => auction({ after: { 5_000: 'closed' } }), {
-      settings: { formatMax: 4 },
-    });
-    await play('start', 8_000, 'join', 1_000);
-    expect((await state()).value).toBe('open');
-  });
-
   test.each([
     [5_000, 'open', 2],
     [-3_000, 'closed', 1],

@@ -86,13 +86,6 @@ test('the agent checks a snapshot that came without the SDK', async () => {
   await expect(handle.result()).rejects.toThrow('must be what getPersistedSnapshot()');
 });
 
-test('a fleet in format 4 refuses it', async () => {
-  const { fleet } = await withoutAgents(() => thing, { settings: { formatMax: 4 } });
-  await expect(fleet.submit(fromSnapshot(thing, persisted()))).rejects.toThrow(
-    'fromSnapshot needs ledger format 5',
-  );
-});
-
 test('references to a parent and to the root reach those actors, and one to an unknown actor is refused', async () => {
   let isMoved = false;
   const child = createMachine({

@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { assign, createMachine, emit, fromCallback, fromPromise, raise } from 'xstate';
 import { z } from 'zod';
-import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { defineMachine, type HistoryEntry, type InstanceHandle } from '../../src/machines/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { read, shown } from '../simulation/support/output.ts';
@@ -48,10 +47,9 @@ const machine = createMachine({
 });
 const order = defineMachine('order', machine);
 
-async function start(type = order, formatMax = FORMAT_LATEST) {
+async function start(type = order) {
   const simulation = simulateFleet({ seed: 1 });
-  const join = (id: string, format = formatMax) =>
-    simulation.joinFleet({ id, settings: { formatMax: format }, tasks: [type.handle()] });
+  const join = (id: string) => simulation.joinFleet({ id, tasks: [type.handle()] });
   await join('ada');
   const fleet = await simulation.connectFleet();
   await fleet.submit(order.task({ customer: 'grace' }, { name: 'one' }));
@@ -181,18 +179,4 @@ test('keepHistory: false keeps none', async () => {
   const quiet = fleet.named(order, 'quiet');
   await quiet.request({ type: 'add' }, { orStart: null, startOptions: { keepHistory: false } });
   expect(await quiet.history()).toMatchObject({ total: 0, entries: [], visited: [] });
-});
-
-test('begins with the events that were stored with the state before the format was raised', async () => {
-  const { instance, join, agentOf, pass } = await start(order, 3);
-  await instance.request({ type: 'add' });
-  expect((await instance.history()).total).toBe(0);
-  await join('bob', 4);
-  await agentOf('ada').leave();
-  await pass(90_000);
-  await instance.request({ type: 'note' });
-  await instance.request({ type: 'add' });
-  expect((await everything(instance)).map(line)).toEqual(
-    ['add', 'note', 'add'].map((type) => `event ${type}: cart > cart`),
-  );
 });

@@ -96,9 +96,9 @@ async function stage(settings: JoinOptions['settings'] = {}) {
   };
 }
 
-describe.each([4, 3])('with formatMax %i', (formatMax) => {
+describe('a message from an instance', () => {
   test('a message to an ended or unknown instance is dropped and logged', async () => {
-    const { post, start, sent, dropped, simulation } = await stage({ formatMax });
+    const { post, start, sent, dropped, simulation } = await stage();
     const id = await start('end');
     await post({ id });
     await post({ id: 'unknown' });
@@ -107,7 +107,7 @@ describe.each([4, 3])('with formatMax %i', (formatMax) => {
   });
 
   test('a message waits for a task to hold its name', async () => {
-    const { post, start, pass, got, dropped } = await stage({ formatMax });
+    const { post, start, pass, got, dropped } = await stage();
     await post({ count: 2 });
     await pass(20_000);
     await start();
@@ -117,7 +117,7 @@ describe.each([4, 3])('with formatMax %i', (formatMax) => {
   });
 
   test('a message to a name that nobody holds within a minute is dropped', async () => {
-    const { post, start, pass, got, sent, dropped } = await stage({ formatMax });
+    const { post, start, pass, got, sent, dropped } = await stage();
     await post();
     await pass(55_000);
     expect(dropped).toEqual([]);
@@ -127,7 +127,7 @@ describe.each([4, 3])('with formatMax %i', (formatMax) => {
   });
 
   test('a message to a failed instance is kept for its retry', async () => {
-    const { fleet, post, start, pass, got, dropped } = await stage({ formatMax });
+    const { fleet, post, start, pass, got, dropped } = await stage();
     const id = await start('crash');
     await post({ id });
     await post({ orStart: true });
@@ -138,7 +138,7 @@ describe.each([4, 3])('with formatMax %i', (formatMax) => {
   });
 
   test('a full mailbox delays messages, in order across addresses and elections', async () => {
-    const { fleet, post, start, pass, got, simulation } = await stage({ formatMax });
+    const { fleet, post, start, pass, got, simulation } = await stage();
     const id = await start();
     await fleet.pause('type:sink');
     for (let i = 0; i < 4; i += 1) await post({ count: 2, bytes: 200_000, ...(i % 2 === 0 && { id }) });
@@ -153,7 +153,7 @@ describe.each([4, 3])('with formatMax %i', (formatMax) => {
   });
 
   test('a fleet that is full of tasks delays a message that starts one', async () => {
-    const { fleet, post, pass, got, sender } = await stage({ formatMax, tasksMax: 10, endedTasksMax: 2 });
+    const { fleet, post, pass, got, sender } = await stage({ tasksMax: 10, endedTasksMax: 2 });
     await post({ count: 0 });
     for (let i = 0; i < 14; i += 1) await post({ name: `other-${i}`, orStart: true });
     await post({ orStart: true });

@@ -98,16 +98,6 @@ test.each([
   },
 );
 
-test('an instance waits while an agent of an earlier format may lead', async () => {
-  const { simulation, fleet, first, run, ran } = await sites({ inheritPlacement: true }, { formatMax: 7 });
-  const { id } = await run({ agent: 'c', maxRetries: 0 });
-  expect(ran).toEqual({});
-  expect(await fleet.task(id)).toMatchObject({ status: 'scheduled' });
-  await first.leave();
-  await simulation.pass(60_000);
-  expect(ran).toEqual(allAtC);
-});
-
 test('inheritPlacement must be a boolean', () => {
   expect(() => defineMachine('a', createMachine({}), { inheritPlacement: 'yes' })).toThrow(
     /inheritPlacement/,

@@ -4,8 +4,6 @@ import { inspect } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { assign, createMachine, fromPromise, sendTo, spawnChild } from 'xstate';
 import { z } from 'zod';
-import { withoutNewerFields } from '../../src/compat/older-versions.ts';
-import { invalidField } from '../../src/domain/base/errors.ts';
 import { fromTask, named } from '../../src/machines/index.ts';
 import { withMarks } from '../../src/values/sent-values.ts';
 import { note, running, typeOf, withoutAgents } from './support/in-fleet.ts';
@@ -60,12 +58,9 @@ describe('an input or event', () => {
     expect(seen[1]).toStrictEqual({ type: 'set', changes: { name: 'Ada' } });
   });
 
-  test.each([
-    [5, at],
-    [4, text],
-  ])('from a client, another machine or a workflow, in format %i, has %o', async (formatMax, value) => {
+  test('from a client, another machine or a workflow keeps its dates', async () => {
     const event = { type: 'set', at };
-    const { fleet, instance, seen, play } = await recording({}, { formatMax }, (thing) => [
+    const { fleet, instance, seen, play } = await recording({}, {}, (thing) => [
       typeOf('other', {
         invoke: { id: 'it', src: fromTask(thing), input: { at } },
         entry: [sendTo('it', event), sendTo(named(thing, 'one'), event)],
@@ -80,15 +75,7 @@ describe('an input or event', () => {
     await play(500);
     await instance.send(event, { orStart: { at } });
     await play(1_000);
-    expect(seen.map((each) => each.at)).toEqual(Array(7).fill(value));
-  });
-
-  test('is sent again without its marks to a leader that does not know them', () => {
-    const request = { message: { inputMarks: 1 }, orStart: { inputMarks: '[]' } };
-    expect(withoutNewerFields(request, invalidField('orStart.inputMarks', 'is unknown'))).toEqual({
-      ...request,
-      orStart: {},
-    });
+    expect(seen.map((each) => each.at)).toEqual(Array(7).fill(at));
   });
 
   test('with a function is refused with a remedy', async () => {

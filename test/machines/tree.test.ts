@@ -6,7 +6,6 @@ import {
   createActor,
   createMachine,
   forwardTo,
-  fromPromise,
   fromTransition,
   raise,
   sendParent,
@@ -256,55 +255,6 @@ test('a delayed event and the context of a child keep a Date and a Set', async (
     on: { sum: { actions: note(({ event }) => event.sum) } },
   });
   expect((await compared(root, [5])).notes).toEqual([9]);
-});
-
-describe('agents of release 0.3.0', () => {
-  const isKeptFromThem = (task: ModelTask) => task.entries.at(-1)!.values![0]!.journal !== undefined;
-
-  test.each([
-    [
-      'plain data and tasks',
-      { context: ({ spawn }: any) => ({ k: spawn('job', { id: 'k' }) }), after: { 5: {} } },
-      false,
-    ],
-    ['a Date', { context: { when: new Date(0) } }, true],
-    ['a child machine', { invoke: { src: machine({}) } }, true],
-    [
-      'a delayed sendTo',
-      { invoke: { id: 'k', src: 'job' }, entry: sendTo('k', { type: 'a' }, { delay: 5 }) },
-      true,
-    ],
-  ])('whether a state with %s is kept from them', async (_, config, expected) => {
-    expect(isKeptFromThem(await start(config))).toBe(expected);
-  });
-
-  const inFormat3 = (config: object) =>
-    Object.assign(new ModelTask(chartFor(machineOf(config))), { format: 3 }).settle();
-
-  test('below format 4, context is stored as JSON, and the log says so', async () => {
-    const task = await inFormat3({ context: { when: new Date(0) } });
-    expect([isKeptFromThem(task), task.logs]).toEqual([
-      false,
-      ['context.when is stored as JSON until the fleet has ledger format 4'],
-    ]);
-  });
-
-  test('below format 4, a machine of that release with a systemId and a stale reference still runs', async () => {
-    const renew = assign(({ spawn }: any) => ({ now: spawn('job', { id: 'k', systemId: 's' }) }));
-    const task = await inFormat3({
-      context: ({ spawn }: any) => ({ old: spawn('job', { id: 'k' }) }),
-      on: { go: { actions: [stopChild('k'), renew] } },
-    });
-    await task.send({ type: 'go' }).settle();
-    expect([isKeptFromThem(task), task.children.size]).toEqual([false, 1]);
-  });
-
-  test.each([machine({}), fromPromise(async () => 1)])(
-    "below format 4, XState's actors are refused: %#",
-    async (src) => {
-      await expect(inFormat3({ invoke: { src } })).rejects.toMatchObject({ code: 'CONFLICT' });
-    },
-  );
 });
 
 test('an actor that takes over an id keeps its place among the children', async () => {

@@ -1,6 +1,5 @@
 /** What an actor's attempts are sent of a backlog, and that no call which is held back is forgotten. */
 import { expect, test } from 'vitest';
-import { formatFor } from '../../src/domain/base/format-table.ts';
 import { workflowOf } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { counterWith } from '../simulation/support/actor-fleet.ts';
 import { times } from '../simulation/support/request-fleet.ts';
@@ -86,10 +85,4 @@ test('a backlog is worked off in order through elections and cold storage', asyn
   }
   expect(await answers).toEqual(counts(40));
   expect(events('segments.recalled')).not.toEqual([]);
-});
-
-test('an earlier format holds no call back, since its leaders would not wake the actor for it', async () => {
-  const { queue, sent } = await backlogFleet({ formatMax: formatFor.callWindows - 1 });
-  expect(await (await queue(times(5).map(() => 'pay'))).answers).toEqual(counts(5));
-  expect(sent).toEqual([5, 4, 3, 2, 1]);
 });

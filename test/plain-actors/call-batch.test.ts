@@ -1,6 +1,5 @@
 /** A batch that is stored early, while a slow method runs, loses no call and repeats no entry of the history. */
 import { expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import { CallBatch } from '../../src/plain-actors/call-batch.ts';
 
 const state = { version: 1, snapshot: {}, timers: [] };
@@ -17,10 +16,7 @@ test.each([
   ['is refused', 'reject', { read: [1, 2], moves: 3, isActor: true }],
   ['is still unanswered', null, { read: [1, 2], moves: 1, isActor: true }],
 ])('the next write after an early one that %s', async (_, end, expected) => {
-  const batch = new CallBatch(state, [{ kind: 'start', type: 'created', at: 0 }], {
-    changesBytesMax: 1_000,
-    format: FORMAT_LATEST,
-  });
+  const batch = new CallBatch(state, [{ kind: 'start', type: 'created', at: 0 }], 1_000, null);
   batch.add(callOf(1));
   const leader = {};
   const storing = batch.storeEarly(

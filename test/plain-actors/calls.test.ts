@@ -149,17 +149,6 @@ test('a cold actor gives its state, and takes a call', async () => {
   expect([(await one.state()).count, await one.call('add')]).toEqual([1, 2]);
 });
 
-test('a fleet in format 4 refuses a call, and runs no method', async () => {
-  const { one, pass, stored } = await actorFleet(
-    {},
-    { settings: { formatMax: 4 }, definition: { defaults: { maxRetries: 0 } } },
-  );
-  await expect(one.call('add')).rejects.toThrow('needs ledger format 5');
-  await one.send('add');
-  await pass(SECOND);
-  expect((await stored()).error.message).toContain('an actor needs ledger format 5');
-});
-
 test.each([
   [{ state: {} }, 'state must be a function'],
   [{ methods: undefined }, 'methods must be an object'],

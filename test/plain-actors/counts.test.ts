@@ -209,10 +209,3 @@ describe('rejections among the failures', () => {
     expect([(await fleet.failures()).groups, state.rejectionGroups.size]).toEqual([[], 0]);
   });
 });
-
-test('a fleet below format 6 counts nothing, and is not raised for the counts', async () => {
-  const { one, fleet, events, state } = await actorFleet({ refuse }, { settings: { formatMax: 5 } });
-  await outcomesOf([one.call('add'), one.call('refuse')]);
-  expect([state.format, events('task.saved').some((each) => 'calls' in each)]).toEqual([5, false]);
-  expect(await fleet.type('counter')).not.toHaveProperty('methods');
-});

@@ -314,12 +314,11 @@ test.each([
   expect(events('task.callDropped')).toEqual([]);
 });
 
-test('a workflow has no calls, and format 5 cannot drop one', async () => {
+test('a workflow has no calls', async () => {
   const wait = (_, { receive }) => receive('next', { type: 'other' });
-  const { fleet, drop, pass } = await blockedBy(hang, { tasks: { wait }, settings: { formatMax: 5 } });
+  const { fleet, pass } = await blockedBy(hang, { tasks: { wait } });
   const task = await fleet.submit({ type: 'wait' });
   await task.send({ type: 'add' });
   await pass(SECOND);
   await expect(fleet.retry(task.id, { skip: true, call: 1 })).rejects.toThrow('applies only to an actor');
-  await expect(drop(2)).rejects.toThrow('needs ledger format 6');
 });

@@ -106,13 +106,6 @@ test('code without idleMs keeps an actor from its next call on', async () => {
   expect(await countAfter(2 * idleMs)).toBe(2);
 });
 
-test('in format 5 the actor stays, with a warning', async () => {
-  const { one, countAfter, warnings } = await idleFleet({ settings: { formatMax: 5 } });
-  for (const _ of times(2)) await one.call('add');
-  expect(await countAfter(2 * idleMs)).toBe(2);
-  expect(warnings.filter((text) => text.startsWith('idleMs needs ledger format 6'))).toHaveLength(1);
-});
-
 test('a bad idleMs is refused', () => {
   for (const bad of [0, -1, Infinity, '5'])
     expect(() => counterWith({}, { idleMs: bad })).toThrow('idleMs must be a number of milliseconds');
@@ -128,7 +121,7 @@ describe('expiresMs', () => {
     expect(warnings.filter((text) => text.startsWith('expiresMs does not apply'))).toHaveLength(1);
   });
 
-  test('as the timer of a compressed actor, which release 0.5.0 stored, gives way to that of its wait', async () => {
+  test('as the timer of a compressed actor, which a snapshot of format 5 has, gives way to that of its wait', async () => {
     const { one, pass, state } = await idleFleet({ definition, settings: cold });
     const { id } = await one.send('stall', 60 * MINUTE);
     await pass(20 * SECOND);

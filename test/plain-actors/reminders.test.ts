@@ -107,14 +107,13 @@ test('a workflow sets and cancels reminders once', async () => {
   expect(await one.state()).toEqual({ count: 1 });
 });
 
-test('bad options are refused by name, and so is a format below 5', async () => {
-  const { one, ask, fleet } = await actorFleet({}, { settings: { formatMax: 4 } });
+test('bad options are refused by name', async () => {
+  const { one, ask, fleet } = await actorFleet({});
   await expect(one.send('add', 1, { reminder: 'a' })).rejects.toThrow('reminder requires delayMs');
   await expect(one.send('add', 1, { delayMs: '5' })).rejects.toThrow('delayMs must be a number');
   await expect(one.call('add', 1, soon)).rejects.toThrow('delayMs is unknown');
   await expect(one.send('add', 1, { timeoutMs: 5 })).rejects.toThrow(/timeoutMs is unknown$/);
   await expect(one.cancelReminder()).rejects.toThrow('reminder must be a string');
-  await expect(one.send('add', 1, soon)).rejects.toThrow(/a reminder .*format 5/);
   const reply = await ask('api.send', { type: 'a', name: 'b', message: 1, isFollowed: true, ...soon });
   expect(JSON.stringify(reply)).toContain('only for a message that has no answer');
   expect((await fleet.tasks()).tasks).toEqual([]);

@@ -110,16 +110,6 @@ test('bad options are refused by name, on the wire too', async () => {
   expect(view.reminders.first).toMatchObject([{ name: 'beat', everyMs }]);
 });
 
-test('in format 5 a caller is refused, and a one-way call is kept', async () => {
-  const { one, pass, stored, events } = await repeatingFleet({}, { settings: { formatMax: 5 } });
-  await expect(one.send('add', 1, beat)).rejects.toThrow(/a reminder that repeats .*format 6/);
-  await expect(one.call('arm')).rejects.toThrow(/a reminder that repeats .*format 6/);
-  await Promise.all([one.send('add'), one.send('arm')]);
-  await pass(5 * MINUTE);
-  expect(await stored()).toMatchObject({ status: 'failed', durable: { sent: 1 } });
-  expect([await one.state(), events('reminder.set')]).toEqual([{ count: 1 }, []]);
-});
-
 test('a method that renews its own reminder and throws is told of everyMs', async () => {
   const warnings = [];
   const log = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) };

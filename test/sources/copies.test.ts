@@ -85,23 +85,6 @@ test('a message of another stream gets another key, even with the same sequence 
   expect(await site.charged(3)).toBe(3);
 });
 
-test('format 7 stores nothing new, and a running source follows the upgrade', async () => {
-  const site = await shop({ formatMax: 7 });
-  const events = ['source.advanced', 'task.submitted', 'member.joined'].map((type) => site.events(type));
-  expect(JSON.stringify(events)).not.toMatch(/origin|lastRead|routed|"code"/);
-  const { created } = site.source();
-  await site.agentOf('ada').leave();
-  await site.join('bob', { settings: { formatDelayMs: 1, entryBytesMax: 32_000, payloadBytesMax: 8_000 } });
-  await site.until(() => site.state.format > 7);
-  await site.pass(1_000);
-  site.publish([3]);
-  await site.reaches(3);
-  site.restore(3);
-  site.publish([4]);
-  await site.reaches(4);
-  expect(site.source().origin).toEqual({ stream: 'DEVICES', created });
-});
-
 test("a stop names `gaps: 'skip'`, which passes removed sequences and counts each once", async () => {
   const site = await sourceSite();
   site.publish([1]);

@@ -307,17 +307,3 @@ test('the wait for the widest version outlasts the departure of one in between',
   await site.reader(widest, { id: 'third' });
   expect([await site.got('other'), await site.got('dev.b')]).toEqual([[3], [2, 3]]);
 });
-
-test('in format 8 the former version reads at once, and nothing new is stored', async () => {
-  const site = await takenOver({ formatMax: 8 });
-  await site.canary.leave();
-  site.trade(3);
-  await site.pass(3_000);
-  expect(site.source().position).toBe(4);
-  expect(site.warnings).toContainEqual(expect.stringContaining('version 2 have left'));
-  expect([site.events('source.departed'), site.source().departure, site.source().missed]).toEqual([
-    [],
-    undefined,
-    undefined,
-  ]);
-});

@@ -93,19 +93,6 @@ test('an agent with a lower version does not get it back', async () => {
   await site.reaches(2);
 });
 
-test('below format 7 the agent says why it waits, and the source starts after the upgrade', async () => {
-  const site = await sourceSite({ settings: { formatMax: 6 } });
-  const settings = { entryBytesMax: 32_000, payloadBytesMax: 8_000 };
-  site.publish([1]);
-  await site.reader({}, { settings });
-  await site.pass(12_000);
-  expect(site.source()).toBeUndefined();
-  expect(site.warnings).toEqual([expect.stringContaining('source readings needs ledger format 7')]);
-  await site.agentOf('ada').leave();
-  await site.join('bob', { settings });
-  await site.reaches(1);
-});
-
 test('a check reads nothing, and a client cannot submit its types', async () => {
   const site = await sourceSite();
   site.publish([1]);

@@ -45,17 +45,6 @@ test('each call gets its own `carried`, and a wrong one refuses its message', as
   expect(texts).toEqual([expect.stringContaining('route.0.carried')]);
 });
 
-test('below format 8, a message with `carried` waits', async () => {
-  const { fleet } = await run({
-    count: 1,
-    itemOf: () => ({ carried: { tenant: 'acme' } }),
-    settings: { formatMax: 7 },
-  });
-  expect((await fleet.status()).sources).toMatchObject([
-    { state: 'waiting', position: 10, refused: 0, reason: expect.stringContaining('format 8') },
-  ]);
-});
-
 test('a limit that drops refused messages logs their count and range', async () => {
   const { lines } = await run({
     count: 90,

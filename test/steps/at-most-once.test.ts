@@ -1,7 +1,7 @@
 /** A step with `atMostOnce` begins at most once, and is not reported as cut off if it has not begun. */
 import { describe, expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import { workflowBoundsIn } from '../../src/domain/base/workflow-bounds.ts';
+import { WORKFLOW_BOUNDS } from '../../src/domain/base/workflow-bounds.ts';
 import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { requirementOf } from '../../src/domain/placement/eligibility/requirement.ts';
@@ -141,19 +141,6 @@ describe.each(['strict', 'lenient'])('%s', (host) => {
   );
 });
 
-test('below format 7 it does not run, and no catch sees that', async () => {
-  const { end, effects } = await running(
-    'strict',
-    ({ step }, act) => step('post', act('post'), once).catch(act('catch')),
-    { settings: { formatMax: 6 } },
-  );
-  expect(await end()).toMatchObject({
-    code: 'CONFLICT',
-    message: expect.stringContaining('ledger format 7'),
-  });
-  expect(effects).toEqual([]);
-});
-
 test('an actor needs an agent that knows the option until its call has ended', async () => {
   const { end, entries, pass } = await running('actor', ({ step }) => step('post', () => 1, once));
   await end();
@@ -176,7 +163,7 @@ test('in a full fleet, an agent holds a failure, but no beginning', async () => 
     onEmpty: nothing,
     shortage: { isOngoing: true, postpone: () => 1 },
     saved: new Map(),
-    bounds: workflowBoundsIn(7),
+    bounds: WORKFLOW_BOUNDS,
     bytesMax: 1e6,
   });
   const record = (name, more) => ({ name, kind: 'try', value: JSON.stringify({ isOnce: true, ...more }) });

@@ -119,18 +119,11 @@ test('keys that differ only in their lone surrogates stay apart and in order', (
   expect(read['\ud83c']).toBe(read['\ud83d']);
 });
 
-test('below ledger format 6, its call is rejected', async () => {
-  const { fleet } = await stage([room.handle()], { settings: { formatMax: 5 } });
-  const actor = fleet.actor(room, 'one');
-  await expect(actor.call('post', 'tea 🍵')).rejects.toThrow('state.previews.0 contains a lone surrogate');
-  expect(await actor.call('post', 'tea')).toBe(1);
-});
-
 test.each([
   ['an actor', room],
   ['a machine', machine],
 ])('only with it does %s need an agent with exactValues', async (_, type) => {
-  const { fleet, pass, agentOf, world } = await stage([type.handle()], { settings: { formatMax: 6 } });
+  const { fleet, pass, agentOf, world } = await stage([type.handle()]);
   const post = (name, argument) =>
     fleet.named(type, name).send({ type: 'post', argument }, { orStart: null });
   const [whole, withCut] = [await post('whole', 'tea'), await post('cut', 'tea 🍵')];

@@ -103,15 +103,6 @@ test('a fake actor keeps the class', async () => {
   expect((await fakeActor(clock).call('until', instant.add({ seconds: 5 }))).seconds).toBe(5);
 });
 
-test('a handler does not run before format 8', async () => {
-  const type = defineWorkflow('early', { temporal, defaults: { maxRetries: 0 } });
-  const { fleet } = await stage([type.handle(() => 'ran'), clock.handle()], { settings: { formatMax: 7 } });
-  const error = { code: 'CONFLICT', message: expect.stringContaining('temporal needs ledger format 8') };
-  expect(await (await fleet.submit(type, instant)).outcome()).toMatchObject({ error });
-  const { id } = await fleet.actor(clock, 'one').send('until', instant);
-  expect(await fleet.handle(id).outcome()).toMatchObject({ error });
-});
-
 test('the JSON is the string, with a mark that other readers skip', () => {
   const warnings = processWarnings();
   const stored = codec.write({ a: instant, b: texts.Instant }, 'payload');

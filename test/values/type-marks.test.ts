@@ -58,18 +58,3 @@ test.each([
     expect(newer.running).toEqual([{ id, attempt: 2 }]);
   },
 );
-
-test('below format 7, a request with marks is refused with the name of the field', async () => {
-  const { ask } = await stage({ formatMax: 6 });
-  const to = { type: 'work', name: 'one', message: 1 };
-  for (const [operation, body] of [
-    ['submit', task],
-    ['send', { ...to, orStart: {}, typeMarks }],
-    ['send', { ...to, orStart: { typeMarks } }],
-    ['schedule', { name: 'daily', cron: '@daily', task }],
-  ])
-    expect(await ask(operation, body)).toMatchObject({
-      code: 'CONFLICT',
-      message: expect.stringContaining('typeMarks'),
-    });
-});

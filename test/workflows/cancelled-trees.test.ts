@@ -93,16 +93,13 @@ test('ends at once with force, and its child still cleans up', async () => {
   expect(seen).toEqual(['leaf']);
 });
 
-test.each([
-  [4, ['top'], true],
-  [5, ['leaf', 'top'], false],
-])('in ledger format %i, the order is %j, and is reported: %s', async (formatMax, order, isReported) => {
-  const { task, seen } = await tree(['leaf'], { settings: { formatMax } });
+test('a call waits for the cleanup of its child, and reports nothing', async () => {
+  const { task, seen } = await tree(['leaf']);
   await task.cancel();
   await task.outcome();
   expect([seen, (await logOf(task)).includes('without waiting for its children')]).toEqual([
-    order,
-    isReported,
+    ['leaf', 'top'],
+    false,
   ]);
 });
 

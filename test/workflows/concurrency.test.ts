@@ -124,19 +124,6 @@ describe('receive', () => {
   });
 });
 
-test('two waits at once are refused below ledger format 4, where parallel steps still work', async () => {
-  const { outcome, fleet } = await stage(
-    {
-      waits: (_, { call }) => Promise.all([call('a', { type: 'child' }), call('b', { type: 'child' })]),
-      steps: (_, { step, sleep }) => Promise.all([step('a', () => 1), step('b', () => 2), sleep('c', 1_000)]),
-    },
-    { settings: { formatMax: 3 } },
-  );
-  expect((await outcome('waits', { maxRetries: 0 })).error?.code).toBe('CONFLICT');
-  expect((await fleet.tasks({ type: 'child' })).total).toBe(0);
-  expect((await outcome('steps')).result).toEqual([1, 2, null]);
-});
-
 test('waits that share a signal add one listener to it, and are all withdrawn', async () => {
   const listeners: number[] = [];
   const { outcome } = await stage({

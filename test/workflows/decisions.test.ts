@@ -4,11 +4,10 @@ import { DAY, HOUR, MINUTE } from '../simulation/support/workflow-stage.ts';
 import { deployed, outcomeOf } from './support/deployed.ts';
 
 describe.each([
-  ['has passed', MINUTE, 5],
-  ['is still open', 90 * MINUTE, 5],
-  ['has passed, in ledger format 4', MINUTE, 4],
-])('an approval that has won against a limit which %s', (_name, limitMs, formatMax) => {
-  const options = { messages: ['approve'], formatMax };
+  ['has passed', MINUTE],
+  ['is still open', 90 * MINUTE],
+])('an approval that has won against a limit which %s', (_name, limitMs) => {
+  const options = { messages: ['approve'] };
   const expense = (changed) => async (context) => {
     const { receive, sleep, act, isNew } = context;
     const approval = (name = 'approval') => receive(name, { type: 'approve' });
@@ -114,14 +113,11 @@ describe('a plain timer', () => {
       act(won ? 'pay' : 'reject', 4_000),
     );
 
-  test.each([4, 5])(
-    'that has ended a wait wins against a later message, in ledger format %i',
-    async (formatMax) => {
-      const { task, finish } = await deployed(expense, { formatMax });
-      await task.send({ type: 'approve' });
-      expect(await finish()).toMatchObject({ result: 'reject', effects: ['reject'] });
-    },
-  );
+  test('that has ended a wait wins against a later message', async () => {
+    const { task, finish } = await deployed(expense);
+    await task.send({ type: 'approve' });
+    expect(await finish()).toMatchObject({ result: 'reject', effects: ['reject'] });
+  });
 
   test('stays the winner if a crash cuts off the step that it led to', async () => {
     const { task, finish, hostOf, worker, effects } = await deployed(expense, { beforeMs: 12_000 });

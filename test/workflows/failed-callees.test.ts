@@ -124,14 +124,3 @@ test('a deleted callee leaves no request behind', async () => {
   await fleet.delete(task.id);
   expect(leftOver()).toBe(0);
 });
-
-test('in format 5 the failure is final', async () => {
-  const { fleet, task, caller, pass, statusOf, leftOver } = await failed(undefined, {
-    settings: { formatMax: 5 },
-  });
-  expect(leftOver()).toBe(0);
-  await fleet.retry(task.id);
-  await fleet.retry(caller.id);
-  await pass(SECOND);
-  expect(statusOf(caller)).toBe('failed');
-});

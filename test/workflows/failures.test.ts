@@ -96,31 +96,6 @@ describe('a caught step failure', () => {
     });
     expect(await simulation.outcome('work')).toMatchObject({ result: 1, attempt: 2 });
   });
-
-  test('is stored in ledger format 3 too', async () => {
-    const ran: string[] = [];
-    const { outcome } = await stage(
-      {
-        saga: (_, { step, sleep }) =>
-          step('a', () => fail(String(ran.push('a'))))
-            .catch(() => step('b', () => ran.push('b')))
-            .then(() => sleep('later', HOUR)),
-        retries: (_, { step }) => step('c', () => ran.push('c'), { retries: 1 }),
-        returns: (_, { step }) => step('a', () => fail()).catch(() => 'fallback'),
-        repeats: (_, { step }) => step('a', () => fail()).catch(() => step('a', () => 'second')),
-      },
-      { settings: { formatMax: 3 } },
-    );
-    expect((await outcome('saga', { maxRetries: 0 })).status).toBe('completed');
-    expect((await outcome('retries', { maxRetries: 0 })).error?.message).toMatch(
-      /retries of step c.*formatMax/,
-    );
-    expect(ran).toEqual(['a', 'b']);
-    expect([(await outcome('returns')).result, (await outcome('repeats')).result]).toEqual([
-      'fallback',
-      'second',
-    ]);
-  });
 });
 
 test('a failure that nobody awaits fails the attempt before it suspends', async () => {

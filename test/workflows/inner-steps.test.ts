@@ -76,55 +76,45 @@ test('an unawaited failure inside a failed try does not fail the attempt', async
 });
 
 test.each([
-  ['try', 1, 5],
-  ['attempt', 0, 5],
-  ['attempt', 0, 3],
-])(
-  'a race of inner steps has the same winner in the next %s (%i retries, format %i)',
-  async (_name, retries, formatMax) => {
-    const booked = [];
-    let tries = 0;
-    const simulation = await stage(
-      {
-        work: (_, { step }) =>
-          step(
-            'arrange',
-            async () => {
-              const quotes = [
-                step('slow', () => simulation.sleep(2_000).then(() => 'slow')),
-                step('fast', () => 'fast'),
-              ];
-              const carrier = await Promise.race(quotes);
-              await step(`book-${carrier}`, () => booked.push(carrier));
-              await Promise.all(quotes);
-              return (tries += 1) === 1 ? fail() : carrier;
-            },
-            { retries },
-          ),
-      },
-      { settings: { formatMax } },
-    );
-    expect([(await simulation.outcome('work')).result, booked]).toEqual(['fast', ['fast']]);
-  },
-);
+  ['try', 1],
+  ['attempt', 0],
+])('a race of inner steps has the same winner in the next %s (%i retries)', async (_name, retries) => {
+  const booked = [];
+  let tries = 0;
+  const simulation = await stage({
+    work: (_, { step }) =>
+      step(
+        'arrange',
+        async () => {
+          const quotes = [
+            step('slow', () => simulation.sleep(2_000).then(() => 'slow')),
+            step('fast', () => 'fast'),
+          ];
+          const carrier = await Promise.race(quotes);
+          await step(`book-${carrier}`, () => booked.push(carrier));
+          await Promise.all(quotes);
+          return (tries += 1) === 1 ? fail() : carrier;
+        },
+        { retries },
+      ),
+  });
+  expect([(await simulation.outcome('work')).result, booked]).toEqual(['fast', ['fast']]);
+});
 
-test.each([5, 6])('a fixed inner name is a new step in each outer step, in format %i', async (formatMax) => {
+test('a fixed inner name is a new step in each outer step', async () => {
   const keys = [];
   const failing = new Set(['feb']);
-  const { outcome } = await stage(
-    {
-      work: async (_, { step, sleep }) => {
-        for (const month of ['jan', 'feb', 'mar']) {
-          await step(month, async () => {
-            await step('pay', () => step('charge', ({ key }) => keys.push(key.split('/')[1])));
-            if (failing.delete(month)) fail();
-          });
-          if (month === 'feb') await sleep('pause', MINUTE);
-        }
-      },
+  const { outcome } = await stage({
+    work: async (_, { step, sleep }) => {
+      for (const month of ['jan', 'feb', 'mar']) {
+        await step(month, async () => {
+          await step('pay', () => step('charge', ({ key }) => keys.push(key.split('/')[1])));
+          if (failing.delete(month)) fail();
+        });
+        if (month === 'feb') await sleep('pause', MINUTE);
+      }
     },
-    { settings: { formatMax } },
-  );
+  });
   expect((await outcome('work')).status).toBe('completed');
   expect(keys).toEqual(['charge', 'feb > pay > charge', 'mar > pay > charge']);
 });

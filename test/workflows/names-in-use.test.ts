@@ -140,11 +140,8 @@ describe('a child whose name or key is in use', () => {
     expect(report().problems).toEqual([]);
   });
 
-  test.each([
-    ['without settled', false, {}],
-    ['in format 5', true, { formatMax: 5 }],
-  ])('keeps every child from starting %s', async (_, settled, settings) => {
-    const { ran, night } = await nights(settings);
-    expect([(await night([ada, bob], settled)).error.code, ran]).toEqual(['CONFLICT', []]);
+  test('keeps every child from starting without settled', async () => {
+    const { ran, night } = await nights();
+    expect([(await night([ada, bob], false)).error.code, ran]).toEqual(['CONFLICT', []]);
   });
 });

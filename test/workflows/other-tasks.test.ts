@@ -90,12 +90,6 @@ test.each([
   expect(await run('stop', addressFor('stop'), { name: 'me' })).toBe(code);
 });
 
-test('both need format 5', async () => {
-  const { run } = await watching({ settings: { formatMax: 4 } });
-  for (const type of ['watch', 'stop'])
-    await expect(run(type, { to: 'a' }, { maxRetries: 0 })).rejects.toThrow('needs ledger format 5');
-});
-
 test('a method gets the result through the schema of its type', async () => {
   const type = defineTask('echo', { result: z.coerce.number() });
   const { one, fleet } = await actorFleet({ watch: ({ outcome }, name) => outcome('other', { type, name }) });

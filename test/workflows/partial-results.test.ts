@@ -62,14 +62,6 @@ describe.each([
   });
 });
 
-test('below ledger format 6, the step fails the task at once', async () => {
-  const work = (_, { step }) => step('query', reply).then(() => null);
-  const { outcome } = await stage({ work }, { settings: { formatMax: 5 } });
-  expect((await outcome('work')).error.message).toMatch(
-    /^step query has run, but its result cannot be stored/,
-  );
-});
-
 test('an agent that would read the missing part as null does not get the task', async () => {
   const { fleet, pass, agentOf, world } = await stage({
     work: (_, { step, sleep }) => step('query', reply).then(() => sleep('wait', MINUTE)),

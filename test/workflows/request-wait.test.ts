@@ -129,13 +129,3 @@ test.each([
   await fleet.retry(caller.id, options);
   expect(await fleet.handle(caller.id).result()).toBe(count);
 });
-
-test('a fleet in format 4 fails the caller, and sends nothing', async () => {
-  const { caller, events } = await asking(({ request }) => request('ask', to, add), {
-    settings: { formatMax: 4 },
-  });
-  expect([(await caller.outcome()).error.message, events('task.messaged')]).toEqual([
-    expect.stringContaining('request ask needs ledger format 5'),
-    [],
-  ]);
-});

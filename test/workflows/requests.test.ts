@@ -65,7 +65,7 @@ test('the first answer counts, and is stored although the handler then throws', 
   expect((await task.outcome()).error.message).toBe('gives up');
 });
 
-test('a request reaches a workflow while one of its steps runs, also as the first use of format 5', async () => {
+test('a request reaches a workflow while one of its steps runs', async () => {
   let finish;
   const { flow, task, pass } = await running(async (_, { accept, step }) => {
     const work = step('work', () => new Promise((resolve) => (finish = resolve)));

@@ -84,26 +84,20 @@ test("the cause of ChildFailed is the child's error in every attempt, and its ou
 });
 
 test.each([
-  [4, 5, ['that needs ledger format 5']],
-  [5, 8_000, ['the error is too large']],
-  [5, 5, []],
-])(
-  "in format %i, the loss of a child's error with fields of %i characters is reported once: %j",
-  async (formatMax, size, reasons) => {
-    const settings = { formatMax };
-    const { outcome, joinFleet } = await stage(
-      { order: (_, { call }) => call('charge', { type: 'charge', maxRetries: 1 }) },
-      { settings },
-    );
-    const warnings = [];
-    const log = { debug() {}, info() {}, error() {}, warn: (_, text) => void warnings.push(text) };
-    const reasonsOfBank = Array(4).fill('€'.repeat(size));
-    const charge = () => Promise.reject(Object.assign(new Error('declined'), { reasonsOfBank }));
-    await joinFleet({ id: 'bob', electable: false, tasks: { charge }, settings, log });
-    await outcome('order');
-    expect(warnings.flatMap((text) => /child's error, because (.*);/.exec(text)?.[1] ?? [])).toEqual(reasons);
-  },
-);
+  [8_000, ['the error is too large']],
+  [5, []],
+])("the loss of a child's error with fields of %i characters is reported once: %j", async (size, reasons) => {
+  const { outcome, joinFleet } = await stage({
+    order: (_, { call }) => call('charge', { type: 'charge', maxRetries: 1 }),
+  });
+  const warnings = [];
+  const log = { debug() {}, info() {}, error() {}, warn: (_, text) => void warnings.push(text) };
+  const reasonsOfBank = Array(4).fill('€'.repeat(size));
+  const charge = () => Promise.reject(Object.assign(new Error('declined'), { reasonsOfBank }));
+  await joinFleet({ id: 'bob', electable: false, tasks: { charge }, log });
+  await outcome('order');
+  expect(warnings.flatMap((text) => /child's error, because (.*);/.exec(text)?.[1] ?? [])).toEqual(reasons);
+});
 
 test.each(['step', 'failure'])(
   'the record of a %s has the latest ten errors of earlier tries',

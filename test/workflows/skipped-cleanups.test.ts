@@ -118,9 +118,9 @@ describe('the leader', () => {
   });
 });
 
-test('a run with cleanup: false replays, also on code without it, and in a fleet of an earlier format', async () => {
+test('a run with cleanup: false replays, also on code without it', async () => {
   const order = defineWorkflow('order', { cleanup: false });
-  const { simulation, fleet } = await shopWith([order.handle(paidOrder)], { formatMax: 8 });
+  const { simulation, fleet } = await shopWith([order.handle(paidOrder)]);
   const run = await fleet.submit(order);
   await simulation.pass(1_000);
   expect(await fleet.check(defineWorkflow('order').handle(paidOrder))).toMatchObject({

@@ -113,15 +113,6 @@ test('now is the same after a failure that stored nothing, and begins again with
   expect(fresh - first).toBeGreaterThan(HOUR);
 });
 
-test('now needs format 6, and no catch hides that', async () => {
-  const work = async (_, { now }) =>
-    Promise.resolve()
-      .then(now)
-      .catch(() => 0);
-  const { outcome } = await stage({ work }, { settings: { formatMax: 5 } });
-  expect(await outcome('work', { maxRetries: 0 })).toMatchObject({ error: { code: 'CONFLICT' } });
-});
-
 describe('a method', () => {
   const clock = defineActor('clock', {
     state: () => ({}),

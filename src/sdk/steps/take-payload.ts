@@ -22,7 +22,7 @@ export function takePayload<Payload>(
   const origin = mayBeOlder
     ? (context as { readonly [originKey]?: () => PayloadOrigin })[originKey]?.()
     : undefined;
-  if (rules.migrate === undefined && sent.json !== null) origin?.takenAsItIs(rules.version);
+  if (rules.migrate === undefined && sent.json !== null) origin?.takenAsItIs?.(rules.version);
   // Any other payload is the same under both `values`, and a plain task should not pay for a workflow's attempt.
   const mayDiffer = sent.marks !== undefined || rules.migrate !== undefined;
   const kept = mayDiffer ? keptValuesOf(workflowOf(context), rules, outside) : undefined;

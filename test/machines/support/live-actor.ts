@@ -5,8 +5,6 @@ const STOPPED = 2;
 
 export class LiveActor {
   now = 0;
-  /** Timers count from no earlier than this: the time at which an agent comes. */
-  agentAt = 0;
   /** In the order in which they were set. */
   timers: { at: number; fire: () => void }[] = [];
   /** The running children by their input, which is unique. */
@@ -35,7 +33,7 @@ export class LiveActor {
     };
     const clock = {
       setTimeout: (fire: () => void, ms: number) => {
-        const timer = { at: Math.max(this.now, this.agentAt) + Math.max(ms, 1), fire };
+        const timer = { at: this.now + Math.max(ms, 1), fire };
         this.timers.push(timer);
         return timer;
       },

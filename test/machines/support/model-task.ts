@@ -1,6 +1,5 @@
 /** One task that waits, without a fleet: the smallest model of the ledger on which the driver can run. */
 import type { AnyStateMachine } from 'xstate';
-import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { chartOf, type ChartSettings, type CompiledChart } from '../../../src/machines/chart.ts';
 import { runInstance } from '../../../src/machines/driver.ts';
 import type { StoredMachine } from '../../../src/machines/stored.ts';
@@ -22,7 +21,6 @@ export function chartFor(machine: AnyStateMachine, settings: Partial<ChartSettin
 
 export class ModelTask {
   now = 0;
-  format = FORMAT_LATEST;
   /** How much later than its assignment an attempt runs. */
   clockAhead = 0;
   text: string | null = null;
@@ -94,7 +92,6 @@ export class ModelTask {
         messages: structuredClone(this.messages),
         open: new Set(this.children.keys()),
         isLowered: false,
-        reachableFormat: this.format,
         changesBytesMax: 150_000,
         cancellation: null,
         commit: async (changes: Changes) => (store(changes) && !dies() ? undefined : stop()),

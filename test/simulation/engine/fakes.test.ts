@@ -19,7 +19,7 @@ test('a task and a context have every member that an agent passes', async () => 
   expect([Object.keys(fakeTask()).sort(), Object.keys(fakeContext()).sort()]).toEqual(real);
 });
 
-test('a task and a context written for 0.2.0 get the missing members', () => {
+test('a task and a context with a few members get the missing members', () => {
   const shares: number[] = [];
   const { signal } = new AbortController();
   const task: RunningTask<string> = fakeTask({ id: 'a', attempt: 2, payload: 'text' });

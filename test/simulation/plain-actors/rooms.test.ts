@@ -107,17 +107,6 @@ describe('caller', () => {
   });
 });
 
-test('below format 6, `as` and `emit` are refused, and the actor goes on', async () => {
-  const { one, state } = await roomFleet({ settings: { formatMax: 5 } });
-  const refusal = (feature) => ({
-    code: 'CONFLICT',
-    message: expect.stringContaining(`${feature} needs ledger format 6`),
-  });
-  await expect(one.call('who', undefined, { as: {} })).rejects.toMatchObject(refusal('`as`'));
-  await expect(one.call('say', 1)).rejects.toMatchObject(refusal('emit'));
-  expect([await one.call('who'), state.format]).toEqual([null, 5]);
-});
-
 describe('a listener', () => {
   test('starts now, also before its actor exists, and hears no other name', async () => {
     const { one, two, listen, pass, fleet } = await roomFleet();

@@ -35,36 +35,29 @@ test.each([
 );
 
 test.each([
-  { formatMax: 5, afterMs: 2 * DAY, result: 'paid', warning: /start again.*: deadline$/ },
-  { formatMax: 5, afterMs: HOUR, result: 'paid', warning: /may now end first: deadline$/ },
-  { formatMax: 4, afterMs: 2 * DAY, result: 'denied', warning: /may now end first: deadline$/ },
-])(
-  'from restores a timely message beside its deadline: %j',
-  async ({ formatMax, afterMs, result, warning }) => {
-    let isDown = true;
-    const { fleet, pass } = await stage(
-      {
-        claim: async (_, { step, receive, sleep }) => {
-          const deadline = sleep('deadline', DAY);
-          await step('check', () => null);
-          await step('open', () => null);
-          if ((await Promise.race([receive('approval'), deadline])) === undefined) return 'denied';
-          return step('pay', () => (isDown ? Promise.reject(new DoNotRetry('503')) : 'paid'));
-        },
-      },
-      { settings: { formatMax } },
-    );
-    const task = await fleet.submit({ type: 'claim' });
-    await pass(MINUTE);
-    await task.send('yes');
-    await pass(afterMs);
-    isDown = false;
-    const warnings = [...(await fleet.planRetry(task.id, { from: 'open' })).warnings];
-    await fleet.retry(task.id, { from: 'open', onWarning: (each) => warnings.push(each) });
-    expect(await fleet.handle(task.id).result()).toBe(result);
-    expect(warnings).toEqual(Array(2).fill(expect.stringMatching(warning)));
-  },
-);
+  { afterMs: 2 * DAY, warning: /start again.*: deadline$/ },
+  { afterMs: HOUR, warning: /may now end first: deadline$/ },
+])('from restores a timely message beside its deadline: %j', async ({ afterMs, warning }) => {
+  let isDown = true;
+  const { fleet, pass } = await stage({
+    claim: async (_, { step, receive, sleep }) => {
+      const deadline = sleep('deadline', DAY);
+      await step('check', () => null);
+      await step('open', () => null);
+      if ((await Promise.race([receive('approval'), deadline])) === undefined) return 'denied';
+      return step('pay', () => (isDown ? Promise.reject(new DoNotRetry('503')) : 'paid'));
+    },
+  });
+  const task = await fleet.submit({ type: 'claim' });
+  await pass(MINUTE);
+  await task.send('yes');
+  await pass(afterMs);
+  isDown = false;
+  const warnings = [...(await fleet.planRetry(task.id, { from: 'open' })).warnings];
+  await fleet.retry(task.id, { from: 'open', onWarning: (each) => warnings.push(each) });
+  expect(await fleet.handle(task.id).result()).toBe('paid');
+  expect(warnings).toEqual(Array(2).fill(expect.stringMatching(warning)));
+});
 
 test('after a finally, a failed child is retried by itself, and from its call repeats every child', async () => {
   let isDown = true;

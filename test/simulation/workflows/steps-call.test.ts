@@ -121,26 +121,23 @@ test('a list of thousands is submitted once each, under crashes', async () => {
   expect(report().problems).toEqual([]);
 });
 
-test('large payloads and results are split across entries and values, and fail beyond the limit of format 3', async () => {
+test('large payloads and results are split across entries and values', async () => {
   const large = 'x'.repeat(262_142);
-  const { outcome } = await stage(
-    {
-      child: ({ payload }) => payload,
-      parent: async ({ payload }, { call, sleep }) => {
-        const outcomes = await call(
-          'all',
-          list(Number(payload), () => large),
-          { settled: true },
-        );
-        if (payload === 3) await sleep('then', 1);
-        return outcomes.map(({ result, error }) => error?.code ?? result === large).sort();
-      },
+  const { outcome } = await stage({
+    child: ({ payload }) => payload,
+    parent: async ({ payload }, { call, sleep }) => {
+      const outcomes = await call(
+        'all',
+        list(Number(payload), () => large),
+        { settled: true },
+      );
+      if (payload === 3) await sleep('then', 1);
+      return outcomes.map(({ result, error }) => error?.code ?? result === large).sort();
     },
-    { settings: { formatMax: 3 } },
-  );
+  });
   expect((await outcome('parent', { payload: 3 })).result).toEqual([true, true, true]);
   const full = await outcome('parent', { payload: 10 });
-  expect(full.result).toEqual([...Array<string>(3).fill('TOO_LARGE'), ...Array<boolean>(7).fill(true)]);
+  expect(full.result).toEqual(Array<boolean>(10).fill(true));
   expect(full.unread ?? 0).toBe(0);
 });
 

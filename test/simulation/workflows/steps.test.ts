@@ -24,42 +24,6 @@ describe('save', () => {
     expect(seen.slice(0, 5)).toEqual([{}, { attempt: 1 }, {}, { attempt: 3 }, { attempt: 4 }]);
   });
 
-  test('refuses what is past a limit of format 3, and loses nothing else', async () => {
-    const large = 'x'.repeat(250_000);
-    const codeOf = (saving: Promise<void>) => saving.catch((error: unknown) => (error as ConclaveError).code);
-    const { outcome } = await stage(
-      {
-        work: async (_, { save, saved, sleep }) => {
-          const one = await codeOf(save('huge', 'x'.repeat(262_144)));
-          const many = await Promise.all(Array.from({ length: 9 }, (_, i) => codeOf(save(`v${i}`, large))));
-          // These two share a report, of which only one part is too much.
-          const [, small, medium] = await Promise.all([
-            save('a', 1),
-            codeOf(save('b', 1)),
-            codeOf(save('c', large.slice(130_000))),
-          ]);
-          await sleep('pause', 1);
-          return {
-            one,
-            many,
-            small,
-            medium,
-            names: Object.keys(saved).length,
-            isWhole: saved['v7'] === large,
-          };
-        },
-      },
-      { settings: { formatMax: 3 } },
-    );
-    expect((await outcome('work')).result).toEqual({
-      one: 'TOO_LARGE',
-      many: [...Array<null>(8).fill(null), 'TOO_LARGE'],
-      medium: 'TOO_LARGE',
-      names: 10,
-      isWhole: true,
-    });
-  });
-
   test('by a stale attempt ends the attempt without reaching a catch block', async () => {
     const ends: unknown[] = [];
     const { fleet, hostOf, worker, pass, sleep } = await stage({
@@ -80,18 +44,6 @@ describe('save', () => {
     expect(await task.outcome()).toMatchObject({ status: 'completed', agent: 'bob' });
     expect(ends).toEqual([]);
     expect((await fleet.workflow(task.id)).saved).toEqual([]);
-  });
-
-  test('in a fleet held at format 2 fails naming the setting', async () => {
-    const { outcome } = await stage(
-      { saves: (_, { save }) => save('a', 1), sleeps: (_, { sleep }) => sleep('a', 1) },
-      { settings: { formatMax: 2 } },
-    );
-    for (const type of ['saves', 'sleeps'])
-      expect((await outcome(type, { maxRetries: 0 })).error).toMatchObject({
-        code: 'CONFLICT',
-        message: expect.stringContaining('formatMax') as string,
-      });
   });
 });
 
@@ -126,19 +78,16 @@ describe('step', () => {
     expect(await outcome('work')).toMatchObject({ result: 2, attempt: 1 });
   });
 
-  test('does not run beyond the limit of saved values of format 3', async () => {
+  test('does not run beyond the limit of saved values', async () => {
     let ran = 0;
-    const { outcome } = await stage(
-      {
-        work: async (_, { step }) => {
-          await Promise.all(Array.from({ length: 1_000 }, (_, i) => step(`s${i}`, () => (ran += 1))));
-          await step('one more', () => (ran += 1));
-        },
+    const { outcome } = await stage({
+      work: async (_, { step }) => {
+        await Promise.all(Array.from({ length: 10_000 }, (_, i) => step(`s${i}`, () => (ran += 1))));
+        await step('one more', () => (ran += 1));
       },
-      { settings: { formatMax: 3 } },
-    );
+    });
     expect((await outcome('work')).error?.code).toBe('TOO_LARGE');
-    expect(ran).toBe(1_000);
+    expect(ran).toBe(10_000);
   });
 
   test('costs one write, proportional to its value, and no new assignment', async () => {

@@ -19,7 +19,7 @@ import { copyOf } from '../../../src/runtime/reads/past/copies.ts';
 import { methodSummaries } from '../../../src/runtime/reads/statistics/method-summaries.ts';
 
 const MINUTE_MS = 60_000;
-const stateOf = (format = FORMAT_LATEST) => Object.assign(emptyState(), { format, at: DAY_MS });
+const stateOf = () => Object.assign(emptyState(), { format: FORMAT_LATEST, at: DAY_MS });
 const call = { type: 'cart', version: 1, method: 'add', tookMs: 1, outcome: 'returned' };
 const rejection = {
   cause: 'a',
@@ -109,10 +109,9 @@ test('a past state does not change with the present', () => {
 const actor = { spec: { type: 'cart' }, durable: { isActor: true } };
 const read = ['add', 'add', 'steal'].map((type, i) => ({ kind: 'sent', number: i + 1, type }));
 
-test('only the calls that a report reads are counted, once, and only in format 6', () => {
+test('only the calls that a report reads are counted, and only once', () => {
   const changes = { ...noChanges, calls: [{ number: 1 }, { number: 1 }, { number: 9 }] };
   expect(endedCallsOf({ state: stateOf() }, actor, changes, read)).toEqual([{ number: 1 }]);
-  expect(endedCallsOf({ state: stateOf(5) }, actor, changes, read)).toEqual([]);
 });
 
 test('the calls of an older agent are counted from its history, and a name that never returned is unknown', () => {

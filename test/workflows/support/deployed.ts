@@ -1,15 +1,11 @@
 /** A workflow whose code changes while it is open. */
-import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { DEFAULT_FLEET } from '../../../src/sdk/options/defaults.ts';
 import { recordOf } from '../../../src/wire/encoding/entry.ts';
 import { HOUR, stage } from '../../simulation/support/workflow-stage.ts';
 import { logOf } from './log.ts';
 
 /** Runs `work` for `beforeMs`, and then deploys: `isNew` is true from there on. The task ends after two messages of type `go`, unless it has diverged. */
-export async function deployed(
-  work,
-  { beforeMs = HOUR, messages = [], formatMax = FORMAT_LATEST, ...settings } = {},
-) {
+export async function deployed(work, { beforeMs = HOUR, messages = [], ...settings } = {}) {
   const effects = [];
   let isNew = false;
   const simulation = await stage(
@@ -23,7 +19,7 @@ export async function deployed(
         return result;
       },
     },
-    { settings: { formatMax, ...settings } },
+    { settings },
   );
   if ('formatDelayMs' in settings) await simulation.pass(2_000);
   const statuses = [];

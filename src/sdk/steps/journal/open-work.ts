@@ -1,5 +1,4 @@
 /** The work of an attempt that has begun and not ended, in all scopes. */
-import { isWait } from '../../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Operation } from './operation.ts';
 
