@@ -5,6 +5,7 @@ import { brotliDecompressSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import { present } from '../../src/lib/assert.ts';
+import { endedQueues, type EndedQueue } from '../../src/domain/base/ended-tasks.ts';
 import { isRecord } from '../../src/domain/base/fields.ts';
 import type { FleetState } from '../../src/domain/base/state.ts';
 import { HistoryChecker } from '../../src/domain/checks/history.ts';
@@ -23,7 +24,12 @@ interface History {
   readonly snapshot: { readonly sequence: number; readonly data: Uint8Array; readonly state: string };
   readonly state: string;
   /** One more entry, which starts a term in format 9. */
-  readonly raise: { readonly data: Uint8Array; readonly state: string };
+  readonly raise: {
+    readonly data: Uint8Array;
+    readonly state: string;
+    /** The ids of ended tasks in the order of their retention, which the text does not keep. */
+    readonly queues: Readonly<Record<EndedQueue, readonly string[]>>;
+  };
 }
 
 function historiesOf(format: number): History[] {
@@ -75,11 +81,16 @@ function expectRecorded(state: FleetState, text: string): void {
 
 describe.each([2, 3, 4, 5, 6, 7, 8])('format %i', (format) => {
   describe.each(historiesOf(format))('history %# of $origin', ({ entries, snapshot, state, raise }) => {
+    const expectRaised = (replayed: FleetState): void => {
+      expectRecorded(replay(replayed, [raise.data]), raise.state);
+      for (const queue of endedQueues) expect([...replayed[queue]]).toEqual(raise.queues[queue]);
+    };
+
     test('replays from its first entry', () => {
       const replayed = replay(emptyState(), entries);
       expect(replayed.format).toBe(format);
       expectRecorded(replayed, state);
-      expectRecorded(replay(replayed, [raise.data]), raise.state);
+      expectRaised(replayed);
     });
 
     test('verifies', () => {
@@ -92,7 +103,7 @@ describe.each([2, 3, 4, 5, 6, 7, 8])('format %i', (format) => {
       const replayed = restored(snapshot.data, snapshot.sequence);
       expectRecorded(replayed, snapshot.state);
       expectRecorded(replay(replayed, entries.slice(snapshot.sequence)), state);
-      expectRecorded(replay(replayed, [raise.data]), raise.state);
+      expectRaised(replayed);
       const again = restored(encoded(replayed, hashOf(raise.data)), replayed.sequence);
       expect(canonical(again)).toBe(canonical(replayed));
     });
