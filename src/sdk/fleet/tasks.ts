@@ -1,7 +1,7 @@
 /** Calls on tasks that have been submitted. */
 import { invalidField } from '../../domain/base/errors.ts';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
-import { given, isRecord } from '../../domain/base/fields.ts';
+import { isRecord } from '../../domain/base/fields.ts';
 import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import { inSteps, type BulkRetryOptions, type BulkResult, type TaskSelection } from './bulk.ts';
 import { asSent, type StandardSchema } from '../../values/standard-schema.ts';

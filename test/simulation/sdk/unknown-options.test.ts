@@ -58,7 +58,7 @@ describe('defaults.approval', () => {
     ['defineTask', () => defineTask('wipe', { defaults })],
     ['defineWorkflow', () => defineWorkflow('wipe', { defaults })],
     ['defineActor', () => defineActor('wipe', { defaults, state: () => ({}), methods: {} })],
-    ['declareActor', () => declareActor('wipe', { defaults, methods: {} })],
+    ['declareActor', () => declareActor('wipe', { defaults, state: () => ({}), methods: {} })],
     ['defineMachine', () => defineMachine('wipe', createMachine({}), { defaults })],
   ])('is refused by %s', async (_, define) => {
     await expect(attempted(define)).rejects.toMatchObject(refusal);
