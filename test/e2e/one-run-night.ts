@@ -1,6 +1,6 @@
 /** A night in a shop, played on a real fleet: nested workflows, 300 instances of a chart of 40 states, and a job that fails. */
 import { assign, setup } from 'xstate';
-import { connectFleet, joinFleet, type Fleet, defineTask, type TryInfo } from '../../src/index.ts';
+import { connectFleet, joinFleet, type Fleet, defineTask, type StepInfo } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
@@ -79,7 +79,7 @@ function handlersOf(ended: Promise<void>, memo: string): Record<string, AnyHandl
     payout: async ({ payload }, { step, sleep, ask, log, tag }) => {
       await step('load-invoices', () => pause(40).then(() => ({ invoices: 41, memo })));
       if (payload === 'asks') tag('invoice:4711');
-      const fetchRates = ({ attempt }: TryInfo) => {
+      const fetchRates = ({ attempt }: StepInfo) => {
         log(`asking mirror ${attempt}`);
         return attempt === 3 ? 1.08 : Promise.reject(new Error(attempt === 1 ? '503' : 'socket hang up'));
       };

@@ -18,6 +18,8 @@ test('a schedule is set, read, run, paused and removed over HTTP', async () => {
   const refusal = await put({ every_ms: 1_000, cron: '* * * * *', task });
   expect(refusal.status).toBe(400);
   expect(JSON.stringify(refusal.body)).toContain('every_ms');
+  const withQuorum = await put({ every_ms: 60_000, task: { ...task, approval: { quorum: 1 } } });
+  expect(withQuorum).toMatchObject({ status: 400, body: { errors: [{ field: 'task.approval.quorum' }] } });
   expect(await put({ cron: '30 2 1 1 *', timezone: 'Europe/Berlin', task })).toMatchObject({
     status: 200,
     body: { name: 'nightly', task_type: 'scan', next: { length: 5 } },

@@ -31,7 +31,7 @@ export async function handlersOfModule(
   for (const [name, value] of Object.entries({ vote, whileLeading }))
     if (value !== undefined && typeof value !== 'function')
       throw invalidField('module', `exports \`${name}\`, which must be a function (${path})`);
-  return { ...options, tasks: tasks ?? {} } as HandlerSet;
+  return { ...options, tasks: tasks ?? {} };
 }
 
 type Exports = Readonly<Record<string, unknown>>;

@@ -117,10 +117,8 @@ function holdText({ since, datedAt }: NonNullable<StatusView['hold']>): string {
 }
 
 function ledgerText({ sequence, format }: StatusView): string[] {
-  const entries = `${sequence} entries`;
-  if (format === undefined) return [entries];
   const { current, latest, behind, behindTotal } = format;
-  const lines = [`${entries}, format ${current}`];
+  const lines = [`${sequence} entries, format ${current}`];
   if (current < latest && behindTotal === 0)
     lines.push(`format ${latest} follows once all electable agents have agreed for formatDelayMs`);
   if (current < latest && behindTotal > 0) {
@@ -160,7 +158,7 @@ function agentsText({ alive, suspect, draining, dead, left, ...of }: StatusView[
 
 function paceText({
   completedPerMinute,
-  failedPerMinute = 0,
+  failedPerMinute,
   waitingMs,
   oldestWaitingMs,
 }: StatusView['tasks']): string {

@@ -266,7 +266,7 @@ function attemptsOf(task: TaskView): Printable[] {
       attempt,
       agent,
       fencingToken,
-      attemptToken ?? fencingToken,
+      attemptToken,
       end ?? (startedAt === null ? 'assigned' : 'running'),
       endedAt === null ? '' : duration(endedAt - (startedAt ?? assignedAt)),
       error === null ? null : `${blame?.step === undefined ? '' : `step ${blame.step}: `}${errorText(error)}`,

@@ -17,7 +17,7 @@ export function withRatesOf(
   { tasks }: Pick<StatusView, 'tasks'>,
   { completed, failed, waiting, running }: Rates,
 ): Rates {
-  const { byStatus: by, completedPerMinute, failedPerMinute = 0 } = tasks;
+  const { byStatus: by, completedPerMinute, failedPerMinute } = tasks;
   const add = (values: readonly number[], value: number): number[] => [...values, value].slice(-SECONDS_MAX);
   return {
     completed: add(completed, completedPerMinute),

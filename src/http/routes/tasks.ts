@@ -199,7 +199,7 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
       description:
         'A waiting task is cancelled at once; a running task once its handler has been told to stop; a task with `cleanupMs` once it has cleaned up. A failed task stays failed, and the descendants that it left running are cancelled.',
       params: byId('task_id'),
-      querystring: someOf({ force: CancelSchema.properties.force }),
+      querystring: someOf({ force: { ...CancelSchema.properties.force } }),
       response: {
         200: answers('cancelled', changed),
         202: answers('being cancelled', changed),
@@ -240,8 +240,9 @@ export function addDelete(app: FastifyInstance, { writes, reads, freshKey }: Bac
 export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
   const { fresh, from, only, skip, call, askAgain, now, dryRun } = RetrySchema.properties;
   const body = {
-    ...someOf({ fresh, from, only, skip, call, ask_again: askAgain, now, dry_run: dryRun }),
     type: ['object', 'null'],
+    properties: { fresh, from, only, skip, call, ask_again: askAgain, now, dry_run: dryRun },
+    additionalProperties: false,
     examples: [{ fresh: true }],
   };
   app.post<ById & { Body: (RetryRequest & { ask_again?: boolean; dry_run?: boolean }) | null | undefined }>(

@@ -15,7 +15,7 @@ import {
 } from '../../wire/views/history.ts';
 import { BulkRetrySchema, BulkSchema } from '../../wire/messages/tasks.ts';
 import { ProposeSchema, VoteSchema } from '../../wire/messages/votes.ts';
-import { TaskSchema } from '../../wire/messages/submit.ts';
+import { ApprovalSchema, TaskSchema } from '../../wire/messages/submit.ts';
 import { FailureGroupSchema, FailuresViewSchema, RejectedActorSchema } from '../../wire/views/failures.ts';
 import { TypesViewSchema, TypeViewSchema } from '../../wire/views/task-types.ts';
 import { MachineSchema } from '../../wire/views/protocol-charts.ts';
@@ -61,6 +61,7 @@ const proposalFields: Readonly<Record<string, Difference>> = {
   type: { name: 'proposal_type', description: 'proposal type; agents may vote by it' },
   description: says('description for people'),
   data: says('data for voters to judge: any JSON'),
+  quorum: says("share of the electorate's weight that must take part; default 0.5"),
   timeoutMs: timeoutSeconds,
   weighting: says('how votes are weighted; default equal'),
   people: says('people who must approve: they alone decide, unless agents is true'),
@@ -103,7 +104,6 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
     ProposeSchema,
     {
       ...proposalFields,
-      quorum: says("share of the electorate's weight that must take part; default 0.5"),
       choices: says('what the seats of the panel choose from; needs must then be a majority'),
       proposer: says("the proposer; default: the token's name, or http"),
       key: hidden,
@@ -226,8 +226,10 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
 ]);
 
 /** Narrows `outward` to objects, which all of these schemas are. */
-const shape = (schema: object) =>
-  shapeOf(schema, differences) as { readonly outward: (value: object) => object } & Shape;
+const shape = (schema: object, own: Differences = new Map()) =>
+  shapeOf(schema, new Map([...differences, ...own])) as {
+    readonly outward: (value: object) => object;
+  } & Shape;
 
 export const shapes = {
   task: shape(TaskViewSchema),
@@ -257,7 +259,8 @@ export const shapes = {
   instance: shape(InstanceViewSchema),
   instanceHistory: shape(InstanceHistorySchema),
   receipt: shape(ReceiptSchema),
-  scheduleInput: shape(ScheduleSchema),
+  // An approval's quorum is a client's setting, which a schedule stores and shows. It is not an option.
+  scheduleInput: shape(ScheduleSchema, new Map([[ApprovalSchema, { ...proposalFields, quorum: hidden }]])),
   taskInput: shape(TaskSchema),
   proposalInput: shape(ProposeSchema),
   ballotInput: shape(VoteSchema),

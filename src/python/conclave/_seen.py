@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 
 from ._ledger_guard import LedgerGuard
 
-#: A leader before 0.7.0 cannot prove a restore, so a lower term also counts once the highest is this old, in seconds.
+#: A leader cannot always prove a restore, so a lower term also counts once the highest is this old, in seconds.
 _TERM_REMEMBERED = 30
 
 

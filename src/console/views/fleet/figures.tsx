@@ -30,7 +30,7 @@ export function Figures({ fleet }: { readonly fleet: Overview }) {
       />
       <Figure
         name="Failed per minute"
-        value={count(tasks.failed_per_minute ?? 0)}
+        value={count(tasks.failed_per_minute)}
         note={
           tasks.by_status.failed > 0 && (
             <a class="accent" href={hrefOf({ view: 'failures', filter: { since: '1h' } })}>
@@ -38,7 +38,7 @@ export function Figures({ fleet }: { readonly fleet: Overview }) {
             </a>
           )
         }
-        isBad={(tasks.failed_per_minute ?? 0) > 0}
+        isBad={tasks.failed_per_minute > 0}
         of="failed"
         least={4}
       />
