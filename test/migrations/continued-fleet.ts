@@ -47,7 +47,7 @@ export function continuedFleet(store: ReturnType<typeof withStore>, name: string
     leader = await join({ id: 'leader', settings: { ...settings, ...more } });
     const { fleet } = leader;
     await expect
-      .poll(async () => (await fleet.status()).format?.current)
+      .poll(async () => (await fleet.status()).format.current)
       .toBe(more.formatMax ?? FORMAT_LATEST);
     return fleet;
   };

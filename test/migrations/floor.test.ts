@@ -16,7 +16,7 @@ function testRaise(archive: ReturnType<typeof withStore>, name: string, others: 
 
   test('is raised in the entry that starts the first term', async () => {
     const { sequence, format } = (await replayLedger(address())).status;
-    expect(format?.current).toBeLessThan(FORMAT_FLOOR);
+    expect(format.current).toBeLessThan(FORMAT_FLOOR);
     // Without a snapshot, the entry is not purged.
     await startLeader({
       ...frequentSnapshots,

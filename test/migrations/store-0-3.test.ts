@@ -98,7 +98,7 @@ describe.each(['whole', 'purged'])('fleet %s', (name) => {
   test('is raised by a new leader, which shows its saved values, instances, schedules and limits', async () => {
     agents.push(await joinFleet({ ...options(), id: 'leader' }));
     fleet = agents[0]!.fleet;
-    await expect.poll(async () => (await fleet.status()).format?.current).toBe(FORMAT_LATEST);
+    await expect.poll(async () => (await fleet.status()).format.current).toBe(FORMAT_LATEST);
     for (const [task, { saved, waits }] of Object.entries(was.shown.workflows)) {
       const records = [...saved.map(({ name, value }) => ({ name, value })), ...waits];
       expect(abbreviated((await fleet.workflow(task)).saved)).toEqual(
