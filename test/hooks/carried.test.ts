@@ -199,19 +199,3 @@ test('what cannot be carried is refused, and a header that does not fit is dropp
   );
   expect(warnings).toEqual([{ dropped: ['baggage'] }]);
 });
-
-test('format 6 refuses entries, and keeps of a trace what it has always stored', async () => {
-  const handler = order.handle((_, { request }) =>
-    request('call', { type: cart, name: 'b' }, { type: 'child' }),
-  );
-  const { client } = await start([handler], { settings: { formatMax: 6 } });
-  const acme = await client({ tenant: 'acme' });
-  await expect(looked(acme)).rejects.toMatchObject({ code: 'CONFLICT' });
-  await expect(acme.actor(cart, 'a').call('look')).rejects.toMatchObject({ code: 'CONFLICT' });
-  const fleet = await client({ tenant: undefined }, trace);
-  const stored = { traceparent: trace.traceparent, tracestate: trace.tracestate };
-  expect(await looked(fleet)).toEqual(stored);
-  expect(await fleet.actor(cart, 'a').call('look')).toEqual(stored);
-  expect(await fleet.actor(cart, 'a').call('look')).toEqual({});
-  expect(await (await fleet.submit(order, null)).result()).toEqual(stored);
-});

@@ -85,18 +85,14 @@ test.each(Object.keys(ways))('a step that keeps failing %s is timed from its fir
   expect((await fleet.type('order')).steps.find(({ step }) => step === 'ship').oldestAt).toBeNull();
 });
 
-test.each([
-  [7, 1],
-  [6, 0],
-])('a cold task in format %i has %i failing steps', async (formatMax, count) => {
+test('a cold task has its failing step', async () => {
   const site = await siteOf(({ step }, ship) => step('ship', ship, every(60 * MINUTE)), {
-    formatMax,
     warmBytes: 1,
   });
   const { id } = await site.fleet.submit(order, 'x'.repeat(2_000));
   await site.pass(10 * MINUTE);
   expect(site.state().tasks.get(id).cold).toBeDefined();
-  expect(await site.concerns()).toMatchObject(Array(count).fill({ id, detail: '503 at try 1' }));
+  expect(await site.concerns()).toMatchObject([{ id, detail: '503 at try 1' }]);
 });
 
 test('a failure that the handler has caught is over', async () => {

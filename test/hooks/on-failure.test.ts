@@ -5,9 +5,8 @@ import { violations } from '../../src/domain/checks/invariants.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { declareActor, defineActor, defineTask, defineWorkflow, DoNotRetry } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
-import { SECOND, smallSettings, textOf, throughPages } from '../simulation/support/value-fleet.ts';
+import { SECOND, textOf, throughPages } from '../simulation/support/value-fleet.ts';
 import { failureSite } from './support/failure-site.ts';
 
 const order = defineWorkflow('order');
@@ -244,23 +243,6 @@ describe('the agents of a hook', () => {
     await site.hooksEnded(1);
     await site.failed();
     expect(site.runs).toMatchObject([{ type: 'order' }, 'second']);
-  });
-
-  test('in format 6 the agent warns once, and its hook runs after the upgrade', async () => {
-    const site = await failureSite({ settings: { formatMax: 6 } });
-    const warnings = [];
-    const log = { ...silentLog, warn: (_, text) => warnings.push(text) };
-    await site.worker([order.handle(fail, { onFailure: site.onFailure })], { log, settings: smallSettings });
-    await (await site.fleet.submit(order, 'before')).outcome();
-    await site.pass(12 * SECOND);
-    expect(warnings).toEqual([expect.stringContaining('onFailure needs ledger format 7')]);
-    expect(JSON.stringify(site.entries)).not.toMatch(/failureHooks|member\.updated/);
-    await site.join('bob', { settings: smallSettings });
-    await site.agentOf('ada').leave();
-    await site.until(() => site.state.failureHooks.size > 0);
-    await site.fleet.submit(order, 'after');
-    await site.hooksEnded(1);
-    expect(site.runs).toMatchObject([{ payload: 'after' }]);
   });
 
   test('bad input names its field', async () => {

@@ -97,12 +97,11 @@ test('a bulk retry takes only the hook of the latest failure, unless it names an
 });
 
 test.each([
-  ['was never retried takes its hook', false, 8, 1],
-  ['was retried leaves out its hook', true, 8, 0],
-  ['was retried takes its hook in format 7, which cannot store that', true, 7, 1],
-])('a bulk retry after the drop of a task that %s', async (_, isRetried, formatMax, count) => {
+  ['was never retried takes its hook', false, 1],
+  ['was retried leaves out its hook', true, 0],
+])('a bulk retry after the drop of a task that %s', async (_, isRetried, count) => {
   const { fleet, state, worker, hooksEnded, until } = await failureSite({
-    settings: { formatMax, failedTasksMax: 3, failedRunsMax: 100, endedTasksMs: 10 * SECOND },
+    settings: { failedTasksMax: 3, failedRunsMax: 100, endedTasksMs: 10 * SECOND },
   });
   const refuse = (text) => Promise.reject(new DoNotRetry(text));
   const onFailure = (_failed, { step }) => step('look up', () => 1).then(() => refuse('no refund'));

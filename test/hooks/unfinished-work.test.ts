@@ -49,11 +49,10 @@ test.each([
 });
 
 test.each([
-  ['returns', 7, 1],
-  ['throws', 7, 1],
-  ['follows', 7, 0],
-  ['returns', 6, 0],
-])('a call whose replay %s gives a fleet of format %i %i reasons', async (how, formatMax, count) => {
+  ['returns', 1],
+  ['throws', 1],
+  ['follows', 0],
+])('a call whose replay %s gives %i reasons', async (how, count) => {
   let isLate = false;
   const lot = defineActor('lot', {
     state: () => ({}),
@@ -67,7 +66,7 @@ test.each([
       },
     },
   });
-  const { fleet, pass, reasons } = await siteOf(lot.handle(), { formatMax });
+  const { fleet, pass, reasons } = await siteOf(lot.handle());
   const answer = await fleet
     .actor(lot, 'vase')
     .call('bid', undefined, { timeoutMs: 3 * MINUTE })

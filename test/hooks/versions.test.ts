@@ -42,8 +42,3 @@ test('the explanation says why an older agent does not get it', async () => {
     { text: expect.stringContaining('lower version') },
   ]);
 });
-
-test('format 7 stores no version, and any agent gets the hook', async () => {
-  const { resume } = await rollout({ formatMax: 7 });
-  expect(await resume()).toEqual(['undefined on 1', 'undefined on 2']);
-});

@@ -96,7 +96,7 @@ test.concurrent('a client, a worker and an HTTP server move with no more permiss
   expect(await echo(fleet)).toBe(7);
   await until(async () => (await (await fetch(`${http.url}/coordination/status`)).json()).leader === 'ada');
   await until(() => near.connections === 0);
-  // After any reconnect, an HTTP server may read the last entry to detect a restore, which roles before 0.5.0 forbid.
+  // After any reconnect, an HTTP server may read the last entry to detect a restore, which this role forbids.
   const restoreCheck = 'web: Publish $JS.API.STREAM.MSG.GET.CONCLAVE_default';
   expect([...lonely.refused(), ...server.refused()].filter((line) => line !== restoreCheck)).toEqual([]);
   expect(leading.lines).not.toContain('message refused');

@@ -1,7 +1,6 @@
 /** A fleet that is restored with a hold starts nothing and fires no timer, and what it is told meanwhile is dated at the backup. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { createMachine } from 'xstate';
-import { formatFor } from '../../src/domain/base/format-table.ts';
 import { defineActor, defineTask, defineWorkflow } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { restoreMarkIn, withRestoreMark } from '../../src/nats/streams/restore-mark.ts';
@@ -153,12 +152,12 @@ describe('what arrives during a hold', () => {
 
   test('a ballot beats its deadline', async () => {
     const site = await shopOf();
-    const asked = { type: 'refund', timeoutMs: HOUR, voters: ['olga', 'pia', 'sam'] };
+    const asked = { type: 'refund', timeoutMs: HOUR, people: ['olga', 'pia', 'sam'] };
     const [answered, ignored] = [await site.fleet.openProposal(asked), await site.fleet.openProposal(asked)];
     await site.restore();
-    for (const voter of asked.voters)
+    for (const person of asked.people)
       if ((await site.fleet.proposal(answered)).status === 'open')
-        await site.fleet.vote({ proposal: answered, voter, decision: 'approve' });
+        await site.fleet.vote({ proposal: answered, person, decision: 'approve' });
     expect((await site.fleet.proposal(answered)).status).toBe('approved');
     expect((await site.fleet.proposal(ignored)).status).toBe('open');
     await site.resume();
@@ -213,7 +212,7 @@ describe('what waits during a hold', () => {
       { type: 'echo', keepMs: HOUR },
       { type: 'unhandled', expiresMs: HOUR },
     ]);
-    await site.fleet.openProposal({ type: 'refund', timeoutMs: HOUR, voters: ['olga', 'pia'] });
+    await site.fleet.openProposal({ type: 'refund', timeoutMs: HOUR, people: ['olga', 'pia'] });
     await site.fleet.schedule('hourly', { everyMs: HOUR, task: { type: 'echo' } });
     await site.fleet.schedule('cron', { cron: '0 * * * *', task: { type: 'echo' } });
     const { last } = await site.restore();
@@ -276,22 +275,12 @@ describe('what waits during a hold', () => {
 });
 
 describe('the life of a hold', () => {
-  test.each([
-    ['a new leader', {}],
-    ['a leader with a lower formatMax', { formatMax: 5 }],
-  ])('%s records it in the term-start, although older members are unheard', async (_, settings) => {
-    const shop = await shopOf({ tasks: [orders['a lenient timeout']], settings: { formatMax: 5 } });
+  test('a new leader records it in the term-start, although other members are unheard', async () => {
+    const shop = await shopOf({ tasks: [orders['a lenient timeout']] });
     await shop.join('standby');
-    const { last } = await shop.restore({ settings });
-    expect(shop.typesAfter(last)[0]).toEqual([
-      'term.started',
-      'format.raised',
-      'fleet.restored',
-      'work.paused',
-      'fleet.held',
-    ]);
-    await shop.restart(undefined, { settings });
-    expect((await shop.fleet.status()).format.current).toBe(formatFor.holds);
+    const { last } = await shop.restore();
+    expect(shop.typesAfter(last)[0]).toEqual(['term.started', 'fleet.restored', 'work.paused', 'fleet.held']);
+    await shop.restart();
     await shop.pay();
     await shop.finish();
   });

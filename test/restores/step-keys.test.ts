@@ -306,10 +306,4 @@ describe('beside an agent that ignores seeds', () => {
     await s.pass(100);
     expect(older.running).toEqual([{ id: task.id, attempt: 2 }]);
   });
-
-  test('a fleet in format 6 uses ids', async () => {
-    const { begin, usesIds } = await slowShop({ settings: { formatMax: 6 } });
-    await begin();
-    expect(await usesIds()).toEqual([true, true]);
-  });
 });

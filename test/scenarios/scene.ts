@@ -109,8 +109,8 @@ export class Scene {
     remove: ([id = '']) => this.#ask(`remove ${id}`, this.#stage.client.remove(id), () => 'done'),
     submit: ([name = ''], options) => this.#submit(name, options),
     cancel: ([name = '']) => this.#ask(`cancel ${name}`, this.#stage.client.cancel(this.#id(name)), String),
-    propose: ([name = ''], { voters, people, ...options }) => {
-      const named = people === undefined ? { voters: namesIn(voters) } : { people: namesIn(people) };
+    propose: ([name = ''], { people, agents, ...options }) => {
+      const named = people === undefined ? {} : { people: namesIn(people), agents: agents === 'true' };
       const proposal = { type: name, ...named, ...valuesOf(options) };
       const opened = this.#stage.client.openProposal(proposal);
       this.#ask(`propose ${name}`, opened, (id) => this.#name(name, id));

@@ -70,10 +70,10 @@ test('replayed ballots, reports, heartbeats and candidacies are ignored after el
     ].map((agent) => [agent.id, agent]),
   );
   const tape = await recordAgents(scene);
-  const policy = { type: 'policy', voters: ['ann', 'bob'], quorum: 1, timeoutMs: 3_600_000 };
+  const policy = { type: 'policy', people: ['ann', 'bob'], agents: true, quorum: 1, timeoutMs: 3_600_000 };
   const open = await client.openProposal(policy);
-  await client.vote({ proposal: open, voter: 'ann', decision: 'approve' });
-  await until(async () => (await client.proposal(open)).ballots.length === 4);
+  await client.vote({ proposal: open, person: 'ann', decision: 'approve' });
+  await until(async () => (await client.proposal(open)).ballots.length === 3);
   const handles = await echoes(client, 20);
   await Promise.all(handles.map((handle) => handle.outcome()));
   await until(() => tape.said('heartbeat').some(({ subject }) => subject.endsWith('.third')));
@@ -98,10 +98,9 @@ test('replayed ballots, reports, heartbeats and candidacies are ignored after el
   expect((await client.status()).term).toBe(term);
   expect((await client.agent('third')).state).toBe('dead');
   expect(await client.proposal(open)).toEqual(before);
-  await client.vote({ proposal: open, voter: 'bob', decision: 'approve' });
+  await client.vote({ proposal: open, person: 'bob', decision: 'approve' });
   const { approve, notVoted } = await client.decision(open);
-  // Three agents, ann and bob.
-  expect({ approve, notVoted }).toEqual({ approve: 5, notVoted: 0 });
+  expect({ approve, notVoted }).toEqual({ approve: 3, notVoted: 0 });
   const cast: string[] = [];
   await verifyLedger({
     servers: server().url,

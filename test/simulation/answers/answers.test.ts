@@ -243,11 +243,4 @@ describe('storage', () => {
       await (await fleet.submit({ type: 'echo', payload: 1 })).result(),
     ]).toEqual([0, 1]);
   });
-
-  test('a fleet in format 4 refuses a request, and accept takes its plain messages', async () => {
-    const { one, state } = await requestFleet({ settings: { formatMax: 4 } });
-    await expect(one.request(add)).rejects.toThrow('a request with an answer needs ledger format 5');
-    for (const message of [add, { type: 'end' }]) await one.send(message);
-    expect([await one.result(), state.format]).toEqual([1, 4]);
-  });
 });

@@ -1,6 +1,7 @@
 /** The lifecycle of proposals. */
 import type { ProposalId } from '../../../src/domain/base/ids.ts';
 import type { Decision } from '../../../src/domain/base/events.ts';
+import { openWithVoters } from '../support/outside-voters.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 async function fleetOf(stage: Stage, votes: Readonly<Record<string, Decision>>): Promise<void> {
@@ -26,14 +27,14 @@ export const proposals: Behaviours = {
 
   'a proposal without a quorum expires at its deadline': play({}, async (stage) => {
     await fleetOf(stage, { a: 'approve' });
-    await decides(stage, 'expired', { voters: ['x', 'y'], timeoutMs: 3_000 });
+    stage.join({ mute: { vote: () => new Promise(() => undefined) } });
+    await stage.stand({ mute: 'alive' });
+    await decides(stage, 'expired', { timeoutMs: 3_000 });
   }),
 
   'the vote of an outsider counts, once': play({}, async (stage) => {
     await fleetOf(stage, { a: 'reject' });
-    const proposal = await stage.ask(
-      stage.client.openProposal({ type: 'policy', quorum: 1, voters: ['x', 'y'] }),
-    );
+    const proposal = await openWithVoters(stage, { quorum: 1, voters: ['x', 'y'] });
     const vote = (voter: string, decision: Decision): Promise<void> =>
       stage.client.vote({ proposal, voter, decision });
     await stage.ask(vote('x', 'approve'));
@@ -84,7 +85,7 @@ export const proposals: Behaviours = {
   'ballots cast before and after a change of leader count, each once': play({}, async (stage) => {
     await fleetOf(stage, { a: 'approve', b: 'approve', c: 'reject' });
     await stage.led('a');
-    const proposal = await stage.ask(stage.client.openProposal({ type: 'policy', quorum: 1, voters: ['x'] }));
+    const proposal = await openWithVoters(stage, { quorum: 1, voters: ['x'] });
     const known = () => stage.ledger.proposals.get(proposal as ProposalId);
     await stage.until('all members have voted', () => known()?.ballots.size === 3);
     stage.fleet.kill('a');

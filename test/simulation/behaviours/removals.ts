@@ -1,5 +1,6 @@
 /** Agents that an operator removes, in any state. */
 import { subjectsOf } from '../../../src/wire/subjects.ts';
+import { openWithVoters } from '../support/outside-voters.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 const deaf = { ms: 3_600_000, isUnresponsive: true };
@@ -51,9 +52,7 @@ export const removals: Behaviours = {
     stage.join({ a: {}, w: { ...worker, vote: () => new Promise(() => undefined) } });
     await stage.led('a');
     await stage.stand({ a: 'alive', w: 'alive' });
-    const id = await stage.ask(
-      stage.client.openProposal({ type: 'x', timeoutMs: 600_000, voters: ['carol'] }),
-    );
+    const id = await openWithVoters(stage, { timeoutMs: 600_000, voters: ['carol'] });
     await stage.ask(stage.client.vote({ proposal: id, voter: 'carol', decision: 'approve' }));
     await stage.run(2_000);
     expectThat(stage.ledger.counts.proposals.open === 1, 'it waits for w');
@@ -69,8 +68,7 @@ export const removals: Behaviours = {
     stage.join({ a: {}, w: { ...worker, vote } });
     await stage.led('a');
     await stage.stand({ a: 'alive', w: 'alive' });
-    const open = { type: 'x', quorum: 1, timeoutMs: 60_000, voters: ['carol'] };
-    const id = await stage.ask(stage.client.openProposal(open));
+    const id = await openWithVoters(stage, { quorum: 1, timeoutMs: 60_000, voters: ['carol'] });
     await stage.run(1_000);
     stage.world.host('w').pause();
     await stage.ask(stage.client.remove('w'));

@@ -155,7 +155,7 @@ export const tasks: Behaviours = {
 
   'a task waits for its approval, and then for its time': play({}, async (stage) => {
     await fleetOf(stage);
-    const approval = { quorum: 1 };
+    const approval = {};
     const soon = await stage.submit({}, { approval });
     expectThat(stage.task(soon).spec.proposal !== null, 'it has a proposal');
     await stage.becomes(soon, 'completed', 2_000);

@@ -281,14 +281,6 @@ describe('a result that cannot be stored yet', () => {
     expect([...runs.values()]).toEqual([2, 2]);
   });
 
-  test('is computed again in ledger format 3, once there is room', async () => {
-    const { order, freeCapacity, runs, pass } = await holding({ settings: { ...settings, formatMax: 3 } });
-    await pass(DAY);
-    await freeCapacity();
-    expect(await order.result()).toBe(2);
-    expect([...runs.values()]).toEqual([2, 2]);
-  });
-
   test('does not keep its task from being cancelled', async () => {
     const { fleet, order, freeCapacity, pass } = await holding();
     await order.cancel();

@@ -307,6 +307,30 @@ describe('without a usable stream', () => {
     expect((await fleet.explain(task.id)).status).toBe('failed');
   });
 
+  test('a task whose result is lost stays completed, and its outcome says why the result is missing', async () => {
+    const { fleet, talked, cool, shelf, checks, ask, stored } = await coldFleet();
+    const lost = await talked(4);
+    await lost.send('end');
+    await lost.result();
+    await cool();
+    expect(stored(lost.id).result).toHaveProperty('segment');
+    checks.isDamaged = true;
+    shelf.remove();
+    expect(await ask('api.remove', { lostValues: true })).toEqual({ lost: 1 });
+    const intact = await fleet.submit({ type: 'echo', payload: 1 });
+    await intact.result();
+    const error = { code: 'LEDGER_BROKEN' };
+    for (const wait of [{}, { waitMs: 1_000 }]) {
+      const { outcomes } = await ask('api.outcomes', { ids: [lost.id, intact.id], ...wait });
+      expect(outcomes).toMatchObject([
+        { status: 'completed', error },
+        { status: 'completed', result: 1 },
+      ]);
+      expect(outcomes?.[0]).not.toHaveProperty('result');
+    }
+    await expect(fleet.handle(lost.id).outcome()).rejects.toMatchObject(error);
+  });
+
   test('a damaged part holds its task alone, and `verify` names it', async () => {
     const { talked, cool, shelf, stored, state, world, settled } = await coldFleet();
     const [damaged, intact] = [await talked(1, 'a'), await talked(1, 'b')];

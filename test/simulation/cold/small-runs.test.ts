@@ -72,17 +72,12 @@ test('small runs are compressed in place, read the same, and stay when the value
   expect(state.runs.size).toBe(MANY + 1);
 });
 
-test('a larger run moves out, and so does a small one below format 5', async () => {
-  for (const [formatMax, payload] of [
-    [5, textOf(1_000)],
-    [4, 'short'],
-  ] as const) {
-    const { fleet, state, cool } = await stage({ formatMax });
-    const { id } = await (await fleet.submit({ type: 'flow', payload })).outcome();
-    await cool();
-    expect(state.tasks.get(id as TaskId)).toHaveProperty('cold');
-    expect(state.tasks.get(id as TaskId)).not.toHaveProperty('isSmallRun');
-  }
+test('a larger run moves out', async () => {
+  const { fleet, state, cool } = await stage();
+  const { id } = await (await fleet.submit({ type: 'flow', payload: textOf(1_000) })).outcome();
+  await cool();
+  expect(state.tasks.get(id as TaskId)).toHaveProperty('cold');
+  expect(state.tasks.get(id as TaskId)).not.toHaveProperty('isSmallRun');
 });
 
 test('small runs move out before their size makes the fleet drop any', async () => {

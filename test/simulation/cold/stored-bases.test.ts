@@ -147,13 +147,6 @@ describe('a cold instance with a long state', () => {
     expect(stored().cold).toBeUndefined();
     expect((await instance.request({ type: 'VIEW' })).context).toEqual({ text: INPUT, views: 3, items: [] });
   });
-
-  test('comes back whole in format 4', async () => {
-    const { instance, stored, events } = await coldCart({ settings: { formatMax: 4 } });
-    for (let i = 0; i < 3; i += 1) await instance.request({ type: 'VIEW' });
-    expect(stored().segments?.map(({ kind }) => kind) ?? []).not.toContain('state');
-    expect(JSON.stringify(events('segments.recalled'))).not.toMatch(/"attempts"|"segment"/);
-  });
 });
 
 const seeds = Number(process.env['CONCLAVE_VALUE_SEEDS'] ?? sample({ large: 3, small: 1 }));

@@ -1,6 +1,6 @@
 /** The settings that limit requests or keep data take effect. */
 import { describe, expect, test } from 'vitest';
-import { effectiveSettings } from '../../../src/compat/settings.ts';
+import { settingsFrom } from '../../../src/domain/settings/settings.ts';
 import { defaultSettings, type Entry, type GivenSettings } from '../../../src/index.ts';
 import { simulateFleet, type SimulatedWorld } from '../../../src/simulation/index.ts';
 import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
@@ -38,9 +38,11 @@ describe('limits', () => {
   });
 
   test('votersMax applies', async () => {
-    const { fleet } = await fleetWith({ votersMax: 2 });
-    await fleet.openProposal({ type: 'change', voters: ['a'] });
-    await expect(fleet.openProposal({ type: 'change', voters: ['a', 'b'] })).rejects.toMatchObject({
+    const { fleet, joinFleet } = await fleetWith({ votersMax: 2 });
+    await joinFleet({ id: 'bob', electable: false });
+    await fleet.openProposal({ type: 'change' });
+    await joinFleet({ id: 'eve', electable: false });
+    await expect(fleet.openProposal({ type: 'change' })).rejects.toMatchObject({
       code: 'TOO_LARGE',
     });
   });
@@ -62,7 +64,7 @@ describe('limits', () => {
   test('entryEventsMax applies', async () => {
     const { fleet, world } = await fleetWith({ entryEventsMax: 4 });
     await Promise.all(
-      Array.from({ length: 20 }, () => fleet.openProposal({ type: 'change', voters: ['a', 'b'] })),
+      Array.from({ length: 20 }, () => fleet.openProposal({ type: 'change', people: ['a', 'b'] })),
     );
     const entries = entriesOf(world);
     expect(Math.max(...entries.map(({ events }) => events.length))).toBe(4);
@@ -157,15 +159,15 @@ describe('combinations', () => {
       endedTasksBytesMax: 1_100_000,
       decidedProposalsBytesMax: 450_000,
     };
-    expect(effectiveSettings(tight)).toMatchObject(tight);
+    expect(settingsFrom(tight)).toMatchObject(tight);
     const quick = { suspectAfterIntervals: 2, deadAfterIntervals: 3 };
-    expect(effectiveSettings(quick)).toMatchObject(quick);
+    expect(settingsFrom(quick)).toMatchObject(quick);
   });
 
   test('a spread of defaultSettings changes no derived setting', () => {
     const changed = { keptBytesMax: 12_000_000, endedTasksMs: 7 * DAY_MS, retryBackoffMs: 100_000 };
-    expect(effectiveSettings({ ...defaultSettings, ...changed })).toEqual(effectiveSettings(changed));
-    expect(effectiveSettings(changed)).toMatchObject({
+    expect(settingsFrom({ ...defaultSettings, ...changed })).toEqual(settingsFrom(changed));
+    expect(settingsFrom(changed)).toMatchObject({
       endedTasksBytesMax: 4_000_000,
       decidedProposalsBytesMax: 1_000_000,
       decidedProposalsMs: 7 * DAY_MS,
@@ -180,6 +182,6 @@ describe('combinations', () => {
     ['decidedProposalsBytesMax', 1_000],
     ['ledgerFullShare', 1.5],
   ])('%s of %j is refused by name', (name, value) => {
-    expect(() => effectiveSettings({ [name]: value })).toThrow(`settings.${name} must`);
+    expect(() => settingsFrom({ [name]: value })).toThrow(`settings.${name} must`);
   });
 });

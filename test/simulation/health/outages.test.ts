@@ -47,10 +47,3 @@ test('the death of a leader after an outage is not another outage', async () => 
   await stage.run(15_000);
   expect(downtimeOf(stage.ledger, {}).periods).toMatchObject([{ term: null }, { term: 2, outageMs: 0 }]);
 });
-
-test('a fleet in format 2 records no outage', async () => {
-  const stage = await idleFleet(1, { settings: { formatMax: 2 } });
-  stage.world.broker.restart(1_000);
-  await stage.run(10_000);
-  expect(stage.ledger).toMatchObject({ format: 2, outages: [], incidents: [] });
-});

@@ -215,18 +215,4 @@ describe('when keys run short', () => {
     await steadily(times(15));
     expect([await reasons(), await keyed(0), await pay('4'), await pay('0')]).toEqual(['', 1, 5, 6]);
   });
-
-  test('the keys of format 5 give way after the upgrade, and not before', async () => {
-    const settings = { ...withoutArchive, requestKeysMax: 20, formatDelayMs: 1, idempotencyWindowMs: WINDOW };
-    const all = await keyFleet({ ...settings, formatMax: 5 });
-    const { steadily, keyed, fromPage, join, agentOf, settled, state, one } = all;
-    await fromPage('page');
-    await steadily(times(19));
-    await expect(keyed('more')).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
-    expect([...state.keys.values()].filter(({ ended, isGenerated }) => ended ?? isGenerated)).toEqual([]);
-    await join('bob', { settings });
-    await settled(agentOf('ada').leave());
-    await steadily(times(40).map((each) => `new ${each}`));
-    expect(await one.state()).toEqual({ count: 60 });
-  });
 });

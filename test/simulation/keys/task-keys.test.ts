@@ -5,13 +5,16 @@ import { canonical } from '../../../src/domain/checks/state-hash.ts';
 import { defaultCharts } from '../../../src/runtime/node.ts';
 import { decode, encode } from '../../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
+import { digestOfTask } from '../../../src/runtime/leader/requests/submission.ts';
+import { withoutDelayDigests } from '../../../src/runtime/leader/requests/delay-digests.ts';
+import { Harness, taskOf } from '../../unit/support/harness.ts';
 import { Stage } from '../behaviours/stage.ts';
 
 const WINDOW_MS = 2_000;
 
-async function fleetIn(formatMax: number, idempotencyWindowMs = WINDOW_MS) {
+async function keyFleet() {
   const stage = new Stage(defaultCharts, 1, {
-    settings: { formatMax, formatDelayMs: 1, idempotencyWindowMs },
+    settings: { idempotencyWindowMs: WINDOW_MS },
   });
   stage.join({ a: {} });
   await stage.led('a');
@@ -43,9 +46,9 @@ async function fleetIn(formatMax: number, idempotencyWindowMs = WINDOW_MS) {
   return { stage, plan, planBatch, pass };
 }
 
-describe('in format 3', () => {
+describe('an idempotency key', () => {
   test('a repeated submit may differ only in its delay', async () => {
-    const { plan, planBatch } = await fleetIn(3);
+    const { plan, planBatch } = await keyFleet();
     const id = await plan(60_000);
     expect([await plan(59_950), await plan(), await plan(60_000, { priority: 9 })]).toEqual([
       id,
@@ -59,7 +62,7 @@ describe('in format 3', () => {
   });
 
   test('a key lives while its task is open, and for the window after its end', async () => {
-    const { stage, plan, pass } = await fleetIn(3);
+    const { stage, plan, pass } = await keyFleet();
     const id = await plan(10_000);
     await pass(9_000);
     expect(await plan(1_000)).toBe(id);
@@ -75,7 +78,7 @@ describe('in format 3', () => {
   });
 
   test('the key of a batch lives until its last task has ended', async () => {
-    const { planBatch, pass } = await fleetIn(3);
+    const { planBatch, pass } = await keyFleet();
     const batch = await planBatch([1, 10_000]);
     for (const ms of [6_000, 5_000]) {
       await pass(ms);
@@ -86,7 +89,7 @@ describe('in format 3', () => {
   });
 
   test('the key of a failed task lives on when the task is retried', async () => {
-    const { stage, plan, pass } = await fleetIn(3);
+    const { stage, plan, pass } = await keyFleet();
     const task = { payload: { ms: 5_000, failures: 1 }, maxRetries: 0 };
     const id = await plan(1, task);
     await stage.becomes(id, 'failed');
@@ -97,26 +100,20 @@ describe('in format 3', () => {
   });
 });
 
-test('in format 2 the delay counts and the window starts at the submit, as in 0.2.0', async () => {
-  const { plan, pass } = await fleetIn(2);
-  const id = await plan(60_000);
-  expect([await plan(60_000), await plan(59_950)]).toEqual([id, 'CONFLICT']);
-  await pass(WINDOW_MS);
-  expect(await plan(60_000)).not.toBe(id);
-});
-
-test('keys that were stored in format 2 match their repeats after the raise, and live while their tasks are open', async () => {
-  const { stage, plan, planBatch, pass } = await fleetIn(2, 20_000);
-  const [id, batch] = [await plan(60_000), await planBatch([60_000, 70_000])];
-  Object.assign(stage.fleet.settings, { formatMax: 3 });
-  stage.fleet.revive('a');
-  await stage.until('the format is raised', () => stage.ledger.format === 3);
-  await pass(30_000);
-  expect([await plan(60_000), await plan(20_000), await plan(60_000, { priority: 9 })]).toEqual([
-    id,
-    id,
-    'CONFLICT',
+test('a stored digest that includes the delay matches a repeat with another delay, and nothing else', () => {
+  const fleet = new Harness();
+  const planned = (more: object) => {
+    const task = taskOf({ idempotencyKey: 'noon', payload: 'null', ...more });
+    return { ...task, digest: digestOfTask(task) };
+  };
+  const stored = planned({ delayMs: 60_000 });
+  fleet.submit(stored);
+  const matches = (more: object): boolean =>
+    withoutDelayDigests(fleet, { key: 'k', digest: 'd', tasks: [planned(more)] }).tasks[0]?.digest ===
+    stored.digest;
+  expect([{ delayMs: 60_000 }, { delayMs: 20_000 }, { delayMs: 60_000, priority: 9 }].map(matches)).toEqual([
+    true,
+    true,
+    false,
   ]);
-  expect([await planBatch([60_000, 70_000]), await planBatch([20_000, 30_000])]).toEqual([batch, batch]);
-  stage.over();
 });

@@ -47,7 +47,7 @@ async function joined(stage: Stage): Promise<void> {
 async function begin(stage: Stage): Promise<readonly Deadline[]> {
   const { client, ledger, world } = stage;
   const open = (timeoutMs: number): Promise<string> =>
-    stage.ask(client.openProposal({ type: 'policy', voters: ['bob'], quorum: 1, timeoutMs }));
+    stage.ask(client.openProposal({ type: 'policy', people: ['bob'], timeoutMs }));
   const proposalIs = (id: string, status: string) => (): boolean =>
     ledger.proposals.get(id as ProposalId)?.status === status;
 

@@ -132,14 +132,6 @@ describe('a limit below the cost of accepted tasks', () => {
       expect(await count({ type: 'ask', status: 'failed' })).toBe(4);
     },
   );
-
-  test('fails them below ledger format 9, and says so', async () => {
-    const { fleet, warnings } = await delayedWork(tasks, { settings: { formatMax: 8 } });
-    const task = await fleet.submit(ask.task(null, { cost: 3_000, delayMs: 1_000 }));
-    await fleet.limit('type:ask', perMinute(60));
-    expect(warnings).toEqual([expect.stringContaining('such tasks fail')]);
-    expect(await task.outcome()).toMatchObject({ error: { code: 'COST_EXCEEDS_LIMIT' } });
-  });
 });
 
 describe('the grace period of such a limit', () => {
@@ -223,16 +215,13 @@ describe("counts: 'tasks'", () => {
     expect([await count({ status: 'completed' }), warnings]).toEqual([8, []]);
   });
 
-  test('needs starts, and ledger format 9', async () => {
-    const { fleet } = await delayedWork(tasks, { settings: { formatMax: 8 } });
+  test('needs starts', async () => {
+    const { fleet } = await delayedWork(tasks);
     for (const spec of [{ running: 1, counts: 'tasks' }, perMinute(1, { counts: 'tokens' })])
       await expect(fleet.limit('*', spec)).rejects.toMatchObject({
         code: 'INVALID',
         fields: [{ field: 'counts' }],
       });
-    await expect(fleet.limit('*', perMinute(1, { counts: 'tasks' }))).rejects.toMatchObject({
-      code: 'CONFLICT',
-    });
     await fleet.limit('*', perMinute(1, { counts: 'cost' }));
   });
 });
@@ -255,12 +244,11 @@ describe('a call that drops a part of a limit', () => {
   });
 
   test.each([
-    ['keeps its starts if the rate returns within its period', 9, { running: 3 }, HOUR, 3],
-    ['forgets its starts after their period', 9, { running: 3 }, DAY + HOUR, 6],
-    ['forgets its starts if the limit is removed', 9, null, HOUR, 6],
-    ['forgets its starts in ledger format 8', 8, { running: 3 }, HOUR, 6],
-  ])('%s', async (_, formatMax, between, ms, completed) => {
-    const { fleet, pass, count, failOver } = await delayedWork(tasks, { settings: { formatMax } });
+    ['keeps its starts if the rate returns within its period', { running: 3 }, HOUR, 3],
+    ['forgets its starts after their period', { running: 3 }, DAY + HOUR, 6],
+    ['forgets its starts if the limit is removed', null, HOUR, 6],
+  ])('%s', async (_, between, ms, completed) => {
+    const { fleet, pass, count, failOver } = await delayedWork(tasks);
     await fleet.limit('type:ask', quota);
     await fleet.submitMany(times(3, () => ask.task(null)));
     await pass(1_000);

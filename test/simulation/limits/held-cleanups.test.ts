@@ -73,19 +73,6 @@ describe('a pause', () => {
     expect([released, await status()]).toEqual([[1], 'cancelled']);
   });
 
-  test('no longer holds a cleanup once a leader has cleanupsWait: false', async () => {
-    const { fleet, pass, status, cancel, joinFleet, agentOf } = await shop('step');
-    await fleet.pause('tenant:a');
-    await cancel();
-    await pass(HOUR);
-    await joinFleet({ id: 'bob', settings: { cleanupsWait: false } });
-    await agentOf('ada').leave();
-    await pass(9 * MINUTE);
-    expect(await status()).toBe('pending');
-    await pass(2 * MINUTE);
-    expect(await status()).toBe('cancelled');
-  });
-
   test('makes cleanupMs count from the resume', async () => {
     const { fleet, pass, status, cancel, task } = await shop('hangs');
     await fleet.pause('tenant:*');
@@ -119,14 +106,6 @@ describe('a pause', () => {
     await cancel();
     await pass(HOUR);
     await fleet.cancel(task.id, { force: true });
-    expect(await status()).toBe('cancelled');
-  });
-
-  test('uses up cleanupMs in ledger format 8', async () => {
-    const { fleet, pass, status, cancel } = await shop('step', { settings: { formatMax: 8 } });
-    await fleet.pause('*');
-    await cancel();
-    await pass(11 * MINUTE);
     expect(await status()).toBe('cancelled');
   });
 });

@@ -198,16 +198,6 @@ test('bad input is refused with its field, and nothing is stored', async () => {
   expect(report().events).toBe(events);
 });
 
-test('a fleet in format 2 refuses groups and limits with the advice', async () => {
-  const { fleet } = await scene({ settings: { formatMax: 2 } });
-  const advice = { code: 'CONFLICT', message: expect.stringMatching(/needs ledger format 3.+formatMax/) };
-  await expect(fleet.limit('*', { running: 1 })).rejects.toMatchObject(advice);
-  await expect(fleet.pause('tenant:*')).rejects.toMatchObject(advice);
-  await expect(fleet.submit({ type: 'quick', group: 'tenant:a' })).rejects.toMatchObject(advice);
-  await expect(fleet.submit({ type: 'quick', cost: 2 })).rejects.toMatchObject(advice);
-  expect(await fleet.limits()).toEqual([]);
-});
-
 test.each(['type:slow', 'tenant:*'])(
   'a task fails if its own timed-out handler holds the only place of %s',
   async (name) => {

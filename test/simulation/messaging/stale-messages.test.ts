@@ -59,6 +59,7 @@ function workOf(stage: Stage, change: Partial<WorkMessage> = {}, ms = 0): WorkMe
     id: 'forged',
     attempt: 1,
     fencingToken: 1,
+    attemptToken: 1,
     type: 'work',
     payload: { ms },
     target: null,
@@ -66,7 +67,8 @@ function workOf(stage: Stage, change: Partial<WorkMessage> = {}, ms = 0): WorkMe
   };
   const to = stage.ledger.members.get(w)?.incarnation ?? '';
   const none = { abort: [], vote: [], isUnknown: false };
-  return { kind: 'work', term: stage.ledger.term, to, assign: [task], ...none, ...change };
+  const { term, at, format } = stage.ledger;
+  return { kind: 'work', term, at, format, to, assign: [task], ...none, ...change };
 }
 
 test('an assignment from a past term is answered but not run', async () => {

@@ -63,8 +63,8 @@ describe('a reader', () => {
     ]);
   });
 
-  test.each([3, 2])('gets a gap a minute after the attempt, in format %i', async (formatMax) => {
-    const { fleet, pass } = await fleetWith(counting(5), { settings: { formatMax } });
+  test('gets a gap a minute after the attempt', async () => {
+    const { fleet, pass } = await fleetWith(counting(5));
     const task = await fleet.submit({ type: 'work' });
     await pass(2 * MINUTE);
     expect(await read(task)).toMatchObject([{ kind: 'gap', attempt: 1, from: 1, to: 5 }]);
@@ -261,16 +261,5 @@ describe('write and log', () => {
     expect(Buffer.byteLength(failed?.log ?? '')).toBeLessThanOrEqual(4_096);
     expect(completed).not.toHaveProperty('log');
     expect(simulation.report().problems).toEqual([]);
-  });
-
-  test('nothing is stored in format 2', async () => {
-    const work: Handler = (_task, { log }) => {
-      log('line');
-      throw new Error('broken');
-    };
-    const { fleet } = await fleetWith(() => work, { settings: { formatMax: 2 } });
-    const task = await fleet.submit({ type: 'work', maxRetries: 0 });
-    expect(await read(task)).toMatchObject([{ text: 'line' }]);
-    expect((await fleet.task(task.id)).attempts[0]).not.toHaveProperty('log');
   });
 });

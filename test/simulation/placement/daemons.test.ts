@@ -140,12 +140,6 @@ describe('its life', () => {
     expect(effects).toEqual([]);
   });
 
-  test('an earlier format refuses a daemon, but not `daemon: false`', async () => {
-    const { submit } = await scene('', { settings: { formatMax: 7 } });
-    await expect(submit(1)).rejects.toMatchObject({ code: 'CONFLICT' });
-    expect(await submit(1, { daemon: false })).toHaveLength(1);
-  });
-
   test('only an agent with the feature gets a daemon, and one that hands it back causes a backoff', async () => {
     const { world, submit, pass, events } = await scene('');
     const old = foreignAgent(world, 'old', { handles: ['watch'], slots: 4 }, []);
@@ -756,15 +750,6 @@ describe('a higher version', () => {
     await pass(80_000);
     expect((await fleet.explain(id)).text).toMatch(/^starts again .*offline\)$/);
   });
-
-  test('leaves no record in format 8', async () => {
-    const { submit, pass, join, fleet } = await scene('a', { settings: { formatMax: 8 } });
-    const [{ id }] = await submit(1, { backoff: { firstMs: 600_000 } });
-    await join('new', { tasks: [second.handle(offline)] });
-    await fleet.drain('a');
-    await pass(5_000);
-    expect((await fleet.explain(id)).text).toMatch(/^starts again .*offline\)$/);
-  });
 });
 
 describe('progressTimeoutMs', () => {
@@ -878,13 +863,12 @@ describe('progressTimeoutMs', () => {
     expect(events('task.attemptFailed')).toEqual([]);
   });
 
-  test('is validated, and refused in format 8', async () => {
-    const { submit } = await scene('', { settings: { formatMax: 8 } });
+  test('is validated', async () => {
+    const { submit } = await scene('');
     await expect(submit(1, { daemon: { progressTimeoutMs: 0 } })).rejects.toMatchObject({
       code: 'INVALID',
       message: expect.stringContaining('daemon'),
     });
-    await expect(submit(1, { daemon })).rejects.toThrow('daemon.progressTimeoutMs needs ledger format 9');
   });
 });
 

@@ -101,11 +101,12 @@ test('counts: proposals approved, rejected and expired', async () => {
   await fleet.propose({
     type: 'policy',
     data: { decision: 'approve' },
-    voters: ['x', 'y', 'z'],
+    people: ['x', 'y', 'z'],
+    agents: true,
     quorum: 1,
     timeoutMs: 2_000,
   });
-  await fleet.openProposal({ type: 'policy', data: { decision: 'abstain' }, voters: ['x'] });
+  await fleet.openProposal({ type: 'policy', data: { decision: 'abstain' }, people: ['x'] });
   expect((await fleet.metrics()).consensus).toEqual({
     total: 5,
     open: 1,
@@ -166,7 +167,7 @@ test('all metrics add up after an election, tasks, a vote and a fail-over', asyn
   const given = await fleet.submitMany(
     Array.from({ length: 50 }, (_, payload) => ({ type: 'echo', payload })),
   );
-  const approved = await fleet.submit({ type: 'echo', payload: 'agreed', approval: { quorum: 0.1 } });
+  const approved = await fleet.submit({ type: 'echo', payload: 'agreed', approval: {} });
   hostOf('ada').crash();
   const results = await Promise.all(given.map((task) => task.result()));
   expect(results).toEqual(given.map((_, i) => i));

@@ -142,14 +142,13 @@ describe('deleteMany', () => {
     expect(await typesIn(fleet)).toEqual([]);
   });
 
-  test('refuses an empty selection, an open status, and a format below 4', async () => {
-    const { fleet, outcome } = await stage(handlers, { settings: { formatMax: 3 } });
+  test('refuses an empty selection and an open status', async () => {
+    const { fleet, outcome } = await stage(handlers);
     await outcome('plain');
     await expect(fleet.deleteMany({})).rejects.toMatchObject({ fields: [{ field: 'all' }] });
     await expect(fleet.deleteMany({ status: 'pending' })).rejects.toMatchObject({
       fields: [{ field: 'status' }],
     });
-    await expect(fleet.deleteMany({ all: true })).rejects.toThrow('needs ledger format 4');
     expect(await typesIn(fleet)).toEqual(['plain']);
   });
 

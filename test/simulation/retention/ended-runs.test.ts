@@ -52,19 +52,6 @@ describe('keepMs', () => {
     await pass(MINUTE);
     expect((await fleet.tasks()).tasks).toMatchObject([{ id: failed.id, status: 'pending' }]);
   });
-
-  test('is refused below ledger format 4, wherever the task is described', async () => {
-    const { fleet } = await stage(handlers, { settings: { formatMax: 3 } });
-    const refusal = { code: 'CONFLICT', message: expect.stringContaining('keepMs needs ledger format 4') };
-    const task = { type: 'plain', keepMs: HOUR };
-    await expect(fleet.submit(task)).rejects.toMatchObject(refusal);
-    await expect(fleet.schedule('s', { everyMs: HOUR, task })).rejects.toMatchObject(refusal);
-    await expect(
-      fleet.named('flow', 'a').send(1, { orStart: 1, startOptions: { keepMs: HOUR } }),
-    ).rejects.toMatchObject(refusal);
-    const parent = await fleet.submit({ type: 'parent', payload: { keepMs: HOUR }, maxRetries: 0 });
-    await expect(parent.result()).rejects.toThrow('keepMs needs ledger format 4');
-  });
 });
 
 test('after 29 days, a run has its steps and result, and is found by id, name, type and time', async () => {
@@ -150,14 +137,13 @@ describe('delete', () => {
     },
   );
 
-  test('is refused for an open task, and below ledger format 4', async () => {
-    const { fleet, outcome } = await stage(handlers, { settings: { formatMax: 3 } });
+  test('is refused for an open task', async () => {
+    const { fleet } = await stage(handlers);
     const open = await fleet.submit({ type: 'unhandled' });
     await expect(fleet.delete(open.id)).rejects.toMatchObject({
       code: 'CONFLICT',
       message: expect.stringContaining('cancel it first'),
     });
-    await expect(fleet.delete((await outcome('plain')).id)).rejects.toThrow('needs ledger format 4');
-    expect((await fleet.tasks()).total).toBe(2);
+    expect((await fleet.tasks()).total).toBe(1);
   });
 });

@@ -32,38 +32,35 @@ async function fleetWith(settings: Partial<Settings> = {}) {
   return { stage, submit, completed, peak };
 }
 
-describe.each([
-  { formatMax: 3, isKept: true },
-  { formatMax: 2, isKept: false },
-])('in format $formatMax', ({ formatMax, isKept }) => {
+describe('under pressure', () => {
   test.each([
     ['ping', { endedTasksMax: 5 }],
     ['crawl', {}],
-  ])(`a failed task is kept through many results of %s: ${isKept}`, async (type, settings) => {
-    const { stage, submit, completed } = await fleetWith({ formatMax, ...settings });
+  ])('a failed task is kept through many results of %s', async (type, settings) => {
+    const { stage, submit, completed } = await fleetWith(settings);
     const [failed] = await submit('invoice', 1, { maxRetries: 0 });
     await stage.ask(failed!.outcome());
     await submit(type, 70);
     await completed(70);
     await stage.run(100);
     expect(stage.ledger.counts.tasksDropped).toBeGreaterThan(0);
-    expect(await stage.refusalOf(stage.client.retry(failed!.id))).toBe(isKept ? 'no refusal' : 'NOT_FOUND');
+    expect(await stage.refusalOf(stage.client.retry(failed!.id))).toBe('no refusal');
     stage.over();
   });
 
-  test(`recent results may use free room: ${isKept}`, async () => {
-    const { stage, submit, completed } = await fleetWith({ formatMax });
+  test('recent results may use free room', async () => {
+    const { stage, submit, completed } = await fleetWith({});
     await submit('crawl', 40);
     await completed(40);
     await stage.run(50_000);
-    expect(stage.ledger.tasks.size === 40).toBe(isKept);
+    expect(stage.ledger.tasks.size).toBe(40);
     await stage.run(15_000);
     expect(stage.ledger.tasks.size).toBeLessThanOrEqual(21);
     stage.over();
   });
 
   test('a dropped task is distinguished from an unknown one', async () => {
-    const { stage, submit, completed } = await fleetWith({ formatMax, endedTasksMax: 5 });
+    const { stage, submit, completed } = await fleetWith({ endedTasksMax: 5 });
     const [first] = await submit('ping', 20);
     await completed(20);
     await stage.run(100);

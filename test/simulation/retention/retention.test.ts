@@ -52,8 +52,8 @@ class Bookkeeper {
   }
 }
 
-test.each([2, 3])('retention stays bounded over many short tasks and kills, format %i', async (formatMax) => {
-  const stage = new Stage(defaultCharts, formatMax - 1, { settings: { ...settings, formatMax } });
+test.each([1, 2])('retention stays bounded over many short tasks and kills, seed %i', async (seed) => {
+  const stage = new Stage(defaultCharts, seed, { settings });
   const { world, fleet, client } = stage;
   const books = new Bookkeeper();
   world.ledger(fleet.name).stream.consume(1, { hear: ({ data }) => books.read(data), gone: () => undefined });

@@ -76,14 +76,6 @@ describe('setting a schedule', () => {
     expect([...events('schedule.set'), ...events('clock.read'), ...events('work.paused')]).toEqual([]);
   });
 
-  test('a fleet in format 2 refuses, with the advice', async () => {
-    const { fleet } = await start(['ada'], { formatMax: 2 });
-    await expect(fleet.schedule('s', minutely)).rejects.toMatchObject({
-      code: 'CONFLICT',
-      message: expect.stringMatching(/needs ledger format 3.*formatMax/),
-    });
-  });
-
   test('a fleet has at most 1,000 schedules', async () => {
     const { fleet, settled } = await start();
     await settled(

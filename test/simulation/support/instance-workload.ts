@@ -9,13 +9,12 @@ import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { SeededRandom } from '../../../src/simulation/index.ts';
 import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
 import type { Workload, WorkloadOptions } from './workload.ts';
-import { formatFor } from '../../../src/domain/base/format-table.ts';
 
 const ROUNDS = 3;
 const PER_ROUND = 2;
 const options = { maxRetries: 12, backoff: { firstMs: 100, maxMs: 2_000 } };
 const expectedCodes = /^(NO_LEADER|TIMEOUT|NO_NATS|LIMIT_REACHED|CONFLICT|ALREADY_ENDED|NOT_FOUND)$/;
-const expectedFailure = /needs ledger format|on purpose|agent agent-\d+ /;
+const expectedFailure = /on purpose|agent agent-\d+ /;
 
 const listener = defineMachine(
   'listener',
@@ -81,7 +80,7 @@ export function keepMessaging(client: Fleet, work: WorkloadOptions): Workload {
 
   const listen = async (mark: string, draw: SeededRandom): Promise<void> => {
     await pause(draw.below(4_000));
-    const crashes = checker.state.format >= formatFor.messageBacklogs && draw.next() < 0.4;
+    const crashes = draw.next() < 0.4;
     const task = await client.submit({
       type: 'listener',
       name: mark,
@@ -126,24 +125,21 @@ export function keepMessaging(client: Fleet, work: WorkloadOptions): Workload {
 
 /** Returns a function that counts the messages of completed talkers that are neither stored nor dropped yet. */
 function watchMessages({ fleet, checker }: WorkloadOptions): () => number {
-  /** By talker, the number of its next message. Below format 4 a drop has no event, so talkers of that time may have gaps. */
-  const talkers = new Map<string, { next: number; mayHaveGaps: boolean; isDone: boolean }>();
-  let format = 0;
+  /** By talker, the number of its next message. */
+  const talkers = new Map<string, { next: number; isDone: boolean }>();
   const passed = (id: string | undefined, type: string | null): void => {
     const each = talkers.get(id ?? '');
     if (each === undefined) return;
     const number = Number(type?.slice(1));
-    if (number < each.next || (number > each.next && !each.mayHaveGaps))
+    if (number !== each.next)
       checker.note(`message ${number} of talker ${id ?? ''} comes in the place of message ${each.next}`);
     each.next = number + 1;
   };
   const hear = ({ data }: { data: Uint8Array }): void => {
     for (const event of decodeEntry(data)?.events ?? []) {
-      if (event.type === 'format.raised') ({ format } = event);
-      else if (event.type === 'task.submitted' && event.task.type === 'talker')
+      if (event.type === 'task.submitted' && event.task.type === 'talker')
         talkers.set(event.task.id, {
           next: 0,
-          mayHaveGaps: format < formatFor.messageBacklogs,
           isDone: false,
         });
       else if (event.type === 'task.messaged') passed(event.from, event.messageType);
@@ -154,7 +150,7 @@ function watchMessages({ fleet, checker }: WorkloadOptions): () => number {
   fleet.world.ledger(fleet.name).stream.consume(1, { hear, gone: () => undefined });
   return () =>
     [...talkers.values()].reduce(
-      (sum, { next, mayHaveGaps, isDone }) => sum + (isDone && !mayHaveGaps ? ROUNDS * PER_ROUND - next : 0),
+      (sum, { next, isDone }) => sum + (isDone ? ROUNDS * PER_ROUND - next : 0),
       0,
     );
 }

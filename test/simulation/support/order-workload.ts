@@ -1,5 +1,4 @@
 /** Repeats names and keys under faults, in a fleet that archives everything at once. */
-import { formatFor } from '../../../src/domain/base/format-table.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import { repeatOrder } from '../../archive/support/repeated-orders.ts';
 import type { Workload, WorkloadOptions } from './workload.ts';
@@ -15,7 +14,6 @@ export function keepOrdering(client: Fleet, options: WorkloadOptions): Workload 
   const next = (): void => {
     if (world.now >= untilMs) return;
     world.after(6 * random.within(askMs), next);
-    if (checker.state.format < formatFor.callKeys) return;
     const name = `order-${(orders += 1)}`;
     workload.pending += 1;
     const run = repeatOrder(name, { fleet: client, random: random.fork(name), pause, note });

@@ -15,8 +15,8 @@ const names = ['a', 'b', 'c'];
 const PAUSE_MS = { min: 500, max: 5_000 };
 /** Steps of the broker's clock: some make a cron tick due, and some go back by more than a day. */
 const SKEWS_MS = [0, 45_000, -45_000, 3_600_000, -200_000_000];
-/** `CONFLICT`: the fleet is still in format 2. `NOT_FOUND`: the schedule is not set, or not paused. */
-const expected = new Set(['NO_LEADER', 'TIMEOUT', 'NO_NATS', 'LIMIT_REACHED', 'CONFLICT', 'NOT_FOUND']);
+/** `NOT_FOUND`: the schedule is not set, or not paused. */
+const expected = new Set(['NO_LEADER', 'TIMEOUT', 'NO_NATS', 'LIMIT_REACHED', 'NOT_FOUND']);
 
 export function keepScheduling(
   client: Fleet,

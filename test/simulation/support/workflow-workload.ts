@@ -59,16 +59,8 @@ interface Seen {
 
 /** Enough for the failures that steps throw on purpose, and for most losses. */
 const retries = { maxRetries: 12, backoff: { firstMs: 100, maxMs: 2_000 } };
-/** `CONFLICT`: the fleet is still in format 2. The last two: the workflow has ended, and may have been dropped. */
-const expected = new Set([
-  'NO_LEADER',
-  'TIMEOUT',
-  'NO_NATS',
-  'LIMIT_REACHED',
-  'CONFLICT',
-  'ALREADY_ENDED',
-  'NOT_FOUND',
-]);
+/** The last two: the workflow has ended, and may have been dropped. */
+const expected = new Set(['NO_LEADER', 'TIMEOUT', 'NO_NATS', 'LIMIT_REACHED', 'ALREADY_ENDED', 'NOT_FOUND']);
 const expectedFailure = /needs ledger format|on purpose|agent agent-\d+ /;
 
 export class Workflows {

@@ -140,9 +140,8 @@ export function keepAsking(client: Fleet, clientId: string, options: WorkloadOpt
     } else if (dice < 0.83)
       follow('submit and cancel', submitAndCancel(client, checker, nextTask(mark), mark));
     else if (dice < 0.89) follow('propose', propose(client, checker, {}));
-    else if (dice < 0.92) follow('propose to others', propose(client, checker, { voters: others }));
     else if (dice < 0.95)
-      follow('propose to people', propose(client, checker, { people: others, agents: dice < 0.94 }));
+      follow('propose to people', propose(client, checker, { people: others, agents: dice < 0.93 }));
     else if (dice < 0.98) follow('elect', elect(client, fleet));
     else {
       const hosts = [...fleet.nodes.keys()];
@@ -203,16 +202,16 @@ async function submit(
 
 const others = ['eve', 'joe'];
 
-/** Each of these outside voters casts its ballot twice, and must get a reply both times. */
+/** Each of these people casts its ballot twice, and must get a reply both times. */
 async function propose(
   client: Fleet,
   checker: InvariantChecker,
-  asked: Pick<ProposalInput, 'voters' | 'people' | 'agents'>,
+  asked: Pick<ProposalInput, 'people' | 'agents'>,
 ): Promise<void> {
-  const { voters = [], people = [] } = asked;
+  const { people = [] } = asked;
   const quorum = people.length > 0 && asked.agents !== true ? {} : { quorum: 0.4 };
   const id = await client.openProposal({ type: 'policy', timeoutMs: 5_000, ...quorum, ...asked });
-  const names = [...voters.map((voter) => ({ voter })), ...people.map((person) => ({ person }))];
+  const names = people.map((person) => ({ person }));
   const ballots = [...names, ...names].map((name) =>
     client.vote({ proposal: id, ...name, decision: 'approve' }).catch((error: unknown) => {
       if ((error as { code?: string }).code !== 'PROPOSAL_CLOSED') throw error;

@@ -96,17 +96,6 @@ describe('a handler that blocks its event loop for 8 s', () => {
     expect(task.error?.message).toMatch(/was silent.*blocks the event loop.*worker thread/);
     expect(task.attempt).toBeLessThan(10);
   });
-
-  test('is rerun without limit in format 2, as in 0.2.0, and ends once the format is raised', async () => {
-    const stage = await fleetOf([1], 1, { settings: { formatMax: 2 } });
-    const id = await submit(stage, { does: 'block', blockMs: 8_000 });
-    await stage.run(60_000);
-    expect(stage.task(id).attempt).toBeGreaterThan(4);
-    expect(stage.task(id)).toMatchObject({ endedAt: null, interruptions: 0, falseDeaths: 0 });
-    Object.assign(stage.fleet.settings, { formatMax: 3 });
-    stage.fleet.revive('lead');
-    expect(await endOf(stage, id)).toMatchObject({ status: 'completed' });
-  });
 });
 
 describe('a handler that never returns within its time limit', () => {

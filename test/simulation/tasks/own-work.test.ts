@@ -54,12 +54,6 @@ test('the client of the leading agent goes through the broker, which enforces it
   expect(sent.mock.calls).toMatchObject([[request, expect.anything()]]);
 });
 
-test('a fleet that an earlier release may lead records the start after the delivery', async () => {
-  const { stage, entries } = await stageOf({ formatMax: 4 });
-  await stage.becomes(await stage.submit({}), 'completed');
-  expect(entries).toEqual([['submitted', 'assigned'], ['started'], ['completed']]);
-});
-
 test.each([{}, { runTimeoutMs: 500 }])(
   'a slow append neither starts nor times out a task with %j',
   async (options) => {

@@ -1,7 +1,5 @@
 /** What a web service submits: a repeated request, a group that is named by its users, and lists of any size. */
 import { expect, test } from 'vitest';
-import { groupsFor } from '../../../src/compat/older-groups.ts';
-import { contentTypes } from '../../../src/wire/encoding/codec.ts';
 import { SECOND, valueFleet } from '../support/value-fleet.ts';
 
 test('with `once`, a name gives its first task however that has ended', async () => {
@@ -49,20 +47,11 @@ test.each(['user:auth0|abc', 'tenant:Müller GmbH'])(
 
     const page = await fleet.tasks();
     expect(page.tasks[0].group).toBe(group);
-    const [older] = groupsFor({ 'Content-Type': contentTypes.columns }, page).tasks;
-    expect([older.group, older.payload]).toEqual([undefined, { group }]);
   },
 );
 
-test('such a group needs format 5, and none may look like a kind', async () => {
-  const { fleet } = await valueFleet({ settings: { formatMax: 4 } });
-  const group = 'tenant:a b';
-  for (const request of [
-    () => fleet.submit({ type: 'echo', group }),
-    () => fleet.pause(group),
-    () => fleet.limit(group, { running: 1 }),
-  ])
-    await expect(request()).rejects.toMatchObject({ code: 'CONFLICT' });
+test('no group may look like a kind', async () => {
+  const { fleet } = await valueFleet();
   for (const wrong of ['tenant:*', 'tenant:a:*', 'tenant: a', 'tenant:a\nb'])
     await expect(fleet.submit({ type: 'echo', group: wrong })).rejects.toMatchObject({ code: 'INVALID' });
 });
@@ -85,10 +74,8 @@ test.each([5, 15])(
   },
 );
 
-test('single submits that travel together upload nothing, and a fleet without a value stream refuses such a list', async () => {
+test('single submits that travel together upload nothing', async () => {
   const { fleet, state } = await valueFleet();
   await Promise.all(lengthy(8).map((task) => fleet.submit(task)));
   expect(state.valueStream).toBeNull();
-  const older = await valueFleet({ settings: { formatMax: 3 } });
-  await expect(older.fleet.submitMany(lengthy(8))).rejects.toMatchObject({ code: 'TOO_LARGE' });
 });

@@ -131,15 +131,6 @@ test('malformed tags are refused by their position', async () => {
   }
 });
 
-test('in format 4 no tag is dropped silently, and `tag` fails no task', async () => {
-  const { fleet, warnings } = await stage({ formatMax: 4 });
-  await expect(fleet.submit({ type: 'echo', tags: ['a'] })).rejects.toMatchObject({ code: 'CONFLICT' });
-  await (await fleet.submit({ type: 'plain', payload: ['a'], tags: [] })).result();
-  expect(warnings).toContainEqual(expect.stringContaining('tags need ledger format 5'));
-  const starter = await fleet.submit({ type: 'starter', maxRetries: 0 });
-  expect((await starter.outcome()).error?.message).toContain('tags needs ledger format 5');
-});
-
 test('a run without tags stores nothing for them', async () => {
   const { fleet, state, pass } = await valueFleet({
     tasks: { bare: (_, { receive }) => receive('go') },

@@ -116,16 +116,6 @@ describe('RetryLater', () => {
     expect(await pausesOf(fleet)).toEqual([]);
   });
 
-  test('in format 2 it waits, but uses a retry and pauses nothing', async () => {
-    const { fleet, pass } = await fleetWith(deferOnce(30_000, 'type:work'), { settings: { formatMax: 2 } });
-    const [kept, spent] = await fleet.submitMany([{ type: 'work' }, { type: 'work', maxRetries: 0 }]);
-    await pass(1_000);
-    expect(await pausesOf(fleet)).toEqual([]);
-    expect((await spent!.outcome()).error?.message).toMatch(/used a retry: RetryLater needs ledger format 3/);
-    await kept!.result();
-    expect(await waitsOf(fleet, kept!.id)).toEqual([about(30_000)]);
-  });
-
   test('accepts a computed time, and refuses one that is no number', () => {
     expect([-5, 1.6].map((afterMs) => new RetryLater({ afterMs }).afterMs)).toEqual([0, 2]);
     expect(() => new RetryLater({ afterMs: NaN })).toThrow(/afterMs must be a number/);

@@ -1,8 +1,5 @@
 /** `accept-loss` gives up exactly the records that stay unreadable, and nothing on an answer that proves nothing. */
 import { describe, expect, test } from 'vitest';
-import { scanned } from '../../../src/cli/commands/accept-loss.ts';
-import { ConclaveError } from '../../../src/domain/base/errors.ts';
-import { formatFor } from '../../../src/domain/base/format-table.ts';
 import { damagedFleet, flaws, kinds } from '../support/damaged-fleet.ts';
 import { MINUTE, SECOND, textOf } from '../support/value-fleet.ts';
 
@@ -88,22 +85,13 @@ describe('nothing is given up', () => {
     expect(await acceptLoss()).toMatchObject({ lost: 0 });
   });
 
-  test('for a client that has stopped asking, or that asks as release 0.4.0 does', async () => {
+  test('for a client that has stopped asking, or that asks for no scan', async () => {
     const { waiting, damage, ask, pass, events } = await lossFleet();
     damage(await waiting('a core', 'hurt'), 'a core', 'does not match its digest');
     expect(await ask('api.remove', { lostValues: true, scan: 'abandoned' })).toHaveProperty('scanning');
     expect(await ask('api.remove', { lostValues: true })).toEqual({ lost: 0 });
     await pass(MINUTE);
     expect(events('values.givenUp')).toEqual([]);
-  });
-
-  test('below the format that can record it', async () => {
-    const { waiting, damage, acceptLoss } = await lossFleet({
-      settings: { formatMax: formatFor.valueStream },
-    });
-    damage(await waiting('a core', 'hurt'), 'a core', 'does not match its digest');
-    expect(await acceptLoss({ dryRun: true })).toMatchObject({ lost: 1 });
-    expect(await acceptLoss()).toMatchObject(refusal('needs ledger format'));
   });
 
   test.each(['missing', 'shorter'])(
@@ -124,22 +112,5 @@ describe('nothing is given up', () => {
     const backup = shelf.remove();
     world.after(300, () => shelf.restore(backup));
     expect(await acceptLoss()).toMatchObject(refusal('differently each time'));
-  });
-});
-
-describe('with a leader of release 0.4.0, the command', () => {
-  const older = (taken: object[]) => async (body: object) => {
-    if (Object.keys(body).length > 1) throw new ConclaveError('INVALID', 'scan is not a known field');
-    return { lost: taken.push(body) };
-  };
-
-  test('accepts a missing or shorter stream', async () => {
-    expect(await scanned(older([]), false)).toEqual({ lost: 1 });
-  });
-
-  test('never turns a dry run into a loss', async () => {
-    const taken: object[] = [];
-    await expect(scanned(older(taken), true)).rejects.toThrow('nothing was given up');
-    expect(taken).toEqual([]);
   });
 });

@@ -1,7 +1,6 @@
 /** A change of a state that is a large value costs what it changes, and nobody can tell. Here, a state of 8 KB is large. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { assign, createMachine } from 'xstate';
-import { formatFor } from '../../../src/domain/base/format-table.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import { valueBytes } from '../../../src/domain/base/value-bytes.ts';
 import { editedStateOf } from '../../../src/domain/cold/merged-edits.ts';
@@ -130,12 +129,6 @@ describe('a small change of a large state', () => {
     expect(records()).not.toEqual(first);
     await expectLines();
     expect(await written(() => say('after'))).toBeLessThan(4_000);
-    await expectLines();
-  });
-
-  test('is uploaded whole in an earlier format', async () => {
-    const { say, written, expectLines } = await roomFleet({ formatMax: formatFor.largeEdits - 1 });
-    expect(await written(() => say('hello'))).toBeGreaterThan(100_000);
     await expectLines();
   });
 });

@@ -174,7 +174,6 @@ describe('limits', () => {
       { valueBytesMax: undefined },
       'the limit is 8000',
     ],
-    ['below format 4 the refusal names the format', { formatMax: 3 }, 'ledger format 4'],
     ['a value has at most a fifth of the stream', { valueStreamBytesMax: 400_000 }, 'the limit is 80000'],
   ])('%s', async (_, settings, text) => {
     const { fleet } = await valueFleet({ settings });
@@ -249,15 +248,13 @@ describe('the protocol', () => {
     expect(await ask('agent.report.bo', { ...whole, attempt }, upload)).toMatchObject({ code: 'CONFLICT' });
   });
 
-  test('a client that cannot read a large result gets an error, never null', async () => {
+  test('a plain client is told that a task with a large result has completed, and gets a preview', async () => {
     const { ask, fleet } = await valueFleet();
     const { id } = await fleet.submit({ type: 'make', payload: 20_000, delayMs: SECOND });
-    const failure = { outcomes: [{ status: 'failed', error: { code: 'TOO_LARGE' } }] };
-    expect(await ask('api.outcomes', { ids: [id], waitMs: 3_000 })).toMatchObject(failure);
-    expect(await ask('api.outcomes', { ids: [id] })).toMatchObject(failure);
-    expect(await ask('api.outcomes', { ids: [id] }, read)).toMatchObject({
-      outcomes: [{ status: 'completed', result: null, resultPreview: { hash: expect.any(String) } }],
-    });
+    const outcomes = [{ status: 'completed', result: null, resultPreview: { hash: expect.any(String) } }];
+    // The first waits for the outcome, and the others find it.
+    for (const wait of [{ waitMs: 3_000 }, { waitMs: 3_000 }, {}])
+      expect(await ask('api.outcomes', { ids: [id], ...wait })).toMatchObject({ outcomes });
   });
 
   test('an agent that has not announced the feature gets no large payload', async () => {

@@ -288,7 +288,7 @@ describe('a large message', () => {
     expect(await fleet.task(task.id)).toMatchObject({ status: 'pending', attempt: 1 });
   });
 
-  test('is read only by task and hash on the subject of workflows, and an older client gets an error', async () => {
+  test('is read only by task and hash on the subject of workflows, and a plain read gets its preview', async () => {
     const { fleet, ask } = await valueFleet({ settings });
     const [task, other] = [await fleet.submit({ type: 'nobody' }), await fleet.submit({ type: 'nobody' })];
     await task.send(big);
@@ -303,7 +303,9 @@ describe('a large message', () => {
     );
     expect(JSON.stringify(await read('api.workflow', other.id))).toContain('CONFLICT');
     expect(JSON.stringify(await read('api.task', task.id))).toContain('INVALID');
-    expect(JSON.stringify(await ask('api.workflow', { id: task.id, message: 1 }))).toContain('TOO_LARGE');
+    expect(await ask('api.workflow', { id: task.id, message: 1 })).toMatchObject({
+      messages: [{ preview: { hash: hashOf(big) } }],
+    });
   });
 });
 

@@ -153,15 +153,6 @@ describe('in a full stream', () => {
     await second.result();
     expect(await first.status()).toBe('scheduled');
   });
-
-  test('below its format, the fleet keeps the attempt in its slot', async () => {
-    const { fleet, pass, enlarge, events } = await fullFleet({ settings: { formatMax: 4 } });
-    const task = await fleet.submit({ type: 'plain' });
-    await pass(10 * SECOND);
-    expect([await task.status(), events('task.attemptFailed')]).toEqual(['running', []]);
-    enlarge();
-    expect(await task.result()).toBe(large);
-  });
 });
 
 describe('while a task waits for the stream', () => {

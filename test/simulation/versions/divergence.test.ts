@@ -181,11 +181,6 @@ describe('a diverged task', () => {
     expect(effects).toHaveLength(50);
   });
 
-  test('fails below format 6', async () => {
-    const { view } = await diverged({ settings: { formatMax: 5 } });
-    expect(await view()).toMatchObject({ status: 'failed', error: { code: 'CONFLICT' } });
-  });
-
   test('goes cold, and comes back for an offer', async () => {
     const { fleet, deploy, good, pass, task, events, killLeader } = await diverged({
       settings: { warmBytes: 1 },
@@ -426,11 +421,6 @@ describe('an agent in another language', () => {
     await answer(report);
     await pass(10 * SECOND);
     expect((await answer({ kind: 'failed', error, isFinal: false })).status).toBe(status);
-  });
-
-  test('fails the task with that report below format 6', async () => {
-    const { answer } = await foreign({ formatMax: 5 });
-    expect(await answer(report)).toMatchObject({ status: 'failed', error: { message: 'unknown record' } });
   });
 });
 

@@ -54,8 +54,7 @@ test.each([
 });
 
 describe.each([
-  ['in the latest format', {}],
-  ['in format 5', { formatMax: 5 }],
+  ['with tasks in memory', {}],
   ['with cold tasks', { coldAfterMs: 1, warmBytes: 1 }],
 ])('%s', (_, settings) => {
   test('a begun workflow stays on its handler through newer senders, a crash and an election', async () => {
@@ -200,13 +199,12 @@ test('agents list their handlers, and an assignment records both versions', asyn
 });
 
 test.each([
-  ['a new task needs the highest', 1, 1, 6, 3],
-  ['a begun task stays on the first', 1, 2, 6, undefined],
-  ['a begun task needs only the lowest', 2, 2, 6, 2],
-  ['an older leader is asked only for the lowest', 2, 1, 5, 2],
-])('assigned before the leader has heard of the handlers, %s', (_, version, attempt, format, needed) => {
+  ['a new task needs the highest', 1, 1, 3],
+  ['a begun task stays on the first', 1, 2, undefined],
+  ['a begun task needs only the lowest', 2, 2, 2],
+])('assigned before the leader has heard of the handlers, %s', (_, version, attempt, needed) => {
   const versions = [{ type: 'work', version, higher: [3] }];
-  expect(unrecordedVersion(versions, { type: 'work', attempt }, format)).toBe(needed);
+  expect(unrecordedVersion(versions, { type: 'work', attempt })).toBe(needed);
 });
 
 test('a list that leaves the choice open is refused', () => {

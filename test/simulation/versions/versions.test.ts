@@ -1,6 +1,5 @@
 /** Placement by the version of a task type, `startVersion`, and rollbacks. */
 import { describe, expect, test } from 'vitest';
-import { formatFor } from '../../../src/domain/base/format-table.ts';
 import { defineTask, DoNotRetry, type AssignedTask } from '../../../src/index.ts';
 import { simulateFleet } from '../../../src/simulation/index.ts';
 import { silentLog } from '../../../src/runtime/messaging/log.ts';
@@ -197,19 +196,6 @@ describe('startVersion', () => {
     expect(events('task.attemptReturned')).toMatchObject([{ needsVersion: 2 }]);
   });
 
-  test('is 1 for a task that was open at the upgrade', async () => {
-    const { fleet, deploy, pass, hostOf, joinFleet } = await deployedFleet({ formatMax: 3 });
-    await deploy('new', waiting(v2));
-    const task = await fleet.submit({ type: 'work' });
-    await pass(1_000);
-    hostOf('leader').crash();
-    await joinFleet({ id: 'leader' });
-    await pass(3_000);
-    await task.send('go');
-    expect(await task.result()).toEqual({ version: 2, startVersion: 1 });
-    expect((await fleet.status()).format?.current).toBe(formatFor.versions);
-  });
-
   test.each([
     ['after a saved step', true],
     ['before any save', false],
@@ -372,17 +358,4 @@ test('a task of version 1 stores nothing about versions', async () => {
   const events = entries.flatMap((entry) => entry.events).filter(({ type }) => type.startsWith('task.'));
   expect(JSON.stringify(events.filter(({ type }) => type !== 'task.completed'))).not.toMatch(/version/i);
   expect(await fleet.task(task.id)).not.toHaveProperty('version');
-});
-
-test('below format 4, a type with a version is refused with advice', async () => {
-  const { fleet, deploy } = await deployedFleet({ formatMax: 3 });
-  const refusal = { code: 'CONFLICT', message: expect.stringContaining('needs ledger format 4') as string };
-  const task = await fleet.submit(v1);
-  await expect(fleet.submit(v2)).rejects.toMatchObject(refusal);
-  await expect(fleet.handle(task.id, v2).send(1)).rejects.toMatchObject(refusal);
-  await expect(fleet.schedule('s', { everyMs: 60_000, task: v2.task(1) })).rejects.toMatchObject(refusal);
-  await deploy('boss', { boss: (_, { call }) => call('child', v2.task(null)) });
-  expect((await (await fleet.submit({ type: 'boss', maxRetries: 0 })).outcome()).error).toMatchObject(
-    refusal,
-  );
 });

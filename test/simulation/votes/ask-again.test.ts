@@ -139,14 +139,14 @@ test('a task keeps ten expired votes, which are deleted with it', async () => {
 test.each([3_000, 100_000])(
   'agents that joined later vote on the %i bytes of a cold task',
   async (length) => {
-    const definition = { approval: { quorum: 1, timeoutMs: 5 * SECOND } };
+    const definition = { approval: { timeoutMs: 5 * SECOND } };
     let isDown = true;
     const vote = ({ data }) =>
       isDown ? new Promise(() => {}) : data.payload.length === length ? 'approve' : 'reject';
     const site = await siteOf({
       definition,
       worker: { vote },
-      settings: { coldAfterMs: SECOND, warmBytes: 1 },
+      settings: { coldAfterMs: SECOND, warmBytes: 1, quorum: 1 },
     });
     const payload = 'x'.repeat(length);
     const { id } = await site.failed({ ...job, name: 'host', payload });
@@ -198,7 +198,7 @@ describe('the child of a workflow', () => {
     ['the type of its parent', ({ fleet }) => fleet.retryMany({ type: 'parent' }, { askAgain })],
     ['all tasks', ({ fleet }) => fleet.retryMany({ all: true }, { askAgain })],
   ])('is asked again in place by a retry of %s', async (_, retry) => {
-    const site = await siteOf({ settings: { coldAfterMs: SECOND, warmBytes: 1 } });
+    const site = await siteOf({ settings: { coldAfterMs: SECOND, warmBytes: 1, quorum: 1 } });
     const { id } = await site.failed(task);
     await site.pass(5 * SECOND);
     expect((await site.fleet.task(id)).retryAdvice).toMatchObject({
@@ -286,23 +286,6 @@ describe('in bulk', () => {
     await site.fleet.resume('type:wipe');
     await site.until(() => site.wiped.length === 2);
   });
-});
-
-test('a fleet below the format refuses the option, and stores the error as it did', async () => {
-  const site = await siteOf({ settings: { formatMax: 8 } });
-  const { id, error } = await site.failed();
-  expect(error.name).toBeUndefined();
-  for (const ask of [
-    () => site.fleet.retry(id, { askAgain }),
-    () => site.fleet.planRetry(id, { askAgain }),
-    () => site.fleet.retryMany({ all: true }, { askAgain }),
-    () => site.fleet.retryMany({ all: true }, { askAgain, dryRun: true }),
-  ])
-    await expect(ask()).rejects.toMatchObject({
-      code: 'CONFLICT',
-      message: expect.stringContaining('format 9'),
-    });
-  expect([site.statusOf({ id }), site.open()]).toEqual(['failed', []]);
 });
 
 test.each([

@@ -39,7 +39,7 @@ test('seats that are decided together share a request', async () => {
   expect([await site.approved(), site.sizes()]).toEqual([10, [10]]);
 });
 
-test('ballots without a seat go alone, as an older leader needs them', async () => {
+test('ballots without a seat go alone', async () => {
   const site = await siteOf({ proposal: { type: 'policy' } });
   site.answer('approve');
   await site.pass(1_000);

@@ -226,7 +226,6 @@ describe('seats', () => {
     for (const wrong of [
       { quorum: 1 },
       { weighting: 'equal' },
-      { voters: ['olga'] },
       { agents: false },
       { needs: 4 },
       { needs: 0 },
@@ -363,18 +362,6 @@ describe('wherever a proposal works', () => {
       status: 'approved',
       panel: { needs: 2, distinct: true },
     });
-  });
-
-  test.each(Object.keys(paths))('%s opens no vote in format 7', async (path) => {
-    const site = await siteOf({ dns: yes, edr: yes }, { formatMax: 7 });
-    await expect(paths[path](site, approval)).rejects.toThrow('a panel needs ledger format 8');
-    expect((await site.fleet.proposals()).proposals).toEqual([]);
-  });
-
-  test.each(Object.keys(paths))('%s opens no distinct panel in format 8', async (path) => {
-    const site = await siteOf({ dns: yes, edr: yes }, { formatMax: 8 });
-    await expect(paths[path](site, { panel, distinct: true })).rejects.toThrow('needs ledger format 9');
-    expect((await site.fleet.proposals()).proposals).toEqual([]);
   });
 
   test('a schedule shows the option', async () => {

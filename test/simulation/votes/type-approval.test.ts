@@ -2,7 +2,6 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { defineTask, defineWorkflow, DoNotRetry } from '../../../src/index.ts';
-import { silentLog } from '../../../src/runtime/messaging/log.ts';
 import { fakeContext, fakeTask } from '../../../src/simulation/index.ts';
 import { failureSite } from '../../hooks/support/failure-site.ts';
 import { SECOND } from '../support/value-fleet.ts';
@@ -87,7 +86,7 @@ test.each([
   ['returns nothing', () => undefined, /must return an object/],
   ['returns false', () => false, /must return an object/],
   ['throws', () => Promise.reject(new Error('no directory')), /no directory/],
-  ['has a misspelt field', { peple: ['alice'] }, /peple/],
+  ['has a misspelt field', () => ({ peple: ['alice'] }), /peple/],
   ['finds no people', () => ({ people: undefined }), /approval.people/],
   ['finds no panel', () => ({ panel: undefined }), /approval.panel/],
   ['names nobody', { people: [] }, /people/],
@@ -149,7 +148,10 @@ test('a deployment asks no cold run that has steps, until `fresh` discards them'
       await sleep('pause', 20 * SECOND);
       throw new DoNotRetry('reached');
     });
-  const site = await siteOf({ tasks: [codeOf()], settings: { coldAfterMs: SECOND, warmBytes: 1 } });
+  const site = await siteOf({
+    tasks: [codeOf()],
+    settings: { coldAfterMs: SECOND, warmBytes: 1, quorum: 1 },
+  });
   const payload = 'x'.repeat(3_000);
   const task = await site.fleet.submit({ ...job, payload });
   await site.until(() => site.state.tasks.get(task.id)?.cold !== undefined);
@@ -185,9 +187,9 @@ test('a deployment that removes the option releases no waiting task', async () =
 test.each([1_000, 100_000])('agents vote on the whole payload of %i bytes', async (length) => {
   const vote = ({ data }) => (data.payload.length === length ? 'approve' : 'reject');
   const site = await siteOf({
-    definition: { approval: { quorum: 1 } },
+    definition: { approval: {} },
     worker: { vote },
-    settings: { coldAfterMs: SECOND, warmBytes: 1 },
+    settings: { coldAfterMs: SECOND, warmBytes: 1, quorum: 1 },
   });
   await (await site.fleet.submit({ ...job, payload: 'x'.repeat(length), delayMs: 10 * SECOND })).result();
   expect(site.events('proposal.decided')).toMatchObject([{ outcome: 'approved' }]);
@@ -201,14 +203,6 @@ test('tasks beyond proposalsOpenMax wait for their turn without using a retry', 
   expect(site.wiped).toEqual([1]);
   await site.decide('approve');
   expect(site.wiped).toEqual([1, 2]);
-});
-
-test('a task waits while the fleet cannot reach the format', async () => {
-  const site = await siteOf({ settings: { formatMax: 7 } });
-  const task = await site.fleet.submit({ ...job, maxRetries: 0 });
-  await site.pass(5 * SECOND);
-  expect([site.statusOf(task), site.wiped]).toEqual(['scheduled', []]);
-  expect(site.events('task.attemptFailed')[0].error.message).toMatch(/format 8/);
 });
 
 test.each([
@@ -252,17 +246,4 @@ test('a unit test runs the handler without a vote', async () => {
       .handle(() => 1)
       .handler(fakeTask(), fakeContext()),
   ).toBe(1);
-});
-
-test('`defaults.approval` works as it did, and its handler warns once', async () => {
-  const warnings = [];
-  const log = { ...silentLog, warn: (_, text) => warnings.push(text) };
-  const site = await siteOf({ definition: { defaults: { approval } }, worker: { log } });
-  await (await site.fleet.submit(job)).result();
-  await site.fleet.submit(site.wipe, 'typed');
-  await site.decide('approve');
-  expect([site.wiped, warnings]).toEqual([
-    ['disk', 'typed'],
-    [expect.stringMatching(/move approval out of defaults/)],
-  ]);
 });

@@ -66,51 +66,48 @@ test("V1: the defaults are half of the electorate and 30 s, unless the proposal 
   expect(await shown(strict, { quorum: 0.2 })).toEqual({ quorum: 0.2, timeoutMs: 5_000 });
 });
 
-test('V2: an agent that joins after the opening has no vote; outside voters weigh 1', async () => {
+test('V2: an agent that joins after the opening has no vote', async () => {
   const { fleet, joinFleet } = await fleetOf({ ada: { ...silent, priority: 7 } });
   const id = await fleet.openProposal({
     type: 'policy',
     weighting: 'priority',
-    voters: ['carol'],
     quorum: 1,
   });
   await joinFleet({ id: 'late', vote: () => 'approve' });
   const late = fleet.vote({ proposal: id, voter: 'late', decision: 'approve' });
   await expect(late).rejects.toMatchObject({ code: 'NOT_A_VOTER' });
   const { electorate } = await fleet.proposal(id);
-  expect(electorate).toEqual([
-    { id: 'ada', weight: 7 },
-    { id: 'carol', weight: 1 },
-  ]);
+  expect(electorate).toEqual([{ id: 'ada', weight: 7 }]);
 });
 
 test('V3: each voter has one ballot, with a reason; late, duplicate and ineligible ballots get specific errors', async () => {
   const { fleet } = await fleetOf({ ada: voting('reject') });
-  const proposal = await fleet.openProposal({ type: 'policy', quorum: 1, voters: ['carol', 'dave'] });
-  const vote = (voter: string, decision: Decision, reason?: string): Promise<void> =>
-    fleet.vote({ proposal, voter, decision, ...(reason === undefined ? {} : { reason }) });
+  const proposal = await fleet.openProposal({ type: 'policy', people: ['carol', 'dave'] });
+  const vote = (person: string, decision: Decision, reason?: string): Promise<void> =>
+    fleet.vote({ proposal, person, decision, ...(reason === undefined ? {} : { reason }) });
   await vote('carol', 'approve', 'seen it');
   await vote('carol', 'approve');
   await expect(vote('carol', 'reject')).rejects.toMatchObject({ code: 'ALREADY_VOTED' });
   await expect(vote('mallory', 'approve')).rejects.toMatchObject({ code: 'NOT_A_VOTER' });
-  const unknown = fleet.vote({ proposal: 'none', voter: 'carol', decision: 'approve' });
+  const unknown = fleet.vote({ proposal: 'none', person: 'carol', decision: 'approve' });
   await expect(unknown).rejects.toMatchObject({ code: 'NOT_FOUND' });
-  await vote('dave', 'abstain');
+  await vote('dave', 'reject');
   const { proposal: view } = await fleet.decision(proposal);
-  expect(view.ballots).toContainEqual(
+  expect(view.people?.ballots).toContainEqual(
     expect.objectContaining({ voter: 'carol', decision: 'approve', reason: 'seen it' }),
   );
-  expect(view.ballots).toHaveLength(3);
+  expect(view.people?.ballots).toHaveLength(2);
   // After the end: the same again is answered as before, and nothing else is taken.
-  await vote('dave', 'abstain');
+  await vote('dave', 'reject');
   await expect(vote('dave', 'approve')).rejects.toMatchObject({ code: 'ALREADY_VOTED' });
 });
 
 test('V3: a ballot that comes after the decision is refused', async () => {
   const { fleet } = await fleetOf({ ada: voting('approve'), bob: voting('approve') });
-  const proposal = await fleet.openProposal({ type: 'policy', voters: ['carol'] });
+  const proposal = await fleet.openProposal({ type: 'policy', people: ['carol', 'dave'], approvals: 1 });
+  await fleet.vote({ proposal, person: 'dave', decision: 'approve' });
   expect((await fleet.decision(proposal)).status).toBe('approved');
-  const late = fleet.vote({ proposal, voter: 'carol', decision: 'reject' });
+  const late = fleet.vote({ proposal, person: 'carol', decision: 'reject' });
   await expect(late).rejects.toMatchObject({ code: 'PROPOSAL_CLOSED' });
 });
 
@@ -204,18 +201,17 @@ test("V5: each ballot has a timestamp, including a person's", async () => {
   const proposal = await fleet.openProposal({
     type: 'policy',
     quorum: 1,
-    voters: ['carol'],
-    people: ['dave', 'erin'],
+    people: ['carol', 'dave', 'erin'],
     agents: true,
     timeoutMs: 60_000,
   });
   await pass(2_000);
-  await fleet.vote({ proposal, voter: 'carol', decision: 'approve' });
+  await fleet.vote({ proposal, person: 'carol', decision: 'approve' });
   await pass(5_000);
   await fleet.vote({ proposal, person: 'dave', decision: 'approve' });
   // Said again, it was still cast then.
   await pass(5_000);
-  await fleet.vote({ proposal, voter: 'carol', decision: 'approve' });
+  await fleet.vote({ proposal, person: 'carol', decision: 'approve' });
   const { openedAt, ballots, people } = await fleet.proposal(proposal);
   const seconds = [...ballots, ...(people?.ballots ?? [])].map(({ voter, at }) => [
     voter,
@@ -234,18 +230,24 @@ test('V6: ballots cast before and after the death of the leader count under the 
   });
   const proposal = await fleet.openProposal({
     type: 'policy',
-    quorum: 0.75,
-    voters: ['x', 'y'],
+    quorum: 0.5,
+    people: ['x', 'y'],
+    agents: true,
     timeoutMs: 120_000,
   });
-  const vote = (voter: string): Promise<void> => fleet.vote({ proposal, voter, decision: 'approve' });
+  const vote = (person: string): Promise<void> => fleet.vote({ proposal, person, decision: 'approve' });
   await vote('x');
   const { term } = await fleet.election();
   hostOf('a').crash();
   // Resend to the new leader, as a client without a reply would.
   await vote('x');
   await vote('y');
-  expect(await fleet.decision(proposal)).toMatchObject({ approved: true, approve: 3, notVoted: 1 });
+  expect(await fleet.decision(proposal)).toMatchObject({
+    approved: true,
+    approve: 1,
+    notVoted: 1,
+    proposal: { people: { ballots: [{ voter: 'x' }, { voter: 'y' }] } },
+  });
   expect(await fleet.election()).toMatchObject({ leader: 'b', term: term + 1 });
 });
 
@@ -322,4 +324,22 @@ test('V7: a vote handler that throws an unprintable value abstains', async () =>
   const { fleet } = await fleetOf({ ada: voting('approve'), bob: { vote, log } });
   const { proposal } = await fleet.propose({ type: 'policy', quorum: 1 });
   expect(proposal.tally).toMatchObject({ abstain: { count: 1 }, approve: { count: 1 } });
+});
+
+test("outside voters are refused, and an approval takes its sender's setting of the quorum", async () => {
+  const simulation = await fleetOf({ ada: silent });
+  const voters = { voters: ['carol'] };
+  await expect(simulation.fleet.openProposal({ type: 'policy', ...voters })).rejects.toMatchObject({
+    code: 'INVALID',
+    fields: [{ field: 'voters' }],
+  });
+  const fleet = await simulation.connectFleet({ settings: { quorum: 0.9 } });
+  await expect(
+    fleet.submit({ type: 'work', approval: { timeoutMs: 1_000, ...voters } }),
+  ).rejects.toMatchObject({
+    code: 'INVALID',
+    fields: [{ field: 'approval.voters' }],
+  });
+  await fleet.submit({ type: 'work', approval: {} });
+  expect((await fleet.proposals()).proposals).toMatchObject([{ quorum: 0.9 }]);
 });

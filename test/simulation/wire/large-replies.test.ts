@@ -6,6 +6,9 @@ import { fittingProposal } from '../../../src/runtime/leader/requests/fitting.ts
 import { simulateFleet } from '../../../src/simulation/index.ts';
 import { contentTypes, decode, encode } from '../../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
+import { defaultCharts } from '../../../src/runtime/node.ts';
+import { Stage } from '../behaviours/stage.ts';
+import { openWithVoters } from '../support/outside-voters.ts';
 import { foreignAgent } from '../support/foreign-agent.ts';
 
 const many = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
@@ -40,15 +43,18 @@ test('a reply that fits in no format is refused with the reason', async () => {
 });
 
 test("a decision is delivered however long the voters' reasons are", async () => {
-  const simulation = simulateFleet({ seed: 1 });
-  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {}, vote: () => 'approve' });
+  const stage = new Stage(defaultCharts, 1);
+  const { client } = stage;
+  stage.join({ ada: { vote: () => 'approve' } });
+  await stage.stand({ ada: 'alive' });
   const voters = many(256, (i) => `v${i}`);
-  const id = await fleet.openProposal({ type: 'wipe', voters, quorum: 1, data: 'd'.repeat(255_000) });
-  expect(await fleet.proposal(id)).not.toHaveProperty('isShortened');
+  const id = await openWithVoters(stage, { voters, quorum: 1, data: 'd'.repeat(255_000) });
+  expect(await stage.ask(client.proposal(id))).not.toHaveProperty('isShortened');
   const reason = '語'.repeat(1_024);
-  for (const voter of voters) await fleet.vote({ proposal: id, voter, decision: 'approve', reason });
-  const [listed] = (await fleet.proposals()).proposals;
-  const { approve, proposal } = await fleet.decision(id);
+  for (const voter of voters)
+    await stage.ask(client.vote({ proposal: id, voter, decision: 'approve', reason }));
+  const [listed] = (await stage.ask(client.proposals())).proposals;
+  const { approve, proposal } = await stage.ask(client.decision(id));
   expect([approve, proposal.ballots.length, proposal.isShortened]).toEqual([257, 257, true]);
   expect(proposal.ballots.at(-1)?.reason).toBe(`${'語'.repeat(100)}…`);
   expect(listed).toEqual(proposal);
@@ -97,7 +103,7 @@ test('a task and a vote request that do not fit in one message are sent separate
   await simulation.pass(1_500);
   const task = { type: 'work', payload: halves(60_000) };
   agent.isSilent = true;
-  await fleet.submit({ ...task, approval: { quorum: 1 } });
+  await fleet.submit({ ...task, approval: {} });
   await fleet.submit(task);
   agent.isSilent = false;
   await simulation.pass(2_000);

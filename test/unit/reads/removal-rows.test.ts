@@ -15,7 +15,7 @@ import { paperLedger, stateAfter } from '../support/memory-ledger.ts';
 const kinds = ['task.cancelled', 'task.deleted', 'task.retried'];
 const named = (name) => ({ type: 'account', options: { name } });
 
-/** A fleet in the format of 0.5.0, in which each request has an entry of its own. */
+/** A fleet in which each request has an entry of its own. */
 function fleetOf() {
   const fleet = new Harness({ tasksMax: 100_000 });
   fleet.join('ada', { slots: 10 });

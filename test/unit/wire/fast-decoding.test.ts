@@ -63,7 +63,7 @@ test('an ordinary message passes the scan', () => {
   expect(isPlainMsgpack(encodeMsgpack(message), 3)).toBe(true);
 });
 
-test('a request of the SDK passes the scan, and loses its guard against release 0.1.0', () => {
+test('a request of the SDK passes the scan', () => {
   const data = messageOf('status', { terms: true }, 1_000);
   expect(isPlainMsgpack(data, 3)).toBe(true);
   expect(decode(data)).toStrictEqual({ terms: true });

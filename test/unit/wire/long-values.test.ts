@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { Packr } from 'msgpackr';
 import { describe, expect, test } from 'vitest';
-import { hasReservedKey, holdsReservedKey } from '../../../src/lib/reserved-keys.ts';
+import { hasReservedKey, reservedKeys } from '../../../src/lib/reserved-keys.ts';
 import { messageOf } from '../../../src/sdk/requests/request-body.ts';
 import { contentTypes, decode, decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
 import { JsonWriter } from '../../../src/wire/encoding/json-bytes.ts';
@@ -120,6 +120,11 @@ test('the bound of prose is close to its size, whatever looks like a number in i
   const json = Buffer.from(JSON.stringify({ text: 'commit 1e20 said "so"\n'.repeat(1_000) }));
   expect(forwardedBytesMax(json)).toBeLessThan(1.25 * json.length);
 });
+
+function holdsReservedKey(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return Object.entries(value).some(([key, each]) => reservedKeys.has(key) || holdsReservedKey(each));
+}
 
 test('a reserved key is found in long text exactly if the value holds one', () => {
   const decoys = { text: `${'x'.repeat(2_000)},"constructor":`, 'a"prototype': 1 };

@@ -40,7 +40,7 @@ describe('a task', () => {
       runTimeoutMs: 1,
       delayMs: 1,
       idempotencyKey: 'k',
-      approval: { type: 'ok', description: 'd', quorum: 1, timeoutMs: 5, people: ['bob'], agents: true },
+      approval: { type: 'ok', description: 'd', timeoutMs: 5, people: ['bob'], agents: true },
     };
     expect(problemsOf(validator, task)).toBe('ok');
   });
@@ -76,7 +76,7 @@ describe('a task', () => {
       delayMs: 1e12,
       idempotencyKey: '',
       requiredCapabilities: ['fine', 'not fine'],
-      approval: { quorum: 0, colour: 'red', people: ['x,y'] },
+      approval: { quorum: 1, colour: 'red', people: ['x,y'] },
     };
     expect(Object.keys(problemsOf(validator, bad)).sort()).toEqual([
       'approval.colour',
