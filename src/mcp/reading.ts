@@ -164,7 +164,8 @@ async function outcomeOf({ ask }: ToolContext, id: string, signal: AbortSignal):
     const isOver = signal.aborted || performance.now() >= deadline;
     const { outcomes, dropped } = await ask('outcomes', { ids: [id], ...(isOver ? {} : { waitMs: ASK_MS }) });
     const [outcome] = outcomes;
-    if (outcome === null) throw new ConclaveError('NOT_FOUND', missingTaskText(id, dropped?.includes(id)));
+    if (outcome === null)
+      throw new ConclaveError('NOT_FOUND', missingTaskText(id, dropped?.includes(id) === true));
     // The leader sends results to Conclave's own processes as JSON text, their stored form.
     if (outcome !== undefined)
       return 'result' in outcome ? { ...outcome, result: receivedValue(outcome.result) } : outcome;

@@ -6,7 +6,6 @@ const belowSdk = [
   'src/domain/',
   'actors/',
   'src/ports.ts',
-  'src/compat/',
   'src/migrations/',
   'src/wire/',
   'src/values/',
@@ -18,7 +17,6 @@ const belowRuntime = [
   'actors/',
   'src/ports.ts',
   'src/coroutine.ts',
-  'src/compat/',
   'src/migrations/',
   'src/wire/',
   'src/values/',
@@ -147,8 +145,6 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/ports.ts': ['src/domain/', 'actors/'],
   'src/coroutine.ts': ['src/ports.ts'],
   'src/snapshots/': ['src/ports.ts', 'src/coroutine.ts', 'node:crypto'],
-  // Beside the wire, not below it: a bridge may use the codec, and the codec may call a bridge.
-  'src/compat/': ['src/domain/', 'actors/', 'src/ports.ts', 'src/wire/', 'node:crypto'],
   // Beside the wire, not below it: a reader may use the codec, and the codec calls readers.
   'src/migrations/': ['src/domain/', 'src/wire/'],
   'src/wire/': [
@@ -156,7 +152,6 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'src/domain/',
     'actors/',
     'src/ports.ts',
-    'src/compat/',
     'npm:typebox',
     'npm:msgpackr',
     'npm:lossless-json',
@@ -165,7 +160,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'node:crypto',
     'node:zlib',
   ],
-  'src/values/': ['src/domain/', 'src/compat/', 'src/wire/', 'node:util', 'node:zlib'],
+  'src/values/': ['src/domain/', 'src/wire/', 'node:util', 'node:zlib'],
   'src/runtime/': belowRuntime,
   ...inOrder('src/runtime/', belowRuntime, [
     'election',
@@ -178,7 +173,6 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   ]),
   'src/runtime/reads/views/cron-calendar.ts': ['src/domain/', 'npm:croner'],
   'src/nats/': [
-    'src/compat/older-permissions.ts',
     'src/files/',
     'src/domain/',
     'src/ports.ts',

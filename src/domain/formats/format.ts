@@ -2,7 +2,7 @@
  * The fleet's ledger format, and how it is raised during a rolling upgrade.
  *
  * The format is part of the replicated state. Until it is raised, the leader writes only entries and snapshots that every
- * release of the current format reads without loss. So anything that changes replay is an addition in `formatTable`, and must
+ * release of the current format reads without loss. So anything that changes replay is an addition in `format-table.ts`, and must
  * compare `state.format` with `formatFor` of that addition. See docs/guides/upgrade.md.
  */
 import { namesAndRest } from '../../lib/name-list.ts';
@@ -55,9 +55,8 @@ export function obstacleTo(context: DecisionContext, format: number): string | n
 
 /** The highest format that the fleet is in, or could be raised to now. */
 export function reachableFormat(context: DecisionContext): number {
-  let format = supportedFormat(context.settings);
-  while (format > context.state.format && obstacleTo(context, format) !== null) format -= 1;
-  return Math.max(format, context.state.format);
+  const { format } = context.state;
+  return format < FORMAT_LATEST && obstacleTo(context, FORMAT_LATEST) === null ? FORMAT_LATEST : format;
 }
 
 /**

@@ -3,15 +3,7 @@ import type { TaskError } from '../base/task-error.ts';
 import { commandText } from '../base/work-problems.ts';
 
 /** The source continues by itself once such a cause is gone. */
-export type WaitCause =
-  | 'missing'
-  | 'forbidden'
-  | 'retention'
-  | 'unavailable'
-  | 'full'
-  | 'format'
-  | 'paused'
-  | 'version';
+export type WaitCause = 'missing' | 'forbidden' | 'retention' | 'unavailable' | 'full' | 'paused' | 'version';
 
 /** The causes for which a source's task fails, with the codes of its error. */
 export const stopCodes = {
@@ -67,7 +59,6 @@ export function sourceRemedy(
       'use a stream with `limits` retention, or the recipe for work queues in the guide "With your NATS streams"',
     unavailable: 'check the stream with `nats stream info`, and the connection to its servers',
     full: 'let the recipient or the open tasks catch up, and retry a recipient that has failed; the messages stay in the stream',
-    format: 'upgrade every electable agent, and raise any formatMax',
     paused: `end the pause with ${commandText(fleet, 'resume NAME')}`,
     version: `start an agent of that version, or run ${commandText(fleet, 'remove AGENT')} to let the lower one read now`,
     replaced: `if it is a complete copy of the former stream, run ${seek(next)}; if it is a new stream, run ${seek('first')}, which ${repeats}`,

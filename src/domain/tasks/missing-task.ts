@@ -8,9 +8,8 @@ export function wasDropped(state: FleetState, id: string): boolean {
   return parts !== null && parts.ordinal < state.tasksCreated && parts.at <= state.at;
 }
 
-/** The message of `NOT_FOUND`. `isDropped` is undefined if a 0.2.0 leader answered, which does not say. */
-export function missingTaskText(id: string, isDropped: boolean | undefined): string {
-  if (isDropped === undefined) return `no task ${id}: it was dropped, or never existed`;
+/** The message of `NOT_FOUND`. */
+export function missingTaskText(id: string, isDropped: boolean): string {
   if (!isDropped) return `no task ${id} in this fleet`;
   return `task ${id} has ended and was dropped: unless it was deleted, read outcomes sooner, or check the settings endedTasksMax, endedTasksBytesMax, endedTasksMs or failedTasksMax, or those for runs`;
 }

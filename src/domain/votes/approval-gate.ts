@@ -8,10 +8,8 @@ export interface ApprovalGate {
   isNeeded(begun: (name: string) => boolean): boolean;
   /** Ends the attempt with this error. */
   fail(error: unknown): void;
-  /** Ends the attempt with a request for the vote. Throws `INVALID`, or `RetryLater` if the fleet cannot store that yet. */
+  /** Ends the attempt with a request for the vote. Throws `INVALID`. */
   request(approval: unknown): void;
-  /** The agent's log. */
-  readonly log?: { warn(fields: { readonly type: string }, text: string): void };
 }
 
 /** The member of a handler's context that returns the gate. The same symbol in every copy of this package. */

@@ -6,7 +6,7 @@ export interface ProposalRequest
   readonly quorum: number | null;
   readonly timeoutMs: number | null;
   readonly weighting: Weighting;
-  /** Names of people or programs that may vote beside the members. */
+  /** Outside voters. No request names any, but a stored schedule or an expired vote that is asked again may. */
   readonly voters: readonly string[];
   /** People who must approve, or null. */
   readonly people: People | null;

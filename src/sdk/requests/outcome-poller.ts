@@ -54,7 +54,10 @@ export function pollOutcomes({ clock, wait, caller, onItems }: OutcomePollerOpti
         of.fail(
           id,
           errorOf(
-            namingFleet(problem('NOT_FOUND', missingTaskText(id, dropped?.includes(id))), caller.fleet),
+            namingFleet(
+              problem('NOT_FOUND', missingTaskText(id, dropped?.includes(id) === true)),
+              caller.fleet,
+            ),
           ),
         );
       else tell(outcome);

@@ -40,7 +40,6 @@ const quietMs: Readonly<Record<WaitCause, number>> = {
   missing: 0,
   forbidden: 0,
   retention: 0,
-  format: 0,
   unavailable: 10_000,
   full: 10_000,
   paused: Infinity,

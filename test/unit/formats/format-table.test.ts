@@ -1,8 +1,9 @@
-/** The table of formats is well formed, and the source asks it instead of naming a format by its number. */
+/** The source asks the tables of formats instead of naming a format by its number. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { FORMAT_BASE, formatFor, formatTable } from '../../../src/domain/base/format-table.ts';
+import { formatFor } from '../../../src/domain/base/format-table.ts';
+import { introducedIn } from '../../../src/migrations/old-formats.ts';
 import { root, textOf } from '../../support/docs.ts';
 
 const lines = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
@@ -12,22 +13,16 @@ const lines = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8'
       .split('\n')
       .map((text, i) => ({ place: `src/${name}:${i + 1}`, text })),
   )
-  .filter(({ text }) => /format/i.test(text) && !/^\s*(?:\/\/|\/?\*)/.test(text));
+  .filter(({ text }) => /format|introducedIn/i.test(text) && !/^\s*(?:\/\/|\/?\*)/.test(text));
 
-test('formats are numbered without a gap', () => {
-  expect(formatTable.map(({ format }) => format)).toEqual(formatTable.map((_, i) => i + 1));
-});
-
-test('no two additions have the same name', () => {
-  expect(formatTable.flatMap(({ adds }) => Object.keys(adds))).toEqual(Object.keys(formatFor));
-});
-
-test('the source asks for every addition that a fleet can lack', () => {
-  const asked = new Set(lines.flatMap(({ text }) => text.match(/(?<=\bformatFor\.)\w+/g) ?? []));
-  const unused = Object.entries(formatFor).filter(
-    ([name, format]) => format > FORMAT_BASE && !asked.has(name),
+test.each([
+  ['formatFor', formatFor],
+  ['introducedIn', introducedIn],
+])('the source asks for every row of %s', (table, rows) => {
+  const asked = new Set(
+    lines.flatMap(({ text }) => text.match(new RegExp(`(?<=\\b${table}\\.)\\w+`, 'g')) ?? []),
   );
-  expect(unused).toEqual([]);
+  expect(Object.keys(rows).filter((name) => !asked.has(name))).toEqual([]);
 });
 
 // The compiler cannot refuse these. `state.format` has to remain a number, because `conclave/testing` exposes the state.
