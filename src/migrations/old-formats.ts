@@ -14,8 +14,6 @@ export const FORMAT_3_SAVED_BYTES_MAX = 2_097_152;
 export const introducedIn = {
   /** Saved values, waits, messages and children. */
   workflows: 3,
-  /** Schedules, and the server's clock. */
-  schedules: 3,
   /** Groups, their pauses, and limits on concurrency and rate. */
   limits: 3,
   /** The record of outages and deaths. */
