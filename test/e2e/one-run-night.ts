@@ -5,7 +5,7 @@ import { defineMachine, fromTask } from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { PATIENCE_MS, until } from '../support/until.ts';
 import { patientSettings } from '../support/patient-settings.ts';
-import type { AnyHandler } from '../../src/sdk/tasks/handler.ts';
+import type { Handler } from '../../src/sdk/tasks/handler.ts';
 
 const HOUR_MS = 3_600_000;
 export const ORDERS = 300;
@@ -69,7 +69,7 @@ const order = defineMachine(
   }),
 );
 
-function handlersOf(ended: Promise<void>, memo: string): Record<string, AnyHandler> {
+function handlersOf(ended: Promise<void>, memo: string): Record<string, Handler> {
   const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
   return {
     bookCarrier: ({ payload }) => {

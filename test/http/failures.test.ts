@@ -1,6 +1,6 @@
 /** Failures by cause and the figures by type, over HTTP, in the command and in the metrics, across a fail-over and a new server. */
 import { expect, test, vi } from 'vitest';
-import type { HandlerContext } from '../../src/index.ts';
+import type { TaskContext } from '../../src/index.ts';
 import { conclave } from '../support/command.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 import { root, withSites } from './site.ts';
@@ -9,7 +9,7 @@ const start = withSites();
 
 test('every surface gives the same groups and counts, and a retry takes exactly one group', async () => {
   let isUp = false;
-  const charge = ({ payload }: { readonly payload: unknown }, { log }: HandlerContext): void => {
+  const charge = ({ payload }: { readonly payload: unknown }, { log }: TaskContext): void => {
     const { order } = payload as { readonly order: number };
     log('calling the bank');
     if (order % 3 === 0) throw new RangeError(`order ${order} was declined`);

@@ -1,4 +1,4 @@
-/** Wide names and reserved keys, through the SDK, NATS and HTTP, and beside agents that do not know them. */
+/** Wide names and reserved keys, through the SDK, NATS and HTTP. */
 import { connect } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
 import { makeToken, scopes } from '../../src/http/access/tokens.ts';
@@ -97,29 +97,20 @@ test('reserved keys arrive unchanged, and pollute nothing', async () => {
   expect({}).not.toHaveProperty('isPolluted');
 });
 
-test('an agent gets such tasks only once it announces the features', async () => {
+test('an agent gets such tasks without announcing a feature', async () => {
   const here = await site({ agents: [{ id: 'ada' }] });
   const { fleet, nc, ask, subjects } = await clients(here);
-  const [old, incarnation] = ['old' as AgentId, 'one'];
-  nc.subscribe(subjects.inbox(old), {
+  const [id, incarnation] = ['plain' as AgentId, 'one'];
+  nc.subscribe(subjects.inbox(id), {
     callback: (_, message) =>
       message.respond(JSON.stringify({ incarnation, isLeading: false, term: 0, sequence: 0 })),
   });
   const profile = { capabilities: [], priority: 0, slots: 9, electable: false, labels: {}, handles: ['*'] };
-  await ask(subjects.agent('join', old), { kind: 'join', incarnation, profile });
-  const beat = (more: object) =>
-    nc.publish(
-      subjects.agent('heartbeat', old),
-      JSON.stringify({ incarnation, intervalMs: 60_000, running: [], reportsPending: 1, ...more }),
-    );
-  beat({});
+  await ask(subjects.agent('join', id), { kind: 'join', incarnation, profile });
+  const beat = { incarnation, intervalMs: 60_000, running: [], reportsPending: 1 };
+  nc.publish(subjects.agent('heartbeat', id), JSON.stringify(beat));
   await nc.flush();
   const wide = await fleet.submit({ type: 'email.send' });
   const keyed = await fleet.submit({ type: 'scan', payload: JSON.parse(text) });
-  await (await fleet.submit({ type: 'scan', payload: '{"constructor":1}' })).assigned();
-  const explained = (task: { id: string }) => async () => (await fleet.explain(task.id)).text;
-  await expect.poll(explained(wide), patient).toContain('no capable agent accepts types with characters');
-  await expect.poll(explained(keyed), patient).toContain('must list anyKeys under `features`');
-  beat({ features: ['wideNames', 'anyKeys', 'unknown'] });
   await Promise.all([wide.assigned(), keyed.assigned()]);
 });

@@ -5,13 +5,7 @@ import { join } from 'node:path';
 import { StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { makeToken } from '../../src/http/access/tokens.ts';
-import {
-  DoNotRetry,
-  type Fleet,
-  type Handler,
-  type HttpServerOptions,
-  type WorkflowHandler,
-} from '../../src/index.ts';
+import { DoNotRetry, type Fleet, type Handler, type HttpServerOptions } from '../../src/index.ts';
 import { conclave, startConclave } from '../support/command.ts';
 import { assistantOn } from '../support/mcp-client.ts';
 import { allEvents, eventsOf } from './server-sent-events.ts';
@@ -43,7 +37,7 @@ async function start(http: Partial<HttpServerOptions> = {}) {
   const large: Handler = (_task, { write }) => {
     for (const value of largeValues) write(value);
   };
-  const family: WorkflowHandler = async ({ payload }, { write, call, continueAsNew }) => {
+  const family: Handler = async ({ payload }, { write, call, continueAsNew }) => {
     if (payload === null) return continueAsNew(await call('child', { type: 'flaky' }));
     write('continued');
     throw new DoNotRetry('enough');

@@ -133,8 +133,8 @@ test.each([
 
 test('the command and MCP refuse voters', async () => {
   expect(await run('shop', 'propose', 'release', '--voter', 'grace')).toMatchObject({ exitCode: 2 });
-  expect(await (await assistant()).call('propose', { type: 'release', voters: ['grace'] })).toContain(
-    'voters',
-  );
+  expect(
+    await (await assistant()).call('propose', { key: 'k', type: 'release', voters: ['grace'] }),
+  ).toContain('additional properties');
   expect((await fleet.proposals()).total).toBe(2);
 });
