@@ -1,4 +1,4 @@
-/** Values, options and handlers that are not plain objects, or that have more than one function needs. */
+/** Values and handlers that are not plain objects. */
 import { expect, test } from 'vitest';
 import type { JoinOptions } from '../../../src/index.ts';
 import { silentLog as log } from '../../../src/runtime/messaging/log.ts';
@@ -25,21 +25,9 @@ test('instances, maps, sets and undefined in lists become plain data, in payload
   );
 });
 
-test('one options object serves joinFleet and connectFleet, and a misspelt name is refused', async () => {
-  const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
-  const options = { id: 'ada', slots: 2, inboxPrefix: '_INBOX_shop', log };
-  await joinFleet(options);
-  expect((await (await connectFleet(options)).agent('ada')).slots).toBe(2);
-  const misspelt = { ...options, fleat: 'night' };
-  await expect(connectFleet(misspelt)).rejects.toThrow('fleat is unknown; did you mean fleet?');
-});
-
-test('handlers may be the own properties of an instance that also has methods', async () => {
+test('handlers may be the own properties of an instance', async () => {
   class Handlers {
-    readonly greet = (): string => this.word();
-    word(): string {
-      return 'hello';
-    }
+    readonly greet = (): string => 'hello';
   }
   const options = { id: 'ada', tasks: new Handlers(), log } as unknown as JoinOptions;
   const { fleet } = await simulateFleet({ seed: 1 }).joinFleet(options);

@@ -44,9 +44,9 @@ test.each<[misspelt: string, meant: string, call: () => unknown]>([
     () => onFleet((fleet) => fleet.submitMany(any([{ type: 'echo' }, { typ: 'echo' }]))),
   ],
   [
-    'approval.quorun',
-    'quorum',
-    () => onFleet((fleet) => fleet.submit(any({ type: 'echo', approval: { quorun: 1 } }))),
+    'approval.peple',
+    'people',
+    () => onFleet((fleet) => fleet.submit(any({ type: 'echo', approval: { peple: ['alice'] } }))),
   ],
   // A partial name is not a typo, but still gets a suggestion.
   ['retries', 'maxRetries', () => onFleet((fleet) => fleet.submit(any({ type: 'echo', retries: 1 })))],

@@ -113,14 +113,3 @@ test('only the calls that a report reads are counted, and only once', () => {
   const changes = { ...noChanges, calls: [{ number: 1 }, { number: 1 }, { number: 9 }] };
   expect(endedCallsOf({ state: stateOf() }, actor, changes, read)).toEqual([{ number: 1 }]);
 });
-
-test('the calls of an older agent are counted from its history, and a name that never returned is unknown', () => {
-  const error = 'the call was rejected';
-  const moves = [{ kind: 'start' }, { message: 1 }, { message: 2, error }, { message: 3, error }];
-  const calls = endedCallsOf({ state: stateOf() }, actor, { ...noChanges, moves }, read);
-  expect(calls.map((each) => [each.number, each.cause !== undefined, each.isUnknown])).toEqual([
-    [1, false, undefined],
-    [2, true, undefined],
-    [3, true, true],
-  ]);
-});

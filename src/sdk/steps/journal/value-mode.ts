@@ -18,8 +18,9 @@ import { markDivergence, type NamedOperation } from '../../../runtime/agent/atte
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { isExact } from '../../../values/codec.ts';
 import { untypedDefinition, type Definition } from '../definition.ts';
+import type { StepNames } from './names.ts';
+import type { PendingChanges } from './pending-changes.ts';
 import { StepRecords } from './records.ts';
-import type { JournalParts } from './sequencer.ts';
 
 /** The part that an SDK in another language saves with its first record. */
 const LANGUAGE_RECORD = '(language)';
@@ -38,14 +39,20 @@ export function keptValuesOf(
   return { values: record.isExact ? 'exact' : undefined, temporal: undefined };
 }
 
+interface Parts {
+  readonly attempt: WorkflowAttempt;
+  readonly names: StepNames;
+  readonly outbox: PendingChanges;
+}
+
 export class ValueMode {
   /** Set by the first operation whose type has other `values` than the task has begun with. */
   kept: KeptValues | undefined;
-  readonly #parts: JournalParts;
+  readonly #parts: Parts;
   #record: ValuesRecord;
   #isSaved: boolean;
 
-  constructor(parts: JournalParts) {
+  constructor(parts: Parts) {
     const saved = savedRecordOf(parts.attempt);
     this.#parts = parts;
     this.#isSaved = saved !== undefined;
