@@ -64,11 +64,8 @@ test.concurrent('a client, a worker and an HTTP server move with no more permiss
   const folder = mkdtempSync(join(tmpdir(), 'conclave-roles-'));
   cleanUp(() => rmSync(folder, { recursive: true }));
   cpSync(permissionsFolder, folder, { recursive: true });
-  for (const role of ['client.conf', 'http-server.conf'].map((name) => join(folder, name)))
-    writeFileSync(
-      role,
-      readFileSync(role, 'utf8').replaceAll(/^.*\.api\.(?!submit|outcomes|barrier).*\n/gm, ''),
-    );
+  const role = join(folder, 'client.conf');
+  writeFileSync(role, readFileSync(role, 'utf8').replaceAll(/^.*\.api\.(?!submit|outcomes).*\n/gm, ''));
   const users = { 'electable-agent': ['ada'], agent: ['bob'], client: ['shop'], 'http-server': ['web'] };
   const [lonely, server] = await Promise.all(
     [0, 1].map(() => startPermittedServer('default', users, folder)),
@@ -88,7 +85,7 @@ test.concurrent('a client, a worker and an HTTP server move with no more permiss
     ...server.login('web'),
     servers,
     port: 0,
-    inboxPrefix: '_INBOX_client.default.web',
+    inboxPrefix: '_INBOX_http.default.web',
   });
   cleanUp(() => http.close());
   far.heal();
@@ -96,9 +93,7 @@ test.concurrent('a client, a worker and an HTTP server move with no more permiss
   expect(await echo(fleet)).toBe(7);
   await until(async () => (await (await fetch(`${http.url}/coordination/status`)).json()).leader === 'ada');
   await until(() => near.connections === 0);
-  // After any reconnect, an HTTP server may read the last entry to detect a restore, which this role forbids.
-  const restoreCheck = 'web: Publish $JS.API.STREAM.MSG.GET.CONCLAVE_default';
-  expect([...lonely.refused(), ...server.refused()].filter((line) => line !== restoreCheck)).toEqual([]);
+  expect([...lonely.refused(), ...server.refused()]).toEqual([]);
   expect(leading.lines).not.toContain('message refused');
 });
 

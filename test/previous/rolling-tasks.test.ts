@@ -59,7 +59,7 @@ test.skipIf(release === null)(
     const worker = start('worker', oldProgram, '--no-electable', '--capability', 'old');
     const oldClient = await old.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
     const client = await current.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
-    const http = await current.startHttpServer({ ...address, port: 0 });
+    const http = await current.startHttpServer({ ...address, port: 0, requestsPerSecond: 1_000_000 });
     const gauge = await openLedgerGauge(server().url, 'default');
     onTestFinished(async () => {
       await Promise.all([oldClient.close(), client.close(), http.close(), gauge.close()]);
