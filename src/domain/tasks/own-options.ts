@@ -33,3 +33,20 @@ export function ownOptionsOf(spec: TaskSpec, defaultRetries: number): ComparedOp
     for (const name of storedOptions) if (spec.options[name] !== undefined) own.push(name);
   return own;
 }
+
+/** The options that cannot be combined with each option. */
+const rivals = new Map<string, readonly string[]>([
+  ['delayMs', ['runAt']],
+  ['runAt', ['delayMs']],
+  ['daemon', ['runTimeoutMs', 'expiresMs']],
+  ['runTimeoutMs', ['daemon']],
+  ['expiresMs', ['daemon']],
+  ['once', ['replaces']],
+  ['replaces', ['once']],
+  ['maxDelayMs', ['once']],
+]);
+
+/** Whether the submitter has given this option, or one that cannot be combined with it. */
+export function isDefaultOverruled(name: string, own: readonly string[]): boolean {
+  return own.includes(name) || rivals.get(name)?.some((each) => own.includes(each)) === true;
+}

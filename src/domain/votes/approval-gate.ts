@@ -10,6 +10,10 @@ export interface ApprovalGate {
   fail(error: unknown): void;
   /** Ends the attempt with a request for the vote. Throws `INVALID`. */
   request(approval: unknown): void;
+  /** Whether the type's `defaults` are yet to be applied to the task. They come before the approval. */
+  needsDefaults(): boolean;
+  /** Ends the attempt with them and returns true, unless they add nothing to the submitter's options. Throws `INVALID`. */
+  giveDefaults(defaults: unknown): boolean;
 }
 
 /** The member of a handler's context that returns the gate. The same symbol in every copy of this package. */
@@ -20,4 +24,6 @@ export const openGate = (): ApprovalGate => ({
   isNeeded: () => false,
   fail: () => undefined,
   request: () => undefined,
+  needsDefaults: () => false,
+  giveDefaults: () => false,
 });

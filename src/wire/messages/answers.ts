@@ -31,6 +31,8 @@ export const JoinReplySchema = Type.Object({
   hasSources: Type.Optional(Type.Boolean()),
   /** Likewise, their versions and subjects. */
   hasSourceCode: Type.Optional(Type.Boolean()),
+  /** The ledger has stored the types that the agent announced. If not, the agent joins again once the format is raised. */
+  hasTypes: Type.Optional(Type.Boolean()),
 });
 export type JoinReply = Shown<typeof JoinReplySchema>;
 

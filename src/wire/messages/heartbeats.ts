@@ -224,6 +224,8 @@ export const DirectivesSchema = Type.Object({
   entryBytesMax: Count,
   /** With `leadNearLedger`: the setbacks in a row (`src/domain/leadership/preemption.ts`), for the next leader. Default 0. */
   setbacks: Type.Optional(Count),
+  /** The fleet's ledger format. A leader of 0.9.0 omits it. */
+  format: Type.Optional(Count),
   /** Current ledger time, so that the next leader knows it. */
   ledgerAt: Type.Number(),
 });

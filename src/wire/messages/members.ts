@@ -4,6 +4,8 @@ import { encodings, type Profile } from '../../domain/base/events.ts';
 import { memberStates } from '../../domain/base/statuses.ts';
 import { Closed, closed } from '../views/views.ts';
 import { Id, page, Text, TypeName, TypeNames } from './fields.ts';
+import type { AnnouncedType } from '../../domain/types/announced-type.ts';
+import { AnnouncedTypeSchema } from './announced-types.ts';
 
 export const ProfileSchema = Closed({
   capabilities: TypeNames,
@@ -19,12 +21,23 @@ export const ProfileSchema = Closed({
 });
 
 export const JoinSchema = Type.Union([
-  Closed({ kind: Type.Literal('join'), incarnation: Id, profile: ProfileSchema }),
+  Closed({
+    kind: Type.Literal('join'),
+    incarnation: Id,
+    profile: ProfileSchema,
+    /** Only those that the leader has asked for. */
+    types: Type.Optional(Type.Array(AnnouncedTypeSchema, { maxItems: 256 })),
+  }),
   Closed({ kind: Type.Literal('drain'), incarnation: Id }),
   Closed({ kind: Type.Literal('leave'), incarnation: Id }),
 ]);
 export type JoinMessage =
-  | { readonly kind: 'join'; readonly incarnation: string; readonly profile: Profile }
+  | {
+      readonly kind: 'join';
+      readonly incarnation: string;
+      readonly profile: Profile;
+      readonly types?: readonly AnnouncedType[];
+    }
   | { readonly kind: 'drain' | 'leave'; readonly incarnation: string };
 export const AgentsSchema = Closed({
   state: Type.Optional(Type.Enum([...memberStates])),

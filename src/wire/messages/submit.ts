@@ -32,11 +32,15 @@ export type ApprovalMessage = Static<typeof ApprovalSchema>;
 export const SentTaskSchema = Closed({ ...TaskSchema.properties, approval: ApprovalSchema });
 export type TaskMessage = Static<typeof SentTaskSchema>;
 
+/** See `defaults-marks.ts`. */
+export const defaultsMark = Type.Optional(Type.Enum(['applied', 'settings']));
+
 /** A task as the leader gets it, which may name an upload in place of its payload. */
 export const SubmittedTaskSchema = Closed({
   ...SentTaskSchema.properties,
   payloadUpload: Type.Optional(UploadId),
   typeMarks,
+  defaultsMark,
 });
 export type SubmittedTask = Static<typeof SubmittedTaskSchema>;
 

@@ -19,6 +19,7 @@ import { typeMarks, UploadId, LargeSchema } from './values.ts';
 import type { JsonText } from '../../domain/base/stored-value.ts';
 import { AssignedSourceSchema } from './source-work.ts';
 import { ApprovalSchema } from './submit.ts';
+import { DefaultsSchema } from './announced-types.ts';
 
 /** Limits of one error: the number of causes, and the length of the stack. */
 export const CAUSES_MAX = 8;
@@ -92,11 +93,13 @@ const OneReportSchema = Type.Union([
   }),
   // `needsVersion`: the task was not run, and must go to an agent with at least this version.
   // `approval`: the task was not run, because its type requires this vote first.
+  // `defaults`: the task was not run, because its type gives it these options. Only for an assignment with `needsDefaults`.
   Closed({
     kind: Type.Literal('returned'),
     ...ofAttempt,
     needsVersion: Type.Optional(Version),
     approval: ApprovalSchema,
+    defaults: Type.Optional(DefaultsSchema),
     output,
   }),
   // A branch reached this step after its attempt had suspended. The task is woken, and its next attempt is told.
@@ -201,6 +204,8 @@ export const AssignmentSchema = Type.Object({
   payloadVersion: Type.Optional(Count),
   /** The task has the approval that its type requires, or continues another task. A submitter's own approval does not count. */
   isApproved: Type.Optional(Type.Boolean()),
+  /** The type's defaults are yet to be applied to the task. These are the options that its submitter gave, which win over them. */
+  needsDefaults: Type.Optional(Type.Array(Type.String())),
   /** Only for a first attempt without `isExact`: the options of `own-options.ts` in which the task does not have the fleet's default. Default none. */
   ownOptions: Type.Optional(Type.Array(Type.String())),
   /** The task was submitted with `values: 'exact'`. */

@@ -23,7 +23,7 @@ import { journalMarks, callStepStatuses, moveKinds } from '../../domain/workflow
 import { Type } from '../validation/schema.ts';
 import { Closed, type Shown } from '../views/views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
-import { SubmittedTaskSchema, TaskSchema } from './submit.ts';
+import { defaultsMark, SubmittedTaskSchema, TaskSchema } from './submit.ts';
 import { PREVIEW_LENGTH } from '../../domain/values/references.ts';
 import { Hash, LargeSchema, typeMarks, UploadId } from './values.ts';
 import { ProposeSchema } from './votes.ts';
@@ -58,7 +58,7 @@ export const uploadFields = {
   eventMarks: startFields.inputMarks,
   /** The message's text has marks, so its task needs an agent that reads them. */
   values: startFields.values,
-  orStart: Type.Optional(Closed({ ...startFields, payloadUpload: upload, typeMarks })),
+  orStart: Type.Optional(Closed({ ...startFields, payloadUpload: upload, typeMarks, defaultsMark })),
 };
 /** Only for an agent with the feature `largeValues`. */
 const large = Type.Optional(LargeSchema);

@@ -1,8 +1,9 @@
-/** Schemas of the `types` operation: recent outcomes and durations of each task type. */
+/** Schemas of the `types` operation: the definition, recent outcomes and durations of each task type. */
 import { TYPES_WINDOW_MS_MAX, TYPES_WINDOW_MS_MIN } from '../../domain/tasks/durations.ts';
 import { page, TypeName } from '../messages/fields.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { Closed, Count, described, Described, Nullable, Text, Time, type Shown } from './views.ts';
+import { viewedTypeSchemas } from '../messages/announced-types.ts';
 
 export const TypesSchema = Closed({
   type: Type.Optional(TypeName),
@@ -13,6 +14,11 @@ export type TypesQuery = Static<typeof TypesSchema>;
 
 export const Quantiles = (description: string) =>
   Nullable(Closed({ p50: Count('median'), p95: Count('95th percentile') }), description);
+
+/** The most agents that a row names. */
+export const TYPE_AGENTS_MAX = 10;
+
+const { type: _, version: __, lowerVersions: ___, ...definitionFields } = viewedTypeSchemas;
 
 export const TypeViewSchema = Closed({
   type: Text('task type'),
@@ -29,6 +35,14 @@ export const TypeViewSchema = Closed({
   rejectedCalls: Type.Optional(
     Count('how many of those were rejected, whether or not a caller awaited them'),
   ),
+  ...definitionFields,
+  versions: Type.Optional(
+    Type.Array(Type.Integer(), described('the versions in service, or else the last that were; ascending')),
+  ),
+  agents: Type.Optional(
+    Type.Array(Type.String(), described(`up to ${TYPE_AGENTS_MAX} of the agents in service that handle it`)),
+  ),
+  agentCount: Type.Optional(Count('agents in service that handle it')),
 });
 export type TypeView = Shown<typeof TypeViewSchema>;
 
