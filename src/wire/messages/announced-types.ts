@@ -63,7 +63,7 @@ export const AnnouncedTypeSchema = Type.Object(
       return [name, isRequired === true ? schema : Type.Optional(schema)];
     }),
   ),
-) as TSchema & { '~value': AnnouncedType };
+) as unknown as TSchema & { '~value': AnnouncedType };
 
 /** The fields as a view has them. */
 export const viewedTypeSchemas = Object.fromEntries(
