@@ -36,7 +36,6 @@ export default defineConfig({
     execArgv,
     setupFiles: [
       'test/support/seed-properties.ts',
-      'test/support/forget-machines.ts',
       'test/support/held-logs.ts',
       ...(choice === 'timed' ? ['test/support/cpu-time.ts'] : []),
     ],

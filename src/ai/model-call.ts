@@ -6,7 +6,6 @@ import { gateway } from 'ai';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { untilAborted } from '../lib/until-aborted.ts';
-import { defineTask, type TaskHandler } from '../sdk/tasks/task-type.ts';
 import { joined, separated } from './deltas.ts';
 import { anyOf, type Generation } from './generation.ts';
 import type { CalledTools } from './history/saved-answer.ts';
@@ -17,6 +16,8 @@ import { checkNewRound } from './saved-rounds.ts';
 import { isVersion7, valueAt, type SdkObject, type Part } from './sdk.ts';
 import { storedLeniently, withMarks } from './stored.ts';
 import { checkWhole } from './whole-answers.ts';
+import { defineTask } from '../sdk/definition/task.ts';
+import type { TaskHandler } from '../sdk/definition/binding.ts';
 
 interface Request extends SdkObject {
   readonly tools?: readonly SdkObject[] | undefined;

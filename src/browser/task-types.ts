@@ -34,16 +34,21 @@ export type CallParameters<Actor, Method, Options> =
       : [argument?: Sent<Message[keyof Message & 'argument']>, options?: Options]
     : never;
 
-/** An actor's type has one member under a symbol, which makes its handle. A token may grant only some fields of the state. */
-export type StateOfActor<Actor> = Actor[keyof Actor & symbol] extends (...all: never[]) => {
-  state(): Promise<infer State>;
-}
-  ? Partial<Stored<State>>
-  : never;
+/** An actor's type has one member under a symbol, which leads to the maker of its handles. */
+type MakerOf<Actor> = Field<Actor[keyof Actor & symbol], 'actorHandle'>;
+
+/** A token may grant only some fields of the state. */
+export type StateOfActor<Actor> =
+  MakerOf<Actor> extends (...all: never[]) => {
+    state(): Promise<infer State>;
+  }
+    ? Partial<Stored<State>>
+    : never;
 
 /** A page gets an event as JSON. */
-export type EventOfActor<Actor> = Actor[keyof Actor & symbol] extends (...all: never[]) => {
-  on(listener: (event: infer Event, id: string) => unknown): unknown;
-}
-  ? Stored<Event>
-  : never;
+export type EventOfActor<Actor> =
+  MakerOf<Actor> extends (...all: never[]) => {
+    on(listener: (event: infer Event, id: string) => unknown): unknown;
+  }
+    ? Stored<Event>
+    : never;

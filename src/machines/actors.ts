@@ -12,10 +12,12 @@ import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { isTypeName, nameProblem } from '../lib/parse/name.ts';
 import type { ProposalInput } from '../sdk/fleet/proposal.ts';
-import { asStart, defineTask, isTaskType, versionFieldsOf, type TaskType } from '../sdk/tasks/task-type.ts';
 import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { isAddress as hasAddress } from '../values/addresses.ts';
+import { asStart, isTaskType, versionFieldsOf } from '../sdk/tasks/typed-tasks.ts';
+import { defineTask } from '../sdk/definition/task.ts';
+import type { TaskType } from '../sdk/definition/types.ts';
 
 /** The same symbol in every copy of this package. */
 const workKey = Symbol.for('conclave.actor');

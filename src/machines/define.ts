@@ -1,30 +1,17 @@
 /** Makes a task type of an XState machine. */
-import { taskType as taskTypeKey } from '../sdk/tasks/task-type-key.ts';
 import { companionTypeOf } from '../wire/companion-types.ts';
-import { hookCodeOf, type HandleOptions } from '../sdk/tasks/on-failure.ts';
-import { FIRST_VERSION } from '../domain/versions/versions.ts';
-import { listItem, withCode, withMachineCode } from '../sdk/tasks/handler-version.ts';
+import { type HandleOptions, hookOf } from '../sdk/tasks/on-failure.ts';
 import type { AnyStateMachine, EventFromLogic, InputFrom, OutputFrom } from 'xstate';
 import { ACTOR_SUFFIX } from '../domain/base/actor-tasks.ts';
 import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
-import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
 import type { Handler } from '../sdk/tasks/handler.ts';
-import { extendNamed, type NamedHandle, type NamingType } from '../sdk/tasks/named.ts';
-import { callback, flag, wholeNumber } from '../sdk/options/option-values.ts';
-import { isStandardSchema, type StandardSchema } from '../values/standard-schema.ts';
-import {
-  type TypedTask,
-  cleanupTime,
-  defineTask,
-  versionFieldsOf,
-  type TaskHandler,
-  type TaskType,
-  type TaskDefaults,
-} from '../sdk/tasks/task-type.ts';
-import type { TaskOptions } from '../sdk/tasks/task.ts';
+import type { NamedHandle, NamingType } from '../sdk/tasks/named.ts';
+import { flag } from '../sdk/options/option-values.ts';
+import type { StandardSchema } from '../values/standard-schema.ts';
+import type { TaskOptions, TaskInput, TaskDefaults } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { actorOptionNames, chartOf, type ActorOptions, type CompiledChart, type Migrate } from './chart.ts';
 import { loaderFor } from './check.ts';
@@ -35,16 +22,19 @@ import { runInstance } from './driver.ts';
 import { shapeOf, withShape } from './shape.ts';
 import { checkXState } from './xstate-check.ts';
 import { runActorTask } from './actor-task.ts';
-import {
-  classesCheck,
-  classesIn,
-  warningOfMinified,
-  type ErrorClasses,
-} from '../values/errors/error-class.ts';
+import { classesIn, warningOfMinified, type ErrorClasses } from '../values/errors/error-class.ts';
 import { instanceOf, type InstanceHandle } from './instance.ts';
 import { checkedSnapshot } from './start.ts';
-import { codecFor, markingKey, type Marking } from '../values/codec.ts';
-import { checkNoDaemon, refusalOfDaemon } from '../sdk/tasks/no-daemon.ts';
+import { codecFor, type Marking } from '../values/codec.ts';
+import { refusalOfDaemon } from '../sdk/tasks/no-daemon.ts';
+import { listItem, type TaskHandler } from '../sdk/definition/binding.ts';
+import { newDefinition, definitionOf, type Definition } from '../sdk/definition/definition.ts';
+import { optionsOf } from '../sdk/definition/options.ts';
+import { bind } from '../sdk/definition/run-attempt.ts';
+import { typeFrom } from '../sdk/definition/task.ts';
+import { definitionKey } from '../sdk/definition/keys.ts';
+import type { TypedTask, TaskType } from '../sdk/definition/types.ts';
+import { versionFieldsOf } from '../sdk/tasks/typed-tasks.ts';
 
 export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, Output> {
   /** Schema of the input, checked on submission and when the machine starts. Default: any value, typed from the machine. */
@@ -121,14 +111,8 @@ export function defineMachine<
   machine: Machine,
   options: MachineOptions<Machine, Input, Event, Output> = {},
 ): MachineType<Machine, Input, Event, Output> {
-  checkDefinition(machine, options);
+  checkDefinition(type, machine, options);
   const { input = null, events = null, output = null, version = 1, migrate = null, defaults } = options;
-  // A machine may have version 0, which placement treats as the first.
-  const announced = Math.max(version, FIRST_VERSION);
-  const taskType = defineTask<Input, unknown, unknown, Output>(
-    type,
-    given({ payload: options.input, result: options.output, defaults }),
-  );
   const { actors = {} } = options;
   const errors = classesIn(options.errors, 'type');
   const actorType = companionTypeOf(type, ACTOR_SUFFIX);
@@ -159,52 +143,10 @@ export function defineMachine<
       log: context.log,
     });
   };
-  const code = { version: announced, digest: shape.digest };
-  const actorHandler: Handler = (task, context) => runActorTask(chart, task, context);
-  const companions = chart.sources.hasActorTasks ? { [actorType]: withCode(actorHandler, code) } : {};
-  const definition: MachineType<Machine, Input, Event, Output> = {
-    ...taskType,
-    task: (sent, more) =>
-      Object.assign(
-        inputMarksOf(sent),
-        versionFieldsOf(definition),
-        checkNoDaemon(taskType.task(sent, more), 'be a machine'),
-        {
-          [taskTypeKey]: definition,
-        },
-      ),
-    machine,
-    version,
-    events,
-    handle: (handleOptions?: HandleOptions) =>
-      listItem(
-        type,
-        withMachineCode(type, handler, {
-          ...code,
-          companions,
-          check,
-          defaults,
-          ...hookCodeOf(handleOptions, { errors }),
-        }),
-        announced,
-      ),
-    [extendNamed]: (handle: NamedHandle, session: FleetSession) =>
-      instanceOf(chart, definition, handle, session) as unknown as InstanceHandle<
-        Machine,
-        Input,
-        Event,
-        Output
-      >,
-  };
-  charts.set(definition, chart);
-  const check: MachineCheck = (session, checkOptions) =>
-    checkInstances(
-      session,
-      Array.from(chartsFrom(type, chart), ([name, each]) => [name, loaderFor(each)] as const),
-      checkOptions,
-    );
+  const { digest } = shape;
   const marking: Marking = {
     eventMarks: (event) => codecFor('machine', 'message').marksOf(event, 'event'),
+    payloadFields: inputMarksOf,
     checkPayload: (json, task, field) =>
       codecFor('machine', 'payload').receive(
         task.fromSnapshot === true ? null : chart.input,
@@ -213,8 +155,33 @@ export function defineMachine<
         { errors: chart.errors },
       ),
   };
-  if (typeof defaults === 'object') fixedDefaults.set(definition, defaults);
-  return Object.assign(definition, { [checkKey]: check, [markingKey]: marking });
+  const definition = newDefinition('machine', type, {
+    version,
+    payload: input,
+    result: output,
+    events,
+    defaults,
+    errors,
+    digest,
+    marking,
+    machine,
+    chart,
+    checkInstances: (session, checkOptions) =>
+      checkInstances(
+        session,
+        Array.from(chartsFrom(type, chart), ([name, each]) => [name, loaderFor(each)] as const),
+        checkOptions,
+      ),
+    instanceHandle: (handle: NamedHandle, session: FleetSession): object =>
+      instanceOf(chart, definition as never, handle, session),
+  });
+  const actorHandler: Handler = (task, context) => runActorTask(chart, task, context);
+  const companions = chart.sources.hasActorTasks
+    ? [bind(newDefinition('task', actorType, { version, digest }), actorHandler)]
+    : [];
+  return typeFrom(definition, (handleOptions?: HandleOptions) =>
+    listItem(bind(definition, handler, { hook: hookOf(handleOptions, definition), companions })),
+  ) as never;
 }
 
 /**
@@ -227,61 +194,50 @@ export function fromSnapshot<Machine extends AnyStateMachine, Input, Event, Outp
   snapshot: unknown,
   { rootId, ...options }: TaskOptions & { readonly rootId?: string | undefined } = {},
 ): TypedTask<Output> {
-  const chart = charts.get(type);
-  if (chart === undefined) throw invalidField('type', 'must be what defineMachine returns');
+  const definition = machineDefinitionOf(type);
+  if (definition === undefined) throw invalidField('type', 'must be what defineMachine returns');
+  const { chart, defaults } = definition;
   const payload = checkedSnapshot(chart, snapshot, rootId);
   return {
     ...versionFieldsOf(type),
-    ...fixedDefaults.get(type),
+    ...(typeof defaults === 'object' && defaults),
     ...given(options),
     ...inputMarksOf(payload),
     type: type.type,
     payload,
     fromSnapshot: true,
-    [taskTypeKey]: type,
+    [definitionKey]: type as never,
   };
 }
 
-function inputMarksOf(payload: unknown): Pick<TaskOptions, 'inputMarks'> {
+function inputMarksOf(payload: unknown): Pick<TaskInput, 'inputMarks'> {
   return given({ inputMarks: codecFor('machine', 'payload').marksOf(payload, 'payload') });
 }
 
-const charts = new WeakMap<object, CompiledChart>();
-const fixedDefaults = new WeakMap<object, TaskOptions>();
+type MachineDefinition = Definition & { readonly chart: CompiledChart };
+
+function machineDefinitionOf(type: unknown): MachineDefinition | undefined {
+  const definition = definitionOf(type);
+  return definition?.kind === 'machine' ? (definition as MachineDefinition) : undefined;
+}
 
 /** By task type: this chart, and those of the machines that it runs as tasks, at any depth. */
 function chartsFrom(type: string, chart: CompiledChart): Map<string, CompiledChart> {
   const found = new Map([[type, chart]]);
   for (const { sources } of found.values())
     for (const each of sources.taskTypes) {
-      const child = charts.get(each);
+      const child = machineDefinitionOf(each)?.chart;
       if (child !== undefined && !found.has(each.type)) found.set(each.type, child);
     }
   return found;
 }
 
-function checkDefinition(machine: unknown, options: unknown): void {
+function checkDefinition(type: string, machine: unknown, options: unknown): void {
   if (!isRecord(machine) || !isRecord(machine['root']) || typeof machine['restoreSnapshot'] !== 'function')
     throw invalidField('machine', 'must be what createMachine of XState 5 returns');
   checkXState(machine as unknown as AnyStateMachine);
-  const schema = (value: unknown): string | null =>
-    isStandardSchema(value) ? null : 'must be a Standard Schema, such as a zod, valibot or arktype schema';
-  checkNames<MachineOptions<AnyStateMachine, unknown, unknown, unknown>>(options, {
-    input: schema,
-    events: schema,
-    output: schema,
-    defaults: true,
-    version: wholeNumber,
-    migrate: callback,
-    cleanupMs: cleanupTime,
-    cancelEvent: true,
-    systemId: (value: unknown) =>
-      typeof value === 'string' && value !== '' ? null : 'must be a string that is not empty',
-    actors: (value: unknown) => (isRecord(value) ? null : 'must be an object of options by actor'),
-    inheritPlacement: flag,
-    errors: classesCheck,
-  });
+  type Options = MachineOptions<AnyStateMachine, unknown, unknown, unknown>;
+  const { actors = {} } = optionsOf<'machine', Options>('machine', type, options as Options);
   const known = { ...Object.fromEntries(actorOptionNames.map((name) => [name, true])), cancellable: flag };
-  for (const [name, each] of Object.entries((options as { actors?: object }).actors ?? {}))
-    checkNames(each, known, `actors.${name}`);
+  for (const [name, each] of Object.entries(actors)) checkNames(each, known, `actors.${name}`);
 }

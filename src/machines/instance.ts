@@ -18,7 +18,6 @@ import { requestChecks, sendByName } from '../sdk/fleet/named.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { followSnapshots, untilTaken, type Followed } from '../sdk/requests/instances.ts';
 import type { NamedHandle, NamedRequestOptions, NamedSendOptions } from '../sdk/tasks/named.ts';
-import type { TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt } from '../sdk/tasks/task.ts';
 import { instanceView, type InstanceRecord } from '../wire/messages/instances.ts';
 import { checkNames, unknownText } from '../wire/validation/unknown-name.ts';
@@ -38,6 +37,7 @@ import { isIgnoredIn } from '../wire/messages/ignored-events.ts';
 import type { StoredRequest } from '../sdk/requests/answers.ts';
 import { historyOf, type HistoryOptions } from '../sdk/fleet/history.ts';
 import { codecFor } from '../values/codec.ts';
+import type { TaskType } from '../sdk/definition/types.ts';
 
 /** An instance as the ledger has it. The methods are not enumerable, so it can be compared, cloned and sent as JSON. */
 export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMachine> {

@@ -5,10 +5,10 @@ import { isRecord } from '../domain/base/fields.ts';
 import { fullDuration } from '../lib/duration.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import { unknownText } from '../wire/validation/unknown-name.ts';
-import type { TaskType } from '../sdk/tasks/task-type.ts';
 import { workOf } from './actors.ts';
 import type { StoredActor } from './stored.ts';
 import { ownCodeOf, isPromiseLogic, spawnedBy } from './xstate-internals.ts';
+import type { TaskType } from '../sdk/definition/types.ts';
 
 /** The lookup tables of one machine. */
 export interface MachineTables {

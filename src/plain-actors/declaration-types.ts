@@ -1,5 +1,4 @@
 /** The public types of an actor that is declared apart from its methods. */
-import type { TaskHandler } from '../sdk/tasks/task-type.ts';
 import type { StandardSchema } from '../values/standard-schema.ts';
 import type {
   ActorDefinition,
@@ -10,6 +9,7 @@ import type {
   ExactMethods,
 } from './types.ts';
 import type { TemporalOption, ValuesOption } from '../values/codec.ts';
+import type { TaskHandler } from '../sdk/definition/binding.ts';
 
 export interface MethodDeclaration {
   /** Schema of the argument. Callers pass its input, and the method gets its output. Default: any value, typed `unknown`. */

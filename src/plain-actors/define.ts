@@ -1,23 +1,18 @@
 /** Makes a task type of a state and its methods. */
 import { isXStateType } from '../domain/base/actor-tasks.ts';
-import { hookCodeOf, type HandleOptions } from '../sdk/tasks/on-failure.ts';
+import { type HandleOptions, hookOf } from '../sdk/tasks/on-failure.ts';
 import { invalidField } from '../domain/base/errors.ts';
-import { given, isRecord } from '../domain/base/fields.ts';
+import { isRecord } from '../domain/base/fields.ts';
 import { NAME_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import { checkInstances } from '../sdk/fleet/check-instances.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
-import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
-import { callback, flag, positiveNumber } from '../sdk/options/option-values.ts';
-import { checkStepDefaults, replayChecks, schemaCheck } from '../sdk/steps/library.ts';
-import { listItem, withActorCode } from '../sdk/tasks/handler-version.ts';
+import { schemaCheck } from '../sdk/steps/library.ts';
 import type { Handler } from '../sdk/tasks/handler.ts';
-import { actorKey, callCheckKey, type CallCheck, type NamedTaskHandle } from '../sdk/tasks/named.ts';
-import { intervalCheck } from '../sdk/tasks/reminders.ts';
-import { defineTask } from '../sdk/tasks/task-type.ts';
+import type { NamedTaskHandle } from '../sdk/tasks/named.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { actorLoader } from './check.ts';
-import { actorCodeKey, boundMethod, codecOwnerOf, type ActorCode } from './code.ts';
+import { boundMethod, codecOwnerOf, type ActorCode } from './code.ts';
 import { runActor } from './driver.ts';
 import { handleOf } from './handle.ts';
 import type {
@@ -30,21 +25,22 @@ import type {
   HeardEvent,
   WithStrict,
 } from './types.ts';
-import { actorDefaults } from '../wire/messages/calls.ts';
-import { classesCheck, classesIn } from '../values/errors/error-class.ts';
+import { classesIn } from '../values/errors/error-class.ts';
 import {
   codecFor,
   isExact,
-  markingKey,
-  temporalCheck,
-  valuesCheck,
   type HasTemporal,
   type TemporalOption,
   type Marking,
   type ValuesOption,
   type WithOpenValues,
 } from '../values/codec.ts';
-import { withWorkflowDefaults } from '../sdk/options/step-defaults.ts';
+import { listItem } from '../sdk/definition/binding.ts';
+import { newDefinition, type MethodSchemas } from '../sdk/definition/definition.ts';
+import { optionsOf } from '../sdk/definition/options.ts';
+import { bind } from '../sdk/definition/run-attempt.ts';
+import { typeFrom } from '../sdk/definition/task.ts';
+import type { MethodDeclarations } from './declaration-types.ts';
 
 type AnyDefinition = ActorDefinition<unknown, unknown, ValuesOption, unknown, unknown, TemporalOption>;
 
@@ -88,66 +84,48 @@ export function defineActor<
   return actorTypeOf(type, definition) as never;
 }
 
-/** `defineActor` without its types. Throws `INVALID`. */
-export function actorTypeOf(type: string, options: AnyDefinition): ActorType<object, object> {
-  const definition =
-    isRecord(options) && options['strict'] === true ? withWorkflowDefaults(options) : options;
-  const code = codeOf(definition);
-  const { version, values, temporal } = code;
-  const handler: Handler = (task, context) => runActor(code, task, context);
-  const check: MachineCheck = (session, options) =>
-    checkInstances(session, [[type, actorLoader(code)]], options, { readsMessages: true });
-  const checkCall: CallCheck = (message) => {
-    const { json: data, marks } = codecFor(codecOwnerOf(code), 'message').write(message, 'message');
-    return boundMethod(code, isExact(code) ? { data, exactMarks: marks } : { data, marks });
-  };
-  return {
-    ...defineTask(type, {
-      version,
-      values,
-      temporal,
-      defaults: { ...actorDefaults, ...given(definition.defaults ?? {}) },
-    }),
-    handle: (options?: HandleOptions) =>
-      listItem(
-        type,
-        withActorCode(type, handler, {
-          version,
-          check,
-          defaults: definition.defaults,
-          ...hookCodeOf(options, code),
-        }),
-        version,
-      ),
-    [actorKey]: (named: NamedTaskHandle, session: FleetSession) => handleOf(code, named, session),
-    [actorCodeKey]: code,
-    [callCheckKey]: checkCall,
-    [checkKey]: check,
-    [markingKey]: marking,
-  } as never;
+/** `defineActor` without its types. `declared` has the schemas of results. Throws `INVALID`. */
+export function actorTypeOf(
+  type: string,
+  own: AnyDefinition,
+  declared?: MethodDeclarations,
+): ActorType<object, object> {
+  const options = optionsOf<'actor', AnyDefinition>('actor', type, own);
+  const code = codeOf(options);
+  const { version, values, temporal, events, replay, changed, errors } = code;
+  const schemasOf = (name: string): MethodSchemas => ({
+    argument: code.schemas.get(name),
+    result: declared?.[name]?.result,
+  });
+  const definition = newDefinition('actor', type, {
+    version,
+    values,
+    temporal,
+    events,
+    replay,
+    changed,
+    errors,
+    defaults: options.defaults,
+    methods: Object.fromEntries(Array.from(code.methods.keys(), (name) => [name, schemasOf(name)])),
+    marking,
+    code,
+    checkCall: (message) => {
+      const { json: data, marks } = codecFor(codecOwnerOf(code), 'message').write(message, 'message');
+      return boundMethod(code, isExact(code) ? { data, exactMarks: marks } : { data, marks });
+    },
+    checkInstances: (session, checkOptions) =>
+      checkInstances(session, [[type, actorLoader(code)]], checkOptions, { readsMessages: true }),
+    actorHandle: (named: NamedTaskHandle, session: FleetSession): object =>
+      handleOf(definition as never, code, named, session),
+  });
+  const driver: Handler = (task, context) => runActor(code, task, context);
+  return typeFrom(definition, (handleOptions?: HandleOptions) =>
+    listItem(bind(definition, driver, { hook: hookOf(handleOptions, definition) })),
+  ) as never;
 }
 
 /** Throws `INVALID`. */
 function codeOf(definition: AnyDefinition): ActorCode {
-  checkNames<ActorDefinition<unknown, unknown>>(definition, {
-    strict: flag,
-    state: true,
-    methods: true,
-    schemas: true,
-    caller: schemaCheck,
-    keepCaller: flag,
-    events: schemaCheck,
-    version: positiveNumber,
-    migrate: callback,
-    idleMs: intervalCheck,
-    defaults: (value: unknown) => (isRecord(value) ? null : 'must be an object of task options'),
-    errors: classesCheck,
-    values: valuesCheck,
-    temporal: temporalCheck(definition),
-    steps: true,
-    ...replayChecks,
-  });
-  checkStepDefaults(definition.steps);
   const { state, methods, schemas = {}, version = FIRST_VERSION, migrate, errors, steps } = definition;
   if (typeof state !== 'function')
     throw invalidField('state', 'must be a function, such as () => ({ count: 0 })');

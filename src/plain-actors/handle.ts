@@ -2,7 +2,7 @@
 import { historyOf } from '../sdk/fleet/history.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { waitChecks } from '../sdk/requests/wait-limit.ts';
-import { callerKey, type NamedTaskHandle } from '../sdk/tasks/named.ts';
+import type { NamedTaskHandle } from '../sdk/tasks/named.ts';
 import type { SendOptions, TaskRequestOptions } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { methodNamed, type ActorCode } from './code.ts';
@@ -12,6 +12,9 @@ import type { ActorHandle, CallerOption } from './types.ts';
 import { callerText } from '../wire/messages/callers.ts';
 import { reminderNames } from '../sdk/tasks/reminders.ts';
 import { messageOfCall } from '../wire/messages/calls.ts';
+import { requestByName, sendByName } from '../sdk/fleet/named.ts';
+import { sendMessage } from '../sdk/fleet/tasks.ts';
+import type { TaskType } from '../sdk/definition/types.ts';
 
 /** The handle of an actor whose methods are not known to the compiler. */
 export type UntypedHandle = ActorHandle<
@@ -25,25 +28,33 @@ export function callMessage(code: ActorCode, type: string, argument: unknown): o
   return messageOfCall(type, argument);
 }
 
-/** The options for the named handle, which has no `as`. Throws `INVALID`. */
-function withCaller<Options extends CallerOption>(options: Options): Omit<Options, 'as'> {
-  if (!('as' in options)) return options;
-  const { as, ...others } = options;
-  return as === undefined ? others : { ...others, [callerKey]: callerText(as) };
-}
-
-export function handleOf(code: ActorCode, named: NamedTaskHandle, session: FleetSession): UntypedHandle {
+export function handleOf(
+  definition: TaskType,
+  code: ActorCode,
+  named: NamedTaskHandle,
+  session: FleetSession,
+): UntypedHandle {
   const { type, name } = named;
+  const callOf = (method: string, argument: unknown, as: CallerOption['as']) => ({
+    type,
+    name,
+    message: callMessage(code, method, argument),
+    ...(as !== undefined && { as: callerText(as) }),
+  });
   return {
     type,
     name,
     call: async (method: string, argument?: unknown, options: TaskRequestOptions & CallerOption = {}) => {
       checkNames<typeof options>(options, { idempotencyKey: true, as: true, ...waitChecks });
-      return (await named.request(callMessage(code, method, argument), withCaller(options))) as never;
+      const { as, ...others } = options;
+      return (await requestByName(session, definition, callOf(method, argument, as), others)) as never;
     },
     send: async (method: string, argument?: unknown, options: SendOptions & CallerOption = {}) => {
       checkNames<typeof options>(options, { idempotencyKey: true, as: true, ...reminderNames });
-      return await named.send(callMessage(code, method, argument), withCaller(options));
+      const { as, ...others } = options;
+      return await sendByName(session, definition, callOf(method, argument, as), others, (outbound) =>
+        sendMessage(session, outbound, definition),
+      );
     },
     cancelReminder: (reminder) => named.cancelReminder(reminder),
     state: () => session.wait(readState({ code, session, type, name })),

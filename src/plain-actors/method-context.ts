@@ -4,6 +4,7 @@ import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { MACHINE } from '../wire/messages/instances.ts';
 import type { StepGuard } from './step-guard.ts';
 import { stepFunctions, type MethodContext } from './types.ts';
+import { contextKey } from '../runtime/agent/context-key.ts';
 
 export interface CallScope extends Pick<
   MethodContext,
@@ -13,13 +14,11 @@ export interface CallScope extends Pick<
   readonly beforeStep: () => StepGuard | null;
 }
 
-const attemptKey = Symbol('attempt');
-
 /** Reading a signal creates it, so this is a getter. All contexts share it, because V8 makes an object with a new getter a slow dictionary. */
 const signalProperty = {
   enumerable: true,
-  get(this: { readonly [attemptKey]: TaskContext }): AbortSignal {
-    return this[attemptKey].signal;
+  get(this: { readonly [contextKey]: { readonly attemptContext: TaskContext } }): AbortSignal {
+    return this[contextKey].attemptContext.signal;
   },
 };
 
@@ -43,7 +42,7 @@ export function methodContextOf(
     log,
     progress,
     tag,
-    [attemptKey]: context,
+    [contextKey]: { attemptContext: context },
   };
   for (const kind of stepFunctions)
     members[kind] = (step: string, ...rest: unknown[]): unknown => {

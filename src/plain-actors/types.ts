@@ -9,11 +9,12 @@ import type { ErrorClasses } from '../values/errors/error-class.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import type { CallableType, NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
 import type { StandardSchema } from '../values/standard-schema.ts';
-import type { TaskHandler, TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt, SendOptions, TaskRequestOptions } from '../sdk/tasks/task.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
 import type { TemporalOption, ValuesOption } from '../values/codec.ts';
 import type { Carried } from '../domain/base/carried.ts';
+import type { TaskHandler } from '../sdk/definition/binding.ts';
+import type { TaskType } from '../sdk/definition/types.ts';
 
 /** The functions of a method that have records. `receive` is not among them, since an actor's messages are its calls. */
 export const stepFunctions = [

@@ -1,7 +1,7 @@
 /** A plain actor in memory, for unit tests of its methods without a fleet. */
 import { invalidField, ConclaveError } from '../domain/base/errors.ts';
 import {
-  actorCodeKey,
+  actorCodeOf,
   boundMethod,
   callFields,
   sentResult,
@@ -21,12 +21,13 @@ import { callMessage } from '../plain-actors/handle.ts';
 import { methodContextOf } from '../plain-actors/method-context.ts';
 import type { ActorHandle, ActorType } from '../plain-actors/types.ts';
 import { StepGuard } from '../plain-actors/step-guard.ts';
-import { define, derivedUuid, fakeStepScopes } from '../sdk/steps/library.ts';
+import { derivedUuid, fakeStepScopes } from '../sdk/steps/library.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { contextIn, fakeContext, type FakeContextOptions } from './fakes.ts';
 import { remindersFor, type OwnReminder, type ReminderChanges } from '../plain-actors/reminder-changes.ts';
 import { arriving, codecFor } from '../values/codec.ts';
 import type { Carried } from '../domain/base/carried.ts';
+import { followRules } from '../sdk/definition/context.ts';
 
 type FakeCall = ReturnType<typeof callFields> & Pick<SentCall, 'as'>;
 
@@ -60,7 +61,7 @@ export function fakeActor<State, Methods, Event = unknown>(
   { name = 'test', state: first, carried = {}, ...members }: FakeActorOptions<NoInfer<State>> = {},
 ): FakeActor<State, Methods, Event> {
   const actor: unknown = (type as Partial<ActorHandler> | undefined)?.actor ?? type;
-  const code = (actor as { readonly [actorCodeKey]?: ActorCode } | undefined)?.[actorCodeKey];
+  const code = actorCodeOf(actor);
   if (code === undefined)
     throw invalidField('type', 'must be what defineActor returns, or the handler of a declared actor');
   // Bad members are refused at once.
@@ -159,7 +160,7 @@ interface GuardedSteps {
 function guardedSteps(code: ActorCode, state: object, members: FakeContextOptions): GuardedSteps {
   const scopes = fakeStepScopes();
   const context = contextIn(scopes, members);
-  define(context, { values: code.values, temporal: code.temporal });
+  followRules(context, { values: code.values, temporal: code.temporal });
   const afterMicrotasks = (run: () => void): void => void Promise.resolve().then(() => nextTick(run));
   const nextTurn = (): Promise<void> => new Promise(afterMicrotasks);
   let isRefused = false;

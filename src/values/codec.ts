@@ -6,7 +6,7 @@ import { getOrMake } from '../lib/get-or-make.ts';
 import { VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
 import type { ListedCodec, PackedCodec } from './contract.ts';
 import { markedCodec } from './load-exact.ts';
-import { isExact, markingKey, modeOf, temporalOf, type MarkingType, type SentTask } from './modes.ts';
+import { isExact, modeOf, temporalOf, type MarkingType, type SentTask } from './modes.ts';
 import type { TemporalOption } from './temporal-classes.ts';
 import { asSent, received, type StandardSchema } from './standard-schema.ts';
 import { arriving, sendable } from './typed-values.ts';
@@ -18,7 +18,7 @@ export { receivedJson };
 export type { Mark, PackedValue, Serialized } from './marks.ts';
 export {
   isExact,
-  markingKey,
+  modeOf,
   temporalCheck,
   valuesCheck,
   type Marking,
@@ -27,7 +27,7 @@ export {
 } from './modes.ts';
 import { receivedJson } from './json-mismatch.ts';
 export { isTemporalTag, lossOfTemporal, type HasTemporal, type TemporalOption } from './temporal-classes.ts';
-export { arriving, packedPayloadKey, packedPayloadOf, passPackedPayload, sendable } from './typed-values.ts';
+export { arriving, sendable } from './typed-values.ts';
 
 /** A task type, anything else with its option `values`, or the name of a mode. Null or undefined if the type is not known. */
 type Owner = CodecMode | object | null | undefined;
@@ -85,7 +85,7 @@ export function markedMessageFor(type: MarkingType | null | undefined, message: 
   const sent =
     isExact(type) && message !== undefined
       ? codecFor(type, 'message').write(message, 'message')
-      : { json: message, marks: type[markingKey]?.eventMarks(message) };
+      : { json: message, marks: type.marking?.eventMarks(message) };
   return messageFields(type, sent);
 }
 
@@ -111,7 +111,7 @@ export function checkSentPayload(
   field: string,
 ): Promise<unknown> {
   return (
-    type[markingKey]?.checkPayload(arriving(payload).json, task, field) ??
+    type.marking?.checkPayload(arriving(payload).json, task, field) ??
     checkSent(type, type.payload, payload, field)
   );
 }

@@ -4,9 +4,6 @@ import { isRecord } from '../domain/base/fields.ts';
 import { temporalClasses, type TemporalNamespace, type TemporalOption } from './temporal-classes.ts';
 import type { CodecMode } from './uses.ts';
 
-/** The same symbol in every copy of this package. */
-export const markingKey: unique symbol = Symbol.for('conclave.marking');
-
 export interface SentTask {
   readonly inputMarks?: string | undefined;
   readonly fromSnapshot?: boolean | undefined;
@@ -15,13 +12,15 @@ export interface SentTask {
 /** What the type of a machine or an actor brings for its senders, which may use another copy of this package. */
 export interface Marking {
   eventMarks(event: unknown): string | undefined;
+  /** The fields of a task that describe its payload. */
+  payloadFields?(payload: unknown): Pick<SentTask, 'inputMarks'>;
   /** Throws `INVALID` if the agent would refuse this payload. */
   checkPayload(json: unknown, task: SentTask, field: string): Promise<unknown>;
 }
 
 export interface MarkingType {
   readonly payload: StandardSchema | null;
-  readonly [markingKey]?: Marking;
+  readonly marking?: Marking;
 }
 
 /** Takes whatever may be a task type. */
@@ -64,6 +63,6 @@ export type WithOpenValues<Options extends { readonly defaults?: unknown }, Valu
 export function modeOf(type: CodecMode | object | null | undefined): CodecMode {
   if (typeof type !== 'object' || type === null) return type ?? 'json';
   if (isExact(type)) return 'exact';
-  if (!(markingKey in type)) return 'json';
-  return 'machine' in type ? 'machine' : 'actor';
+  const { kind } = type as { readonly kind?: unknown };
+  return kind === 'machine' || kind === 'actor' ? kind : 'json';
 }

@@ -5,9 +5,8 @@ import { createMachine, fromPromise } from 'xstate';
 import { defineActor, defineTask, defineWorkflow, RetryLater } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { handlersOf } from '../../src/sdk/options/handlers.ts';
-import { codeOf } from '../../src/sdk/tasks/handler-version.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
+import { registryOf } from '../../src/sdk/definition/registry.ts';
 
 const boom = new Error('boom');
 const fail = () => {
@@ -231,5 +230,8 @@ test.each([
   defineActor('shelf', { state: () => ({}), methods: { fail } }).handle(),
   payment.handle(),
 ])('a wrapped handler of $type keeps all that its definition declares', (item) => {
-  expect(codeOf(handlersOf([wrapped(wrapped(item))])[item.type])).toBe(codeOf(item.handler));
+  const [[listed], [declared]] = [wrapped(wrapped(item)), item].map((each) =>
+    registryOf([each]).get(item.type),
+  );
+  expect({ ...listed, handler: item.handler }).toEqual(declared);
 });

@@ -10,9 +10,9 @@ import {
   sendTo,
 } from 'xstate';
 import { fromTask } from '../../src/machines/index.ts';
-import { handlersOf } from '../../src/sdk/options/handlers.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { invoking, log, never, note, running, typeOf } from './support/in-fleet.ts';
+import { registryOf } from '../../src/sdk/definition/registry.ts';
 
 describe('a promise', () => {
   test('gets rich input, returns rich output, and writes what it emits', async () => {
@@ -147,7 +147,7 @@ describe('a promise', () => {
     const { after, join, actorTasks, fleet } = await running(thing);
     await fleet.pause('type:thing:actor');
     await join('a-old', {
-      tasks: { 'thing:actor': handlersOf([older.handle()])['thing:actor'] },
+      tasks: { 'thing:actor': registryOf([older.handle()]).get('thing:actor')[0].handler },
       capabilities: ['gpu'],
     });
     await join('b-new', { capabilities: ['gpu'] });

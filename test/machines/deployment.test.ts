@@ -39,10 +39,10 @@ describe('with a raised version', () => {
     expect((await fleet.tasks({ type: 'order', state: 'held' })).total).toBe(3);
   });
 
-  test('a handler that a plain function wraps still announces it', async () => {
+  test('a wrapped handler that keeps the fields of its item still announces it', async () => {
     const { fleet, deploy } = await deployedFleet();
-    const { handler } = after.handle();
-    await deploy('new', { order: (task, context) => handler(task, context) });
+    const item = after.handle();
+    await deploy('new', [{ ...item, handler: (task, context) => item.handler(task, context) }]);
     await fleet.named(after, 'one').send({ type: 'hold' }, { orStart: null });
     await fleet.named(after, 'one').waitFor('held', { timeoutMs: 5_000 });
   });

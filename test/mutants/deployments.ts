@@ -5,9 +5,9 @@ export const deployments: readonly Mutant[] = [
   {
     rule: 'deployments, payloads',
     breaks: 'a begun strict task fails when its payload is refused',
-    file: 'src/sdk/steps/take-payload.ts',
-    find: 'rules.isStrict',
-    replace: 'false',
+    file: 'src/sdk/definition/run-attempt.ts',
+    find: "return definition.replay === 'strict'",
+    replace: 'return false',
     tests: of('deployments/payloads'),
   },
   {

@@ -5,8 +5,8 @@ export const firstDrafts: readonly Mutant[] = [
   {
     rule: 'first drafts',
     breaks: 'a strict actor runs a renamed step again',
-    file: 'src/sdk/options/step-defaults.ts',
-    find: "replay: 'strict',",
+    file: 'src/sdk/definition/options.ts',
+    find: ", default: { workflow: 'strict' }",
     replace: '',
     tests: of('plain-actors/strict', 'with %j, a renamed step has the effects %j'),
   },
@@ -17,16 +17,5 @@ export const firstDrafts: readonly Mutant[] = [
     find: 'if (task.cold === undefined) return',
     replace: 'return',
     tests: of('workflows/skipped-cleanups', 'reads the steps of a cold run, with cleanup: %s'),
-  },
-  {
-    rule: 'first drafts',
-    breaks: "a type's defaults change the payload that its handler gets",
-    file: 'src/sdk/agent/skipped-defaults.ts',
-    find: 'structuredClone(payload)',
-    replace: 'payload',
-    tests: of(
-      'simulation/tasks/skipped-defaults',
-      'the function is called for at most ten tasks, and cannot change their payloads',
-    ),
   },
 ];

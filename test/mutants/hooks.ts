@@ -21,8 +21,8 @@ export const hooks: readonly Mutant[] = [
   {
     rule: 'hooks',
     breaks: 'a wrapper loses what its definition declares',
-    file: 'src/sdk/tasks/handler-version.ts',
-    find: '{ [codeKey]: codeOf(handler) }',
+    file: 'src/sdk/definition/binding.ts',
+    find: '{ [bindingKey]: binding }',
     replace: '{}',
     tests: of('hooks/around', 'a wrapped machine runs its promises, each inside the hooks'),
   },

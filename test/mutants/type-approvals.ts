@@ -43,7 +43,7 @@ export const typeApprovals: readonly Mutant[] = [
   {
     rule: 'approvals',
     breaks: 'a function that returns nothing waives the approval',
-    file: 'src/sdk/tasks/type-approval.ts',
+    file: 'src/sdk/definition/run-attempt.ts',
     find: '(approval === null)',
     replace: '(!approval)',
     tests: of('simulation/votes/type-approval', 'an approval that %s fails the task, also after a retry'),

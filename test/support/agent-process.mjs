@@ -13,12 +13,13 @@ import { settingsFrom } from '../../src/domain/settings/settings.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
 import { FleetNode } from '../../src/runtime/node.ts';
-import { defineTask } from '../../src/sdk/tasks/task-type.ts';
-import { withSteps } from '../../src/sdk/steps/with-steps.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { account } from './bank-account.ts';
 import { tally } from './tally-machine.ts';
 import { orderHandlers } from '../archive/support/repeated-orders.ts';
+import { defineTask } from '../../src/sdk/definition/task.ts';
+import { registryOf } from '../../src/sdk/definition/registry.ts';
+import { handlerTableOf } from '../../src/sdk/steps/with-steps.ts';
 
 const config = JSON.parse(process.argv[2]);
 const { servers, fleet, id, priority = 0, slots = 4, replicas } = config;
@@ -134,7 +135,7 @@ async function archive(task, { step, call, sleep, receive }) {
   return { mark, isIntact };
 }
 
-const handlers = withSteps({
+const registry = registryOf({
   // A step that ran again after its save would draw another number than the children got.
   workflow: async (task, context) => {
     const { mark, sleepMs, isSaga } = task.payload;
@@ -224,7 +225,7 @@ function run(real) {
       labels: {},
       handles,
     },
-    handlers: Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, heard(handler)])),
+    handlers: handlerTableOf(registry, { wrap: heard }),
     vote: () => 'approve',
     version: '0.0.0',
     log,

@@ -82,15 +82,15 @@ function inOrder(
 const stepsCore = [
   ...belowSdk,
   'node:',
-  ...['tasks/', 'options/', 'fleet/proposal.ts'].map((name) => `src/sdk/${name}`),
-  ...['journal/', 'kinds/', 'warnings/', 'steps.ts', 'definition.ts', 'continuation.ts'].map(
+  ...['definition/', 'tasks/', 'options/', 'fleet/proposal.ts'].map((name) => `src/sdk/${name}`),
+  ...['journal/', 'kinds/', 'warnings/', 'steps.ts', 'continuation.ts'].map(
     (name) => `src/sdk/steps/${name}`,
   ),
 ];
 
 /** What code above the SDK may use of it. It reaches the journal only through `library.ts`, and otherwise has what users have. */
 const sdkForLibraries = [
-  ...['fleet/', 'options/', 'requests/', 'tasks/'].map((name) => `src/sdk/${name}`),
+  ...['definition/', 'fleet/', 'options/', 'requests/', 'tasks/'].map((name) => `src/sdk/${name}`),
   ...['library', 'steps', 'continuation'].map((name) => `src/sdk/steps/${name}.ts`),
 ];
 

@@ -16,9 +16,6 @@ export interface ApprovalGate {
   giveDefaults(defaults: unknown): boolean;
 }
 
-/** The member of a handler's context that returns the gate. The same symbol in every copy of this package. */
-export const approvalKey: unique symbol = Symbol.for('conclave.approvalGate');
-
 /** For a handler that runs outside a fleet: in a unit test, or in the check of a run that has steps. */
 export const openGate = (): ApprovalGate => ({
   isNeeded: () => false,

@@ -1,14 +1,10 @@
 /** Finds the sources that a deployment seems to rename. A new name has neither the position nor the step keys of the old one. */
 import { commandText, problemReason } from '../../domain/base/work-problems.ts';
 import type { FleetSession } from '../fleet/session.ts';
-import { announcedSourcesOf } from '../options/source-handlers.ts';
-import type { Handler } from '../tasks/handler.ts';
+import { profileOf, type Registry } from '../definition/registry.ts';
 
-export async function renameWarnings(
-  session: FleetSession,
-  handlers: Readonly<Record<string, Handler>>,
-): Promise<string[]> {
-  const deployed = announcedSourcesOf(handlers, []);
+export async function renameWarnings(session: FleetSession, registry: Registry): Promise<string[]> {
+  const { sources: deployed = [] } = profileOf(registry);
   if (deployed.length === 0) return [];
   const { fleet, sources = [] } = await session.caller.call('status', {});
   const added = deployed.filter(({ name }) => !sources.some((each) => each.name === name));

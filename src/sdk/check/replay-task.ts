@@ -4,15 +4,14 @@ import type { TimerHandle } from '../../ports.ts';
 import { divergenceOf } from '../../runtime/agent/attempts/divergence.ts';
 import { contextOf, type ContextOwner } from '../../runtime/agent/attempts/handler-context.ts';
 import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
-import { assignedTaskOf } from '../../runtime/agent/attempts/running-task.ts';
+import { assignedTaskOf, markedPayloadOf } from '../../runtime/agent/attempts/running-task.ts';
 import { taskErrorOf } from '../../runtime/agent/attempts/task-error.ts';
 import type { ReplayVerdict } from './types.ts';
 import type { FleetSession } from '../fleet/session.ts';
-import { requireJournal } from '../steps/definition.ts';
 import { operationOf } from '../steps/journal/history.ts';
 import { StepRecords } from '../steps/journal/records.ts';
 import { UNPROMPTED_GRACE_MS } from '../steps/journal/replay-rule.ts';
-import type { KeptValues, ValueMode } from '../steps/journal/value-mode.ts';
+import type { ValueMode } from '../steps/journal/value-mode.ts';
 import { strictMode, type ModeFor } from '../steps/replay-modes.ts';
 import { CheckingRule, type AwaitedTypes, type CheckListener } from '../steps/strict/checking-rule.ts';
 import { plainWaitMsOf } from '../steps/strict/notes.ts';
@@ -25,6 +24,8 @@ import { type CheckedInput, hasCheckpoints } from './read-input.ts';
 import { catchingStrays } from './stray-errors.ts';
 import { watchSaved } from '../steps/strict/exemptions.ts';
 import { openGate } from '../../domain/votes/approval-gate.ts';
+import type { Binding } from '../definition/binding.ts';
+import { requireJournal, type KeptValues } from '../definition/context.ts';
 
 type Host = Pick<FleetSession, 'clock' | 'random' | 'log'>;
 
@@ -71,14 +72,14 @@ export class TaskReplay implements CheckListener {
     return this.#values?.kept;
   }
 
-  start(handler: Handler, timeoutMs: number | undefined): void {
+  start(binding: Binding, timeoutMs: number | undefined): void {
     const records = new StepRecords(this.#attempt);
     // Without records the journal has no rule, and nothing shows that the handler keeps its effects in steps.
     if (records.namesIn(null) === undefined) return this.#resolve('withoutSteps');
     const ms = timeoutMs ?? plainWaitMsOf(records) + UNPROMPTED_GRACE_MS;
     const { clock } = this.#host;
     this.#limit = (clock.ledgerClock ?? clock).setTimeout(() => this.#timedOut(ms), ms);
-    this.#asHandler(() => void this.#run(handler));
+    this.#asHandler(() => void this.#run(binding));
   }
 
   /** Gives up a replay whose result nobody needs. */
@@ -99,7 +100,7 @@ export class TaskReplay implements CheckListener {
     this.#end('checkpoints');
   }
 
-  async #run(handler: Handler): Promise<void> {
+  async #run(binding: Binding): Promise<void> {
     const attempt = this.#attempt;
     const origin = { version: this.#input.assignment.payloadVersion ?? null };
     const host = {
@@ -111,7 +112,9 @@ export class TaskReplay implements CheckListener {
       write: nothing,
       log: nothing,
     };
-    const context = contextOf(this.#owner, host);
+    const { assignment } = this.#input;
+    const task = assignedTaskOf(assignment);
+    const context = contextOf(this.#owner, host, markedPayloadOf(assignment, task));
     // The next statement may be the effect that follows the checkpoint, and only a throw keeps the handler from it.
     if (hasCheckpoints(this.#input))
       watchSaved(context, () => {
@@ -126,10 +129,11 @@ export class TaskReplay implements CheckListener {
       });
     };
     // A handler that begins nothing would have no journal, and so no rule that knows what it leaves out.
-    const journaled: Handler = (task, given) => (requireJournal(given), handler(task, given));
-    const { checked } = withSteps({ checked: journaled }, modeFor);
+    const wrap =
+      (handler: Handler): Handler =>
+      (handed, given) => (requireJournal(given), handler(handed, given));
     try {
-      const result = await checked?.(assignedTaskOf(this.#input.assignment), context);
+      const result = await withSteps(binding, { modeFor, wrap })(task, context);
       await attempt.supervisor?.returned(result);
       this.#rule?.endIfReached();
     } catch (thrown) {

@@ -2,7 +2,7 @@
 import type { NamedOperation } from '../../runtime/agent/attempts/divergence.ts';
 import type { CheckOptions, CheckReport } from '../fleet/statecharts.ts';
 import type { Handler } from '../tasks/handler.ts';
-import type { TaskHandler } from '../tasks/task-type.ts';
+import type { TaskHandler } from '../definition/binding.ts';
 
 /** One result of `handle`, or what the option `tasks` of `joinFleet` takes. */
 export type CheckedHandlers = TaskHandler | readonly TaskHandler[] | Readonly<Record<string, Handler>>;

@@ -4,27 +4,15 @@ import { invalidField, renamed } from '../../domain/base/errors.ts';
 import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
 import type { WorkflowQuery } from '../../wire/messages/send.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
-import {
-  extendNamed,
-  actorKey,
-  callerKey,
-  defaultStartOf,
-  type NamedRequestOptions,
-  type NamedTaskHandle,
-  type NamedSendOptions,
-  type NamingType,
-  type Workflow,
-  type WorkflowOptions,
-  type CallableType,
+import type {
+  NamedRequestOptions,
+  NamedTaskHandle,
+  NamedSendOptions,
+  NamingType,
+  Workflow,
+  WorkflowOptions,
+  CallableType,
 } from '../tasks/named.ts';
-import {
-  asStart,
-  checkedCopies,
-  hasSchema,
-  isTaskType,
-  versionFieldsOf,
-  type TaskType,
-} from '../tasks/task-type.ts';
 import type { ResultOptions, TaskHandle, TaskInput } from '../tasks/task.ts';
 import { untilAborted } from '../../lib/until-aborted.ts';
 import type { Outbound } from '../requests/sends.ts';
@@ -37,6 +25,17 @@ import { waitChecks } from '../requests/wait-limit.ts';
 import { answerSchemaFor } from '../tasks/answers.ts';
 import { reminderFieldsOf, reminderNames } from '../tasks/reminders.ts';
 import { codecFor, markedMessageFor } from '../../values/codec.ts';
+import { definitionOf } from '../definition/definition.ts';
+import { definitionKey } from '../definition/keys.ts';
+import {
+  asStart,
+  defaultStartOf,
+  checkedCopies,
+  hasSchema,
+  isTaskType,
+  versionFieldsOf,
+} from '../tasks/typed-tasks.ts';
+import type { TaskType } from '../definition/types.ts';
 
 export function namedHandle(session: FleetSession, given: string | TaskType, name: string): unknown {
   const definition = isTaskType(given) ? given : null;
@@ -71,14 +70,17 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
     request: (message, options = {}) =>
       requestByName(session, definition, { type, name, message }, options) as never,
   };
-  const extend = (definition as Partial<NamingType<unknown>> | null)?.[extendNamed];
-  return extend === undefined ? handle : extend.call(definition, handle, session as never);
+  if (definitionOf(definition)?.kind !== 'machine') return handle;
+  return (given as unknown as NamingType<unknown>)[definitionKey].instanceHandle(handle, session as never);
 }
 
 export function actorHandle<Handle>(session: FleetSession, type: CallableType<Handle>, name: string): Handle {
-  if (!isTaskType(type) || !(actorKey in type))
+  if (!isTaskType(type) || definitionOf(type)?.kind !== 'actor')
     throw invalidField('type', 'must be what defineActor returns');
-  return type[actorKey](namedHandle(session, type, name) as NamedTaskHandle, session as never);
+  return type[definitionKey].actorHandle(
+    namedHandle(session, type, name) as NamedTaskHandle,
+    session as never,
+  );
 }
 
 const messageChecks = { idempotencyKey: true, orStart: true, once: flag, startOptions: true };
@@ -90,9 +92,11 @@ interface NamedMessage {
   readonly type: string;
   readonly name: string;
   readonly message: unknown;
+  /** For a call of an actor: the JSON text of its caller. */
+  readonly as?: string;
 }
 
-async function requestByName(
+export async function requestByName(
   session: FleetSession,
   definition: TaskType | null,
   addressed: NamedMessage,
@@ -123,7 +127,7 @@ export async function sendByName<Sent>(
   session: FleetSession,
   definition: TaskType | null,
   addressed: NamedMessage,
-  options: NamedSendOptions & { readonly [callerKey]?: string },
+  options: NamedSendOptions,
   send: (outbound: Outbound) => Promise<Sent>,
 ): Promise<Sent> {
   checkNames<NamedSendOptions>(options, sendChecks);
@@ -134,7 +138,6 @@ export async function sendByName<Sent>(
   const outgoing = {
     idempotencyKey,
     ...addressed,
-    ...(options[callerKey] !== undefined && { as: options[callerKey] }),
     ...reminderFieldsOf(options),
     ...markedMessageFor(definition, addressed.message),
     ...versionFieldsOf(definition),

@@ -7,13 +7,13 @@ import type { RequestBody } from '../../wire/operations.ts';
 import { PAGE_ITEMS_MAX } from '../../wire/views/views.ts';
 import type { OrderOptions } from '../options/calls.ts';
 import { taskWith } from '../requests/request-defaults.ts';
-import { checkedCopies, hasSchema, isTaskType, typeOf, untyped } from '../tasks/task-type.ts';
 import type { TaskHandle, TaskInput } from '../tasks/task.ts';
 import type { FleetSession } from './session.ts';
 import { taskHandle } from './tasks.ts';
 import { addressOf, type ValueReader } from '../requests/large-values.ts';
 import { fromJsonText } from '../../wire/encoding/json-text.ts';
 import { marksAfter } from '../../wire/encoding/marked-text.ts';
+import { checkedCopies, hasSchema, isTaskType, typeOf, untyped } from '../tasks/typed-tasks.ts';
 
 /** When a schedule ticks, and what it submits. Give either `cron` or `everyMs`. */
 export interface ScheduleSpec {

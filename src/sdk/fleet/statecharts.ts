@@ -1,9 +1,7 @@
 /** The calls that read users' statecharts. */
-import { invalidField } from '../../domain/base/errors.ts';
 import type { StatechartView } from '../../wire/views/statecharts.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { FleetSession } from './session.ts';
-import { signalIn } from './tasks.ts';
 
 export interface StatechartFilter {
   /** Only the machine of this task type, with its `shape` and its instances by state. */
@@ -56,9 +54,6 @@ export interface CheckReport {
   }[];
 }
 
-/** The key of the method with which a machine checks its instances. It is the same symbol in every copy of this package. */
-export const checkKey: unique symbol = Symbol.for('conclave.check');
-
 /** What `defineMachine` returns. */
 export interface CheckedType {
   readonly type: string;
@@ -75,17 +70,3 @@ export interface InstanceCheckOptions extends CheckOptions {
 }
 
 export type MachineCheck = (session: FleetSession, options: InstanceCheckOptions) => Promise<CheckReport>;
-
-export async function checkMachine(
-  session: FleetSession,
-  type: object,
-  options: CheckOptions,
-): Promise<CheckReport> {
-  const check = (type as { readonly [checkKey]?: MachineCheck } | null | undefined)?.[checkKey];
-  if (check === undefined)
-    throw invalidField(
-      'type',
-      'must be what defineMachine returns, or defineActor; for a workflow, give the result of its `handle`',
-    );
-  return await check(session, { signal: signalIn(options) });
-}

@@ -6,7 +6,6 @@ import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import { inSteps, type BulkRetryOptions, type BulkResult, type TaskSelection } from './bulk.ts';
 import { asSent, type StandardSchema } from '../../values/standard-schema.ts';
 import { atCall } from '../requests/stack.ts';
-import { checkedOutcomeOf, outcomeOf, versionFieldsOf, type TaskType } from '../tasks/task-type.ts';
 import {
   resultOf,
   type CancelOptions,
@@ -34,6 +33,8 @@ import { present } from '../../lib/assert.ts';
 import { readFiltered } from './slow-reads.ts';
 import { reminderFieldsOf, reminderNames } from '../tasks/reminders.ts';
 import { checkSent, isExact, markedMessageFor } from '../../values/codec.ts';
+import { checkedOutcomeOf, outcomeOf, versionFieldsOf } from '../tasks/typed-tasks.ts';
+import type { TaskType } from '../definition/types.ts';
 
 export function taskHandle<Result>(
   session: FleetSession,

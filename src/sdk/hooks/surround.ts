@@ -2,12 +2,11 @@
 import { onlyTrace, partsOfCall, type Carried } from '../../domain/base/carried.ts';
 import type { RunningAttempt, Surround } from '../../runtime/agent/attempts/running-attempt.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
-import { isOfActor } from '../tasks/handler-version.ts';
-import type { Handler } from '../tasks/handler.ts';
 import type { OpenTelemetryApi } from '../tasks/tracing.ts';
 import { HookedAttempt } from './hooked-attempt.ts';
 import { currentContext, inOwnContext } from '../tasks/own-context.ts';
 import { UserHooks, type HookOptions } from './user-hooks.ts';
+import type { Registry } from '../definition/registry.ts';
 
 /**
  * Call while the agent joins: each attempt begins with a copy of that context. The context in which an assignment arrives is of no use,
@@ -15,7 +14,7 @@ import { UserHooks, type HookOptions } from './user-hooks.ts';
  */
 export function surroundOf(
   options: HookOptions & { readonly openTelemetry?: OpenTelemetryApi | undefined },
-  handlers: Readonly<Record<string, Handler>>,
+  registry: Registry,
   log: Log,
 ): Surround {
   const { openTelemetry } = options;
@@ -23,11 +22,9 @@ export function surroundOf(
   const isolated = (run: () => unknown): unknown => joining.runInAsyncScope(inOwnContext, undefined, run);
   const hooks = new UserHooks(options, log);
   if (hooks.isEmpty && openTelemetry === undefined) return (_running, _task, handler) => isolated(handler);
-  const actors = new Set(
-    Object.entries(handlers).flatMap(([type, handler]) => (isOfActor(type, handler) ? type : [])),
-  );
   return (running, task, handler) => {
-    const carried = actors.has(task.type) ? traceOfFirstCall(running) : task.carried;
+    const isActor = registry.get(task.type)?.[0].definition.kind === 'actor';
+    const carried = isActor ? traceOfFirstCall(running) : task.carried;
     const attempt = new HookedAttempt({ hooks, openTelemetry, running }, { ...task, carried });
     running.hooks = attempt;
     return isolated(() => attempt.run(handler));

@@ -52,17 +52,3 @@ export function mergedDefaults(lower: StepDefaults, upper: StepDefaults): StepDe
     timeoutMs: upper.timeoutMs ?? lower.timeoutMs,
   };
 }
-
-/** The options of `defineWorkflow` or of a strict actor: its own, over the defaults that suit steps and waits. Throws `INVALID`. */
-export function withWorkflowDefaults<Options extends { readonly steps?: StepDefaults | undefined }>(
-  options: Options,
-): Options {
-  const { steps = {} } = options;
-  checkStepDefaults(steps);
-  return {
-    replay: 'strict',
-    values: 'exact',
-    ...(given(options) as Options),
-    steps: mergedDefaults(workflowStepDefaults, steps),
-  };
-}

@@ -14,10 +14,9 @@ import { traceContextIn } from '../../wire/trace-context.ts';
 import { outgoingOf } from '../steps/kinds/effects.ts';
 import { checkPayload, messageOf } from '../steps/kinds/input.ts';
 import type { RouteItem, SourceDefinition, SourceHost, SourceMessage } from './types.ts';
-import { callCheckKey, type CallCheck } from '../tasks/named.ts';
 import type { Recipient } from '../steps/steps.ts';
-import { isTaskType } from '../tasks/task-type.ts';
 import { routeCause } from '../../domain/base/source.ts';
+import { definitionOf, type Definition } from '../definition/definition.ts';
 
 export interface Effects {
   readonly starts: NonNullable<Changes['starts']>[number][];
@@ -66,9 +65,8 @@ function carriedWith(own: unknown, trace: Carried | null, index: number): Carrie
 }
 
 /** A call that its actor rejects is gone, whereas a refused message is kept for a retry. So a call is checked before it is sent. */
-function callCheckOf(to: Recipient): CallCheck | undefined {
-  const type: unknown = typeof to === 'object' && 'type' in to ? to.type : null;
-  return isTaskType(type) ? (Reflect.get(type, callCheckKey) as CallCheck | undefined) : undefined;
+function callCheckOf(to: Recipient): Definition['checkCall'] {
+  return definitionOf(typeof to === 'object' && 'type' in to ? to.type : null)?.checkCall;
 }
 
 function shown({ subject, sequence, time, headers, data }: StreamMessage): SourceMessage {

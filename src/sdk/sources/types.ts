@@ -4,8 +4,8 @@ import type { NatsConnection } from '../../nats/connection/client.ts';
 import type { OpenStream, WantedStream } from '../../ports.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import type { Recipient } from '../steps/steps.ts';
-import type { TaskHandler } from '../tasks/task-type.ts';
 import type { TaskInput } from '../tasks/task.ts';
+import type { TaskHandler } from '../definition/binding.ts';
 
 /** A message of the stream, as `route` gets it. */
 export interface SourceMessage {

@@ -6,15 +6,12 @@ import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import { workflowOf } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import { refusalOfDaemon } from '../tasks/no-daemon.ts';
-import { definitionKey, journalKey, type Definition, type TakesDefinition } from './definition.ts';
 import { misuse } from './journal/names.ts';
+import type { StepsAccess } from '../definition/context.ts';
 
 /** The members that replace those of `steps` in a daemon's context. */
-export function daemonSteps(context: object, steps: TakesDefinition): object {
+export function daemonSteps(context: object, steps: object): object {
   const refused = Object.keys(steps).filter((name) => name !== 'uuid');
-  const throwing = (what: string) => (): never => {
-    throw refusalOfDaemon(what);
-  };
   return {
     ...Object.fromEntries(refused.map((name) => [name, () => failFor(context, name)])),
     now: throwing('use `now`'),
@@ -27,12 +24,24 @@ export function daemonSteps(context: object, steps: TakesDefinition): object {
       });
       return promise;
     },
-    [journalKey]: throwing('use steps'),
-    [definitionKey]: (definition: Definition, handed?: object) => {
-      if (definition.replay === 'strict') throw refusalOfDaemon('be a workflow');
-      if (definition.cleanupMs !== undefined) throw refusalOfDaemon('have cleanupMs');
-      steps[definitionKey](definition, handed);
+  };
+}
+
+/** The members that replace those of a daemon's `StepsAccess`. */
+export function daemonAccess({ follow }: StepsAccess): Pick<StepsAccess, 'journal' | 'follow'> {
+  return {
+    journal: throwing('use steps'),
+    follow: (rules, handed) => {
+      if (rules.replay === 'strict') throw refusalOfDaemon('be a workflow');
+      if (rules.cleanupMs !== undefined) throw refusalOfDaemon('have cleanupMs');
+      follow(rules, handed);
     },
+  };
+}
+
+function throwing(what: string): () => never {
+  return () => {
+    throw refusalOfDaemon(what);
   };
 }
 

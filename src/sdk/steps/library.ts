@@ -6,10 +6,11 @@
  * `library/contract.ts` has the interface, and `test/support/import-rules.ts` keeps libraries from importing anything behind it.
  */
 import { getOrMake } from '../../lib/get-or-make.ts';
-import { define, journalKey, type Definition } from './definition.ts';
 import type { Journal } from './journal/journal.ts';
 import { JournalAdapter } from './library/adapter.ts';
 import type { LibraryJournal } from './library/contract.ts';
+import type { StepRules } from '../definition/definition.ts';
+import { accessOf, followRules } from '../definition/context.ts';
 
 export type {
   ActorCall,
@@ -26,13 +27,6 @@ export type { StepOutcome } from './journal/operation.ts';
 export { fakeStepScopes } from './library/fake-scopes.ts';
 
 // These use no journal. With them, a library checks its options and reports mistakes in the words that the steps use.
-export {
-  define,
-  definitionKey,
-  replayChecks,
-  type ChangedCodeOptions,
-  type Definition,
-} from './definition.ts';
 export { misuse, nowInStep } from './journal/names.ts';
 export { checkedOptions, checkedStepOptions, schemaCheck } from './kinds/options.ts';
 export { checkStepDefaults, libraryStep } from '../options/step-defaults.ts';
@@ -45,11 +39,11 @@ const adapters = new WeakMap<Journal, LibraryJournal>();
 
 /**
  * Returns the same object throughout an attempt, so a library may use it as the key of its own state. The first call creates the journal,
- * unless a step has. A library that is itself the task's handler gives `definition` with that call.
+ * unless a step has. A library that is itself the task's handler gives `rules` with that call.
  */
-export function journalOf(context: object, definition?: Definition): LibraryJournal {
-  if (definition !== undefined) define(context, definition);
-  const journal = (context as { readonly [journalKey]: () => Journal })[journalKey]();
+export function journalOf(context: object, rules?: StepRules): LibraryJournal {
+  if (rules !== undefined) followRules(context, rules);
+  const journal = accessOf(context).steps?.journal?.() as Journal;
   return getOrMake(adapters, journal, () => new JournalAdapter(journal));
 }
 export { inOwnContext } from '../tasks/own-context.ts';

@@ -3,6 +3,7 @@ import type { WorkflowView } from '../../wire/messages/send.ts';
 import type { Receipt, SendOptions, TaskHandle, TaskOptions, ReminderOptions } from './task.ts';
 import type { WaitForOptions } from '../requests/wait-limit.ts';
 import type { AnswerFor, MessageType } from './answers.ts';
+import type { definitionKey } from '../definition/keys.ts';
 
 export interface NamedSendOptions<Input = unknown> extends SendOptions {
   /**
@@ -61,34 +62,14 @@ export interface NamedTaskHandle<
   cancelReminder(reminder: string): Promise<boolean>;
 }
 
-/** The key of a method with which a task type extends its named handles. It is the same symbol in every copy of this package. */
-export const extendNamed: unique symbol = Symbol.for('conclave.named');
-
-/** A task type whose named handles are of the type `Handle`. `session` is the client's `FleetSession`, which is not public. */
+/** What `defineMachine` returns, whose named handles are of the type `Handle`. `session` is the client's `FleetSession`, which is not public. */
 export interface NamingType<Handle> {
-  [extendNamed](handle: NamedHandle, session: never): Handle;
+  readonly [definitionKey]: { instanceHandle(handle: NamedHandle, session: never): Handle };
 }
-
-/** The key of the method with which the type of a plain actor makes its handles. It is the same symbol in every copy of this package. */
-export const actorKey: unique symbol = Symbol.for('conclave.actor');
-
-/** The option under which an actor's handle passes the text of `as` to its named handle. It is the same symbol in every copy of this package. */
-export const callerKey: unique symbol = Symbol.for('conclave.caller');
-
-/** The key of the `CallCheck` of a plain actor's type. It is the same symbol in every copy of this package. */
-export const callCheckKey: unique symbol = Symbol.for('conclave.callCheck');
-
-/** Rejects with `INVALID` if the message names no method, or if the method's schema refuses its argument. */
-export type CallCheck = (message: unknown) => Promise<unknown>;
 
 /** What `defineActor` returns, whose handles are of the type `Handle`. */
 export interface CallableType<Handle> {
-  [actorKey](handle: NamedTaskHandle, session: never): Handle;
-}
-
-/** The default of `orStart`: any message creates a plain actor, which has no payload. */
-export function defaultStartOf(type: object | null): null | undefined {
-  return type !== null && actorKey in type ? null : undefined;
+  readonly [definitionKey]: { actorHandle(handle: NamedTaskHandle, session: never): Handle };
 }
 
 export interface WorkflowOptions {

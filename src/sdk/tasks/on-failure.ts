@@ -2,14 +2,17 @@
 import type { HookedFailure } from '../../domain/base/failure-hook.ts';
 import type { Carried } from '../../domain/base/carried.ts';
 import type { TaskError } from '../../domain/base/task-error.ts';
-import { codecFor, packedPayloadOf, type PackedValue } from '../../values/codec.ts';
+import { codecFor, type PackedValue } from '../../values/codec.ts';
 import { DoNotRetry } from '../../values/errors/do-not-retry.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import { callback } from '../options/option-values.ts';
 import { workflowStepDefaults } from '../options/step-defaults.ts';
 import { Continuation } from '../steps/continuation.ts';
-import { define, requireJournal, type Definition } from '../steps/definition.ts';
 import type { Handler, ExactContext } from './handler.ts';
+import { failureHookOf } from '../../wire/companion-types.ts';
+import type { Binding } from '../definition/binding.ts';
+import { followRules, packedPayloadOf, requireJournal } from '../definition/context.ts';
+import { newDefinition, type Definition } from '../definition/definition.ts';
 
 /** The task that has failed, as it was at that failure. */
 export interface FailedTask {
@@ -47,36 +50,32 @@ export interface HandleOptions<Functions = unknown> {
   readonly onFailure?: FailureHandler<Functions> | undefined;
 }
 
-/** What a hook shares with its type. */
-type Shared = Pick<Definition, 'errors' | 'changed' | 'temporal'>;
-
-/** What these options add to the code of a type's handler. Throws `INVALID`. */
-export function hookCodeOf(
-  options: HandleOptions | undefined,
-  shared: Shared,
-): { readonly onFailure?: Handler } {
+/** The hook that these options give a type's binding, if any. Throws `INVALID`. */
+export function hookOf(options: HandleOptions | undefined, hooked: Definition): Binding['hook'] {
   // `functions.map(type.handle)` passes an index.
-  if (options === undefined || typeof options === 'number') return {};
+  if (options === undefined || typeof options === 'number') return undefined;
   checkNames<HandleOptions>(options, { onFailure: callback });
-  return options.onFailure === undefined ? {} : { onFailure: handlerOf(options.onFailure, shared) };
-}
-
-function handlerOf(run: FailureHandler, { errors = [], changed = [], temporal }: Shared): Handler {
-  const definition: Definition = {
+  if (options.onFailure === undefined) return undefined;
+  const { errors = [], changed = [], temporal } = hooked;
+  const definition = newDefinition('workflow', failureHookOf(hooked.type).hookType, {
     replay: 'strict',
     values: 'exact',
     temporal,
     steps: workflowStepDefaults,
     errors,
     changed,
-  };
+  });
+  return { definition, handler: handlerOf(options.onFailure, definition) };
+}
+
+function handlerOf(run: FailureHandler, definition: Definition): Handler {
   return async (task, context) => {
     const { failure } = task as { readonly failure?: HookedFailure };
     if (failure === undefined)
       throw new DoNotRetry(`${task.type} runs onFailure, and only the fleet can submit it`);
     const { inputMarks, ...failed } = failure;
     const payload = payloadOf(packedPayloadOf(task.payload, context), inputMarks, definition);
-    define(context, definition);
+    followRules(context, definition);
     try {
       const returned = await run({ ...failed, payload, carried: task.carried ?? {} }, context);
       if (returned instanceof Continuation) throw new DoNotRetry('onFailure cannot use continueAsNew');

@@ -36,8 +36,14 @@ export interface TaskApproval extends PeopleInput, PanelInput {
   readonly timeoutMs?: number | undefined;
 }
 
-/** A task's fields other than its type and payload. */
-export type TaskOptions = Omit<TaskInput, 'type' | 'payload'>;
+/** The fields that a type gives its tasks. Only a task that is submitted by name may need them. */
+type TypeField = 'type' | 'payload' | 'values' | 'machineVersion' | 'inputMarks' | 'fromSnapshot';
+
+/** What the submitter of a task chooses, beside its type and payload. */
+export type TaskOptions = Omit<TaskInput, TypeField>;
+
+/** The options that the tasks of a type get unless their submitter gives others. */
+export type TaskDefaults = Omit<TaskOptions, 'approval'>;
 
 /** Filter and pagination for tasks. The default is the oldest 50. */
 export interface TaskFilter extends TaskChoice, PageFilter {

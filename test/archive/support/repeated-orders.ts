@@ -4,8 +4,8 @@
  */
 import { defineActor } from '../../../src/plain-actors/define.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
-import { defineWorkflow } from '../../../src/sdk/tasks/define-workflow.ts';
 import type { SeededRandom } from '../../../src/simulation/engine/random.ts';
+import { defineWorkflow } from '../../../src/sdk/definition/task.ts';
 
 /** Enough for any run of lost attempts. */
 const retries = { maxRetries: 100, backoff: { firstMs: 100, maxMs: 2_000 } };

@@ -2,7 +2,7 @@
 import type { Decision } from '../../../src/domain/base/events.ts';
 import { HUNG_RETRY_WAIT_MS } from '../../../src/domain/placement/hung-retries.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
-import { defineTask } from '../../../src/sdk/tasks/task-type.ts';
+import { defineTask } from '../../../src/sdk/definition/task.ts';
 
 const nobody = { requiredCapabilities: ['nobody-has-this'] };
 

@@ -4,9 +4,9 @@
  */
 import { defineTask, DoNotRetry } from '../../../src/index.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
-import { handlersOf } from '../../../src/sdk/options/handlers.ts';
 import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
 import type { Workload, WorkloadOptions } from './workload.ts';
+import type { Handler } from '../../../src/sdk/tasks/handler.ts';
 
 const doomed = defineTask('doomed');
 /** Long enough to move to the value stream. */
@@ -14,16 +14,15 @@ const PAYLOAD = 'x'.repeat(600);
 /** `NOT_FOUND`: the task was dropped before its retry. */
 const expected = new Set(['NO_LEADER', 'TIMEOUT', 'NO_NATS', 'LIMIT_REACHED', 'NOT_FOUND']);
 
-export function hookHandlers({ checker }: WorkloadOptions): ReturnType<typeof handlersOf> {
-  return handlersOf([
-    doomed.handle(() => Promise.reject(new DoNotRetry('on purpose')), {
-      onFailure: async ({ id, payload }, { step, sleep }) => {
-        if (payload !== PAYLOAD) checker.note(`the hook of ${id} lacks its payload`);
-        await sleep('wait', 500);
-        await step('mark', () => null);
-      },
-    }),
-  ]);
+export function hookHandlers({ checker }: WorkloadOptions): Record<string, Handler> {
+  const { handler } = doomed.handle(() => Promise.reject(new DoNotRetry('on purpose')), {
+    onFailure: async ({ id, payload }, { step, sleep }) => {
+      if (payload !== PAYLOAD) checker.note(`the hook of ${id} lacks its payload`);
+      await sleep('wait', 500);
+      await step('mark', () => null);
+    },
+  });
+  return { doomed: handler };
 }
 
 /** A failure counts as pending until its hook is submitted, so a missing hook keeps the fleet from converging. */

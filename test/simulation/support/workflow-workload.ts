@@ -16,12 +16,12 @@ import type {
 import { markDivergence } from '../../../src/runtime/agent/attempts/divergence.ts';
 import { workflowOf } from '../../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../../../src/values/errors/cancelled.ts';
-import { define } from '../../../src/sdk/steps/definition.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { SeededRandom } from '../../../src/simulation/index.ts';
 import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
 import { fromJsonText } from '../../../src/wire/encoding/json-text.ts';
 import type { Workload, WorkloadOptions } from './workload.ts';
+import { followRules } from '../../../src/sdk/definition/context.ts';
 
 const moves = [
   'step',
@@ -101,7 +101,7 @@ export class Workflows {
       };
       const script = task.payload as Script;
       if (script.cleansUp) {
-        define(context, { cleanupMs: CLEANUP_MS });
+        followRules(context, { cleanupMs: CLEANUP_MS });
         await context.step('acquire', () => null);
       }
       try {

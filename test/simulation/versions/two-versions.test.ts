@@ -6,9 +6,8 @@ import { chooseVersion } from '../../../src/domain/versions/versions.ts';
 import { defineActor, defineTask, DoNotRetry } from '../../../src/index.ts';
 import { defineMachine } from '../../../src/machines/index.ts';
 import { unrecordedVersion } from '../../../src/runtime/agent/attempts/versions.ts';
-import { handlersOf } from '../../../src/sdk/options/handlers.ts';
-import { handlerFor, versionOf } from '../../../src/sdk/tasks/handler-version.ts';
 import { deployedFleet } from '../support/deployed-fleet.ts';
+import { bindingFor, registryOf } from '../../../src/sdk/definition/registry.ts';
 
 const typeOf = (version: number) => defineTask('work', { version });
 const [v1, v2] = [typeOf(1), typeOf(2)];
@@ -49,8 +48,7 @@ test.each([
   [[1, 2], 3, undefined],
 ])('of the handlers %j, a task that has run on %s gets %s', (available, ran, chosen) => {
   expect(chooseVersion(available, ran)).toBe(chosen);
-  const handler = handlerFor(handlersOf(flows(...available))['work'], ran);
-  expect(handler && versionOf(handler)).toBe(chosen);
+  expect(bindingFor(registryOf(flows(...available)).get('work'), ran)?.version).toBe(chosen);
 });
 
 describe.each([
@@ -213,15 +211,15 @@ test('a list that leaves the choice open is refused', () => {
     defineActor('cart', { version, state: () => ({}), methods: {} }).handle();
   const wrapped = (each) => ({ ...each, handler: (...args) => each.handler(...args) });
   const any = (version: number) => ({ type: '*', handler: () => null, version });
-  expect(() => handlersOf(flows(1, 2, 2))).toThrow('tasks.2 is a second handler for work with version 2');
-  expect(() => handlersOf([any(1), any(2)])).toThrow('tasks.1 is a second handler for *');
+  expect(() => registryOf(flows(1, 2, 2))).toThrow('tasks.2 is a second handler for work with version 2');
+  expect(() => registryOf([any(1), any(2)])).toThrow('tasks.1 is a second handler for *');
   for (const list of [
     [machine(1), machine(2)],
     [actor(1), actor(2)],
   ])
     for (const each of [list, list.map(wrapped)])
-      expect(() => handlersOf(each)).toThrow('list only the newest version of an actor or a machine');
+      expect(() => registryOf(each)).toThrow('list only the newest version of an actor or a machine');
   const many = flows(...Array.from({ length: 17 }, (_, i) => i + 1));
-  expect(() => handlersOf(many)).toThrow('tasks.16 exceeds the limit of 16 versions of work');
-  expect(versionOf(handlerFor(handlersOf(flows(1, 2).map(wrapped))['work'], null))).toBe(2);
+  expect(() => registryOf(many)).toThrow('tasks.16 exceeds the limit of 16 versions of work');
+  expect(bindingFor(registryOf(flows(1, 2).map(wrapped)).get('work'), null).version).toBe(2);
 });

@@ -4,7 +4,7 @@ import { defineActor } from '../../../src/plain-actors/define.ts';
 import { simulateFleet } from '../../../src/simulation/index.ts';
 import { decodeShown } from '../../../src/wire/encoding/codec.ts';
 import { rowShapes } from '../../../src/wire/encoding/row-shapes.ts';
-import { defineTask } from '../../../src/sdk/tasks/task-type.ts';
+import { defineTask } from '../../../src/sdk/definition/task.ts';
 
 function addShapes(value: unknown, shapes: Set<string>): void {
   if (typeof value !== 'object' || value === null) return;

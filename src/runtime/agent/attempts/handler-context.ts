@@ -3,11 +3,13 @@
  * `this`, so it works when destructured and when a wrapper spreads or proxies the context.
  */
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import { workflowKey, type WorkflowAttempt } from '../workflows/workflow-attempt.ts';
+import type { WorkflowAttempt } from '../workflows/workflow-attempt.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 import type { CarryingTask } from './running-task.ts';
-import { originKey, type PayloadOrigin } from './payload-origin.ts';
-import { approvalKey, type ApprovalGate } from '../../../domain/votes/approval-gate.ts';
+import type { PayloadOrigin } from './payload-origin.ts';
+import type { ApprovalGate } from '../../../domain/votes/approval-gate.ts';
+import { contextKey } from '../context-key.ts';
+import type { PackedValue } from '../../../values/codec.ts';
 
 export interface AttemptContext {
   /** Aborted when the task is cancelled, ran too long, suspends, or belongs to another agent now. */
@@ -59,8 +61,9 @@ export interface ContextHost<Running = RunningAttempt> {
 export function contextOf<Running extends ContextOwner>(
   running: Running,
   host: ContextHost<Running>,
+  sent: PackedValue | undefined,
 ): AttemptContext & Tagging {
-  return new Context(running, host) as Context<Running> & AttemptContext;
+  return new Context(running, host, sent) as Context<Running> & AttemptContext;
 }
 
 /** Without a prototype, so that no name appears to be saved. */
@@ -76,14 +79,40 @@ function savedIn(attempt: WorkflowAttempt): AttemptContext['saved'] {
   return Object.freeze(values);
 }
 
-function signalFor(running: ContextOwner): AbortSignal {
-  running.abort ??= new AbortController();
-  if (running.leftBecause !== undefined) running.abort.abort(running.leftBecause);
-  return running.abort.signal;
-}
+/** What a context has under `contextKey`. A private field could not be read through a proxy of the context or an object that inherits from it. */
+export class AttemptAccess<Running extends ContextOwner = ContextOwner> {
+  /** The payload with its marks, if it has any. */
+  readonly sent: PackedValue | undefined;
+  /** Set by the SDK, which adds the steps. */
+  steps: object | undefined;
+  readonly #running: Running;
+  readonly #host: ContextHost<Running>;
 
-/** A symbol, because a private field cannot be read through a proxy of the context or an object that inherits from it. */
-const signalOf = Symbol('signalOf');
+  constructor(running: Running, host: ContextHost<Running>, sent: PackedValue | undefined) {
+    this.#running = running;
+    this.#host = host;
+    this.sent = sent;
+  }
+
+  signal(): AbortSignal {
+    const running = this.#running;
+    running.abort ??= new AbortController();
+    if (running.leftBecause !== undefined) running.abort.abort(running.leftBecause);
+    return running.abort.signal;
+  }
+
+  workflow(): WorkflowAttempt {
+    return this.#host.durable(this.#running);
+  }
+
+  origin(): PayloadOrigin {
+    return this.#host.origin(this.#running);
+  }
+
+  approval(): ApprovalGate {
+    return this.#host.approval(this.#running);
+  }
+}
 
 /** A class, because an object literal with a getter takes four times as long to create. */
 class Context<Running extends ContextOwner = ContextOwner> {
@@ -92,19 +121,13 @@ class Context<Running extends ContextOwner = ContextOwner> {
   readonly write: AttemptContext['write'];
   readonly log: AttemptContext['log'];
   readonly tag: Tagging['tag'];
-  readonly [signalOf]: () => AbortSignal;
-  readonly [workflowKey]: () => WorkflowAttempt;
-  readonly [originKey]: () => PayloadOrigin;
-  readonly [approvalKey]: () => ApprovalGate;
+  readonly [contextKey]: AttemptAccess<Running>;
 
-  constructor(running: Running, host: ContextHost<Running>) {
-    this[signalOf] = () => signalFor(running);
+  constructor(running: Running, host: ContextHost<Running>, sent: PackedValue | undefined) {
+    this[contextKey] = new AttemptAccess(running, host, sent);
     this.progress = (share, note) => host.progress(running, share, note);
     if (running.durable === null) this.saved = nothingSaved;
     else Object.defineProperty(this, 'saved', Context.#saved);
-    this[workflowKey] = () => host.durable(running);
-    this[originKey] = () => host.origin(running);
-    this[approvalKey] = () => host.approval(running);
     this.write = (value) => host.write(running, value);
     this.log = (text, fields) => host.log(running, text, fields);
     this.tag = (...tags) => host.tag(running, tags);
@@ -114,7 +137,7 @@ class Context<Running extends ContextOwner = ContextOwner> {
   /** Built on first use, since a long workflow has thousands of values and seldom looks at them here. */
   static readonly #saved = {
     get(this: Context): AttemptContext['saved'] {
-      return getOrMake(savedObjects, this[workflowKey](), savedIn);
+      return getOrMake(savedObjects, this[contextKey].workflow(), savedIn);
     },
     set(this: Context, value: AttemptContext['saved']): void {
       Object.defineProperty(this, 'saved', { value, enumerable: true, configurable: true, writable: true });
@@ -125,7 +148,7 @@ class Context<Running extends ContextOwner = ContextOwner> {
 
   static readonly #signal = {
     get(this: Context): AbortSignal {
-      return this[signalOf]();
+      return this[contextKey].signal();
     },
     // So that a spread copy of the context includes the signal.
     enumerable: true,

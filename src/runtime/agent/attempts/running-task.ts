@@ -4,7 +4,7 @@ import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
 import type { Assignment } from '../../../wire/messages/work.ts';
 import { receivedValue } from '../../../wire/encoding/json-text.ts';
 import { marksAfter } from '../../../wire/encoding/marked-text.ts';
-import { packedPayloadKey } from '../../../values/codec.ts';
+import type { PackedValue } from '../../../values/codec.ts';
 import { carriedIn, type Carried } from '../../../domain/base/carried.ts';
 
 /**
@@ -92,9 +92,6 @@ export function assignedTaskOf(assignment: Assignment): CarryingTask {
     startVersion,
     carried: carriedIn(assignment),
   };
-  const marks = marksAfter(assignment.payload);
-  // Not enumerable, because a handler may store or send its task.
-  if (marks !== undefined) Object.defineProperty(task, packedPayloadKey, { value: { json: payload, marks } });
   if (assignment.tracestate !== undefined) Object.assign(task, { tracestate: assignment.tracestate });
   if (assignment.tick !== undefined) Object.assign(task, { tick: assignment.tick });
   if (assignment.name !== undefined) Object.assign(task, { name: assignment.name });
@@ -103,4 +100,10 @@ export function assignedTaskOf(assignment: Assignment): CarryingTask {
   if (assignment.parent !== undefined) Object.assign(task, { parent: assignment.parent });
   if (assignment.failure !== undefined) Object.assign(task, { failure: assignment.failure });
   return task;
+}
+
+/** The task's payload with its marks, or undefined if it has none. */
+export function markedPayloadOf(assignment: Assignment, { payload }: RunningTask): PackedValue | undefined {
+  const marks = marksAfter(assignment.payload);
+  return marks === undefined ? undefined : { json: payload, marks };
 }

@@ -15,6 +15,7 @@ import {
 import type { TryEnd, TryToken } from '../../output/agent-output.ts';
 import type { AttemptHooks } from '../attempts/attempt-hooks.ts';
 import type { AssignedSource, SourceReading } from '../../../wire/messages/source-work.ts';
+import { contextKey } from '../context-key.ts';
 
 export interface SavedValue {
   /** The attempt's own copy. */
@@ -199,13 +200,12 @@ export interface WorkflowAttempt {
   runningSteps: (() => readonly { readonly name: string; readonly startedAt: number }[]) | null;
 }
 
-/** The same symbol in every copy of this package. */
-export const workflowKey: unique symbol = Symbol.for('conclave.durable');
-
 /** The attempt behind a handler's second argument. It is created on first use. */
 export function workflowOf(context: object): WorkflowAttempt {
-  const open = (context as { readonly [workflowKey]?: () => WorkflowAttempt })[workflowKey];
-  if (open !== undefined) return open();
+  const attempt = (context as { readonly [contextKey]?: { workflow?(): WorkflowAttempt } })[
+    contextKey
+  ]?.workflow?.();
+  if (attempt !== undefined) return attempt;
   throw new ConclaveError(
     'INVALID',
     'this handler needs the context that its agent passed; a wrapper must hand it on whole, as in { ...context }',

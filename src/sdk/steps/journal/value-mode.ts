@@ -17,21 +17,19 @@ import {
 import { markDivergence, type NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { isExact } from '../../../values/codec.ts';
-import { untypedDefinition, type Definition } from '../definition.ts';
 import type { StepNames } from './names.ts';
 import type { PendingChanges } from './pending-changes.ts';
 import { StepRecords } from './records.ts';
+import { untypedRules, type StepRules } from '../../definition/definition.ts';
+import type { KeptValues } from '../../definition/context.ts';
 
 /** The part that an SDK in another language saves with its first record. */
 const LANGUAGE_RECORD = '(language)';
 
-/** The options that replace those of a type, for a task that has begun with the other `values`. */
-export type KeptValues = Pick<Definition, 'temporal'> & { readonly values: 'exact' | undefined };
-
 /** Undefined if the task gets the `values` of its type. `outside` are the steps that a wrapper has begun before the type's handler. */
 export function keptValuesOf(
   attempt: WorkflowAttempt,
-  type: Pick<Definition, 'values'>,
+  type: Pick<StepRules, 'values'>,
   outside: Iterable<string>,
   record = savedRecordOf(attempt) ?? submittedRecordOf(attempt),
 ): KeptValues | undefined {
@@ -60,7 +58,7 @@ export class ValueMode {
   }
 
   /** Call before an operation claims its name. Returns the error that ends the attempt if the handler cannot follow the task's records. */
-  follow(type: Definition, operation: NamedOperation): Error | null {
+  follow(type: StepRules, operation: NamedOperation): Error | null {
     const { attempt, names } = this.#parts;
     const record = this.#record;
     if (attempt.saved.get(LANGUAGE_RECORD)?.kind === recordKinds.part)
@@ -69,7 +67,7 @@ export class ValueMode {
     if (record.outside.includes(operation.name)) return null;
     const kept = keptValuesOf(attempt, type, names.used, record);
     if (kept === undefined) this.#save({ isExact: isExact(type), outside: [...names.used] });
-    else if (type === untypedDefinition) return divergence(WITHOUT_TYPE, operation);
+    else if (type === untypedRules) return divergence(WITHOUT_TYPE, operation);
     this.kept = kept;
     return null;
   }

@@ -1,6 +1,6 @@
 /** Warns before one version of a handler continues a task whose records may not show all that another version has done. */
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import type { Definition } from '../definition.ts';
+import type { StepRules } from '../../definition/definition.ts';
 
 /** Any guards are in the newer code, so they do not protect the replay of the older. */
 export function warnOfRollback(attempt: WorkflowAttempt): void {
@@ -18,7 +18,7 @@ export function warnOfRollback(attempt: WorkflowAttempt): void {
 }
 
 /** With `cleanupMs`, a step that was cut off has a record, and is checked like one that has succeeded. */
-export function warnOfLostVersion(attempt: WorkflowAttempt, { cleanupMs }: Definition): void {
+export function warnOfLostVersion(attempt: WorkflowAttempt, { cleanupMs }: StepRules): void {
   const { version, lostVersion } = attempt;
   if (lostVersion === undefined || cleanupMs !== undefined) return;
   attempt.warn(

@@ -1,8 +1,8 @@
 /** The warnings that need the schemas of a task's type. The context carries them, so that a client which defines a type does not load them. */
 import { workflowOf, type WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import type { TypeWarnings } from '../definition.ts';
 import { lossInTaskResult } from './result-losses.ts';
 import { warningOfSuccessor, warnOfUnstableDefaults } from './schema-effects.ts';
+import type { TypeWarnings } from '../../definition/context.ts';
 
 export const typeWarnings: TypeWarnings = {
   ofPayload: (context, schema, values) => warnOfUnstableDefaults(schema, values, warnerFor(context)),

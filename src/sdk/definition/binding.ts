@@ -1,0 +1,117 @@
+/** A definition with its handler and hook. This file reads the option `tasks`, in which a plain function gets a definition too. */
+import type { FieldProblem } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { HANDLERS_MAX } from '../../domain/versions/versions.ts';
+import { positiveNumber } from '../options/option-values.ts';
+import type { Handler } from '../tasks/handler.ts';
+import { hasInstances, newDefinition, type Definition } from './definition.ts';
+import { bindingKey } from './keys.ts';
+
+/** The name of the handler of all other types. */
+export const ANY_TYPE = '*';
+
+export interface Binding {
+  /** The name under which an agent lists it. That may differ from the definition's, and so may `version`. */
+  readonly type: string;
+  readonly version: number;
+  readonly definition: Definition;
+  readonly handler: Handler;
+  /** Runs `onFailure`, as the type `TYPE:failed`. */
+  readonly hook?: Pick<Binding, 'definition' | 'handler'> | undefined;
+  /** What an agent with this binding needs too: the bindings of `TYPE:actor` or `TYPE:refused`. */
+  readonly companions?: readonly Binding[] | undefined;
+}
+
+/** A handler and its task type, for the `tasks` list of `joinFleet`. */
+export interface TaskHandler {
+  /** The name given to `defineTask`. */
+  readonly type: string;
+  readonly handler: Handler;
+  /** The version that the agent announces for the type. Default: that of the type that made `handler`, or 1. */
+  readonly version?: number;
+}
+
+export type Listed = readonly TaskHandler[] | Readonly<Record<string, Handler>> | undefined;
+
+/**
+ * The result of `handle`. The function leads to the binding, which so survives in `{ order: item.handler }`. So does the item, for
+ * `{ ...item, handler: wrapper }`.
+ */
+export function listItem(binding: Binding): TaskHandler {
+  const { type, handler, version } = binding;
+  return Object.assign({ type, handler, version }, { [bindingKey]: binding });
+}
+
+export function isTaskHandler(given: unknown): given is TaskHandler {
+  return isRecord(given) && typeof given['type'] === 'string' && typeof given['handler'] === 'function';
+}
+
+function bindingOf(item: TaskHandler): Binding {
+  const declaredBy = (holder: object): Binding | undefined =>
+    (holder as { readonly [bindingKey]?: Binding })[bindingKey];
+  const { type, handler } = item;
+  const declared = declaredBy(handler) ?? declaredBy(item);
+  const definition = declared?.definition ?? newDefinition('handler', type);
+  const version = item.version ?? declared?.version ?? definition.version;
+  return { ...declared, type, version, definition, handler };
+}
+
+/** The bindings that the option `tasks` lists. Each problem goes to `fields`. */
+export function bindingsIn(tasks: Listed = {}, fields: FieldProblem[]): Binding[] {
+  if (Array.isArray(tasks)) return bindingsInList(tasks, fields);
+  if (!isRecord(tasks)) {
+    fields.push({ field: 'tasks', message: 'must be a list of handlers, or an object of them by type' });
+    return [];
+  }
+  const bindings: Binding[] = [];
+  for (const [type, handler] of Object.entries(tasks))
+    if (typeof handler === 'function') bindings.push(bindingOf({ type, handler }));
+    else fields.push({ field: `tasks.${type}`, message: 'must be a function' });
+  for (const type of inheritedNames(tasks))
+    fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
+  return bindings;
+}
+
+/** Such as the methods of a class, which would handle no tasks. */
+function inheritedNames(object: object): string[] {
+  const parent = Reflect.getPrototypeOf(object);
+  if (parent === null) return [];
+  const names = Object.getOwnPropertyNames(parent).filter((name) => !(name in Object.prototype));
+  return [...names, ...inheritedNames(parent)];
+}
+
+function bindingsInList(items: readonly unknown[], fields: FieldProblem[]): Binding[] {
+  const bindings: Binding[] = [];
+  for (const [i, item] of items.entries()) {
+    const field = `tasks.${i}`;
+    if (!isTaskHandler(item)) fields.push({ field, message: "must be the result of a task type's `handle`" });
+    else if (item.version !== undefined && positiveNumber(item.version) !== null)
+      fields.push({ field: `${field}.version`, message: 'must be a whole number, 1 or more' });
+    else {
+      const added = bindingOf(item);
+      const message = conflictOf(
+        added,
+        bindings.filter(({ type }) => type === added.type),
+      );
+      if (message === null) bindings.push(added);
+      else fields.push({ field, message });
+    }
+  }
+  return bindings;
+}
+
+/** Why a binding cannot be listed beside these others of its type, or null. */
+function conflictOf(added: Binding, others: readonly Binding[]): string | null {
+  if (others.length === 0) return null;
+  const { type, version } = added;
+  const definitions = [added, ...others].map((each) => each.definition);
+  const second = `is a second handler for ${type}`;
+  if (type === ANY_TYPE) return `${second}, which has no versions`;
+  if (definitions.some(hasInstances))
+    return `${second}: list only the newest version of an actor or a machine, which migrates the stored state`;
+  if (definitions.some(({ source }) => source !== undefined))
+    return `${second}: a source has one handler, and a name that no other type has`;
+  if (others.some((each) => each.version === version))
+    return `${second} with version ${version}: give the newer code a higher version`;
+  return others.length < HANDLERS_MAX ? null : `exceeds the limit of ${HANDLERS_MAX} versions of ${type}`;
+}

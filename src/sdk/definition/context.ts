@@ -1,0 +1,59 @@
+/**
+ * What a type reaches through its handler's context. Clients load types, and none of the agent's code. The agent may also belong to another
+ * copy of this package.
+ */
+import type { AttemptAccess } from '../../runtime/agent/attempts/handler-context.ts';
+import { contextKey } from '../../runtime/agent/context-key.ts';
+import type { PackedValue } from '../../values/codec.ts';
+import type { StandardSchema } from '../../values/standard-schema.ts';
+import type { StepRules } from './definition.ts';
+
+export interface TypeWarnings {
+  ofPayload(context: object, schema: StandardSchema, values: Record<'input' | 'output', unknown>): void;
+  ofSuccessor(context: object, payloads: Record<'current' | 'given' | 'next', unknown>): void;
+  /** Returns whether it has warned. */
+  ofChildResult(context: object, type: string, result: unknown): boolean;
+}
+
+/** The options that replace those of a type, for a task that has begun with the other `values`. */
+export type KeptValues = Pick<StepRules, 'temporal'> & { readonly values: 'exact' | undefined };
+
+/** What the SDK adds to the runtime's `AttemptAccess`. */
+export interface StepsAccess {
+  /** `context` is the one that the handler gets, which a wrapper may have copied. */
+  readonly follow: (rules: StepRules, context: object) => void;
+  /** Returns the attempt's `Journal`. The first call creates it. */
+  readonly journal: () => unknown;
+  /** Whether a step or wait of this name has begun in this attempt. */
+  readonly hasBegun: (name: string) => boolean;
+  /** Undefined if the task gets the `values` of these rules. */
+  readonly keptValues: (rules: StepRules) => KeptValues | undefined;
+  /** Ends the attempt, and lets the task wait for other code. Never settles. */
+  readonly diverge: (error: Error) => Promise<never>;
+  readonly warnings: TypeWarnings;
+  /** For a source, or a message that it has refused: runs the task with this `SourceDefinition`. */
+  readonly runSource?: ((source: never) => Promise<void>) | undefined;
+}
+
+type Access = Partial<Omit<AttemptAccess, 'steps'>> & { readonly steps?: Partial<StepsAccess> };
+
+/** A context that was built by hand has none of the members, and that of `fakeContext` has few. */
+export function accessOf(context: object): Access {
+  return (context as { readonly [contextKey]?: Access })[contextKey] ?? {};
+}
+
+/** Makes the steps and waits of this context follow the rules from now on. */
+export function followRules(context: object, rules: StepRules): void {
+  accessOf(context).steps?.follow?.(rules, context);
+}
+
+/** Call when a strict handler has ended. One that has begun nothing has no journal yet, and only that knows what it has left out. */
+export function requireJournal(context: object): void {
+  accessOf(context).steps?.journal?.();
+}
+
+/** The marks describe the payload that was sent, and not one that a wrapper has put in its place. */
+export function packedPayloadOf(payload: unknown, context: object): PackedValue {
+  const { sent } = accessOf(context);
+  return sent !== undefined && sent.json === payload ? sent : { json: payload };
+}

@@ -1,0 +1,193 @@
+/** The options of `defineTask`, `defineWorkflow`, `defineActor`, `defineMachine` and `defineSource`, with one row for each. */
+import { invalidField } from '../../domain/base/errors.ts';
+import { given, isRecord } from '../../domain/base/fields.ts';
+import { isStreamName } from '../../domain/base/source.ts';
+import { YEAR_MS } from '../../lib/duration.ts';
+import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
+import { isSubjectFilter } from '../../lib/subject-filter.ts';
+import { temporalCheck, valuesCheck } from '../../values/codec.ts';
+import { classesCheck } from '../../values/errors/error-class.ts';
+import { isStandardSchema } from '../../values/standard-schema.ts';
+import { actorDefaults } from '../../wire/messages/calls.ts';
+import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
+import { callback, flag, positiveNumber, wholeNumber } from '../options/option-values.ts';
+import { checkStepDefaults, mergedDefaults, workflowStepDefaults } from '../options/step-defaults.ts';
+import { intervalCheck } from '../tasks/reminders.ts';
+import { checkApproval, withoutApproval } from '../tasks/type-approval.ts';
+import type { TypeKind } from '../../domain/types/announced-type.ts';
+
+type DefinedKind = Exclude<TypeKind, 'handler'>;
+type Options = Readonly<Record<string, unknown>>;
+
+interface Row {
+  /** The kinds that take the option. Any other refuses it. */
+  readonly kinds: readonly DefinedKind[];
+  /** Returns the problem with a given value, or null. It may also throw `INVALID`, to name a field inside the value. */
+  readonly check?: (value: unknown, options: Options, kind: DefinedKind) => string | null;
+  /** By kind. An actor with `strict: true` has that of a workflow, if there is one. */
+  readonly default?: Partial<Record<DefinedKind, unknown>>;
+  /** Combines the default with a given value. Without it, the given value replaces the default. */
+  readonly merge?: (lower: never, upper: never) => unknown;
+}
+
+const must =
+  (isValid: (value: unknown) => boolean, what: string) =>
+  (value: unknown): string | null =>
+    isValid(value) ? null : `must be ${what}`;
+
+const oneOf = (...words: string[]) =>
+  must((value) => words.includes(value as string), words.map((word) => `'${word}'`).join(' or '));
+
+const schema = must(isStandardSchema, 'a Standard Schema, such as a zod, valibot or arktype schema');
+
+export const streamName = must(
+  isStreamName,
+  'a name of 1 to 255 characters, without spaces, dots, wildcards or slashes',
+);
+
+const tasks = ['task', 'workflow'] as const;
+const withSteps = [...tasks, 'actor'] as const;
+const withTasks = [...withSteps, 'machine'] as const;
+
+const rows = {
+  version: {
+    kinds: [...withTasks, 'source'],
+    check: (value, _, kind) => (kind === 'machine' ? wholeNumber(value) : positiveNumber(value)),
+  },
+  migrate: { kinds: withTasks, check: callback },
+  defaults: {
+    kinds: withTasks,
+    check: (value, _, kind) =>
+      isRecord(withoutApproval(value)) || kind !== 'actor' ? null : 'must be an object of task options',
+    default: { actor: actorDefaults },
+    merge: (lower: object, upper: object) => ({ ...lower, ...given(upper) }),
+  },
+  approval: {
+    kinds: tasks,
+    check: (value) => {
+      checkApproval(value);
+      return isRecord(value) || typeof value === 'function'
+        ? null
+        : "must be an object, such as { people: ['alice'] }, or a function of the payload that returns one";
+    },
+  },
+  payload: { kinds: tasks, check: schema },
+  result: { kinds: tasks, check: schema },
+  messages: { kinds: tasks, check: schema },
+  answers: {
+    kinds: tasks,
+    check: must(
+      (schemas) =>
+        isRecord(schemas) && !isStandardSchema(schemas) && Object.values(schemas).every(isStandardSchema),
+      'an object with a Standard Schema for each type of request',
+    ),
+  },
+  cleanupMs: {
+    kinds: [...tasks, 'machine'],
+    check: must(
+      (ms) => typeof ms === 'number' && ms > 0 && ms <= YEAR_MS,
+      'a number of milliseconds above 0, up to a year',
+    ),
+  },
+  cleanup: {
+    kinds: tasks,
+    check: (value, { cleanupMs }) =>
+      value === false && cleanupMs === undefined
+        ? null
+        : 'must be false, and only in a type without cleanupMs',
+  },
+  replay: { kinds: withSteps, check: oneOf('strict', 'lenient'), default: { workflow: 'strict' } },
+  changed: {
+    kinds: withSteps,
+    check: must(
+      (names) => Array.isArray(names) && names.every((name) => typeof name === 'string' && /[^*]/.test(name)),
+      "a list of names, such as ['audit', 'metric-*'], and none of them may be only *",
+    ),
+  },
+  values: { kinds: withSteps, check: valuesCheck, default: { workflow: 'exact' } },
+  temporal: { kinds: withSteps, check: (value, options) => temporalCheck(options)(value) },
+  steps: {
+    kinds: withSteps,
+    check: (value) => (checkStepDefaults(value), null),
+    default: { workflow: workflowStepDefaults },
+    merge: mergedDefaults,
+  },
+  errors: { kinds: withTasks, check: classesCheck },
+  events: { kinds: ['actor', 'machine'], check: schema },
+
+  strict: { kinds: ['actor'], check: flag },
+  // `defineActor` checks these three together.
+  state: { kinds: ['actor'] },
+  methods: { kinds: ['actor'] },
+  schemas: { kinds: ['actor'] },
+  caller: { kinds: ['actor'], check: schema },
+  keepCaller: { kinds: ['actor'], check: flag },
+  idleMs: { kinds: ['actor'], check: intervalCheck },
+
+  input: { kinds: ['machine'], check: schema },
+  output: { kinds: ['machine'], check: schema },
+  actors: { kinds: ['machine'], check: must(isRecord, 'an object of options by actor') },
+  inheritPlacement: { kinds: ['machine'], check: flag },
+  systemId: {
+    kinds: ['machine'],
+    check: must((value) => typeof value === 'string' && value !== '', 'a string that is not empty'),
+  },
+  // `defineMachine` checks it against the machine.
+  cancelEvent: { kinds: ['machine'] },
+
+  stream: { kinds: ['source'], check: streamName },
+  subjects: {
+    kinds: ['source'],
+    check: must(
+      (list) => Array.isArray(list) && list.length > 0 && list.every(isSubjectFilter),
+      "a list of one or more subjects, such as ['orders.*']",
+    ),
+  },
+  from: { kinds: ['source'], check: oneOf('first', 'new') },
+  gaps: { kinds: ['source'], check: oneOf('stop', 'skip') },
+  route: { kinds: ['source'], check: callback },
+} as const satisfies Record<string, Row>;
+
+type Rows = typeof rows;
+
+/** The names of the options that this kind takes. */
+type NameFor<Of extends DefinedKind> = {
+  [Name in keyof Rows]: Of extends Rows[Name]['kinds'][number] ? Name : never;
+}[keyof Rows];
+
+/** The names that only the table has, or only the kind's public options. */
+type Unmatched<Of extends DefinedKind, Given> =
+  | Exclude<NameFor<Of>, keyof Given>
+  | Exclude<keyof Given, NameFor<Of>>;
+
+/** The options of a definition over the defaults of its kind. It compiles only if `Given` has the kind's rows and no others. Throws `INVALID`. */
+export function optionsOf<Of extends DefinedKind, Given extends object>(
+  kind: Of,
+  type: string,
+  options: Given & Record<Unmatched<Of, Given>, 'needs both a row and a public option'>,
+): Given {
+  checkObject(options, 'options');
+  const own: Options = given(options);
+  const taken = Object.entries<Row>(rows).filter(([, row]) => row.kinds.includes(kind));
+  const defaults: Options = given(
+    Object.fromEntries(
+      taken.map(([name, row]) => [
+        name,
+        (kind === 'actor' && own['strict'] === true ? row.default?.workflow : undefined) ??
+          row.default?.[kind],
+      ]),
+    ),
+  );
+  const all: Record<string, unknown> = { ...defaults, ...own };
+  const checks = taken.map(([name, { check }]) => [
+    name,
+    (value: unknown) => check?.(value, all, kind) ?? null,
+  ]);
+  checkNames(options, Object.fromEntries(checks) as Options);
+  if (typeof type !== 'string' || !isTypeName(type))
+    throw invalidField(kind === 'source' ? 'name' : 'type', nameProblem('type'));
+  for (const [name, { merge }] of taken)
+    if (merge !== undefined && name in defaults)
+      all[name] = merge(defaults[name] as never, (own[name] ?? {}) as never);
+  return all as Given;
+}

@@ -1,0 +1,110 @@
+/** An agent's bindings by type and version, and what it tells the fleet about them. */
+import { invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
+import type { Profile } from '../../domain/base/events.ts';
+import { given } from '../../domain/base/fields.ts';
+import type { AnnouncedSource } from '../../domain/base/source.ts';
+import { chooseVersion, FIRST_VERSION, type TypeVersions } from '../../domain/versions/versions.ts';
+import { failureHookOf } from '../../wire/companion-types.ts';
+import { ANY_TYPE, bindingsIn, type Binding, type Listed } from './binding.ts';
+
+/** The bindings of one type, in ascending order of their versions. */
+export type Versions = readonly [Binding, ...Binding[]];
+
+/** By type. It also has the types that accompany the listed ones: `TYPE:failed`, `TYPE:actor` and `TYPE:refused`. */
+export type Registry = ReadonlyMap<string, Versions>;
+
+/** Throws `INVALID`. */
+export function registryOf(tasks: Listed): Registry {
+  const fields: FieldProblem[] = [];
+  const registry = registryIn(tasks, fields);
+  if (fields.length > 0) throw invalidFields(fields);
+  return registry;
+}
+
+/** Like `registryOf`, but each problem goes to `fields`. */
+export function registryIn(tasks: Listed, fields: FieldProblem[]): Registry {
+  const listed = bindingsIn(tasks, fields);
+  const registry = new Map([...byType(listed.flatMap((each) => each.companions ?? [])), ...byType(listed)]);
+  for (const [type, versions] of byType(listed)) {
+    const { hookType } = failureHookOf(type);
+    // A hook has the version of its handler, so an open one continues on the code that began it.
+    const [first, ...others] = versions.flatMap(({ hook, version }) =>
+      hook === undefined ? [] : { ...hook, type: hookType, version },
+    );
+    if (first === undefined) continue;
+    if (type === ANY_TYPE)
+      fields.push({ field: 'tasks.*', message: 'cannot have onFailure, which needs a named type' });
+    else if (registry.has(hookType))
+      fields.push({
+        field: `tasks.${hookType}`,
+        message: `is the type that runs onFailure of ${type}: rename it`,
+      });
+    else registry.set(hookType, [first, ...others]);
+  }
+  for (const [type, { name, refusedType }] of sourcesIn(registry))
+    if (name !== type)
+      fields.push({ field: `tasks.${type}`, message: `is the source ${name}: list it under that name` });
+    else if (registry.get(refusedType)?.[0].definition.source?.name !== name)
+      fields.push({
+        field: `tasks.${refusedType}`,
+        message: `is the type of the messages that source ${name} refuses: rename it`,
+      });
+  return registry;
+}
+
+function byType(bindings: readonly Binding[]): Registry {
+  const registry = new Map<string, Versions>();
+  for (const each of bindings) {
+    const all: [Binding, ...Binding[]] = [each, ...(registry.get(each.type) ?? [])];
+    registry.set(
+      each.type,
+      all.sort((a, b) => a.version - b.version),
+    );
+  }
+  return registry;
+}
+
+/** The bindings that get the tasks of this type, which may be those of `*`. */
+export function versionsFor(registry: Registry, type: string): Versions | undefined {
+  return registry.get(type) ?? registry.get(ANY_TYPE);
+}
+
+/** The binding that runs a task. `ran` is the highest version that has run it, or null if it has not begun. Undefined if all are too low. */
+export function bindingFor(versions: Versions, ran: number | null): Binding | undefined {
+  const chosen = chooseVersion(numbersOf(versions), ran);
+  return versions.find(({ version }) => version === chosen);
+}
+
+export function numbersOf(versions: readonly Binding[]): number[] {
+  return versions.map(({ version }) => version);
+}
+
+/** By the name under which each is listed. */
+function sourcesIn(registry: Registry): [type: string, source: AnnouncedSource][] {
+  return [...registry].flatMap(([type, [{ definition, version }]]) => {
+    const { source } = definition;
+    if (definition.kind !== 'source' || source === undefined) return [];
+    // An item of `tasks` may override the version of its definition.
+    return [[type, { ...source, ...(source.code && { code: { ...source.code, version } }) }]];
+  });
+}
+
+/** The part of an agent's profile that its bindings decide. */
+export function profileOf(registry: Registry): Pick<Profile, 'handles' | 'failureHooks' | 'sources'> {
+  const hooked = [...registry].filter(([, versions]) => versions.some(({ hook }) => hook !== undefined));
+  const sources = sourcesIn(registry).map(([, source]) => source);
+  return {
+    handles: [...registry.keys()].sort(),
+    ...(hooked.length > 0 && { failureHooks: hooked.map(([type]) => failureHookOf(type)) }),
+    ...(sources.length > 0 && { sources }),
+  };
+}
+
+/** What the agent's heartbeats say about its versions. */
+export function typeVersionsOf(registry: Registry): TypeVersions {
+  return [...registry].flatMap(([type, [{ version, definition }, ...higher]]) => {
+    const { digest } = definition;
+    if (version === FIRST_VERSION && digest === undefined && higher.length === 0) return [];
+    return { type, version, ...given({ digest }), ...(higher.length > 0 && { higher: numbersOf(higher) }) };
+  });
+}

@@ -1,0 +1,133 @@
+/** One attempt of a type's handler: payload, approval, context, handler, result. */
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
+import { FIRST_VERSION } from '../../domain/versions/versions.ts';
+import { isRecordedWork } from '../../domain/workflows/step-kinds.ts';
+import { errorMessage } from '../../lib/error-message.ts';
+import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
+import { arriving, codecFor, type PackedValue } from '../../values/codec.ts';
+import { Continuation } from '../steps/continuation.ts';
+import type { Handler } from '../tasks/handler.ts';
+import { readPayload } from '../tasks/stored-input.ts';
+import { checkApproval } from '../tasks/type-approval.ts';
+import type { Binding } from './binding.ts';
+import { accessOf, followRules, packedPayloadOf, requireJournal } from './context.ts';
+import type { Definition } from './definition.ts';
+import { bindingKey } from './keys.ts';
+
+/** `run` is the driver of the definition's kind. */
+export function bind(
+  definition: Definition,
+  run: Handler,
+  more?: Pick<Binding, 'hook' | 'companions'>,
+): Binding {
+  const handler: Handler = (task, context) => run(task, context);
+  const version = Math.max(definition.version, FIRST_VERSION);
+  const binding = { type: definition.type, version, definition, handler, ...more };
+  Object.assign(handler, { [bindingKey]: binding });
+  return binding;
+}
+
+/** The driver of tasks and workflows. `run` is the user's function. */
+export function taskDriver(definition: Definition, run: Handler): Handler {
+  const { type, payload: schema, approval } = definition;
+  // Looking for what a parent does not get costs a copy, so only the first results are examined.
+  let resultsToExamine = 10;
+  return async (task, context) => {
+    const sent = packedPayloadOf(task.payload, context);
+    const payload = await takePayload(definition, sent, context);
+    if (approval !== undefined) await requireApproval(approval, payload, context);
+    const warnings = accessOf(context).steps?.warnings;
+    followRules(context, definition);
+    if (schema !== null && sent.marks === undefined && definition.migrate === undefined)
+      warnings?.ofPayload(context, schema, { input: task.payload, output: payload });
+    let returned: unknown;
+    try {
+      returned = await run({ ...task, payload }, context);
+    } finally {
+      if (definition.replay === 'strict') requireJournal(context);
+    }
+    if (returned instanceof Continuation) {
+      const successor = arriving(returned.payload);
+      const next = await codecFor(definition, 'payload').receive(schema, successor, 'payload');
+      if (schema !== null && successor.marks === undefined)
+        warnings?.ofSuccessor(context, { current: payload, given: returned.payload, next });
+    } else if (definition.result !== null) await checkResult(definition, returned);
+    else if (definition.values === undefined && task.parent !== undefined && resultsToExamine > 0)
+      resultsToExamine = warnings?.ofChildResult(context, type, returned) === true ? 0 : resultsToExamine - 1;
+    return returned;
+  };
+}
+
+/** The payload for the handler. Never settles if its refusal makes the task diverge. */
+function takePayload(definition: Definition, sent: PackedValue, context: object): Promise<unknown> {
+  const { version, migrate } = definition;
+  const access = accessOf(context);
+  const origin = version > FIRST_VERSION || migrate !== undefined ? access.origin?.() : undefined;
+  if (migrate === undefined && sent.json !== null) origin?.takenAsItIs?.(version);
+  // Any other payload is the same under both `values`, and a plain task should not pay for a workflow's attempt.
+  const mayDiffer = sent.marks !== undefined || migrate !== undefined;
+  const kept = mayDiffer ? access.steps?.keptValues?.(definition) : undefined;
+  const read = readPayload(kept ? { ...definition, ...kept } : definition, sent, origin?.version ?? null);
+  return definition.replay === 'strict'
+    ? read.catch((error: unknown) => refusePayload(context, error))
+    : read;
+}
+
+/** A task that has begun may have had effects, which its parent would take for undone if it failed. */
+function refusePayload(context: object, cause: unknown): Promise<never> {
+  const diverge = accessOf(context).steps?.diverge;
+  if (diverge === undefined || deferralOf(cause) !== null || !hasRecordedWork(context)) throw cause;
+  const advice =
+    cause instanceof ConclaveError && cause.code === 'CONFLICT'
+      ? ''
+      : '; let the schema accept it, or convert it with migrate; if the code is unchanged, the schema may read the clock, so move that test into a step';
+  const message = `the stored payload is refused: ${errorMessage(cause)}${advice}`;
+  return diverge(new ConclaveError('CONFLICT', message, { cause }));
+}
+
+function hasRecordedWork(context: object): boolean {
+  return [...(accessOf(context).workflow?.().saved.values() ?? [])].some(isRecordedWork);
+}
+
+/** Resolves only if the handler may run. */
+async function requireApproval(
+  rule: NonNullable<Definition['approval']>,
+  payload: unknown,
+  context: object,
+): Promise<void> {
+  const access = accessOf(context);
+  const gate = access.approval?.();
+  if (gate === undefined)
+    throw invalidField(
+      'approval',
+      'needs the context that the agent passed: a wrapper must hand it on whole, and a test builds it with fakeContext',
+    );
+  if (!gate.isNeeded((name) => access.steps?.hasBegun?.(name) === true)) return;
+  try {
+    const approval: unknown = typeof rule === 'function' ? await rule(payload) : rule;
+    // A forgotten `return` or a failed look-up gives undefined, and must not let the task run.
+    if (approval === null) return;
+    checkApproval(approval);
+    gate.request(approval);
+  } catch (error) {
+    // Otherwise a wrapper could record a step in its `catch`, and the next attempt would take the task for one that has begun.
+    gate.fail(error);
+    throw error;
+  }
+  // The attempt has ended, so catching this changes nothing. It lets a wrapper around the handler release what it holds.
+  throw Object.assign(new Error('the task needs approval, and does not run in this attempt'), {
+    name: 'Suspended',
+  });
+}
+
+async function checkResult(definition: Definition, returned: unknown): Promise<void> {
+  const codec = codecFor(definition, 'answer');
+  let sent: PackedValue;
+  try {
+    sent = codec.write(returned, 'result');
+  } catch {
+    // The code that reports the result raises that error.
+    return;
+  }
+  await codec.receive(definition.result, sent, 'result');
+}

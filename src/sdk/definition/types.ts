@@ -1,0 +1,210 @@
+/** The static types of tasks and workflows. One definition gives the payload and the result both types and validation. */
+import type { RunningTask } from '../../runtime/agent/attempts/running-task.ts';
+import type { TemporalOption, ValuesOption } from '../../values/codec.ts';
+import type { ErrorClasses } from '../../values/errors/error-class.ts';
+import type { StandardSchema } from '../../values/standard-schema.ts';
+import type { Continuation } from '../steps/continuation.ts';
+import type { ExactFunctions, StepDefaults } from '../steps/steps.ts';
+import type { AnswerSchemas } from '../tasks/answers.ts';
+import type { ExactContext, TaskContext } from '../tasks/handler.ts';
+import type { HandleOptions } from '../tasks/on-failure.ts';
+import type { ExactPlainTaskContext, PlainTaskContext } from '../tasks/plain-context.ts';
+import type { TaskApproval, TaskDefaults, TaskInput, TaskOptions } from '../tasks/task.ts';
+import type { TaskHandler } from './binding.ts';
+import type { PayloadFunctions } from './definition.ts';
+import type { definitionKey } from './keys.ts';
+export interface TaskTypeOptions<
+  PayloadInput,
+  Payload,
+  ResultInput,
+  Result,
+  MessageInput = unknown,
+  Message = MessageInput,
+  Answers = unknown,
+  Values extends ValuesOption = ValuesOption,
+  Temporal extends TemporalOption = undefined,
+> {
+  /**
+   * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
+   * value, typed `unknown`.
+   */
+  readonly payload?: StandardSchema<PayloadInput, Payload> | undefined;
+  /** Schema of the result. Handlers return its input; `result()` returns its output. Default: any value, typed `unknown`. */
+  readonly result?: StandardSchema<ResultInput, Result> | undefined;
+  /**
+   * Default options for tasks of this type, such as `{ maxRetries: 5, priority: 8 }`, or a function that computes them from the
+   * payload. Options given at submission take precedence. A submit that gives only the type's name, as HTTP and the command do, gets none
+   * of them. Default none.
+   */
+  readonly defaults?: TaskDefaults | ((payload: PayloadInput) => TaskDefaults) | undefined;
+  /**
+   * Who must approve each task before its handler runs, however it was submitted. A function gets the handler's payload, and returns
+   * null for a task that needs no approval. Default none.
+   */
+  readonly approval?: TaskApproval | PayloadFunctions<Payload>['approval'] | undefined;
+  /**
+   * Raise it when earlier code could not continue or understand the tasks of this code. A task goes only to agents with at least the
+   * version that has run it, submitted it or sent it an unread message. Default 1.
+   */
+  readonly version?: number | undefined;
+  /**
+   * Converts an older payload, before the schema and in every attempt. `fromVersion` is the task's `minVersion`. It is null if the task has
+   * none, as from version 1, and the payload's shape must then decide. A throw refuses the payload. Default none.
+   */
+  readonly migrate?: PayloadFunctions['migrate'] | undefined;
+  /** Schema of the messages that its tasks take. It types and validates `send` and `receive`. Default: any value, typed `unknown`. */
+  readonly messages?: StandardSchema<MessageInput, Message> | undefined;
+  /** Schemas of its replies, by the `type` of the request. They type and validate `reply` and `request`. Default: any value, typed `unknown`. */
+  readonly answers?: (Answers & AnswerSchemas) | undefined;
+  /**
+   * Makes a cancellation or expiry graceful: waits throw `Cancelled`, and the handler has this long to clean up, at most a year. Each step
+   * then costs a second write. Default: the task is cancelled at once, and no `catch` or `finally` runs a step.
+   */
+  readonly cleanupMs?: number | undefined;
+  /**
+   * In place of `cleanupMs`, says that a cancellation has nothing to undo. Default: the leader warns once if a task without `cleanupMs` is
+   * cancelled after a finished step.
+   */
+  readonly cleanup?: false | undefined;
+  /**
+   * With `'strict'`, nothing new runs until a replay has begun all recorded work, and a task whose code does not get there waits for
+   * other code. With `'lenient'`, steps match by name, and new ones run. Default `'lenient'`, and `'strict'` in `defineWorkflow`.
+   */
+  readonly replay?: 'strict' | 'lenient' | undefined;
+  /**
+   * Names of steps and waits that this code adds, removes or moves on purpose, such as `['audit', 'metric-*']`. A strict replay neither
+   * holds nor requires them. `*` stands for any text. Default none.
+   */
+  readonly changed?: readonly string[] | undefined;
+  /**
+   * With `'exact'`, the results of its steps, and its payloads, messages, answers and results between typed ends, keep their dates, maps,
+   * sets, bytes, big integers and `undefined`. A task keeps the `values` with which it has begun. Default `'json'`, and `'exact'` in
+   * `defineWorkflow`.
+   */
+  readonly values?: Values | undefined;
+  /** `Temporal`, of the platform or a polyfill. Exact values then keep its classes. Default: they become strings. */
+  readonly temporal?: Temporal | undefined;
+  /**
+   * Options for each step, merged by key under its own. They do not apply to an inner step, a step of `conclave/ai`, or one that begins
+   * after a cancellation. Default none, and `{ retries: 5, backoff: { firstMs: 4000 } }` in `defineWorkflow`.
+   */
+  readonly steps?: StepDefaults | undefined;
+  /** The expected errors, such as `{ CardDeclined }`. They get none of the retries of `steps`, and keep their classes in a replay. Default none. */
+  readonly errors?: ErrorClasses | undefined;
+}
+
+/** A task made by `TaskType.task`. `submit` validates its payload, and its result is typed. */
+export interface TypedTask<Result = unknown> extends TaskInput {
+  readonly [definitionKey]: TaskType<unknown, unknown, unknown, Result>;
+}
+
+/** The function that a type's `handle` takes. */
+type Run<Payload, Context, Result> = (
+  task: RunningTask<Payload>,
+  context: Context,
+) => Result | Continuation | Promise<Result | Continuation>;
+
+/** A task type, as returned by `defineTask`. */
+export interface TaskType<
+  PayloadInput = unknown,
+  Payload = PayloadInput,
+  ResultInput = unknown,
+  Result = ResultInput,
+  MessageInput = unknown,
+  Message = MessageInput,
+  Answers = unknown,
+> {
+  /** Name of the type. */
+  readonly type: string;
+  /** Schema of the payload, or null to accept any value. */
+  readonly payload: StandardSchema<PayloadInput, Payload> | null;
+  /** Schema of the result, or null to accept any value. */
+  readonly result: StandardSchema<ResultInput, Result> | null;
+  /** Schema of the messages, or null to accept any value. */
+  readonly messages?: StandardSchema<MessageInput, Message> | null;
+  /** Schemas of the replies, if any were given. */
+  readonly answers?: Answers;
+  /** The version given to `defineTask`. Default 1. */
+  readonly version?: number;
+  /** The option given to `defineTask`. */
+  readonly values?: 'exact';
+  /** Builds a task for `submit` or `submitMany`. The payload is validated on submission. */
+  task(payload: PayloadInput, options?: TaskOptions): TypedTask<Result>;
+  /**
+   * Builds a handler for the `tasks` option of `joinFleet`. If the payload or the result does not match its schema, the attempt
+   * fails with `INVALID` and is retried like any other failure. A payload can mismatch if its submitter used no schema or another
+   * version. A strict task with a recorded step or wait diverges instead if its payload is refused.
+   */
+  handle(
+    run: Run<Payload, PlainTaskContext<Message, PayloadInput, Answers>, ResultInput>,
+    options?: HandleOptions,
+  ): TaskHandler;
+}
+
+/** A task type with `values: 'exact'`. */
+export interface ExactTaskType<
+  PayloadInput = unknown,
+  Payload = PayloadInput,
+  ResultInput = unknown,
+  Result = ResultInput,
+  MessageInput = unknown,
+  Message = MessageInput,
+  Answers = unknown,
+  KeepsTemporal = false,
+> extends TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
+  readonly values: 'exact';
+  /** Like that of `TaskType`, with steps whose results are exact. */
+  handle(
+    run: Run<Payload, ExactContext<Message, PayloadInput, Answers, KeepsTemporal>, ResultInput>,
+    options?: HandleOptions<ExactFunctions<KeepsTemporal>>,
+  ): TaskHandler;
+}
+
+/** What `defineTask` returns for `values: 'exact'`. It differs from its base only in what an editor strikes out. */
+export interface ExactPlainTaskType<
+  PayloadInput = unknown,
+  Payload = PayloadInput,
+  ResultInput = unknown,
+  Result = ResultInput,
+  MessageInput = unknown,
+  Message = MessageInput,
+  Answers = unknown,
+  KeepsTemporal = false,
+> extends ExactTaskType<
+  PayloadInput,
+  Payload,
+  ResultInput,
+  Result,
+  MessageInput,
+  Message,
+  Answers,
+  KeepsTemporal
+> {
+  /** Like that of `TaskType`. */
+  handle(
+    run: Run<Payload, ExactPlainTaskContext<Message, PayloadInput, Answers, KeepsTemporal>, ResultInput>,
+    options?: HandleOptions<ExactFunctions<KeepsTemporal>>,
+  ): TaskHandler;
+}
+
+/** What `defineWorkflow` returns for `values: 'json'`. It differs from its base only in what an editor strikes out. */
+export interface JsonWorkflowType<
+  PayloadInput = unknown,
+  Payload = PayloadInput,
+  ResultInput = unknown,
+  Result = ResultInput,
+  MessageInput = unknown,
+  Message = MessageInput,
+  Answers = unknown,
+> extends TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message, Answers> {
+  /** Like that of `TaskType`. */
+  handle(
+    run: Run<Payload, TaskContext<Message, PayloadInput, Answers>, ResultInput>,
+    options?: HandleOptions,
+  ): TaskHandler;
+}
+
+/** The arguments of `submit` after the task type. The payload is optional only if the type accepts any value. */
+export type PayloadOf<Input, Options = TaskOptions> = unknown extends Input
+  ? [payload?: Input, options?: Options]
+  : [payload: Input, options?: Options];
