@@ -89,7 +89,7 @@ test('an existing type becomes strict with a higher version, and keeps its state
   );
 });
 
-test('a call with a saved step survives that change if the type keeps its JSON values', async () => {
+test('a call with a saved step survives that change, whichever values the type has', async () => {
   const run = async ({ step, sleep }) => {
     await step('charge', () => 1);
     await sleep('settle', 60_000);
@@ -99,5 +99,5 @@ test('a call with a saved step survives that change if the type keeps its JSON v
   await simulation.pass(1_000);
   const isOk = async (options) =>
     (await fleet.check([defined({ ...options, strict: true, version: 2 }, run).handler])).ok;
-  expect([await isOk({}), await isOk({ values: 'json' })]).toEqual([false, true]);
+  expect([await isOk({}), await isOk({ values: 'json' })]).toEqual([true, true]);
 });
