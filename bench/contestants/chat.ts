@@ -1,6 +1,6 @@
 /** The chat of docs/guides/chat.md, with a model that answers at once. */
 import { simulateReadableStream, streamText, type LanguageModel, type ModelMessage } from 'ai';
-import type { WorkflowContext } from 'conclave';
+import type { TaskContext } from 'conclave';
 import { chatSession, durable, recentTurns } from 'conclave/ai';
 import { randomText } from './durable.ts';
 
@@ -38,10 +38,7 @@ const model: LanguageModel = {
   },
 };
 
-export async function talk(
-  { history, turnsInTask }: ChatPayload,
-  context: WorkflowContext,
-): Promise<unknown> {
+export async function talk({ history, turnsInTask }: ChatPayload, context: TaskContext): Promise<unknown> {
   const chat = chatSession(context, { history });
   const stream = durable(context, streamText, { chat });
   for (let turn = 0; turn < turnsInTask; turn += 1) {

@@ -143,7 +143,7 @@ async function untilLatestFormat(fleet: Fleet): Promise<void> {
   const deadline = performance.now() + PATIENCE_MS;
   for (;;) {
     const { format } = await fleet.status();
-    if (format !== undefined && format.current === format.latest) return;
+    if (format.current === format.latest) return;
     if (performance.now() > deadline) throw new Error(`fleet ${fleet.name} is not in its latest format`);
     await delay(50);
   }

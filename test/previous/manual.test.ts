@@ -50,7 +50,7 @@ describe.skipIf(release === null)('the manual of the previous release', { timeou
       [...blocksByHeading(withoutIndent(text), 'ts').values()].flat(),
     );
     const { textOf } = manualIn(release.folder);
-    const quoted = readdirSync(join(cwd, 'examples'), { recursive: true })
+    const quoted = readdirSync(join(cwd, 'examples'), { recursive: true, encoding: 'utf8' })
       .map((name) => `examples/${name}`)
       // The shop is a project of its own, with the packages of Next.js.
       .filter((path) => path.endsWith('.ts') && !path.includes('next-shop'))

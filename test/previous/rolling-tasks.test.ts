@@ -132,7 +132,7 @@ test.skipIf(release === null)(
     expect((await current.verifyLedger(address)).problems).toEqual([]);
 
     await replaceAll({});
-    await until(async () => (await client.status()).format?.current === FORMAT_LATEST);
+    await until(async () => (await client.status()).format.current === FORMAT_LATEST);
     await snapshotAhead();
 
     // An electable agent of the previous release that joins now works, is named by the status, and never stands by.

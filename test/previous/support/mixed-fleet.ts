@@ -78,6 +78,6 @@ export async function mixedFleet(
   };
 
   const untilFormat = (format: number) =>
-    expect.poll(async () => (await client.status()).format?.current).toBe(format);
+    expect.poll(async () => (await client.status()).format.current).toBe(format);
   return { oldClient, folder, address, client, start, replace, untilFormat };
 }

@@ -14,7 +14,7 @@ async function fleetAtFloor() {
   const simulation = simulateFleet({ seed: 1 });
   const first = await simulation.joinFleet({ id: 'first', settings: { formatMax: FORMAT_FLOOR } });
   const { fleet } = await simulation.joinFleet({ id: 'a' });
-  const format = async () => (await fleet.status()).format?.current;
+  const format = async () => (await fleet.status()).format.current;
   return { simulation, first, fleet, format };
 }
 
@@ -25,7 +25,7 @@ test.each([
   [{ formatMax: 99 }, FORMAT_LATEST],
 ])('a new fleet with settings %j starts at format %i', async (settings, current) => {
   const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'a', settings });
-  expect((await fleet.status()).format?.current).toBe(current);
+  expect((await fleet.status()).format.current).toBe(current);
 });
 
 test.each([1, FORMAT_FLOOR - 1, FORMAT_FLOOR + 0.5])('formatMax %d is refused', async (formatMax) => {
