@@ -7,7 +7,7 @@ import subprocess
 
 import nats
 import pytest
-from support import HERE, NODE, PATIENCE, Cluster, result, serving, shown, until, until_status
+from support import HERE, NODE, PATIENCE, Cluster, eventually, result, serving, shown, until, until_status
 
 import conclave
 
@@ -87,6 +87,32 @@ def test_a_worker_leaves_a_live_fleet_below_format_9(cluster, app, joined, statu
     with pytest.raises(conclave.ConclaveError, match=f"{found}.*roll to 0.9.0 first") as refusal:
         asyncio.run(join())
     assert (refusal.value.code, kinds, effects) == ("CONFLICT", ["join", "leave"], [])
+
+
+def test_a_worker_that_may_not_ask_for_the_format_joins_quietly(tmp_path, app, caplog):
+    app.task("any")(lambda ctx: None)
+    denied = 'permissions: {publish: {deny: "conclave.*.api.status"}}'
+    config = f"authorization {{users: [{{user: a, password: b, {denied}}}]}}\nno_auth_user: a"
+
+    async def on_join(message):
+        await message.respond(json.dumps({"term": 1, "heartbeatIntervalMs": 1000, "terms": []}).encode())
+
+    async def join():
+        await leader.connect(cluster.url)
+        await leader.subscribe("conclave.default.agent.join.*", cb=on_join)
+        await leader.flush()
+        async with leader:
+            running = asyncio.ensure_future(asyncio.to_thread(worker.run))
+            try:
+                await eventually(lambda: worker._agent and "violation" in str(worker._agent._connection._trouble))
+            finally:
+                worker.stop()
+            await running
+
+    with Cluster(tmp_path, config) as cluster:
+        leader, worker = nats.NATS(), conclave.Worker(app, cluster.url)
+        asyncio.run(join())
+    assert "violation" not in caplog.text
 
 
 def test_a_proposal_has_no_outside_voters(fleet):
