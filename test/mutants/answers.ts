@@ -17,8 +17,8 @@ export const answers: readonly Mutant[] = [
     breaksAlso: [6],
     breaks: 'effects leave before their entry is in the ledger',
     file: 'src/runtime/leader/committer.ts',
-    find: 'const data = encodeEntry(entry, next.format);',
-    replace: `const data = encodeEntry(entry, next.format);
+    find: 'const data = encodeEntry(entry);',
+    replace: `const data = encodeEntry(entry);
     this.#options.onCommitted(entry, this.#sequence);`,
     tests: seeds,
   },

@@ -12,14 +12,11 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     tests: of('plain-actors/backlog', 'calls without steps behind calls with steps get batches that double'),
   },
   {
-    breaks: 'calls are held back in a format whose leaders do not know of it',
+    breaks: 'a replay holds calls back in a format that did not',
     file: 'src/domain/workflows/call-window.ts',
-    find: 'format >= formatFor.callWindows',
+    find: 'format >= introducedIn.callWindows',
     replace: 'format > 0',
-    tests: of(
-      'plain-actors/backlog',
-      'an earlier format holds no call back, since its leaders would not wake the actor for it',
-    ),
+    tests: of('migrations/histories'),
   },
   {
     breaks: 'an edit of a large state is applied to another text than the one that it was made from',

@@ -30,17 +30,6 @@ export const callCounts: readonly Mutant[] = [
   },
   {
     rule,
-    breaks: 'calls are written in a format whose readers ignore them',
-    file: 'src/domain/reports/ended-calls.ts',
-    find: ' || state.format < formatFor.callCounts',
-    replace: '',
-    tests: of(
-      'plain-actors/counts',
-      'a fleet below format 6 counts nothing, and is not raised for the counts',
-    ),
-  },
-  {
-    rule,
     breaks: "the history keeps a deleted task's failure after the ledger is purged",
     file: 'src/runtime/reads/past/moments.ts',
     find: 'bareText === undefined || line.sequence >= first',

@@ -81,9 +81,9 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'a run counts as small below format 5',
     file: 'src/domain/base/ended-tasks.ts',
-    find: 'format >= formatFor.smallRuns',
-    replace: 'format >= formatFor.coldTasks',
-    tests: of('simulation/cold/small-runs', 'a larger run moves out, and so does a small one below format 5'),
+    find: 'format >= introducedIn.smallRuns',
+    replace: 'format >= introducedIn.runRetention',
+    tests: of('migrations/histories'),
   },
   {
     breaks: 'small runs stay in memory until they are dropped for their size',

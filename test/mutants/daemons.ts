@@ -78,9 +78,9 @@ export const daemons: readonly Mutant[] = [
     rule: 'daemons',
     breaks: 'format 8 stores the upgrade of a daemon',
     file: 'src/domain/tasks/apply-daemon.ts',
-    find: 'format < formatFor.daemonUpgrades || ',
+    find: 'format < introducedIn.daemonUpgrades || ',
     replace: '',
-    tests: of(tests, 'leaves no record in format 8'),
+    tests: of('migrations/histories'),
   },
   {
     rule: 'daemons',

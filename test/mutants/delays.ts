@@ -74,7 +74,7 @@ export const delays: readonly Mutant[] = [
     rule: 'limits, rate',
     breaks: 'a quota is reset when its rate is dropped and returns',
     file: 'src/domain/limits/limits-feature.ts',
-    find: 'state.format >= formatFor.keptWindows',
+    find: 'state.format >= introducedIn.keptWindows',
     replace: 'false',
     tests: changes(),
   },

@@ -4,14 +4,11 @@ import { of, type Mutant } from './mutant.ts';
 export const exactValues: readonly Mutant[] = [
   {
     rule: 'exact values',
-    breaks: 'a handler with other values follows a begun task',
+    breaks: 'a begun task gets the values of its new code',
     file: 'src/sdk/steps/journal/value-mode.ts',
-    find: 'if (outside.includes(step)) continue;',
-    replace: 'if (step !== "") continue;',
-    tests: of(
-      'workflows/exact-values',
-      'gains the option: the task diverges, as the check says, and goes on after a rollback',
-    ),
+    find: '!hasBegun(attempt, new Set(outside))',
+    replace: 'outside !== null',
+    tests: of('workflows/exact-values'),
   },
   {
     rule: 'exact values',
@@ -31,14 +28,6 @@ export const exactValues: readonly Mutant[] = [
       'workflows/exact-values',
       'on an agent without the feature, for a task that was submitted by the type',
     ),
-  },
-  {
-    rule: 'exact values',
-    breaks: 'a fleet below format 6 stores a message with marks',
-    file: 'src/domain/base/message-fields.ts',
-    find: 'formatFor.exactValues',
-    replace: 'formatFor.valueMarks',
-    tests: of('workflows/exact-values', 'below ledger format 6'),
   },
   {
     rule: 'exact values',

@@ -89,13 +89,6 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     tests: named('the payload of a cold task once the stream can be read, also from a new leader'),
   },
   {
-    breaks: 'hooks are stored in format 6',
-    file: 'src/domain/formats/wide-input.ts',
-    find: 'if (format < formatFor.failureHooks) return withoutHooks;',
-    replace: '',
-    tests: named('in format 6 the agent warns once, and its hook runs after the upgrade'),
-  },
-  {
     breaks: 'one bulk retry takes a task and its hook',
     file: 'src/domain/tasks/hook-retries.ts',
     find: ' || this.#retried.has(hook.owner)',

@@ -31,10 +31,18 @@ export const formats: readonly Mutant[] = [
   },
   {
     rule,
-    breaks: 'a snapshot in format 2 gets the version of format 3',
+    breaks: 'a snapshot gets the newest version before the format is raised',
     file: 'src/domain/fleet/snapshot.ts',
-    find: 'Math.max(state.format, FORMAT_BASE)',
-    replace: 'FORMAT_LATEST',
+    find: 'v: format + VERSION_OFFSET',
+    replace: 'v: FORMAT_LATEST + VERSION_OFFSET',
     tests,
+  },
+  {
+    rule,
+    breaks: 'a term-start leaves an old ledger in its format',
+    file: 'src/domain/formats/format.ts',
+    find: 'supportedFormat(settings) : FORMAT_FLOOR',
+    replace: 'supportedFormat(settings) : FORMAT_UNKNOWN',
+    tests: of('simulation/ledger/format-floor'),
   },
 ];

@@ -7,9 +7,9 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'the hold begins after the term-start',
     file: 'src/runtime/election/coordinator.ts',
-    find: 'hold.length > 0 ? hold : this.#initialFormat()',
-    replace: 'this.#initialFormat()',
-    tests: named('a new leader records it in the term-start, although older members are unheard'),
+    find: '...holdEventsOf(replica.state, ledger.broker?.restore, at),',
+    replace: '',
+    tests: named('a new leader records it in the term-start, although other members are unheard'),
   },
   {
     breaks: 'timers fire in a held fleet',

@@ -37,20 +37,4 @@ export const hooks: readonly Mutant[] = [
       "a method and its children have what the call carries, and nothing of the actor's creator",
     ),
   },
-  {
-    rule: 'hooks',
-    breaks: 'an older format drops the tenant of a message',
-    file: 'src/domain/base/message-fields.ts',
-    find: "({ format: formatFor.carried, what: 'a message with carried' })",
-    replace: 'null',
-    tests: of('hooks/carried', 'format 6 refuses entries, and keeps of a trace what it has always stored'),
-  },
-  {
-    rule: 'hooks',
-    breaks: "a message's trace is written in a format that lacks it",
-    file: 'src/domain/formats/message-formats.ts',
-    find: '=== null',
-    replace: '!== undefined',
-    tests: of('hooks/carried', 'format 6 refuses entries, and keeps of a trace what it has always stored'),
-  },
 ];

@@ -124,17 +124,6 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, late',
-    breaks: 'a new leader declares a busy agent dead',
-    file: 'src/runtime/leader/watches/member-watch.ts',
-    find: 'this.#noteSilence(heartbeat);',
-    replace: '',
-    tests: of(
-      'liveness/busy-agents',
-      'a leader that has never heard it waits too, after a join in format %i',
-    ),
-  },
-  {
-    rule: '6, late',
     breaksAlso: [17],
     breaks: 'an agent that was told to send slower heartbeats is declared dead before its second one',
     file: 'src/domain/members/failure-detector.ts',

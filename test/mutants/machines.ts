@@ -11,14 +11,6 @@ export const machines: readonly Mutant[] = [
     tests: of('machines/placement'),
   },
   {
-    rule: 'machines, placement',
-    breaks: 'an instance starts actors although its leader may not have said where',
-    file: 'src/machines/driver.ts',
-    find: 'requireKnownPlacement(this.#chart, durable.reachableFormat);',
-    replace: '',
-    tests: of('machines/placement'),
-  },
-  {
     rule: 'machines, timers',
     breaks: 'a due timer overtakes an event that was stored before it',
     file: 'src/machines/agenda.ts',
@@ -113,14 +105,6 @@ export const machines: readonly Mutant[] = [
     find: "cancellable ?? node.kind === 'task'",
     replace: 'cancellable ?? true',
     tests: of('machines/cleanup'),
-  },
-  {
-    rule: 'machines, older agents',
-    breaks: 'an agent of 0.3.0 gets a state that it would misread',
-    file: 'src/machines/effects.ts',
-    find: 'needsTreeFormat(last.stored) &&',
-    replace: 'false &&',
-    tests: of('machines/tree'),
   },
   {
     rule: 'machines, actors',

@@ -21,17 +21,6 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: 'own work',
-    breaks: 'a start precedes its delivery although an earlier release may lead',
-    file: 'src/domain/placement/own-starts.ts',
-    find: 'state.format < formatFor.ownStarts || ',
-    replace: '',
-    tests: of(
-      'simulation/tasks/own-work',
-      'a fleet that an earlier release may lead records the start after the delivery',
-    ),
-  },
-  {
-    rule: 'own work',
     breaks: 'a leader judges its own attempts by heartbeats that are out of date',
     file: 'src/runtime/leader/watches/member-watch.ts',
     find: 'isOwn ? { ...heartbeat, ...options.ownAttempts() } : heartbeat',
@@ -314,7 +303,7 @@ export const messages: readonly Mutant[] = [
     rule: '4, watchable',
     breaks: 'events are MessagePack',
     file: 'src/runtime/leader/dispatch/feed.ts',
-    find: 'const data = Buffer.from(json);',
+    find: 'const data = Buffer.from(JSON.stringify(body));',
     replace: "const data = encode(body, 'msgpack');",
     tests: watched,
   },
@@ -428,11 +417,11 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, validation',
-    breaks: 'a task goes to an agent that cannot read its name or keys',
+    breaks: 'a task goes to an agent that lacks a feature which it needs',
     file: 'src/domain/placement/eligibility/rules.ts',
     find: 'if (features === undefined || requirement.features === undefined) return [];',
     replace: 'if (features !== null || requirement.features === undefined) return [];',
-    tests: of('http/names', 'an agent gets such tasks only once it announces the features'),
+    tests: of('unit/placement/reference'),
   },
   {
     rule: '4, validation',

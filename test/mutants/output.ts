@@ -52,7 +52,7 @@ export const output: readonly Mutant[] = [
     rule,
     breaks: 'a type that keeps no history stores its events',
     file: 'src/domain/reports/decide-changes.ts',
-    find: ' || spec.options?.keepHistory === false',
+    find: 'task.spec.options?.keepHistory === false ? undefined : ',
     replace: '',
     tests: of('machines/history', 'keepHistory: false keeps none'),
   },

@@ -23,14 +23,14 @@ const mutants: readonly Omit<Mutant, 'rule'>[] = [
     file: 'src/domain/fleet/apply-task.ts',
     find: 'removeExpiredKeysOf(state, task);',
     replace: ';',
-    tests: named('an overdue key answers the same whether or not it was visited (format %i)'),
+    tests: named('an overdue key answers the same whether or not it was visited'),
   },
   {
     breaks: 'a renewal decompresses its recipient',
     file: 'src/domain/workflows/chains.ts',
     find: 'state.tasks.peek(id)',
     replace: 'state.tasks.get(id)',
-    tests: named('renewing keys leaves cold actors compressed (format %i)'),
+    tests: named('renewing keys leaves cold actors compressed'),
   },
   {
     breaks: 'an idle leader leaves keys overdue',

@@ -45,7 +45,7 @@ export const repairs: readonly Mutant[] = [
     file: 'src/domain/tasks/decide-retry.ts',
     find: 'return isNewEnd ? [] : [number];',
     replace: 'return [number];',
-    tests: decisions('that was retried in format 3 gives its parent the result in format 4'),
+    tests: of('unit/workflows/retry-decisions'),
   },
   {
     rule: 'waiting, repairs',

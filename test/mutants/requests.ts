@@ -49,9 +49,9 @@ export const requests: readonly Mutant[] = [
     rule,
     breaks: 'format 5 keeps the request of a caller that was told',
     file: 'src/domain/workflows/apply-requests.ts',
-    find: 'if (state.format < formatFor.lateAnswers) return;',
+    find: 'if (state.format < introducedIn.lateAnswers) return;',
     replace: '',
-    tests: of('workflows/failed-callees', 'in format 5 the failure is final'),
+    tests: of('migrations/histories'),
   },
   {
     rule,
@@ -166,9 +166,6 @@ export const requests: readonly Mutant[] = [
     file: 'src/wire/messages/ignored-events.ts',
     find: '?? 0) > number',
     replace: '?? 0) > Infinity',
-    tests: of(
-      'machines/answers',
-      'each request is told whether its event was ignored, also in format 4, and never wrongly',
-    ),
+    tests: of('machines/answers', 'each request is told whether its event was ignored, and never wrongly'),
   },
 ];

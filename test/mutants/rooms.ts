@@ -50,14 +50,6 @@ export const rooms: readonly Mutant[] = [
   },
   {
     rule: 'callers',
-    breaks: 'an older server ignores the `as` of a token',
-    file: 'src/http/access/task-tokens.ts',
-    find: "{ crit: ['caller'], caller: true }",
-    replace: '{ caller: true }',
-    tests: of('http/rooms', 'a server that does not know `as` rejects a token that has it'),
-  },
-  {
-    rule: 'callers',
     breaks: 'visitors share their idempotency keys',
     file: 'src/http/requests/writes.ts',
     find: 'taskToken.keyOwner',
@@ -71,17 +63,6 @@ export const rooms: readonly Mutant[] = [
     find: '...kind, ...digestedFields(outgoing) }',
     replace: '...kind }',
     tests: of('simulation/plain-actors/rooms', "does not get the answer to another caller's key"),
-  },
-  {
-    rule: 'callers',
-    breaks: 'a caller is stored below its format',
-    file: 'src/domain/base/message-fields.ts',
-    find: 'formatFor.callers, what',
-    replace: 'formatFor.answers, what',
-    tests: of(
-      'simulation/plain-actors/rooms',
-      'below format 6, `as` and `emit` are refused, and the actor goes on',
-    ),
   },
   {
     rule: 'emitted events',

@@ -35,7 +35,7 @@ export const schedules: readonly Mutant[] = [
     rule,
     breaks: 'removing a schedule lifts its pause',
     file: 'src/domain/schedules/apply-schedule.ts',
-    find: 'if (format < formatFor.keptSchedulePauses) pauses.delete',
+    find: 'if (format < introducedIn.keptSchedulePauses) pauses.delete',
     replace: 'pauses.delete',
     tests: guards('a pause survives removing and recreating its schedule'),
   },

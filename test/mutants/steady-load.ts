@@ -11,13 +11,6 @@ const limits = 'src/domain/capacity/waking-limits.ts';
 
 const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
-    breaks: 'a base is written below format 5',
-    file: 'src/domain/cold/bases.ts',
-    find: 'format < formatFor.storedBases ||',
-    replace: 'format < 0 ||',
-    tests: bases('comes back whole in format 4'),
-  },
-  {
     breaks: 'an edit of a base forgets the earlier ones',
     file: 'src/domain/values/base-edits.ts',
     find: 'earlier === undefined ? next : composed(earlier, next)',

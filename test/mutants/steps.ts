@@ -114,7 +114,7 @@ export const steps: readonly Mutant[] = [
     file: 'src/sdk/steps/kinds/step.ts',
     find: 'const barrier = outbox.beforeEffect();',
     replace: 'const barrier = null;',
-    tests: of('workflows/failures', 'is stored in ledger format 3 too'),
+    tests: of('workflows/differential'),
   },
   {
     rule: 'workflows, order',
@@ -183,7 +183,7 @@ export const steps: readonly Mutant[] = [
     replace: 'names === undefined || scope !== null ? null',
     tests: of(
       'workflows/inner-steps',
-      'a race of inner steps has the same winner in the next %s (%i retries, format %i)',
+      'a race of inner steps has the same winner in the next %s (%i retries)',
     ),
   },
   {
@@ -192,7 +192,7 @@ export const steps: readonly Mutant[] = [
     file: 'src/sdk/steps/journal/names.ts',
     find: 'isTaken || ',
     replace: '',
-    tests: of('workflows/inner-steps', 'a fixed inner name is a new step in each outer step, in format %i'),
+    tests: of('workflows/inner-steps', 'a fixed inner name is a new step in each outer step'),
   },
   {
     rule: 'workflows, order',

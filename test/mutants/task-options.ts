@@ -88,12 +88,4 @@ export const taskOptions: readonly Mutant[] = [
     replace: 'agent: undefined as string | undefined,',
     tests: of(file, 'waits while that agent is away, and blocks no other task'),
   },
-  {
-    rule: 'formats, task options',
-    breaks: 'an option that format 2 cannot store is dropped silently',
-    file: 'src/domain/tasks/decide-tasks.ts',
-    find: 'requireFormatOfOptions(context, created)',
-    replace: 'null',
-    tests: of('unit/tasks/task-options', 'is refused or dropped in a lower format'),
-  },
 ];

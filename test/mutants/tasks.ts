@@ -55,12 +55,9 @@ export const tasks: readonly Mutant[] = [
     rule: 'tasks, tokens',
     breaks: 'two attempts under one leader have the same attemptToken',
     file: 'src/domain/fleet/apply-task.ts',
-    find: 'state.format >= formatFor.attemptTokens ? state.sequence : state.fencingToken',
+    find: 'state.format >= introducedIn.attemptTokens ? state.sequence : state.fencingToken',
     replace: 'state.fencingToken',
-    tests: of(
-      'unit/tasks/interruptions',
-      'attemptToken is the sequence of the assignment, and grows across the raise of the format',
-    ),
+    tests: of('unit/tasks/interruptions', 'attemptToken is the sequence of the assignment'),
   },
   {
     rule: 'tasks, retention',
@@ -77,7 +74,7 @@ export const tasks: readonly Mutant[] = [
     rule: 'tasks, retention',
     breaks: 'results evict failed tasks',
     file: 'src/domain/base/ended-tasks.ts',
-    find: "status === 'failed' && format >= formatFor.failedRetention",
+    find: "status === 'failed' && format >= introducedIn.failedRetention",
     replace: 'false',
     tests: of('unit/retention/failed-retention'),
   },

@@ -128,7 +128,7 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     find: 'value.holders.has(id)',
     replace: 'true',
     tests: workflows(
-      'is read only by task and hash on the subject of workflows, and an older client gets an error',
+      'is read only by task and hash on the subject of workflows, and a plain read gets its preview',
     ),
   },
   {
@@ -248,8 +248,8 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   {
     breaks: 'an agent that cannot fetch a large payload gets null',
     file: 'src/domain/formats/agent-features.ts',
-    find: "return 'largeValues';",
-    replace: 'return null;',
+    find: "? ['largeValues'] : []",
+    replace: '? [] : []',
     tests: large('an agent that has not announced the feature gets no large payload'),
   },
   {

@@ -146,7 +146,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/retention/erasure-feature.ts',
     find: 'if (!isEnded(latest))',
     replace: 'if (!isEnded(latest) && false)',
-    tests: of('simulation/retention/ended-runs', 'is refused for an open task, and below ledger format 4'),
+    tests: of('simulation/retention/ended-runs', 'is refused for an open task'),
   },
   {
     rule: 'waiting, retention',

@@ -4,7 +4,7 @@
  */
 import { holdingKeyOf } from '../../../domain/capacity/holding.ts';
 import { versionsKeyOf } from '../../../domain/versions/versions.ts';
-import { decideDeath, decideSilence } from '../../../domain/members/decide-members.ts';
+import { decideDeath } from '../../../domain/members/decide-members.ts';
 import type { HandoverReason } from '../../../domain/base/events.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import { maxPayloadFor } from '../../../domain/placement/eligibility/message-size.ts';
@@ -130,7 +130,6 @@ export class MemberWatch {
     this.#leader.directives.heard(heartbeat.id);
     if (this.#isLoadNews(heartbeat)) placement.touch(heartbeat.id);
     this.#noteAnnounced(heartbeat);
-    this.#noteSilence(heartbeat);
     if (heartbeat.voting !== undefined) this.#leader.dispatch.checkVoting(heartbeat.id, heartbeat.voting);
     const isOwn = heartbeat.incarnation === options.author.incarnation;
     // The leader sends heartbeats before it has joined, and needs no reminder to join.
@@ -162,16 +161,6 @@ export class MemberWatch {
         member,
         ({ spec, addedTags }) => maxPayloadFor(spec, addedTags) > maxPayload,
       );
-  }
-
-  #noteSilence(heartbeat: ReceivedHeartbeat): void {
-    const { maxSilenceMs } = heartbeat;
-    const member = presentMember(this.#leader.state, heartbeat);
-    if (maxSilenceMs === undefined || member === undefined || member.profile.maxSilenceMs !== undefined)
-      return;
-    const context = this.#leader.context();
-    decideSilence(context, member, maxSilenceMs);
-    context.mayBreak?.();
   }
 
   /** A heartbeat affects placement only if the application sets the load, or has just stopped setting it. */
