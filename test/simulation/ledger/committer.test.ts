@@ -76,8 +76,8 @@ test('an entry is also limited by the number of voters in its proposals', async 
   const limits = { payloadBytesMax: 20_000, entryBytesMax: 60_000 };
   const stage = await played(limits);
   const { ask, heard } = asking(stage);
-  const voters = Array.from({ length: 150 }, (_, i) => `${'v'.repeat(55)}_${i}`);
-  for (let i = 0; i < 20; i += 1) ask('propose', { type: 'policy', voters });
+  const people = Array.from({ length: 150 }, (_, i) => `${'v'.repeat(55)}_${i}`);
+  for (let i = 0; i < 20; i += 1) ask('propose', { type: 'policy', people });
   await stage.until('all were answered', () => heard.length === 20);
   expect(new Set(heard)).toEqual(new Set(['answered']));
   for (const { bytes } of storedIn(stage)) expect(bytes).toBeLessThanOrEqual(limits.entryBytesMax);

@@ -1,5 +1,6 @@
 /** How a replica handles a corrupt or replaced ledger: ledger rules 6 and 7 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
+import { FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { charts } from '../../../actors/table.ts';
 import type { Entry } from '../../../src/domain/base/events.ts';
 import type { AgentId, Incarnation } from '../../../src/domain/base/ids.ts';
@@ -121,7 +122,7 @@ test('stops on a truncated ledger without a covering snapshot, after waiting for
 });
 
 function stateOf(genesis: string, sequence: number): FleetState {
-  return { ...emptyState(), genesis, sequence };
+  return { ...emptyState(), genesis, sequence, format: FORMAT_LATEST };
 }
 
 function dataOf(genesis: string, sequence: number): Uint8Array {

@@ -71,6 +71,8 @@ test('purges only entries that the older of two snapshots covers', async () => {
   watchPurges(stage.world.ledger(stage.fleet.name), (each) => asked.push(each));
   await work(stage, 90);
   await stage.run(1_000);
+  await finish(stage, 30);
+  await stage.run(1_000);
   expect(asked.length).toBeGreaterThan(1);
   expect(asked.filter(({ upTo, covered }) => upTo > covered)).toEqual([]);
   const { first, snapshots } = stage.world.ledger(stage.fleet.name);

@@ -1,6 +1,6 @@
 /** Placement by the version of a task type, `startVersion`, and rollbacks. */
 import { describe, expect, test } from 'vitest';
-import { defineTask, DoNotRetry, type AssignedTask } from '../../../src/index.ts';
+import { defineTask, DoNotRetry, type RunningTask } from '../../../src/index.ts';
 import { simulateFleet } from '../../../src/simulation/index.ts';
 import { silentLog } from '../../../src/runtime/messaging/log.ts';
 import { deployedFleet } from '../support/deployed-fleet.ts';
@@ -14,7 +14,7 @@ const [v1, v2, v3] = [
 ];
 type Type = typeof v1;
 
-const resultOf = ({ version }: Type, { startVersion }: AssignedTask) => ({ version, startVersion });
+const resultOf = ({ version }: Type, { startVersion }: RunningTask) => ({ version, startVersion });
 const plain = (type: Type) => [type.handle((task) => resultOf(type, task))];
 /** Waits for one message. */
 const waiting = (type: Type) => [

@@ -5,7 +5,7 @@
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { workflowKey, type WorkflowAttempt } from '../workflows/workflow-attempt.ts';
 import type { RunningAttempt } from './running-attempt.ts';
-import type { CarryingTask } from './running-task.ts';
+import type { RunningTask } from './running-task.ts';
 import { originKey, type PayloadOrigin } from './payload-origin.ts';
 import { approvalKey, type ApprovalGate } from '../../../domain/votes/approval-gate.ts';
 
@@ -38,7 +38,7 @@ export interface Tagging {
 }
 
 /** A handler as the runtime calls it. The SDK adds the steps to the context (`src/sdk/tasks/handler.ts`). */
-export type AttemptHandler = (task: CarryingTask, context: AttemptContext & Tagging) => unknown;
+export type AttemptHandler = (task: RunningTask, context: AttemptContext & Tagging) => unknown;
 
 /** What a context itself uses of its attempt. */
 export interface ContextOwner extends Pick<RunningAttempt, 'abort' | 'leftBecause'> {

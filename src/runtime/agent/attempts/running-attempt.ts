@@ -9,7 +9,7 @@ import type { TimerHandle } from '../../../ports.ts';
 import type { WorkflowAttempt, Interruption, Listener } from '../workflows/workflow-attempt.ts';
 import type { AgentReport } from '../reports/reports.ts';
 import type { AttemptHooks } from './attempt-hooks.ts';
-import type { CarryingTask } from './running-task.ts';
+import type { RunningTask } from './running-task.ts';
 
 export interface RunningAttempt {
   listener?: Listener;
@@ -45,7 +45,7 @@ export interface RunningAttempt {
 }
 
 /** Calls the handler of an attempt synchronously, and returns or throws what that does. It may set `hooks`. */
-export type Surround = (running: RunningAttempt, task: CarryingTask, handler: () => unknown) => unknown;
+export type Surround = (running: RunningAttempt, task: RunningTask, handler: () => unknown) => unknown;
 
 export function runningAttemptOf(
   assignment: Assignment,

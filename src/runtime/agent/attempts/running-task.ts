@@ -45,28 +45,16 @@ export interface RunningTask<Payload = unknown> {
   readonly isDaemon?: true;
   /** The task's group, if it has one. */
   readonly group?: string;
-  /** The version of the type that first ran this task, for guarding a new step. Only a task that is built by hand lacks it. */
-  readonly startVersion?: number;
-  /** What the task carries, such as a tenant and the headers of its trace. Only a task that is built by hand lacks it. */
-  readonly carried?: Carried;
-}
-
-/** The task as an agent passes it to a handler. */
-export interface AssignedTask<Payload = unknown> extends RunningTask<Payload> {
   /**
    * The version of the type that first ran this task. It is the same in every later attempt, so `if (startVersion >= 2)` guards a step
    * that version 2 added.
    */
   readonly startVersion: number;
-}
-
-/** The task as a hook gets it. Later releases may add members. */
-export interface CarryingTask<Payload = unknown> extends AssignedTask<Payload> {
   /** What the task carries, such as a tenant and the headers of its trace. It is the same in each attempt, and may be empty. */
   readonly carried: Carried;
 }
 
-export function assignedTaskOf(assignment: Assignment): CarryingTask {
+export function assignedTaskOf(assignment: Assignment): RunningTask {
   const {
     id,
     attempt,
