@@ -2,6 +2,9 @@
 import { expect, test } from 'vitest';
 import { RestoreWatch } from '../../../src/runtime/agent/membership/restore-watch.ts';
 
+/** Without the starts of terms, only the leader and its fencing token tell. */
+const claim = (term, incarnation, fencingToken) => ({ term, incarnation, fencingToken, terms: [] });
+
 /** The agent has worked in term 4, which began at entry 30, and in term 5 from entry 50 to 60. */
 function watching() {
   const seen = { now: 0, asked: 0, restored: 0 };
@@ -10,51 +13,49 @@ function watching() {
     askLeader: () => (seen.asked += 1),
     onRestored: () => (seen.restored += 1),
   });
-  watch.confirmed({ term: 4, incarnation: 'ada', fencingToken: 30 }, 0);
+  watch.confirmed(claim(4, 'ada', 30), 0);
   watch.saw(4, 45);
   seen.now = 100;
-  watch.claimed({ term: 5, incarnation: 'bob', fencingToken: 50 });
+  watch.claimed(claim(5, 'bob', 50));
   watch.saw(5, 60);
   seen.now = 200;
   return { watch, seen };
 }
 
 test.each([
-  ['the same leader', { term: 5, incarnation: 'bob', fencingToken: 50 }, false],
-  ['its successor', { term: 6, incarnation: 'cas', fencingToken: 61 }, false],
-  ['a successor of an earlier release', { term: 6 }, false],
-  ['the same term from an earlier release', { term: 5 }, false],
-  ['a lower term', { term: 4 }, true],
-  ['another leader of the same term', { term: 5, incarnation: 'cas', fencingToken: 50 }, true],
-  ['the same term, begun within the one before', { term: 5, fencingToken: 45 }, true],
-  ['a successor that begins within the last term', { term: 6, incarnation: 'cas', fencingToken: 60 }, true],
-])('%s', (_, claim, isRestored) => {
+  ['the same leader', claim(5, 'bob', 50), false],
+  ['its successor', claim(6, 'cas', 61), false],
+  ['a lower term', claim(4, 'ada', 30), true],
+  ['another leader of the same term', claim(5, 'cas', 50), true],
+  ['the same term, begun within the one before', claim(5, 'bob', 45), true],
+  ['a successor that begins within the last term', claim(6, 'cas', 60), true],
+])('%s', (_, given, isRestored) => {
   const { watch, seen } = watching();
-  watch.claimed(claim);
+  watch.claimed(given);
   expect(seen).toMatchObject({ asked: Number(isRestored), restored: 0 });
-  watch.confirmed(claim, 200);
+  watch.confirmed(given, 200);
   expect(seen.restored).toBe(Number(isRestored));
-  expect(watch.term).toBe(claim.term);
-  watch.confirmed(claim, 200);
+  expect(watch.term).toBe(given.term);
+  watch.confirmed(given, 200);
   expect(seen.restored).toBe(Number(isRestored));
 });
 
 test('a late reply of the previous leader proves nothing', () => {
   const { watch, seen } = watching();
-  watch.confirmed({ term: 4, incarnation: 'ada', fencingToken: 30 }, 100);
+  watch.confirmed(claim(4, 'ada', 30), 100);
   expect([seen.restored, watch.term]).toEqual([0, 5]);
 });
 
 test('work of a restored ledger that arrives before its directives does not hide the restore', () => {
   const { watch, seen } = watching();
   watch.saw(6, 70);
-  watch.confirmed({ term: 6, incarnation: 'cas', fencingToken: 55 }, 200);
+  watch.confirmed(claim(6, 'cas', 55), 200);
   expect(seen.restored).toBe(1);
 });
 
 test('directives cause at most one join a second, and raise no term', () => {
   const { watch, seen } = watching();
-  for (; seen.now < 2_200; seen.now += 10) watch.claimed({ term: 9, fencingToken: 1 });
+  for (; seen.now < 2_200; seen.now += 10) watch.claimed(claim(9, 'cas', 1));
   expect([seen.asked, watch.term]).toEqual([2, 5]);
 });
 

@@ -12,17 +12,16 @@ const people = ['alice', 'bob'];
 
 it.each<[Partial<ProposeMessage>, string[]]>([
   [{}, []],
-  [{ quorum: 1, weighting: 'health', voters: ['eve'] }, []],
+  [{ quorum: 1, weighting: 'health' }, []],
   [{ agents: true }, []],
   [{ people }, []],
   [{ people, approvals: 2, agents: false }, []],
-  [{ people, agents: true, quorum: 1, weighting: 'health', voters: ['eve'] }, []],
+  [{ people, agents: true, quorum: 1, weighting: 'health' }, []],
   [{ people, approvals: 3 }, ['approvals']],
   [{ approvals: 1 }, ['approvals']],
   [{ agents: false }, ['agents']],
   [{ people, quorum: 1 }, ['quorum']],
-  [{ people, weighting: 'equal', voters: [] }, ['weighting', 'voters']],
-  [{ people, agents: true, voters: ['eve', 'bob'] }, ['voters']],
+  [{ people, weighting: 'equal' }, ['weighting']],
 ])('%j has the invalid fields %j', (given, fields) => {
   expect(validator.check({ type: 'x', ...given }).kind).toBe('ok');
   expect(wrongDeciders(given).map(({ field }) => field)).toEqual(fields);
