@@ -1,5 +1,5 @@
-/** The errors for a request that needs this release, while a leader of the previous one leads. */
-import { ConclaveError, problem, type Problem } from '../domain/base/errors.ts';
+/** The error for a request that needs this release, while a leader of the previous one leads. */
+import { ConclaveError } from '../domain/base/errors.ts';
 import type { NewerField } from './operations.ts';
 
 /** The `CONFLICT` that replaces the leader's rejection of one of these fields as unknown. Null for any other error. */
@@ -14,13 +14,5 @@ export function upgradeErrorFor(newerFields: readonly NewerField[], error: unkno
     'CONFLICT',
     `${rejected.feature} is not supported by the leader, which runs an older release: upgrade the electable agents`,
     { cause: error },
-  );
-}
-
-/** For a fleet that has a leader, but no subscriber on the subject. */
-export function unservedSubject(subject: string, fleet: string): Problem {
-  return problem(
-    'CONFLICT',
-    `the leader of fleet ${fleet} does not serve ${subject}: upgrade the electable agents, and let their NATS permissions subscribe to that subject`,
   );
 }

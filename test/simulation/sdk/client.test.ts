@@ -142,3 +142,10 @@ test("a call waits up to a minute for a fleet's first leader, unless it sets a t
   });
   expect(deserted.world.now).toBeLessThan(16_000);
 });
+
+test('a leader that only the status knows of makes a call wait, and is no refusal', async () => {
+  const { fleet, serve, outcome } = play();
+  const status = { ...(soundAnswers.status as object), hasLeader: true };
+  serve('status', (message) => answer(message, status, mark));
+  expect(await outcome(fleet.submit({ type: 'scan' }))).toMatchObject({ code: 'NO_LEADER' });
+});
