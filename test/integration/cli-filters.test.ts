@@ -36,8 +36,9 @@ describe('decode', () => {
 
   test.each([
     ['neither format', Buffer.from([0xc1, 0xff, 0x00]), 'input must be a message in JSON or MessagePack'],
-    ['text', Buffer.from('hello'), 'input must be a message in JSON or MessagePack'],
-    ['a bad line', Buffer.from('{"a":1}\n{"a":'), 'input has a line that is not JSON'],
+    ['text', Buffer.from('hello'), 'input is not valid JSON: line 1, column 1'],
+    ['a bad line', Buffer.from('{"a":1}\n{"a":'), 'input is not valid JSON: line 2, column 6'],
+    ['Latin-1', Buffer.from('{"a":"é"}', 'latin1'), 'input names standard input, which is not UTF-8'],
   ])('refuses %s with exit code 2', async (_, input, message) => {
     const { exitCode, stdout, stderr } = await conclave(['decode'], { input });
     expect({ exitCode, stdout }).toEqual({ exitCode: 2, stdout: '' });

@@ -259,6 +259,7 @@ describe('unusable options are refused before connecting, naming the option and 
       { tls: { caFile: file('bad.pem', 'hello') } },
       'bad.pem, which cannot be used (it contains no certificate)',
     ],
+    [{ tls: { caFile: file('cr.pem', '-----BEGIN CERTIFICATE-----\rAA\r') } }, 'LF or CRLF'],
     [{ tls: { certFile: file('only.pem', 'x') } }, 'tls.keyFile must be given with tls.certFile'],
     [{ jetstreamDomain: 'a.b' }, 'jetstreamDomain must be the name of a JetStream domain'],
   ];

@@ -63,7 +63,7 @@ def test_a_login_in_the_url_outlasts_its_withdrawal(tmp_path):
         return json.dumps({"authorization": {"user": "ada", "password": password}})
 
     async def check():
-        connection = await opened(cluster.url.replace("//", f"//ada:{quote('p@ss/#1')}@"))
+        connection = await opened(cluster.url.replace("//", f"//ada:{quote('p@ss/#1', safe='')}@"))
         for password, state in [("other", "is_reconnecting"), ("p@ss/#1", "is_connected")]:
             (tmp_path / "nats.conf").write_text(config(password))
             cluster._server.send_signal(signal.SIGHUP)

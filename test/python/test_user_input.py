@@ -50,8 +50,8 @@ def test_another_word_is_refused(monkeypatch):
     assert refusal.value.code == "INVALID"
 
 
-def test_a_login_file_may_have_a_byte_order_mark_and_crlf(tmp_path):
-    creds = options_with(tmp_path / "a", "creds", CREDS.replace("\n", "\r\n").encode("utf-8-sig"))["user_credentials"]
+def test_a_login_file_may_have_a_byte_order_mark_spaces_and_crlf(tmp_path):
+    creds = options_with(tmp_path / "a", "creds", CREDS.replace("\n", " \r\n").encode("utf-8-sig"))["user_credentials"]
     assert Client()._read_creds_user_jwt(creds) == b"a.b.c"
     assert Client()._read_creds_user_nkey(creds) == SEED.encode()
     assert options_with(tmp_path / "b", "nkey", f"{SEED}\r\n".encode("utf-8-sig"))["nkeys_seed_str"] == SEED

@@ -3,8 +3,8 @@
  * `nats sub --translate 'conclave decode' 'conclave.>'`. Input of several JSON lines is decoded line by line.
  */
 import type { Command } from 'commander';
-import { fileBytesMax, readBytes, STANDARD_INPUT } from '../../files/read-file.ts';
-import { truncated } from '../../lib/cut-text.ts';
+import { fileBytesMax, readBytes, STANDARD_INPUT, textIn, type InputFile } from '../../files/read-file.ts';
+import { parseJson as checkJson } from '../../lib/parse/json.ts';
 import { invalidField } from '../../domain/base/errors.ts';
 import { parseJson } from '../../wire/encoding/json.ts';
 import { sharedOptionsOf } from '../input/shared-options.ts';
@@ -18,10 +18,11 @@ export function addDecode(program: Command): void {
     .action(decode);
 }
 
+const source: InputFile = { field: 'input', path: STANDARD_INPUT, bytesMax: fileBytesMax.value };
+
 async function decode(_options: object, command: Command): Promise<void> {
   const { isJson } = sharedOptionsOf(command);
-  const input = readBytes({ field: 'input', path: STANDARD_INPUT, bytesMax: fileBytesMax.value });
-  for (const value of await valuesIn(input)) {
+  for (const value of await valuesIn(readBytes(source))) {
     if (isJson) printExact(`${JSON.stringify(value, readable)}\n`);
     else printAnswer(false, value, () => jsonBlock(value, readable));
   }
@@ -30,15 +31,10 @@ async function decode(_options: object, command: Command): Promise<void> {
 async function valuesIn(input: Buffer): Promise<unknown[]> {
   if (input.length === 0) return [{}];
   const codec = await import('../../wire/encoding/codec.ts');
-  const format = codec.formatOf(input, {});
+  if (codec.formatOf(input, {}) === 'json') return jsonValuesIn(textIn(source, input));
   try {
-    return [format === 'json' ? parseJson(input.toString('utf8')) : codec.decodeShown(input)];
+    return [codec.decodeShown(input)];
   } catch (error) {
-    const lines = input
-      .toString('utf8')
-      .split('\n')
-      .filter((line) => line.trim() !== '');
-    if (format === 'json' && lines.length > 1) return lines.map((line) => parsed(line));
     throw invalidField(
       'input',
       `must be a message in JSON or MessagePack (${input.length} bytes were read)`,
@@ -47,11 +43,22 @@ async function valuesIn(input: Buffer): Promise<unknown[]> {
   }
 }
 
-function parsed(line: string): unknown {
+/** One value, or one on each line. */
+function jsonValuesIn(text: string): unknown[] {
+  const lines = text.split('\n');
+  const first = lines.find((line) => line.trim() !== '') ?? '';
+  const checked = checkJson(first);
+  // Only a syntax error has no path. Large integers and deep values are shown.
+  if (!checked.ok && checked.path === undefined) return [parsed(text, 1)];
+  return lines.flatMap((line, index) => (line.trim() === '' ? [] : [parsed(line, index + 1)]));
+}
+
+function parsed(text: string, firstLine: number): unknown {
   try {
-    return parseJson(line);
+    return parseJson(text);
   } catch (error) {
-    throw invalidField('input', `has a line that is not JSON: ${truncated(line, 60)}`, error);
+    const checked = checkJson(text, { firstLine });
+    throw invalidField('input', checked.ok ? 'is not valid JSON' : checked.message, error);
   }
 }
 

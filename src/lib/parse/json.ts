@@ -19,6 +19,10 @@ export interface JsonOptions {
 const CONTAINERS_MAX = 500_000;
 /** The longest strings that an outline keeps, with their quotes. Keys are kept for the path of a refusal. */
 const keptLength = { key: 257, value: 14 } as const;
+const opener = /["[{]/g;
+/** Bounded, because each repetition takes space on the stack. */
+const stringPiece = /(?:[ !#-[\]-\uffff]+|\\["\\/bfnrt]|\\u[\da-fA-F]{4}){1,1000}/y;
+const colon = /\s*:/y;
 
 /**
  * Refuses, with the path: an integer that would be rounded, a number out of range, and excess nesting. Of duplicate keys, the last
@@ -48,26 +52,30 @@ export function parseJson(given: string, options: JsonOptions = {}): Parsed<unkn
  * which takes 600 MB for one of 16 MB. Null if there are too many arrays and objects.
  */
 function outlineOf(text: string): string | null {
-  const unescaped = text.replaceAll(/\\(?:["\\/bfnrt]|u(?=[\da-fA-F]{4}))/g, '__');
   const parts: string[] = [];
-  let [from, containers] = [0, 0];
-  for (const token of unescaped.matchAll(/[[{]|"[ !#-[\]-\uffff]*("(?=(\s*:)?))?/g)) {
-    const {
-      0: { length },
-      1: closingQuote,
-      2: colon,
-      index,
-    } = token;
-    if (text[index] !== '"' && (containers += 1) > CONTAINERS_MAX) return null;
-    if (length <= keptLength[colon === undefined ? 'value' : 'key']) continue;
-    // The index keeps keys distinct. A string with an error still ends at that error.
-    parts.push(
-      text.slice(from, index),
-      closingQuote === undefined ? '"'.padStart(length) : `"…${index}"`.padEnd(length),
-    );
-    from = index + length;
+  let [from, end, containers] = [0, 0, 0];
+  for (let start = endOf(opener, text, end) - 1; start >= 0; start = endOf(opener, text, end) - 1) {
+    end = start + 1;
+    if (text[start] !== '"') {
+      if ((containers += 1) > CONTAINERS_MAX) return null;
+      continue;
+    }
+    for (let next = end; next > 0; next = endOf(stringPiece, text, end)) end = next;
+    const isClosed = text[end] === '"';
+    if (isClosed) end += 1;
+    const length = end - start;
+    if (length <= keptLength[endOf(colon, text, end) > 0 ? 'key' : 'value']) continue;
+    // The position keeps keys distinct. A string with an error still ends at that error.
+    parts.push(text.slice(from, start), isClosed ? `"…${start}"`.padEnd(length) : '"'.padStart(length));
+    from = end;
   }
   return parts.join('') + text.slice(from);
+}
+
+/** Where the match ends, or 0 if there is none. */
+function endOf(pattern: RegExp, text: string, from: number): number {
+  pattern.lastIndex = from;
+  return pattern.test(text) ? pattern.lastIndex : 0;
 }
 
 /** Stands for a number in the checked value: 0 if it arrives as written, and otherwise a symbol that describes the problem. */

@@ -214,8 +214,10 @@ function checkPem(
     if (Object.values(parts).some((text) => text.includes('\0')))
       throw new Error('it is UTF-16 or binary; save it as PEM in UTF-8');
     // Node silently ignores a CA that contains no certificate.
-    if (parts.ca?.includes('-----BEGIN CERTIFICATE-----') === false)
-      throw new Error('it contains no certificate');
+    if (parts.ca !== undefined && !/-----BEGIN CERTIFICATE-----\s*?\n/.test(parts.ca))
+      throw new Error(
+        parts.ca.includes('-----\r') ? 'its lines must end with LF or CRLF' : 'it contains no certificate',
+      );
     createSecureContext(parts);
   } catch (error) {
     const where = path === undefined ? 'cannot be used' : `names ${fileNamed(path)}, which cannot be used`;

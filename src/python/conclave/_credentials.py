@@ -47,4 +47,5 @@ class CredentialsFile(RawCredentials):
         text = _text_in("creds", self._path)
         if "BEGIN NATS USER JWT" not in text or "END USER NKEY SEED" not in text:
             raise invalid("creds", f"names the file {self._path}, which does not hold a user JWT and its seed")
-        return text
+        # nats-py takes the whole line after each marker.
+        return "".join(f"{line}\n" for line in map(str.strip, text.splitlines()) if line)
