@@ -9,7 +9,6 @@ export const OTHER_TYPES = 'types.md';
 const describedElsewhere = {
   Settings: '../limits.md#settings',
   GivenSettings: '../limits.md#settings',
-  SettingsWithSwitches: '../limits.md#settings',
   ErrorCode: '../errors.md',
   EventKind: '../events.md',
   EventPattern: '../events.md',

@@ -11,7 +11,6 @@ import { sharedSetup } from '../../../infra/sdk-reference/examples.ts';
 import { anchorOf } from '../../../infra/sdk-reference/links.ts';
 import { sdkIndex, sdkPages } from '../../../infra/sdk-reference/pages.ts';
 import { settingNotes } from '../../../src/domain/settings/setting-notes.ts';
-import { switches } from '../../../src/domain/settings/settings.ts';
 import { laidOut, root, textOf } from '../../support/docs.ts';
 
 const folder = join(root, 'docs', 'reference', 'sdk');
@@ -61,20 +60,13 @@ describe("an editor's hover", () => {
   const fieldOf = (type, name) =>
     checker.getDeclaredTypeOfSymbol(exportOf('conclave', type)).getProperty(name);
 
-  test.each([
-    ['defineTask', 'defineWorkflow'],
-    ['HandlerContext', 'WorkflowContext'],
-  ])('of %s names %s', (name, other) => {
-    expect(hoverOf(exportOf('conclave', name))).toContain(other);
+  test('of defineTask names defineWorkflow', () => {
+    expect(hoverOf(exportOf('conclave', 'defineTask'))).toContain('defineWorkflow');
   });
 
-  test.each<[string, readonly string[]]>([
-    ['Settings', switches],
-    ['GivenSettings', switches],
-    ['SettingsWithSwitches', []],
-  ])('describes each field of %s', (type, omitted) => {
+  test.each(['Settings', 'GivenSettings'])('describes each field of %s', (type) => {
     for (const [name, { reason }] of Object.entries(settingNotes))
-      if (!omitted.includes(name)) expect(hoverOf(fieldOf(type, name))).toContain(reason);
+      expect(hoverOf(fieldOf(type, name))).toContain(reason);
   });
 
   test.each(['inputMarks', 'machineVersion'])(
