@@ -113,7 +113,7 @@ export interface TaskOptionValues {
    * those of the client's option `carried`, or of the parent. Default none.
    */
   readonly carried?: CarriedInput | undefined;
-  /** The other headers of the task's trace. Like `carried`, except that an older fleet drops them. Default: those of the active trace. */
+  /** The other headers of the task's trace, which travel like `carried`. Default: those of the active trace. */
   readonly propagated?: CarriedInput | undefined;
 }
 
