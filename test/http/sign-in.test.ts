@@ -7,7 +7,6 @@ import { WebSocket } from 'ws';
 import { makeToken } from '../../src/http/access/tokens.ts';
 import { checkHttp } from '../../src/http/options.ts';
 import { defineTask } from '../../src/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { assistantOn } from '../support/mcp-client.ts';
 import { bearer, proxy, signedIn } from './proxy-users.ts';
 import { problemLike, root, withSites } from './site.ts';

@@ -1,5 +1,5 @@
 /** Every operation under every shipped role: it reaches the leader, or fails with `FORBIDDEN`. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, test } from 'vitest';
 import { problemOf } from '../../src/domain/base/errors.ts';
 import { joinFleet, type Agent } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

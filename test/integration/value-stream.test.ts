@@ -1,5 +1,5 @@
 /** The value stream on a real server: its creation, roles, accounts, backups and the command. */
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -9,7 +9,7 @@ import { silentLog as log } from '../../src/runtime/messaging/log.ts';
 import { cleanUp, cleanUpAfterAll } from '../support/clean-up.ts';
 import { conclave } from '../support/command.ts';
 import { limitedAccount, limitedCluster, managed, serverWith } from '../support/limited-account.ts';
-import { permissionsFolder, startPermittedServer } from '../support/permitted-server.ts';
+import { startPermittedServer } from '../support/permitted-server.ts';
 import { backUpStream, restoreStream } from '../support/stream-backup.ts';
 import { until } from '../support/until.ts';
 
@@ -98,9 +98,9 @@ test.concurrent('an agent with `createLedger: false` does not create it', async 
   );
 });
 
-async function guarded(folder: string) {
+async function guarded() {
   const users = { 'electable-agent': ['ada'], agent: ['cas'], client: ['shop'], operator: ['olga'] };
-  const server = await startPermittedServer('default', users, folder);
+  const server = await startPermittedServer('default', users);
   cleanUp(() => server.stop());
   await agent(server.login('ada'));
   await agent({ ...server.login('cas'), id: 'cas', electable: false });
@@ -111,7 +111,7 @@ async function guarded(folder: string) {
 }
 
 test.concurrent('the roles allow large values, also on an agent that cannot reach the stream', async () => {
-  const { server, fleet, as } = await guarded(permissionsFolder);
+  const { server, fleet, as } = await guarded();
   expect(await echoes({ fleet }, big, { agent: 'cas' })).toBe(true);
   const { id } = await fleet.submit({ type: 'reader', agent: 'cas' });
   await fleet.send(id, big);
