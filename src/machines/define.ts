@@ -160,6 +160,7 @@ export function defineMachine<
     payload: input,
     result: output,
     events,
+    options,
     defaults,
     errors,
     digest,

@@ -49,7 +49,7 @@ export function declareActor<
   const schemas = given(Object.fromEntries(declared.map(([name, { argument }]) => [name, argument])));
   const definedWith = (methodOf: (name: string, method: MethodDeclaration) => Method): Defined => {
     const methods = Object.fromEntries(declared.map(([name, method]) => [name, methodOf(name, method)]));
-    return actorTypeOf(type, { ...declaration, methods, schemas }, declaration.methods);
+    return actorTypeOf(type, { ...declaration, methods, schemas });
   };
   const handle = (methods: unknown, options?: HandleOptions): ActorHandler<object, object> => {
     const actor = definedWith((name, method) => implementationOf(methods, name, method));

@@ -36,11 +36,10 @@ import {
   type WithOpenValues,
 } from '../values/codec.ts';
 import { listItem } from '../sdk/definition/binding.ts';
-import { newDefinition, type MethodSchemas } from '../sdk/definition/definition.ts';
+import { newDefinition } from '../sdk/definition/definition.ts';
 import { optionsOf } from '../sdk/definition/options.ts';
 import { bind } from '../sdk/definition/run-attempt.ts';
 import { typeFrom } from '../sdk/definition/task.ts';
-import type { MethodDeclarations } from './declaration-types.ts';
 
 type AnyDefinition = ActorDefinition<unknown, unknown, ValuesOption, unknown, unknown, TemporalOption>;
 
@@ -84,19 +83,11 @@ export function defineActor<
   return actorTypeOf(type, definition) as never;
 }
 
-/** `defineActor` without its types. `declared` has the schemas of results. Throws `INVALID`. */
-export function actorTypeOf(
-  type: string,
-  own: AnyDefinition,
-  declared?: MethodDeclarations,
-): ActorType<object, object> {
+/** `defineActor` without its types. Throws `INVALID`. */
+export function actorTypeOf(type: string, own: AnyDefinition): ActorType<object, object> {
   const options = optionsOf<'actor', AnyDefinition>('actor', type, own);
   const code = codeOf(options);
   const { version, values, temporal, events, replay, changed, errors } = code;
-  const schemasOf = (name: string): MethodSchemas => ({
-    argument: code.schemas.get(name),
-    result: declared?.[name]?.result,
-  });
   const definition = newDefinition('actor', type, {
     version,
     values,
@@ -105,8 +96,9 @@ export function actorTypeOf(
     replay,
     changed,
     errors,
+    options,
     defaults: options.defaults,
-    methods: Object.fromEntries(Array.from(code.methods.keys(), (name) => [name, schemasOf(name)])),
+    methods: new Map(Array.from(code.methods.keys(), (name) => [name, code.schemas.get(name) ?? null])),
     marking,
     code,
     checkCall: (message) => {

@@ -4,6 +4,7 @@
  */
 import { invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/base/errors.ts';
 import { plain, VALUE_DEPTH_MAX, type PlainOptions, copyOfPlain } from '../wire/encoding/plain.ts';
+import { isRecord } from '../domain/base/fields.ts';
 
 /** `Input` and `Output` differ only if the schema converts values or fills in defaults. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -32,6 +33,25 @@ export function isStandardSchema(value: unknown): value is StandardSchema {
   return (
     ((typeof value === 'object' && value !== null) || typeof value === 'function') && '~standard' in value
   );
+}
+
+/** The part of Standard JSON Schema that describes a schema's input. */
+interface JsonSchemaOffer {
+  readonly jsonSchema?: { input(options: { readonly target: string }): unknown };
+}
+
+/** The JSON Schema of the values that a schema takes. Undefined if its library offers none, or cannot convert this one. */
+export function jsonSchemaOf(
+  schema: StandardSchema | null | undefined,
+): Readonly<Record<string, unknown>> | undefined {
+  try {
+    const offer = schema?.['~standard'] as JsonSchemaOffer | undefined;
+    const converted = offer?.jsonSchema?.input({ target: 'draft-2020-12' });
+    return isRecord(converted) ? (asSent(converted, 'schema') as Record<string, unknown>) : undefined;
+  } catch {
+    // Such as a schema of dates. Only the agent validates values, so nothing depends on the conversion.
+    return undefined;
+  }
 }
 
 /** Validates a received value and returns the schema's output. Throws `INVALID`, listing the rejected fields. */

@@ -112,18 +112,27 @@ test('a bad idleMs is refused', () => {
 });
 
 describe('expiresMs', () => {
-  const definition = { defaults: { expiresMs: 10 * SECOND } };
+  /** Only a start by name can give an actor the option. */
+  const start = (fleet, name, type, argument) =>
+    fleet
+      .named('counter', name)
+      .send({ type, argument }, { orStart: null, startOptions: { expiresMs: 10 * SECOND } });
+  const definition = {};
 
   test('does not apply to an actor that has a state, and warns once', async () => {
-    const { one, two, countAfter, warnings } = await idleFleet({ definition, settings: cold });
-    await Promise.all([one.send('stall', 30 * SECOND), one.send('add'), two.call('add')]);
+    const { one, two, fleet, countAfter, warnings } = await idleFleet({ definition, settings: cold });
+    await Promise.all([
+      start(fleet, 'one', 'stall', 30 * SECOND),
+      start(fleet, 'one', 'add'),
+      start(fleet, 'two', 'add'),
+    ]);
     expect([await countAfter(MINUTE), await two.call('add')]).toEqual([1, 2]);
     expect(warnings.filter((text) => text.startsWith('expiresMs does not apply'))).toHaveLength(1);
   });
 
   test('as the timer of a compressed actor, which a snapshot of format 5 has, gives way to that of its wait', async () => {
-    const { one, pass, state } = await idleFleet({ definition, settings: cold });
-    const { id } = await one.send('stall', 60 * MINUTE);
+    const { fleet, pass, state } = await idleFleet({ definition, settings: cold });
+    const { id } = await start(fleet, 'one', 'stall', 60 * MINUTE);
     await pass(20 * SECOND);
     state.tasks.compress();
     const loaded = throughPages(state);
@@ -134,9 +143,9 @@ describe('expiresMs', () => {
   });
 
   test('still fails one that no agent has taken', async () => {
-    const { one, fleet, pass, stored } = await idleFleet({ definition });
+    const { fleet, pass, stored } = await idleFleet({ definition });
     await fleet.pause('type:counter');
-    await one.send('add');
+    await start(fleet, 'one', 'add');
     await pass(20 * SECOND);
     expect((await stored()).error.code).toBe('EXPIRED');
   });

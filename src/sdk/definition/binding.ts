@@ -20,6 +20,8 @@ export interface Binding {
   readonly hook?: Pick<Binding, 'definition' | 'handler'> | undefined;
   /** What an agent with this binding needs too: the bindings of `TYPE:actor` or `TYPE:refused`. */
   readonly companions?: readonly Binding[] | undefined;
+  /** It is such a binding, or that of a hook. */
+  readonly isCompanion?: true;
 }
 
 /** A handler and its task type, for the `tasks` list of `joinFleet`. */

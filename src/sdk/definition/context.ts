@@ -7,6 +7,7 @@ import { contextKey } from '../../runtime/agent/context-key.ts';
 import type { PackedValue } from '../../values/codec.ts';
 import type { StandardSchema } from '../../values/standard-schema.ts';
 import type { StepRules } from './definition.ts';
+import type { Binding } from './binding.ts';
 
 export interface TypeWarnings {
   ofPayload(context: object, schema: StandardSchema, values: Record<'input' | 'output', unknown>): void;
@@ -20,6 +21,8 @@ export type KeptValues = Pick<StepRules, 'temporal'> & { readonly values: 'exact
 
 /** What the SDK adds to the runtime's `AttemptAccess`. */
 export interface StepsAccess {
+  /** The binding under which the agent runs the task. */
+  readonly listed: Binding;
   /** `context` is the one that the handler gets, which a wrapper may have copied. */
   readonly follow: (rules: StepRules, context: object) => void;
   /** Returns the attempt's `Journal`. The first call creates it. */
@@ -30,6 +33,8 @@ export interface StepsAccess {
   readonly keptValues: (rules: StepRules) => KeptValues | undefined;
   /** Ends the attempt, and lets the task wait for other code. Never settles. */
   readonly diverge: (error: Error) => Promise<never>;
+  /** Ends the attempt, and fails the task with `INVALID` for this field, whatever retries it has. Never settles. */
+  readonly refuse: (field: string, message: string) => Promise<never>;
   readonly warnings: TypeWarnings;
   /** For a source, or a message that it has refused: runs the task with this `SourceDefinition`. */
   readonly runSource?: ((source: never) => Promise<void>) | undefined;

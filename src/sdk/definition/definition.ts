@@ -44,11 +44,6 @@ export interface PayloadFunctions<Payload = unknown> {
   approval(payload: Payload): TaskApproval | null | Promise<TaskApproval | null>;
 }
 
-export interface MethodSchemas {
-  readonly argument?: StandardSchema | undefined;
-  readonly result?: StandardSchema | undefined;
-}
-
 /** `kind`, `values` and `temporal` choose its codec: see `codecFor`. */
 export interface Definition extends Omit<StepRules, 'keyPrefix'> {
   readonly kind: TypeKind;
@@ -64,8 +59,10 @@ export interface Definition extends Omit<StepRules, 'keyPrefix'> {
   readonly migrate?: PayloadFunctions['migrate'] | undefined;
   readonly defaults?: TaskDefaults | PayloadFunctions['defaults'] | undefined;
   readonly approval?: TaskApproval | PayloadFunctions['approval'] | undefined;
-  /** For an actor. */
-  readonly methods?: Readonly<Record<string, MethodSchemas>>;
+  /** As `optionsOf` has returned them. */
+  readonly options?: object;
+  /** For an actor: the schema of each method's argument, or null if it has none. */
+  readonly methods?: ReadonlyMap<string, StandardSchema | null>;
   /** For an actor: rejects with `INVALID` if the message names no method, or if the method's schema refuses its argument. */
   readonly checkCall?: (message: unknown) => Promise<unknown>;
   /** For an actor or a machine. */

@@ -14,7 +14,10 @@ import { callback, flag, positiveNumber, wholeNumber } from '../options/option-v
 import { checkStepDefaults, mergedDefaults, workflowStepDefaults } from '../options/step-defaults.ts';
 import { intervalCheck } from '../tasks/reminders.ts';
 import { checkApproval, withoutApproval } from '../tasks/type-approval.ts';
-import type { TypeKind } from '../../domain/types/announced-type.ts';
+import type { TypeKind, AnnouncedType } from '../../domain/types/announced-type.ts';
+import { mapTaskOptions } from '../../domain/tasks/option-fields.ts';
+import type { OptionName } from '../../domain/tasks/options.ts';
+import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 
 type DefinedKind = Exclude<TypeKind, 'handler'>;
 type Options = Readonly<Record<string, unknown>>;
@@ -28,6 +31,10 @@ interface Row {
   readonly default?: Partial<Record<DefinedKind, unknown>>;
   /** Combines the default with a given value. Without it, the given value replaces the default. */
   readonly merge?: (lower: never, upper: never) => unknown;
+  /** For an option that the leader must know: the field of the announcement that it becomes, and that field's value. */
+  readonly announced?: {
+    [Name in keyof AnnouncedType]-?: readonly [field: Name, valueOf: (value: never) => AnnouncedType[Name]];
+  }[keyof AnnouncedType];
 }
 
 const must =
@@ -45,6 +52,41 @@ export const streamName = must(
   'a name of 1 to 255 characters, without spaces, dots, wildcards or slashes',
 );
 
+const setByType = 'the type sets it';
+const setByCall = "a call gives the actor's name, and has its own key";
+const notOfInstance = { keepHistory: 'only actors and machines have a history' };
+
+/** By kind, the options of a task that have no effect in `defaults`, and why. */
+const withoutEffect: Partial<Record<DefinedKind, Partial<Record<OptionName, string>>>> = {
+  task: notOfInstance,
+  workflow: notOfInstance,
+  actor: {
+    expiresMs: 'an actor that has a state does not expire; use idleMs',
+    ...Object.fromEntries(
+      ['name', 'once', 'replaces', 'maxDelayMs', 'idempotencyKey'].map((name) => [name, setByCall]),
+    ),
+  },
+};
+
+/** The leader checks the values, since a submitter may replace them. */
+function defaultsCheck(defaults: unknown, kind: DefinedKind): string | null {
+  if (typeof defaults === 'function' && kind !== 'actor') return null;
+  if (!isRecord(defaults))
+    return `must be an object of task options${kind === 'actor' ? '' : ', or a function that returns one'}`;
+  const reasons: Partial<Record<OptionName, string>> = {
+    values: setByType,
+    machineVersion: setByType,
+    inputMarks: setByType,
+    fromSnapshot: setByType,
+    ...withoutEffect[kind],
+  };
+  const checks = mapTaskOptions(
+    (_, name) => () => (name in reasons ? `has no effect here: ${reasons[name]}` : null),
+  );
+  checkNames(given(withoutApproval(defaults)), checks, 'defaults');
+  return null;
+}
+
 const tasks = ['task', 'workflow'] as const;
 const withSteps = [...tasks, 'actor'] as const;
 const withTasks = [...withSteps, 'machine'] as const;
@@ -54,13 +96,21 @@ const rows = {
     kinds: [...withTasks, 'source'],
     check: (value, _, kind) => (kind === 'machine' ? wholeNumber(value) : positiveNumber(value)),
   },
-  migrate: { kinds: withTasks, check: callback },
+  migrate: {
+    kinds: withTasks,
+    check: (value, { version = FIRST_VERSION }, kind) =>
+      callback(value) ??
+      (kind === 'actor' && version === FIRST_VERSION ? 'has no effect in version 1: raise version' : null),
+  },
   defaults: {
     kinds: withTasks,
-    check: (value, _, kind) =>
-      isRecord(withoutApproval(value)) || kind !== 'actor' ? null : 'must be an object of task options',
+    check: (value, _, kind) => defaultsCheck(value, kind),
     default: { actor: actorDefaults },
     merge: (lower: object, upper: object) => ({ ...lower, ...given(upper) }),
+    announced: [
+      'defaults',
+      (value: object) => (typeof value === 'function' ? 'computed' : unlessEmpty(given(value))),
+    ],
   },
   approval: {
     kinds: tasks,
@@ -70,6 +120,7 @@ const rows = {
         ? null
         : "must be an object, such as { people: ['alice'] }, or a function of the payload that returns one";
     },
+    announced: ['hasApproval', () => true],
   },
   payload: { kinds: tasks, check: schema },
   result: { kinds: tasks, check: schema },
@@ -190,4 +241,19 @@ export function optionsOf<Of extends DefinedKind, Given extends object>(
     if (merge !== undefined && name in defaults)
       all[name] = merge(defaults[name] as never, (own[name] ?? {}) as never);
   return all as Given;
+}
+
+/** The part of a type's announcement that its options decide. */
+export function announcedOptionsOf(options: object = {}): Partial<AnnouncedType> {
+  const fields = Object.entries<Row>(rows).flatMap(([name, { announced }]) => {
+    const value = (options as Options)[name];
+    return announced === undefined || value === undefined
+      ? []
+      : [[announced[0], announced[1](value as never)] as const];
+  });
+  return given(Object.fromEntries(fields));
+}
+
+export function unlessEmpty<Fields extends object>(fields: Fields): Fields | undefined {
+  return Object.keys(fields).length === 0 ? undefined : fields;
 }

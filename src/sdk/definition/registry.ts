@@ -6,6 +6,15 @@ import type { AnnouncedSource } from '../../domain/base/source.ts';
 import { chooseVersion, FIRST_VERSION, type TypeVersions } from '../../domain/versions/versions.ts';
 import { failureHookOf } from '../../wire/companion-types.ts';
 import { ANY_TYPE, bindingsIn, type Binding, type Listed } from './binding.ts';
+import {
+  METHODS_MAX,
+  type AnnouncedType,
+  type JsonSchema,
+  type TypeSchemas,
+} from '../../domain/types/announced-type.ts';
+import { jsonSchemaOf, type StandardSchema } from '../../values/standard-schema.ts';
+import type { Definition } from './definition.ts';
+import { announcedOptionsOf, unlessEmpty } from './options.ts';
 
 /** The bindings of one type, in ascending order of their versions. */
 export type Versions = readonly [Binding, ...Binding[]];
@@ -24,12 +33,13 @@ export function registryOf(tasks: Listed): Registry {
 /** Like `registryOf`, but each problem goes to `fields`. */
 export function registryIn(tasks: Listed, fields: FieldProblem[]): Registry {
   const listed = bindingsIn(tasks, fields);
-  const registry = new Map([...byType(listed.flatMap((each) => each.companions ?? [])), ...byType(listed)]);
+  const companions = listed.flatMap((each) => each.companions ?? []).map(asCompanion);
+  const registry = new Map([...byType(companions), ...byType(listed)]);
   for (const [type, versions] of byType(listed)) {
     const { hookType } = failureHookOf(type);
     // A hook has the version of its handler, so an open one continues on the code that began it.
     const [first, ...others] = versions.flatMap(({ hook, version }) =>
-      hook === undefined ? [] : { ...hook, type: hookType, version },
+      hook === undefined ? [] : asCompanion({ ...hook, type: hookType, version }),
     );
     if (first === undefined) continue;
     if (type === ANY_TYPE)
@@ -50,6 +60,10 @@ export function registryIn(tasks: Listed, fields: FieldProblem[]): Registry {
         message: `is the type of the messages that source ${name} refuses: rename it`,
       });
   return registry;
+}
+
+function asCompanion(binding: Binding): Binding {
+  return { ...binding, isCompanion: true };
 }
 
 function byType(bindings: readonly Binding[]): Registry {
@@ -107,4 +121,49 @@ export function typeVersionsOf(registry: Registry): TypeVersions {
     if (version === FIRST_VERSION && digest === undefined && higher.length === 0) return [];
     return { type, version, ...given({ digest }), ...(higher.length > 0 && { higher: numbersOf(higher) }) };
   });
+}
+
+/** What the agent announces: one entry for each handler that it lists under the name of a type. */
+export function announcementOf(registry: Registry): AnnouncedType[] {
+  const listed = [...registry.values()]
+    .flat()
+    .filter(({ type, isCompanion }) => type !== ANY_TYPE && isCompanion !== true);
+  return listed.map(({ type, version, definition, hook }) => ({
+    ...announcedOptionsOf(definition.options),
+    type,
+    version,
+    kind: definition.kind,
+    ...(hook && { hasFailureHook: true }),
+    ...(definition.methods && { methods: [...definition.methods.keys()].slice(0, METHODS_MAX) }),
+    ...given({ schemas: unlessEmpty(schemasOf(definition)) }),
+  }));
+}
+
+function schemasOf({
+  kind,
+  payload,
+  result,
+  messages,
+  events,
+  answers = {},
+  methods = new Map(),
+}: Definition): TypeSchemas {
+  return given({
+    payload: jsonSchemaOf(payload),
+    result: jsonSchemaOf(result),
+    messages: jsonSchemaOf(kind === 'machine' ? events : messages),
+    answers: jsonSchemasOf(Object.entries(answers)),
+    methods: jsonSchemasOf(methods),
+    events: kind === 'actor' ? jsonSchemaOf(events) : undefined,
+  });
+}
+
+function jsonSchemasOf(
+  named: Iterable<readonly [string, StandardSchema | null]>,
+): Record<string, JsonSchema> | undefined {
+  const converted = [...named].flatMap(([name, schema]) => {
+    const json = jsonSchemaOf(schema);
+    return json === undefined ? [] : [[name, json] as const];
+  });
+  return unlessEmpty(Object.fromEntries(converted));
 }

@@ -20,11 +20,38 @@ export function bind(
   run: Handler,
   more?: Pick<Binding, 'hook' | 'companions'>,
 ): Binding {
-  const handler: Handler = (task, context) => run(task, context);
+  const handler: Handler = (task, context) => {
+    const listed = accessOf(context).steps?.listed;
+    const lost = listed === undefined ? null : lostIn(listed, binding);
+    return lost === null ? run(task, context) : refuseWrapper(task.type, lost, context);
+  };
   const version = Math.max(definition.version, FIRST_VERSION);
-  const binding = { type: definition.type, version, definition, handler, ...more };
+  const binding: Binding = { type: definition.type, version, definition, handler, ...more };
   Object.assign(handler, { [bindingKey]: binding });
   return binding;
+}
+
+/** What the agent does not know of a handler, because it lists a wrapper around it. Null if that changes nothing for the task. */
+function lostIn(
+  listed: Binding,
+  { type, version, definition, hook, companions = [] }: Binding,
+): string | null {
+  // The handler of one type may use that of another as a function.
+  if (listed.definition.kind !== 'handler' && listed.definition.type !== type) return null;
+  if (hook !== undefined && listed.hook === undefined) return 'onFailure';
+  if (listed.definition !== definition && listed.version < version) return `version ${version}`;
+  const [companion] = companions;
+  return companion !== undefined && listed.companions === undefined ? `handler of ${companion.type}` : null;
+}
+
+/** A task that has begun waits for the corrected code, since it may have had effects. */
+function refuseWrapper(type: string, lost: string, context: object): Promise<never> | undefined {
+  const { steps } = accessOf(context);
+  const field = `tasks.${type}`;
+  const message = `wraps a handler and loses its ${lost}: list it as { ...item, handler: wrap(item.handler) }, where item is the result of handle`;
+  return hasRecordedWork(context)
+    ? steps?.diverge?.(invalidField(field, message))
+    : steps?.refuse?.(field, message);
 }
 
 /** The driver of tasks and workflows. `run` is the user's function. */

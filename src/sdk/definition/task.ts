@@ -140,6 +140,7 @@ function taskTypeOf(kind: 'task' | 'workflow', type: string, own: AnyOptions): D
   const { version = FIRST_VERSION, changed = [], cleanupMs } = options;
   const definition = newDefinition(kind, type, {
     ...options,
+    options,
     version,
     payload: options.payload ?? null,
     result: options.result ?? null,
