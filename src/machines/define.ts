@@ -207,7 +207,7 @@ export function fromSnapshot<Machine extends AnyStateMachine, Input, Event, Outp
     type: type.type,
     payload,
     fromSnapshot: true,
-    [definitionKey]: type as never,
+    [definitionKey]: type,
   };
 }
 

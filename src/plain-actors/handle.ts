@@ -47,7 +47,7 @@ export function handleOf(
     call: async (method: string, argument?: unknown, options: TaskRequestOptions & CallerOption = {}) => {
       checkNames<typeof options>(options, { idempotencyKey: true, as: true, ...waitChecks });
       const { as, ...others } = options;
-      return (await requestByName(session, definition, callOf(method, argument, as), others)) as never;
+      return await requestByName(session, definition, callOf(method, argument, as), others);
     },
     send: async (method: string, argument?: unknown, options: SendOptions & CallerOption = {}) => {
       checkNames<typeof options>(options, { idempotencyKey: true, as: true, ...reminderNames });

@@ -59,7 +59,7 @@ test('a run that has begun waits for the corrected code', async () => {
   await site.agentOf('worker').leave();
   await site.worker({ order: wrap(item.handler) }, { id: 'wrapped' });
   await site.pass(2 * MINUTE);
-  expect(await task.status()).toBe('diverged');
+  expect(await site.fleet.task(task.id)).toHaveProperty('diverged.since');
   await site.agentOf('wrapped').leave();
   await site.worker([item], { id: 'corrected' });
   expect(await task.result()).toBe('done');

@@ -72,6 +72,7 @@ import { plainActors } from './plain-actors.ts';
 import { panels } from './panels.ts';
 import { signIn } from './sign-in.ts';
 import { typeApprovals } from './type-approvals.ts';
+import { definitions } from './definitions.ts';
 import { delays } from './delays.ts';
 import { daemons } from './daemons.ts';
 import { firstDrafts } from './first-drafts.ts';
@@ -132,6 +133,7 @@ export const mutants: readonly Mutant[] = [
   ...sources,
   ...hold,
   ...typeApprovals,
+  ...definitions,
   ...firstDrafts,
   ...daemons,
   ...delays,

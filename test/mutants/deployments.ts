@@ -30,7 +30,7 @@ export const deployments: readonly Mutant[] = [
     rule: 'deployments, check',
     breaks: 'the check passes a waiting payload that the schema refuses',
     file: 'src/sdk/check/check-handlers.ts',
-    find: 'refusingRulesOf(highest) === undefined',
+    find: '!validatesInput(highest)',
     replace: 'true',
     tests: of('deployments/check'),
   },

@@ -29,7 +29,7 @@ export { fakeStepScopes } from './library/fake-scopes.ts';
 // These use no journal. With them, a library checks its options and reports mistakes in the words that the steps use.
 export { misuse, nowInStep } from './journal/names.ts';
 export { checkedOptions, checkedStepOptions, schemaCheck } from './kinds/options.ts';
-export { checkStepDefaults, libraryStep } from '../options/step-defaults.ts';
+export { libraryStep } from '../options/step-defaults.ts';
 export { scopeOfCall } from './key-scope.ts';
 export { derivedUuid } from './uuid.ts';
 export { bytesOf } from './kinds/parts.ts';

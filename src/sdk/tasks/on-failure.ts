@@ -77,7 +77,7 @@ function handlerOf(run: FailureHandler, definition: Definition): Handler {
     const payload = payloadOf(packedPayloadOf(task.payload, context), inputMarks, definition);
     followRules(context, definition);
     try {
-      const returned = await run({ ...failed, payload, carried: task.carried ?? {} }, context);
+      const returned = await run({ ...failed, payload, carried: task.carried }, context);
       if (returned instanceof Continuation) throw new DoNotRetry('onFailure cannot use continueAsNew');
       return null;
     } finally {
