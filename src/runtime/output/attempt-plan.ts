@@ -42,7 +42,7 @@ export function planOf(facts: OutputFacts, attempt: number, stored?: StoredAttem
   const end = known === undefined ? 'forgotten' : known.end;
   const isLatest = attempt === facts.attempt;
   // A stored attempt without a token of its own has no record of its output either.
-  const isRecorded = known !== undefined && (known.attemptToken ?? 0) > known.fencingToken;
+  const isRecorded = known !== undefined && known.attemptToken > known.fencingToken;
   const isReported = end === 'completed' || end === 'failed' || end === 'suspended';
   const isSilent = isRecorded && isReported && record === undefined;
   const plan = { agent, isSilent, isOver: true, last: pieces, required: kept, isLost: false, kept, unsaved };

@@ -41,7 +41,7 @@ export function withResumptions(work: WorkMessage, residents: ReadonlySet<Assign
 }
 
 function resumptionOf(assignment: Assignment): Resumption {
-  const { id, attempt, fencingToken, attemptToken = fencingToken, charts = [], instance } = assignment;
+  const { id, attempt, fencingToken, attemptToken, charts = [], instance } = assignment;
   const { at, shown = 0, messages, open, cached } = present(assignment.durable, 'state of instance ', id);
   const resumption: Resumption = {
     id,

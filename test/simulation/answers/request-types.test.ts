@@ -2,7 +2,7 @@
 import { expect, expectTypeOf, test } from 'vitest';
 import { setup } from 'xstate';
 import { z } from 'zod';
-import { defineTask, type NamedHandle } from '../../../src/index.ts';
+import { defineTask, type NamedTaskHandle } from '../../../src/index.ts';
 import { defineMachine, reject, reply } from '../../../src/machines/index.ts';
 import { fakeContext, fakeRequest, fakeTask, simulateFleet } from '../../../src/simulation/index.ts';
 
@@ -44,7 +44,7 @@ test('the type of a request gives that of its answer', async () => {
   const { total } = await order.request({ type: 'change', quantity: 2 });
   expectTypeOf(total).toBeNumber();
   expectTypeOf(await order.request({ type: 'close' })).toBeUnknown();
-  expectTypeOf(order).toExtend<NamedHandle>();
+  expectTypeOf(order).toExtend<NamedTaskHandle>();
   // @ts-expect-error The quantity is missing.
   await expect(order.request({ type: 'change' })).rejects.toMatchObject({ code: 'INVALID' });
   const { answer } = await fleet.named(door, 'front').request({ type: 'knock' }, { orStart: {} });

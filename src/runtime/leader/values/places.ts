@@ -1,6 +1,6 @@
 /** Finds the large value that a request names, and says who may have it. A reference is no capability. */
 import { accepted, refused, type Refusal, type Verdict } from '../../../domain/base/decision.ts';
-import { ConclaveError, invalid } from '../../../domain/base/errors.ts';
+import { invalid } from '../../../domain/base/errors.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import { currentAttempt, type FleetState } from '../../../domain/base/state.ts';
 import {

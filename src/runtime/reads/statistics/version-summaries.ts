@@ -61,7 +61,7 @@ export function versionSummaries(
 }
 
 function isInUse(row: Pick<VersionSummary, 'agents' | 'open' | 'openStarted' | 'remaining'>): boolean {
-  return row.agents + row.open + row.openStarted + (row.remaining ?? 0) > 0;
+  return row.agents + row.open + row.openStarted + row.remaining > 0;
 }
 
 /** For each present agent of the type, the versions of its handlers. */
