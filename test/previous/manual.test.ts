@@ -7,7 +7,7 @@ import { blocksByHeading, root } from '../support/docs.ts';
 import { withServer } from '../support/nats-server.ts';
 import { oldRelease } from '../support/old-release.ts';
 import { installPackage } from '../support/packed-package.ts';
-import { checkTypes, follow, manualIn, newReader, readersSteps } from '../support/reader.ts';
+import { checkTypes, follow, manualIn, newReader, readersSteps, typeErrors } from '../support/reader.ts';
 import { stepsOf } from '../support/tutorial.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
@@ -42,7 +42,7 @@ describe.skipIf(release === null)('the manual of the previous release', { timeou
   });
 
   // The other blocks of TypeScript are parts of examples, most of which are tests.
-  test('the examples that its guides quote compile, and their tests pass', async () => {
+  test('what its guides quote from examples compiles, and the tests of those examples pass', async () => {
     const { cwd } = await projectReader();
     cpSync(join(release.folder, 'examples'), join(cwd, 'examples'), { recursive: true });
     const withoutIndent = (text: string): string => text.replaceAll(/^ +/gm, '');
@@ -65,7 +65,16 @@ describe.skipIf(release === null)('the manual of the previous release', { timeou
           .replace('../src/index.ts', 'conclave')
           .replace('../src/simulation/index.ts', 'conclave/testing'),
       );
-    await checkTypes(cwd, quoted, { noUncheckedIndexedAccess: true });
+    const errors = await typeErrors(cwd, quoted, { noUncheckedIndexedAccess: true });
+    // The rest of an example is not in the manual.
+    const shown = blocks.join('\n');
+    const isInManual = (error: string): boolean => {
+      const [, missing] = /has no exported member (?:named )?'(\w+)'/.exec(error) ?? [];
+      if (missing !== undefined) return new RegExp(`\\b${missing}\\b`).test(shown);
+      const [, path, line] = /^(examples\/.+?)\((\d+),/.exec(error) ?? [];
+      return path === undefined || shown.includes(textOf(path).split('\n')[Number(line) - 1].trim());
+    };
+    expect(errors.filter(isInManual)).toEqual([]);
     const words = ['run', '--maxWorkers=1', '--no-isolate', `--testTimeout=${PATIENCE_MS}`, ...tests];
     await execa(join(root, 'node_modules/.bin/vitest'), words, { cwd });
   });

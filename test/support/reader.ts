@@ -163,11 +163,17 @@ export async function newReader(): Promise<Reader> {
 }
 
 /** tsx runs a file without checking its types. */
-export async function checkTypes(
+export async function checkTypes(cwd: string): Promise<void> {
+  const files = readdirSync(cwd).filter((name) => name.endsWith('.mts'));
+  expect(await typeErrors(cwd, files)).toEqual([]);
+}
+
+/** The compiler's messages about these files. `further` has options beside the usual strict ones. */
+export async function typeErrors(
   cwd: string,
-  files = readdirSync(cwd).filter((name) => name.endsWith('.mts')),
+  files: readonly string[],
   further: object = {},
-): Promise<void> {
+): Promise<string[]> {
   const compilerOptions = {
     ...further,
     strict: true,
@@ -179,7 +185,11 @@ export async function checkTypes(
     typeRoots: [join(root, 'node_modules/@types')],
   };
   writeFileSync(join(cwd, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
-  await execa(join(root, 'node_modules/typescript-native/bin/tsc'), { cwd });
+  const tsc = join(root, 'node_modules/typescript-native/bin/tsc');
+  const { failed, stdout, message } = await execa(tsc, ['--pretty', 'false'], { cwd, reject: false });
+  if (!failed) return [];
+  // A message continues on indented lines.
+  return stdout === '' ? [String(message)] : stdout.split(/\n(?! )/);
 }
 
 function startsFleet(script: string): boolean {
