@@ -73,6 +73,10 @@ export const releaseGroups: Readonly<Record<string, ReleaseGroup>> = {
     inCi: 'test/previous/rolling-actors.test.ts',
     files: ['test/previous/'],
   },
+  'raising old stores to the lowest format': {
+    inCi: 'test/simulation/ledger/format-floor.test.ts',
+    files: ['test/migrations/floor.test.ts'],
+  },
   'limits and scale': {
     inCi: 'test/integration/oversized.test.ts',
     files: [
