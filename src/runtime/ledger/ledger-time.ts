@@ -34,6 +34,8 @@ export class LedgerTime {
   hear(at: number, isLive: boolean): void {
     this.#last = Math.max(this.#last, at);
     if (isLive) this.#anchorAt(Math.max(at, this.#earliest()));
+    // The anchor may come from a message that arrived late.
+    else if (this.isAnchored && at > this.#estimate()) this.#anchorAt(at);
   }
 
   /** Adopts the ledger time reported by another process, unless it is already anchored. */

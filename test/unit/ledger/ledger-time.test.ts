@@ -56,3 +56,12 @@ test.each([
   }
   expect(time.now()).toBe(expected);
 });
+
+test('a replayed entry moves an anchor that came from a late message, and the time goes on from there', () => {
+  let now = 0;
+  const time = new LedgerTime({ now: () => now, wallNow: () => 0 } as never);
+  time.learn(10_000);
+  time.hear(10_300, false);
+  now += 1_000;
+  expect(time.now()).toBe(11_300);
+});
