@@ -178,6 +178,7 @@ export const taskLabels: ChartLabels = {
   events: {
     'task.submitted': 'submitted',
     'task.approved': 'approved',
+    'task.defaulted': "its type's defaults applied",
     'task.due': 'start time reached',
     'task.suspended': 'handler waits',
     'task.woken': 'wait ended',

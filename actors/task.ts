@@ -19,7 +19,10 @@ export const taskMachine = setup({
     isQueued: ({ event }) => event.type === 'task.submitted' && taskGuards.isQueued(event),
     /** The task has an earliest start time. */
     isLater: ({ event }) =>
-      (event.type === 'task.submitted' || event.type === 'task.approved') && taskGuards.isLater(event),
+      (event.type === 'task.submitted' ||
+        event.type === 'task.approved' ||
+        event.type === 'task.defaulted') &&
+      taskGuards.isLater(event),
     /** The task is a daemon, which waits after a loss. */
     hasBackoff: ({ event }) => event.type === 'task.attemptLost' && taskGuards.hasBackoff(event),
   },
@@ -64,6 +67,7 @@ export const taskMachine = setup({
           id: 'pending',
           on: {
             'task.assigned': '#active',
+            'task.defaulted': [{ guard: 'isLater', target: 'scheduled' }, { target: 'pending' }],
             'task.attemptResumed': '#active.running',
             'task.failed': '#failed',
           },

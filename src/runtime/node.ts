@@ -22,6 +22,7 @@ import { Worker } from './agent/worker.ts';
 import type { AgentDependencies } from './messaging/dependencies.ts';
 import { defaultCharts, type NodeCharts } from './node-charts.ts';
 import type { NodeOptions } from './node-options.ts';
+import { OwnTypes } from './agent/membership/own-types.ts';
 
 export { defaultCharts, type NodeCharts, type NodeOptions };
 
@@ -88,6 +89,7 @@ export class FleetNode {
       // Do not adopt the term of leader directives: any electable agent can claim any term, and the effect would be permanent.
       onDirectives: (directives, from) => {
         this.worker.heartbeatTimer.tell(directives.heartbeatIntervalMs);
+        if (directives.format !== undefined) this.worker.sawFormat(directives.format);
         this.#becomeUnelectable(whyCannotFollow(directives, ports.bus.payloadBytesMax));
         this.elector?.ledgerTime.confirm(directives.ledgerAt);
         this.elector?.obey(directives, from);
@@ -281,6 +283,7 @@ export class FleetNode {
       ...shared,
       machine: (charts ?? defaultCharts).agent,
       profile: () => this.#profile,
+      ownTypes: new OwnTypes(shared.types ?? []),
       condition: this.condition,
       standing: () => this.#standing(),
       ledgerAt: () => this.#ledgerAt(),

@@ -34,6 +34,8 @@ export function taskBytes(task: Task): number {
   if (durable !== undefined) bytes += workflowBytes(durable);
   if (task.versions !== undefined) bytes += bytesInSnapshot.versions;
   if (task.typeApproval !== undefined) bytes += valueBytes({ typeApproval: task.typeApproval });
+  if (task.ownOptions !== undefined) bytes += valueBytes({ ownOptions: task.ownOptions });
+  if (task.defaultedIn !== undefined) bytes += valueBytes({ defaultedIn: task.defaultedIn });
   if (task.expiredVotes !== undefined) bytes += valueBytes({ expiredVotes: task.expiredVotes });
   if (task.daemon !== undefined) bytes += valueBytes({ daemon: task.daemon });
   if (task.keySeed !== undefined) bytes += bytesInSnapshot.keySeed;

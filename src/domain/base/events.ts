@@ -27,6 +27,7 @@ export type {
 import type { OutputChunk, OutputRecord } from '../output/records.ts';
 import type { AnnouncedSource } from './source.ts';
 import type { DaemonMove } from './daemon.ts';
+import type { DefaultedSpec } from '../tasks/task-spec.ts';
 
 /**
  * The encoding that an agent wants for its inbox. `json` suits agents in any language. This SDK uses `columns`: MessagePack with
@@ -51,10 +52,18 @@ export interface Profile {
   readonly failureHooks?: readonly FailureHook[];
   /** Likewise, its sources. */
   readonly sources?: readonly AnnouncedSource[];
+  /** Its announcement of each type, sorted by type. Absent if it announces nothing. */
+  readonly types?: readonly TypeDigest[];
   /** How long it may be silent before it is declared dead. It is stored, because a silent agent cannot tell a new leader. */
   readonly maxSilenceMs?: number;
   /** It gets only the tasks that need its code: see `placement/eligibility/retirement.ts`. */
   readonly retired?: true;
+}
+
+/** Names a stored announcement: see `types/types-model.ts`. */
+export interface TypeDigest {
+  readonly type: string;
+  readonly digest: string;
 }
 
 export interface Candidate {
@@ -176,7 +185,11 @@ interface EventFields extends FeatureEventFields {
     readonly keySeed?: string;
     /** The source whose route has submitted it. */
     readonly routedBy?: string;
+    /** See `Task`. */
+    readonly ownOptions?: readonly string[];
   };
+  /** Follows the return of an attempt whose agent has evaluated the type's defaults. `notBefore` is null unless they delay the task. */
+  'task.defaulted': OfTask & { readonly changes: DefaultedSpec; readonly notBefore: number | null };
   'task.approved': OfTask & { readonly notBefore: number | null };
   'task.due': OfTask;
   'task.assigned': OfAttempt & {

@@ -115,10 +115,12 @@ function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {
   });
   checkDaemon(task, what, check);
   const { agent, expiresMs } = spec.options ?? {};
-  if (agent !== undefined)
+  // The attempt that evaluated the defaults was assigned without them.
+  const isDefaulted = task.defaultedIn === task.attempt;
+  if (agent !== undefined && !isDefaulted)
     check((current?.agent ?? agent) === agent, `${what}: is for ${agent}, but ran elsewhere`);
   const mayExpire = task.durable?.cleanup === undefined && kindOf(task) !== 'actor';
-  if (expiresMs !== undefined && current !== undefined && mayExpire)
+  if (expiresMs !== undefined && current !== undefined && mayExpire && !isDefaulted)
     check(
       current.assignedAt < (task.retriedAt ?? task.submittedAt) + expiresMs,
       `${what}: was assigned after it expired`,

@@ -1,15 +1,10 @@
 /** Which failure hooks the agents have, and what follows from that for the fleet and for a retried task. */
 import type { AgentId, TaskId } from '../base/ids.ts';
 import type { Profile } from '../base/events.ts';
-import { isPresent, type FleetState, type Member } from '../base/state.ts';
+import { isInService, type FleetState, type Member } from '../base/state.ts';
 
 /** Beyond this many, the oldest types that have neither tasks nor agents are forgotten. Changing it needs a new ledger format. */
 const HOOKED_TYPES_KEPT = 1_000;
-
-/** A retired agent gets no new task, so neither its hooks nor their absence count. */
-function isInService(member: Member): boolean {
-  return isPresent(member) && member.profile.retired !== true;
-}
 
 function hasHook({ profile }: Member, type: string): boolean {
   return profile.failureHooks?.some((each) => each.type === type) === true;

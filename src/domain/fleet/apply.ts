@@ -126,6 +126,7 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       resumeReminders(state, event.id);
       break;
     case 'task.approved':
+    case 'task.defaulted':
     case 'task.due':
     case 'task.assigned':
     case 'task.started':

@@ -38,6 +38,7 @@ import { keysFeature } from '../keys/keys-feature.ts';
 import { restoresFeature } from '../restores/restores-feature.ts';
 import { holdFeature } from '../pauses/hold-feature.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
+import { typesFeature } from '../types/types-feature.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
 const workflowsFeature: Feature<'durable'> = {
@@ -102,6 +103,7 @@ const features = Object.values({
   sources: sourcesFeature,
   divergence: divergenceFeature,
   failureHooks: failureHooksFeature,
+  types: typesFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

@@ -30,6 +30,7 @@ import { roomsModel } from '../rooms/rooms-model.ts';
 import { recipientsModel } from '../keys/recipients-model.ts';
 import { keysModel } from '../keys/keys-model.ts';
 import { holdModel } from '../restores/hold-model.ts';
+import { typesModel } from '../types/types-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -60,6 +61,7 @@ const models = {
   sources: sourcesModel,
   divergence: divergenceModel,
   failureHooks: failureHooksModel,
+  types: typesModel,
 };
 
 export type FeatureName = keyof typeof models;

@@ -61,6 +61,8 @@ const taskLayout: Layout<Task> = {
   daemon: 'added',
   isOutdatedHook: 'added',
   expiredVotes: 'added',
+  ownOptions: 'added',
+  defaultedIn: 'added',
 };
 
 /** The added fields of a task and of its spec share one object, so no name may be in both. */

@@ -13,6 +13,7 @@ import type { Tick } from '../base/request-fields.ts';
 import { given } from '../base/fields.ts';
 import { seedOfTick } from '../step-keys/seeds.ts';
 import { isBlocked, passableRunOf, wouldOverlap } from './overlap.ts';
+import { defaultsBytesOf } from '../tasks/type-defaults.ts';
 
 export function isPaused({ pauses }: FleetState, { name }: Schedule): boolean {
   return pauses.has(SCHEDULE_PREFIX + name);
@@ -82,7 +83,9 @@ export function settleTicks(context: DecisionContext, name: string): void {
 export function submitFor(context: DecisionContext, schedule: Schedule, tick: Tick): TaskId {
   const { task } = schedule;
   const voterBytes = task.approval === null ? 0 : context.state.members.size * bytesInEntry.namedVoter;
-  context.mayBreak?.(bytesInEntry.tick + schedule.bytes + voterBytes);
+  context.mayBreak?.(
+    bytesInEntry.tick + schedule.bytes + voterBytes + defaultsBytesOf(context.state, task.type),
+  );
   const keySeed = seedOfTick(context, tick, schedule.timing, task);
   return submitTick(context, { ...task, ...given({ keySeed }) }, tick);
 }

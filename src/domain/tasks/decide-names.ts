@@ -68,7 +68,7 @@ function createNamed(context: DecisionContext, request: TaskRequest<DecidedValue
   const holder = holderOf(state, request);
   if (record === undefined || holder === undefined || isEnded(holder))
     return createTask(context, bounded(request, at, at));
-  const hasBegun = holder.attempt > 0 || holder.durable?.predecessor !== undefined;
+  const hasBegun = holder.attempt > (holder.defaultedIn ?? 0) || holder.durable?.predecessor !== undefined;
   const queued = hasBegun ? ({ isQueued: true } as const) : {};
   const replaced = hasBegun ? nextNamed(state, request) : holder;
   if (replaced === undefined) return createTask(context, bounded(request, at, at), queued);

@@ -10,7 +10,7 @@ import { createTask } from './create-task.ts';
 import type { TaskRequest } from './task-spec.ts';
 import { cancelDescendants } from '../workflows/descendants.ts';
 import { storeValue } from '../values/decide-values.ts';
-import { inheriting } from './inherit-carried.ts';
+import { startedByMessage } from './type-defaults.ts';
 
 type Cancellation = Omit<EventOf<'task.cancelled'>, 'type' | 'id'>;
 
@@ -51,7 +51,7 @@ function restartForUnread(context: DecisionContext, task: Task): void {
   if (first === undefined || holderOf(context.state, task.spec) !== undefined) return;
   createTask(
     context,
-    { ...inheriting(first, first.start as TaskRequest<LedgerValue>), payload: null },
+    { ...startedByMessage(first, first.start as TaskRequest<LedgerValue>), payload: null },
     { isRestart: true },
   );
 }

@@ -117,6 +117,8 @@ export interface TaskOptionValues {
   readonly propagated?: CarriedInput | undefined;
 }
 
+export const DEFAULT_PRIORITY = 5;
+
 /** W3C Trace Context: version, trace, parent and flags. */
 export const TRACEPARENT_PATTERN = '^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$';
 /** The length that W3C Trace Context asks every system to propagate. */

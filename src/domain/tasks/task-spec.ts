@@ -69,7 +69,20 @@ export interface TaskRequest<Payload = RequestValue> extends Omit<
   readonly keySeed?: string;
   /** The source whose route has submitted it. */
   readonly routedBy?: string;
+  /**
+   * The options that its submitter gave, which win over its type's defaults; `all` if those have been applied. Default: the options in
+   * which it differs from the fleet's defaults. It is not part of a digest.
+   */
+  readonly own?: readonly string[] | 'all';
 }
+
+/** The fields of a spec that its type's defaults can replace. */
+export type DefaultedSpec = Partial<
+  Pick<
+    TaskSpec,
+    'priority' | 'requiredCapabilities' | 'target' | 'maxRetries' | 'runTimeoutMs' | 'traceparent' | 'options'
+  >
+>;
 
 /** For a task that the leader submits by itself. */
 export const internalTaskDefaults = {

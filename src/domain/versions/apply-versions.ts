@@ -66,6 +66,12 @@ export function noteNeeded(task: Task, version: number): void {
   task.versions = { ...versions, start: task.attempt === 1 ? null : versions.start, ran: version };
 }
 
+/** The latest attempt has only evaluated the type's defaults, so any version may still begin the task. */
+export function noteNotBegun(task: Task): void {
+  noteDeclined(task);
+  noteFresh(task);
+}
+
 /** The task begins again, so it gets a new start version. */
 export function noteFresh(task: Task): void {
   const { beforeRollback: _, ...versions } = versionsOf(task);

@@ -8,8 +8,8 @@ export interface ApprovalGate {
   isNeeded(begun: (name: string) => boolean): boolean;
   /** Ends the attempt with this error. */
   fail(error: unknown): void;
-  /** Ends the attempt with a request for the vote. Throws `INVALID`. */
-  request(approval: unknown): void;
+  /** Ends the attempt with a request for the vote. `payload` is the handler's, as plain JSON, if that is not the stored one. Throws `INVALID`. */
+  request(approval: unknown, payload?: unknown): void;
   /** Whether the type's `defaults` are yet to be applied to the task. They come before the approval. */
   needsDefaults(): boolean;
   /** Ends the attempt with them and returns true, unless they add nothing to the submitter's options. Throws `INVALID`. */

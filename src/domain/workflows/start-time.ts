@@ -16,8 +16,9 @@ export function lateStartOf({ startAt, attempts, submittedAt }: Task): number | 
 
 /** Call when a task suspends, and before it gets another attempt. After either, it may lose the record of its first. */
 export function keepStart(state: FleetState, task: Task): void {
-  // The attempt that requested an approval has run nothing, so the task begins with the next one.
-  const startAt = task.typeApproval?.attempt === task.attempt ? state.at : lateStartOf(task);
+  // The attempt that requested an approval or evaluated the defaults has run nothing, so the task begins with the next one.
+  const startAt =
+    (task.typeApproval?.attempt ?? task.defaultedIn) === task.attempt ? state.at : lateStartOf(task);
   if (startAt !== undefined && state.format >= introducedIn.recordedTimes) task.startAt = startAt;
 }
 

@@ -100,6 +100,11 @@ export class Directives {
     if (this.#unheard.delete(id)) this.#fillVacancy();
   }
 
+  /** Publishes the directives now, because the format in them has changed. */
+  repeat(): void {
+    if (this.#timer.isSet && this.#standbys !== null) this.#say(this.#standbys);
+  }
+
   close(): void {
     this.#timer.clear();
   }
@@ -195,6 +200,7 @@ export class Directives {
       standbys: standbys.map(({ id }) => id),
       hasRoom: standbys.length < this.#places,
       entryBytesMax: settings.entryBytesMax,
+      format: state.format,
       ledgerAt: ledgerNow(),
       ...(this.#backoff.setbacks > 0 && { setbacks: this.#backoff.setbacks }),
     };

@@ -52,6 +52,7 @@ import { Gate } from './gate/gate.ts';
 import { errorText } from '../../domain/base/error-text.ts';
 import { LeaderSources } from './watches/sources.ts';
 import { SkippedCleanups } from './work-health/skipped-cleanups.ts';
+import { TypeWatch } from './watches/type-watch.ts';
 
 export class Leader {
   readonly options: LeaderOptions;
@@ -63,6 +64,7 @@ export class Leader {
   readonly #announcements: ReturnType<typeof announcementsIn>;
   readonly requestQueue: RequestQueue;
   readonly gate: Gate;
+  readonly typeWatch: TypeWatch;
   readonly retention: LeaderRetention;
   readonly archiver: Archiver;
   readonly capacityWatch: CapacityWatch;
@@ -93,6 +95,7 @@ export class Leader {
     this.options = options;
     this.#announcements = announcementsIn(options.roster);
     const { state } = options.replica;
+    this.typeWatch = new TypeWatch(options);
     this.committer = new Committer({
       ...options,
       onApplied: (event) => this.#applied(event),
@@ -209,6 +212,7 @@ export class Leader {
       randomness: () => random.next(),
       healthOf: (id) => roster.healthOf(id),
       announcedFormat: (member) => roster.formatOf(member),
+      awaitsTypes: this.typeWatch.awaitsTypes,
       emit: this.gate.check.emit,
       refusalOfArchived: this.gate.refusalOf,
       isAccepted: (agent, task) => this.dispatch.isDelivered(agent, task),
@@ -357,6 +361,7 @@ export class Leader {
       const task = this.state.tasks.get(event.id);
       if (task?.spec.failure !== undefined) this.#reportUnfinished('hook', task, errorText(event.error));
     }
+    if (event.type === 'format.raised') this.typeWatch.begin();
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
     if (eventTable[event.type].about === 'member') this.liveness.observe(event as MemberEvent);
   }
@@ -370,8 +375,10 @@ export class Leader {
       }
       this.capacityWatch.committed(event);
       if (event.type === 'member.joined') this.directives.joined(event.id);
-      if (event.type === 'format.raised')
+      if (event.type === 'format.raised') {
         this.options.log.info({ format: event.format, sequence }, 'ledger format raised');
+        this.directives.repeat();
+      }
       if (event.type === 'member.forgotten' || event.type === 'member.removed')
         this.#members.forget(event.id);
     }
@@ -409,6 +416,10 @@ export class Leader {
         this.gate.check.ofOwn(() => decideFollowUps(context, () => this.committer.capacity));
       this.#sources.review(context);
       if (this.retention.isFull) return;
+      if (this.typeWatch.awaitsTypes()) {
+        this.committer.pokeAt(this.typeWatch.until);
+        return;
+      }
       if (this.state.hold !== null) {
         placePending(this.context(), this.placement, () => this.committer.capacity);
         return;

@@ -72,6 +72,7 @@ import { versionSummaries } from './statistics/version-summaries.ts';
 import { StorageSurvey } from './storage/storage-survey.ts';
 import type { ListedRun } from './archive/archive-page.ts';
 import type { Found } from './paging/page.ts';
+import { withDefinitions } from './views/type-definitions.ts';
 
 /** Compressed tasks that `prepareSome` indexes. */
 export const INDEXED_AT_ONCE = 10_000;
@@ -208,8 +209,9 @@ export class Queries {
     return failuresView(this.#catalogNow(), query, this.#source.ledgerNow(), cut);
   }
 
-  types(query: TypesQuery = {}): TypesView {
-    return this.countTypes().view(query, this.#catalogNow().types, this.#source.ledgerNow());
+  types(query: TypesQuery = {}, bytesMax = Infinity): TypesView {
+    const { state, types } = this.#catalogNow();
+    return withDefinitions(state, this.countTypes().view(query, types, this.#source.ledgerNow()), bytesMax);
   }
 
   /** Null if the type has neither a retained task nor an agent. */

@@ -1,6 +1,6 @@
 /**
  * Normalizes computed durations, such as `deadline - Date.now()` or `base * 1.5`: fractions are rounded, and a delay that has passed
- * means none. The leader does this for every client. The SDK does it too, before it validates a task or a vote itself.
+ * becomes zero, which still wins over the delay of a type. The leader does this for every client. The SDK does it too, before it validates a task or a vote itself.
  */
 import { isRecord } from '../../domain/base/fields.ts';
 import { mapTaskOptions } from '../../domain/tasks/option-fields.ts';
@@ -35,5 +35,5 @@ function round(holder: Mutable, name: string, kind: ValueKind): void {
     for (const [inner, field] of Object.entries(kind.fields)) round(value, inner, field.value);
   if (kind.kind !== 'duration' || typeof value !== 'number' || !Number.isFinite(value)) return;
   if (value > 0) holder[name] = Math.max(1, Math.round(value));
-  else if (kind.mayHavePassed === true) Reflect.deleteProperty(holder, name);
+  else if (kind.mayHavePassed === true) holder[name] = 0;
 }

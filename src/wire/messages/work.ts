@@ -34,6 +34,7 @@ const ErrorSchema = Closed({
   stack: Type.Optional(Text(STACK_MAX)),
 });
 
+export const SHOWN_PAYLOAD_BYTES_MAX = 262_144;
 export const PAUSE_NAME_LENGTH_MAX = 255;
 /** Asks for another attempt after this time, without using a retry. */
 const RetryLaterSchema = Closed({
@@ -99,6 +100,8 @@ const OneReportSchema = Type.Union([
     ...ofAttempt,
     needsVersion: Type.Optional(Version),
     approval: ApprovalSchema,
+    /** With `approval`: JSON of the payload that the handler will get, if that is not the stored one. Only in a fleet that stores types. */
+    shownPayload: Type.Optional(Text(SHOWN_PAYLOAD_BYTES_MAX)),
     defaults: Type.Optional(DefaultsSchema),
     output,
   }),
@@ -206,8 +209,6 @@ export const AssignmentSchema = Type.Object({
   isApproved: Type.Optional(Type.Boolean()),
   /** The type's defaults are yet to be applied to the task. These are the options that its submitter gave, which win over them. */
   needsDefaults: Type.Optional(Type.Array(Type.String())),
-  /** Only for a first attempt without `isExact`: the options of `own-options.ts` in which the task does not have the fleet's default. Default none. */
-  ownOptions: Type.Optional(Type.Array(Type.String())),
   /** The task was submitted with `values: 'exact'`. */
   isExact: Type.Optional(Type.Boolean()),
   typeMarks,
@@ -248,8 +249,6 @@ export const InboxSchema = Type.Union([
     format: Type.Optional(Count),
     /** The format to which the leader would raise the fleet now, if a report needed it. Default: `format`. */
     reachableFormat: Type.Optional(Count),
-    /** The leader's setting `maxRetries`. Only with assignments. */
-    defaultRetries: Type.Optional(Count),
     assign: Type.Array(AssignmentSchema),
     /** Further assignments, and their unread messages. Only to an agent with the feature `residents`. */
     resume: Type.Optional(Type.Array(ResumptionSchema)),

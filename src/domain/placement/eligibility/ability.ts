@@ -18,7 +18,7 @@ export interface Announcements {
 
 /** The type `Ability` and its key both follow from this object, so a new field is written only here. */
 function readAbility(member: Member, { maxPayloadOf, featuresOf, versionsOf, holdingOf }: Announcements) {
-  const { handles, failureHooks, sources, capabilities, retired } = member.profile;
+  const { handles, failureHooks, sources, types, capabilities, retired } = member.profile;
   const features = featuresOf?.(member);
   const maxPayload = maxPayloadOf?.(member);
   return {
@@ -26,6 +26,7 @@ function readAbility(member: Member, { maxPayloadOf, featuresOf, versionsOf, hol
     handles,
     failureHooks,
     sources,
+    types,
     capabilities,
     isRetired: retired === true,
     /** The roles in statecharts of which it runs as many as it can. */

@@ -5,6 +5,7 @@ import { codesToAvoid } from './other-code.ts';
 import { withPreferredVersion } from './preferred-versions.ts';
 import type { Requirement } from './requirement.ts';
 import { isForRetired } from './retirement.ts';
+import { askersOf, evaluatorsOf } from './declarations.ts';
 
 /** Returns the same object if the present agents make no difference. `abilities` is called only if they may. */
 export function withPreferences(
@@ -14,8 +15,14 @@ export function withPreferences(
 ): Requirement {
   const raised = withPreferredVersion(state, requirement, abilities);
   const mayAvoidRetired = requirement.continuesVersion === true && abilities().some((each) => each.isRetired);
-  if (raised === null && requirement.decliners === undefined && !mayAvoidRetired) return requirement;
+  const askers = askersOf(state, requirement);
+  const isPlain =
+    raised === null && requirement.decliners === undefined && !mayAvoidRetired && askers === null;
+  if (isPlain && evaluatorsOf(state, requirement, abilities) === null) return requirement;
   const avoidedCodes = codesToAvoid(raised ?? requirement, abilities());
   const acceptsRetired = isForRetired(state, raised ?? requirement, abilities());
-  return { ...requirement, preferences: { raised, avoidedCodes, acceptsRetired } };
+  const preferences = { raised, avoidedCodes, acceptsRetired, askers, evaluators: null };
+  // This preference comes last, so that it never leaves the task without an agent that the others allow.
+  const evaluators = evaluatorsOf(state, { ...requirement, preferences }, abilities);
+  return { ...requirement, preferences: { ...preferences, evaluators } };
 }

@@ -139,6 +139,24 @@ export const ruleTexts: RuleTexts = {
       `${tasksNeed} ${versionLackText(needed, highest, verb('has', 'had'))}`,
     remedy: ({ needed, highest }, { type }) => versionRemedy(type, needed, highest),
   },
+  approval: {
+    obstacle: ({ type }) => ({
+      kind: 'handler',
+      text: `does not declare the approval that other agents declare for \`${type}\``,
+      remedy: 'deploy the code with the approval there, or wait for an agent that has it',
+    }),
+    waits: (_, { type }) => `\`${type}\` needs an approval, and no agent that declares it can take the task`,
+    unmet: (_, __, { tasksNeed, isOne, verb }) =>
+      `${tasksNeed} an approval, and no agent that declares it ${verb('can', 'could')} take ${isOne ? 'it' : 'them'}`,
+    remedy: () => 'deploy the code with the approval to an agent that can run the task',
+  },
+  defaults: {
+    obstacle: ({ type }) => ({
+      kind: 'handler',
+      text: `lacks the current defaults of \`${type}\`, which the task has yet to get`,
+      remedy: 'wait until an agent with the highest version has evaluated them',
+    }),
+  },
   unheard: {
     obstacle: () => ({
       kind: 'slots',

@@ -1,7 +1,6 @@
 /** Hands a task back with the defaults that its type gives it. */
 import { errorOf, invalidField, renamed } from '../../../domain/base/errors.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
-import { isDefaultOverruled } from '../../../domain/tasks/own-options.ts';
 import { DefaultsSchema } from '../../../wire/messages/announced-types.ts';
 import { roundTaskDurations } from '../../../wire/messages/durations.ts';
 import { plain } from '../../../wire/encoding/plain.ts';
@@ -22,7 +21,7 @@ export function giveDefaults(
   if (!isRecord(defaults) || defaults instanceof Promise)
     throw finalIfLasting(invalidField('defaults', 'must return an object of task options'));
   const added = Object.entries(defaults).filter(
-    ([name, value]) => value !== undefined && !isDefaultOverruled(name, own),
+    ([name, value]) => value !== undefined && !own.includes(name),
   );
   if (added.length === 0) return false;
   const copy = plain(Object.fromEntries(added)) as Record<string, unknown>;

@@ -26,7 +26,7 @@ export interface RunningAttempt {
   readonly startedOnLedgerClock: number;
   /** The leader's ledger time when it sent the assignment. */
   readonly sentAt: number;
-  /** The work message's `format`, `reachableFormat` and `defaultRetries`. */
+  /** The work message's `format` and `reachableFormat`. */
   readonly formats: Formats;
   /** Created before the handler starts if the task has durable state, and otherwise on first use. */
   durable: (WorkflowAttempt & JournalControl) | null;
@@ -68,9 +68,7 @@ export function runningAttemptOf(
   };
 }
 
-export type Formats = Required<Pick<WorkMessage, 'format' | 'reachableFormat'>> & {
-  readonly defaultRetries?: number | undefined;
-};
+export type Formats = Required<Pick<WorkMessage, 'format' | 'reachableFormat'>> & {};
 
 /** What the agent tells a durable attempt. */
 export interface JournalControl {

@@ -19,6 +19,7 @@ import type { ReplicatedTasks } from '../payloads/replicated-payloads.ts';
 import type { Holding } from '../../../domain/capacity/holding.ts';
 import type { Capacity } from '../../../domain/capacity/fullness.ts';
 import type { StreamCapacity } from '../../../domain/values/stream-capacity.ts';
+import type { OwnTypes } from './own-types.ts';
 
 /** The health and load that an agent reports. */
 export interface Condition {
@@ -45,6 +46,7 @@ export interface HeartbeatSource extends AgentDependencies {
   readonly settings: Settings;
   readonly profile: () => Profile;
   readonly versions?: TypeVersions;
+  readonly ownTypes: OwnTypes;
   readonly condition: Condition;
   /** The process's role in the fleet. Also used to answer probes. */
   readonly standing: () => Standing;
@@ -118,7 +120,10 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ledgerAt,
     term: term(),
     format: supportedFormat(source.settings),
-    features: announcedFeatures.filter((each) => each !== 'panels' || now.voting !== null),
+    features: [
+      ...announcedFeatures.filter((each) => each !== 'panels' || now.voting !== null),
+      ...(source.ownTypes.header === null ? [] : ['types']),
+    ],
     versions: (source.versions ?? []).map(({ higher, ...each }) =>
       higher === undefined ? each : { ...each, higher: [...higher] },
     ),

@@ -6,9 +6,13 @@ import {
   MAX_SILENCE_HEADER,
   SOURCE_CODE_HEADER,
   SOURCES_HEADER,
+  TYPES_HEADER,
 } from '../../../wire/messages/headers.ts';
 
-export function joinHeadersOf({ failureHooks = [], sources, maxSilenceMs }: Profile): Headers {
+export function joinHeadersOf(
+  { failureHooks = [], sources, maxSilenceMs }: Profile,
+  types: string | null = null,
+): Headers {
   const streams = sources?.map(({ name, stream }): [string, string] => [name, stream]);
   const codes = (sources ?? []).flatMap(({ name, code }): [string, string][] =>
     code === undefined ? [] : [[name, [code.version, ...code.subjects].join(' ')]],
@@ -19,6 +23,7 @@ export function joinHeadersOf({ failureHooks = [], sources, maxSilenceMs }: Prof
     }),
     ...(streams !== undefined && { [SOURCES_HEADER]: new URLSearchParams(streams).toString() }),
     ...(codes.length > 0 && { [SOURCE_CODE_HEADER]: new URLSearchParams(codes).toString() }),
+    ...(types !== null && { [TYPES_HEADER]: types }),
     ...(maxSilenceMs !== undefined && { [MAX_SILENCE_HEADER]: String(maxSilenceMs) }),
   };
 }

@@ -22,7 +22,7 @@ import { ownTagsOf } from '../../../domain/tags/tags.ts';
 import { lateStartOf } from '../../../domain/workflows/start-time.ts';
 import { carriedBytes } from '../../../domain/base/carried.ts';
 import type { AssignedSource } from '../../../wire/messages/source-work.ts';
-import { ownOptionsOf } from '../../../domain/tasks/own-options.ts';
+import { awaitedDefaultsOf } from '../../../domain/tasks/type-defaults.ts';
 
 /** One work message while it is being composed. */
 export interface Draft {
@@ -30,8 +30,6 @@ export interface Draft {
   readonly state: FleetState;
   /** Ledger time. */
   readonly now: number;
-  /** The setting `maxRetries`. */
-  readonly defaultRetries: number;
   /** Estimated size that one assignment with durable state may have, and that all of them may exceed only by the last. */
   readonly bytesMax: number;
   bytes: number;
@@ -84,10 +82,8 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (options?.group !== undefined) assignment.group = options.group;
   if ((options?.tags ?? task.addedTags) !== undefined) assignment.tags = [...ownTagsOf(task)];
   if (options?.values !== undefined) assignment.isExact = true;
-  else if (attempt.attempt === 1) {
-    const own = ownOptionsOf(spec, draft.defaultRetries);
-    if (own.length > 0) assignment.ownOptions = own;
-  }
+  const own = awaitedDefaultsOf(task);
+  if (own !== undefined) assignment.needsDefaults = [...own];
   // A daemon's stored output would grow for ever.
   if (task.daemon !== undefined) Object.assign(assignment, { isDaemon: true, keepOutput: false });
   if (task.daemon !== undefined && progressTimeoutOf(spec) !== undefined) assignment.needsProgress = true;

@@ -75,8 +75,6 @@ function nextAssignmentOf(task: Task, version: number, { state, now, bytesMax }:
     format: 'columns',
     state,
     now,
-    // A check does not look at `ownOptions`.
-    defaultRetries: task.spec.maxRetries,
     bytesMax,
     bytes: 0,
     omitsPayloads: false,

@@ -90,7 +90,6 @@ export function composeWork(
       format,
       state,
       now,
-      defaultRetries: settings.maxRetries,
       omitsPayloads,
       hasCache,
       mayBeResident,
@@ -167,7 +166,6 @@ function compose(
   if (assign.length === 0) return message;
   message.at = draft.now;
   message.format = state.format;
-  message.defaultRetries = draft.defaultRetries;
   const reachable = state.format < FORMAT_LATEST ? options.reachableFormat?.() : undefined;
   if (reachable !== undefined) message.reachableFormat = reachable;
   return message;

@@ -9,6 +9,7 @@ import {
   MAX_SILENCE_HEADER,
   SOURCE_CODE_HEADER,
   SOURCES_HEADER,
+  TYPES_HEADER,
 } from '../../../wire/messages/headers.ts';
 import { announcedSourceOf, failureHookOf } from '../../../wire/companion-types.ts';
 import {
@@ -41,7 +42,9 @@ import type { AgentOperation } from '../../../wire/subjects.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from '../leader.ts';
 import { bytesOfSurvivors } from '../requests/request-bytes.ts';
-import { type Request } from '../requests/request-queue.ts';
+import { formatFor } from '../../../domain/base/format-table.ts';
+import { readAnnouncements } from '../requests/read-announcements.ts';
+import { entryBytesMaxOf, type Request } from '../requests/request-queue.ts';
 import { nameRules } from '../../../lib/parse/name.ts';
 import { FetchSchema } from '../../../wire/messages/workflows.ts';
 import { fetchPage, report } from './report-endpoint.ts';
@@ -74,6 +77,9 @@ const unhandledSource = invalid([
     message: 'must give a valid stream for each source, and `handles` must have both NAME and NAME:refused',
   },
 ]);
+
+/** By how much the digests of a join's header grow, at most, when the profile names their fields. */
+const TYPE_HEADER_GROWTH = 3;
 
 export function openAgentEndpoints(leader: Leader): Subscription[] {
   const { bus, subjects, settings } = leader.options;
@@ -132,6 +138,7 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
     const bytes =
       message.data.length +
       valueBytes(failureHooks) +
+      TYPE_HEADER_GROWTH * (message.headers[TYPES_HEADER]?.length ?? 0) +
       sourceBytes +
       bytesOfSurvivors(listedOrUnlisted(leader.state, id));
     leader.requestQueue.decide(message, {
@@ -151,11 +158,15 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
         leader.requestQueue.reject(message, unhandledSource);
         break;
       }
+      const announced = announcedIn(leader, body, message);
+      if (announced === null) break;
+      const { types, announcements = [] } = announced;
       const silenceMs = Number(message.headers[MAX_SILENCE_HEADER]);
       const request: JoinRequest = {
         id,
         incarnation,
-        profile: normal({ ...body.profile, ...given({ failureHooks, sources }) }),
+        profile: normal({ ...body.profile, ...given({ failureHooks, sources, types }) }),
+        announcements,
         maxSilenceMs: isAllowedSilence(silenceMs) ? silenceMs : undefined,
       };
       if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);
@@ -173,6 +184,27 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
       answer((context) => decideLeave(context, { id, incarnation }));
       break;
   }
+}
+
+/** Null if it has answered the join: with a refusal, or with a request for the announcements that the fleet lacks. */
+function announcedIn(
+  { state, requestQueue, options }: Leader,
+  { profile, types: sent = [] }: Extract<JoinMessage, { kind: 'join' }>,
+  message: Incoming,
+): (Pick<Profile, 'types'> & Pick<JoinRequest, 'announcements'>) | null {
+  const header = message.headers[TYPES_HEADER];
+  if (header === undefined || state.format < formatFor.types) return {};
+  const read = readAnnouncements(state, { header, handles: profile.handles, sent });
+  if (read.kind === 'bad') {
+    requestQueue.reject(message, read.problem);
+    return null;
+  }
+  const { digests, announcements, wanted } = read.value;
+  if (wanted.length === 0) return { types: digests, announcements };
+  // The rest of the entry is for the member itself.
+  const bytesMax = Math.floor(entryBytesMaxOf(options.settings, options.bus) / 2);
+  requestQueue.read(message, () => ({ term: options.author.term, wantedTypes: wanted, bytesMax }), false);
+  return null;
 }
 
 function failureHooksIn({ headers }: Incoming): FailureHook[] | undefined {
@@ -220,6 +252,7 @@ function joined(leader: Leader, id: AgentId): JoinReply {
     ...(profile?.failureHooks !== undefined && { hasFailureHooks: true }),
     ...(profile?.sources !== undefined && { hasSources: true }),
     ...(profile?.sources?.[0]?.code !== undefined && { hasSourceCode: true }),
+    ...(profile?.types !== undefined && { hasTypes: true }),
   };
 }
 
@@ -264,7 +297,7 @@ function hearsayOf(leader: Leader, id: AgentId, incarnation: Incarnation): Holde
 /** Sorts and deduplicates the lists, so that equal profiles compare equal. */
 function normal(profile: Profile): Profile {
   const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort();
-  const { priority, slots, electable, labels, encoding, failureHooks, sources, retired } = profile;
+  const { priority, slots, electable, labels, encoding, failureHooks, sources, types, retired } = profile;
   const lists = { capabilities: sorted(profile.capabilities), handles: sorted(profile.handles) };
   return {
     ...lists,
@@ -272,6 +305,6 @@ function normal(profile: Profile): Profile {
     slots,
     electable,
     labels,
-    ...given({ encoding, failureHooks, sources, retired }),
+    ...given({ encoding, failureHooks, sources, types, retired }),
   };
 }

@@ -61,6 +61,7 @@ import { foundSummary } from '../../../wire/views/type-summary.ts';
 import { runningStepsOf } from '../../heartbeats/progress.ts';
 import { archivedRunsView } from '../../reads/archive/remote-archive.ts';
 import { listArchive } from './archive-list.ts';
+import { decideRemoveType } from '../../../domain/types/decide-types.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
@@ -91,7 +92,7 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
     archivedRunsView(state, queries.cold.kept, query, fitting(limit)),
   ),
   failures: list(({ queries }, query, limit) => queries.failures(query, fitting(limit))),
-  types: list(({ queries }, query) => queries.types(query)),
+  types: list(({ queries }, query, { answerBytesMax }) => queries.types(query, answerBytesMax / 2)),
   type: list(({ queries }, query) => foundSummary(queries.type(query), query.type)),
   storage: (leader, _, message) => leader.listIndex.answerStorage(message),
   explain: one(({ queries }, id) => queries.explain(id), noTask),
@@ -246,12 +247,18 @@ function isAdminCommand(operation: OperationName): operation is AdminCommandName
   return operation in adminCommands;
 }
 
+/** No agent's id has a colon. */
+const TYPE_PREFIX = 'type:';
+
 const adminDecisions: Record<AdminCommandName, (context: DecisionContext, id: AgentId) => Verdict<null>> = {
   pause: decidePause,
   drain: decideDrain,
   retire: decideRetire,
   resume: decideUnpause,
-  remove: decideRemove,
+  remove: (context, id) =>
+    id.startsWith(TYPE_PREFIX)
+      ? decideRemoveType(context, id.slice(TYPE_PREFIX.length))
+      : decideRemove(context, id),
 };
 
 function order(leader: Leader, operation: AdminCommandName, body: AdminMessage, message: Incoming): void {

@@ -38,7 +38,7 @@ import type { ProposeMessage } from '../../../wire/messages/votes.ts';
 import { toJsonText, storedFrom, fromJsonText } from '../../../wire/encoding/json-text.ts';
 import { wrongDeciders } from './deciders.ts';
 import { bytesOfProposals, bytesOfTasks, bytesOfValue } from './request-bytes.ts';
-import { proposalRequest, readNestedTask } from './submission.ts';
+import { defaulted, proposalRequest, readNestedTask } from './submission.ts';
 import { uploadGone } from '../../../domain/values/decide-values.ts';
 import { tagsOf, distinctTags } from '../../../domain/tags/tags.ts';
 import { requestFrom } from '../../../domain/answers/answers-model.ts';
@@ -52,11 +52,13 @@ import {
 import { inheritedCarriedBytes } from '../../../domain/reports/carried-changes.ts';
 import { fieldBytes, type Attachments } from '../../../domain/base/message-fields.ts';
 import { hasOnlyValues } from '../../../domain/workflows/plain-steps.ts';
+import { defaultsBytesOf, fixedDefaultsOf, type TypeKnowledge } from '../../../domain/tasks/type-defaults.ts';
 
 /** The request being read. Every function here throws `INVALID` or `TOO_LARGE`, and `NOT_FOUND` for an upload. */
 interface Reading {
   readonly message: Incoming;
   readonly settings: Settings;
+  readonly types: TypeKnowledge;
   /** The sender's finished upload with this id, or null. */
   readonly upload: (id: string) => UploadedValue | null;
 }
@@ -118,11 +120,14 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
   const stored = values.map((each) => readSaved(each, source));
   const proposer = `task:${id}`;
   const tasksOf = (list: typeof children, field: string): ChildRequest[] =>
-    list.map(({ task, ...others }, i) => ({
-      ...others,
-      task: readTask(task as TaskMessage, `${field}.${i}.task`, proposer, source),
-      inheritsPriority: task.priority === undefined,
-    }));
+    list.map(({ task: sent, ...others }, i) => {
+      const own = readTask(sent as TaskMessage, `${field}.${i}.task`, proposer, source);
+      const task = others.actor === undefined ? defaulted(source.types, own) : own;
+      const hasPriority =
+        sent.priority !== undefined ||
+        (task.own === 'all' && own.own !== 'all' && givesPriority(source.types.state, task.type));
+      return { ...others, task, inheritsPriority: !hasPriority };
+    });
   const payload =
     successor &&
     readValue(
@@ -178,6 +183,10 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       tags: changes.tags && distinctTags(changes.tags),
     }),
   };
+}
+
+function givesPriority(state: FleetState, type: string): boolean {
+  return fixedDefaultsOf(state, type)?.priority !== undefined;
 }
 
 function readSaved(
@@ -380,10 +389,25 @@ export function inheritedBytesOf(task: Task | undefined, changes: Changes): numb
   );
 }
 
+/** Upper bound of what the fixed defaults of their types add to the tasks that these changes start. */
+export function defaultsBytesIn(state: FleetState, { children, starts, sends }: Changes): number {
+  if ((children ?? starts ?? sends) === undefined) return 0;
+  const types = [
+    ...[...(children ?? []), ...(starts ?? [])].map(({ task }) => task.type),
+    ...(sends ?? []).flatMap(({ to, orStart }) => (orStart !== undefined && 'type' in to ? to.type : [])),
+  ];
+  return sumOf(types, (type) => defaultsBytesOf(state, type));
+}
+
 export function bytesOfOutgoing(outgoing: OutgoingMessage, state: FleetState): number {
   const { type, data, start, request, delayMs } = outgoing;
   const startBytes =
-    start === null ? 0 : bytesInEntry.event + bytesOfTasks([start], state) + carriedBytes(outgoing);
+    start === null
+      ? 0
+      : bytesInEntry.event +
+        bytesOfTasks([start], state) +
+        carriedBytes(outgoing) +
+        defaultsBytesOf(state, start.type);
   const reminderBytes = delayMs === undefined ? 0 : bytesInEntry.item + bytesInEntry.field;
   const requestBytes = request === undefined ? 0 : bytesInEntry.field + valueBytes(request);
   return (
@@ -402,9 +426,10 @@ function readTask(
   task: TaskMessage,
   field: string,
   proposer: string,
-  { message, settings, upload }: Reading,
+  { message, settings, upload, types }: Reading,
 ): TaskRequest {
-  const read = readNestedTask(task, message, { settings, upload, proposer: () => proposer });
+  const { format } = types.state;
+  const read = readNestedTask(task, message, { settings, upload, format, proposer: () => proposer });
   if (read.kind === 'ok') return read.value;
   if (read.problem === uploadGone.problem) throw errorOf(read.problem);
   throw renamed(errorOf(read.problem), (name) => name.replace(/^task/, field));

@@ -100,6 +100,8 @@ export function taskLine(
         agent === undefined ? `${what} was returned to the queue` : `${agent} returned ${what} to the queue`;
       return plain(text, event.reason ?? `attempt ${event.attempt} does not use up a retry`);
     }
+    case 'task.defaulted':
+      return plain(`${what} got the defaults of its type`);
     case 'task.attemptResumed':
       return plain(
         `${what} resumed`,

@@ -78,6 +78,9 @@ interface Row {
   readonly shape: Traits;
   /** Absent if it is compressible. */
   readonly task?: Task;
+  /** Only of a task whose type's defaults may still change its capabilities, tags and group. */
+  readonly awaitsDefaults?: true;
+  readonly group?: string | undefined;
 }
 
 const noTasks = (): TypeCounts => zeroFor(taskStatuses);
@@ -155,7 +158,10 @@ export class Catalog {
     if (row === undefined) {
       if (task !== undefined) this.#add(task);
     } else if (task === undefined) this.#drop(row);
-    else this.#update(row, task);
+    else if (row.awaitsDefaults === true && task.ownOptions === undefined) {
+      this.#drop(row);
+      this.#add(task);
+    } else this.#update(row, task);
     const ordinal = (task ?? row)?.ordinal;
     if (ordinal !== undefined) this.#details?.touch(ordinal, task);
   }
@@ -322,7 +328,7 @@ export class Catalog {
     if (agent !== null) this.#byAgent.add(agent, ordinal);
   }
 
-  #drop({ id, ordinal, shape, task }: Row): void {
+  #drop({ id, ordinal, shape, task, group }: Row): void {
     const { type, status, agent } = shape;
     getOrMake(this.#types, type, noTasks)[status] -= 1;
     this.#rows.delete(id);
@@ -339,13 +345,16 @@ export class Catalog {
     this.runs.touch(ordinal, undefined);
     if (task === undefined) return;
     if (status === 'failed') this.#failures?.remove(task);
-    this.#setPending(task, false);
+    this.#setPending(task, false, group);
   }
 
   /** The row of a compressible task shares its shape, and does not keep the task's object alive. */
   #rowOf(task: Task): Row {
     const [{ id }, { ordinal }, shape] = [task.spec, task, traitsOf(task)];
-    if (!isCompressible(task)) return { id, ordinal, shape, task };
+    if (!isCompressible(task))
+      return task.ownOptions === undefined
+        ? { id, ordinal, shape, task }
+        : { id, ordinal, shape, task, awaitsDefaults: true, group: groupOf(task.spec) };
     if (this.#shapes.size >= SHAPES_MAX) this.#shapes.clear();
     return { id, ordinal, shape: getOrMake(this.#shapes, JSON.stringify(shape), () => shape) };
   }
@@ -353,8 +362,7 @@ export class Catalog {
   readonly #stored = (ordinal: number): StoredTask =>
     this.state.tasks.head(this.#byOrdinal.get(ordinal) as TaskId) as StoredTask;
 
-  #setPending(task: Task, isPending: boolean): void {
-    const group = groupOf(task.spec);
+  #setPending(task: Task, isPending: boolean, group = groupOf(task.spec)): void {
     if (group === undefined) return;
     if (isPending) {
       getOrMake(this.#pendingByGroup, group, () => new Set()).add(task);

@@ -27,7 +27,7 @@ import { failingAgentRows } from './failing-agents.ts';
 import type { StatusView } from '../../../wire/views/views.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import { oldestIn, type Lane } from '../indexes/run-index.ts';
-import { hasActors } from '../indexes/actor-types.ts';
+import { isTypeOfActors } from '../indexes/actor-types.ts';
 import { divergedRows, type DivergedTypes } from './diverged.ts';
 import { rootCauseOf } from '../../../domain/tasks/root-cause.ts';
 import { failureRows, rejectionRows } from './failure-rows.ts';
@@ -281,7 +281,7 @@ export function runRows({
       ...(hasSteps && busiestSteps(catalog, row.type)),
       ...given({ diverged: diverged.get(row.type)?.count }),
       isMachine: state.statecharts.has(row.type),
-      ...(hasActors(catalog, row.type) && { isActor: true }),
+      ...(isTypeOfActors(catalog, row.type) && { isActor: true }),
       oldestAt: lanes.reduce<number | null>(
         (at, lane) => Math.min(at ?? Infinity, oldestIn(lane).since),
         hasSteps ? failingSince(catalog, row.type) : null,

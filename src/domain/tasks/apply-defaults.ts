@@ -1,0 +1,23 @@
+/** How a task gets the defaults that its agent has evaluated. */
+import { valuesIn } from '../base/bytes.ts';
+import { isDaemon } from '../base/daemon.ts';
+import type { EventOf } from '../base/events.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { noteNotBegun } from '../versions/apply-versions.ts';
+import { expectDaemon } from './apply-daemon.ts';
+
+export function applyDefaults(
+  state: FleetState,
+  task: Task,
+  { changes, notBefore }: EventOf<'task.defaulted'>,
+): void {
+  task.spec = { ...task.spec, ...changes, notBefore: notBefore ?? task.spec.notBefore };
+  task.valueBytes = valuesIn(task);
+  task.dueAt = notBefore;
+  delete task.ownOptions;
+  task.defaultedIn = task.attempt;
+  // The retries that a throwing function has used must leave the handler its first attempt.
+  task.failures = Math.min(task.failures, task.spec.maxRetries);
+  noteNotBegun(task);
+  if (isDaemon(task.spec)) expectDaemon(state, task);
+}

@@ -1,0 +1,50 @@
+/**
+ * Agents that joined before the format was raised announce their types only afterwards. Until they have, the fleet may know less than
+ * they declare, so the leader places nothing and trusts no stored defaults. That takes a round trip, and an agent that is cut off holds
+ * the fleet for a bounded time.
+ */
+import { formatFor } from '../../../domain/base/format-table.ts';
+import { isPresent, type FleetState, type Member } from '../../../domain/base/state.ts';
+import { announcedFeatures } from '../../heartbeats/announcements.ts';
+import type { LeaderOptions } from '../options.ts';
+
+/** The heartbeat intervals for which it waits. The directives that ask for the announcements are repeated in each. */
+const WAIT_INTERVALS = 3;
+
+export class TypeWatch {
+  readonly state: FleetState;
+  readonly #options: LeaderOptions;
+  #awaited: readonly Member[] = [];
+  /** Ledger time. */
+  until = 0;
+
+  constructor(options: LeaderOptions) {
+    this.#options = options;
+    this.state = options.replica.state;
+    this.begin();
+  }
+
+  /** Call when the format has been raised. */
+  begin(): void {
+    const { roster, settings, ledgerNow } = this.#options;
+    if (this.state.format < formatFor.types) return;
+    const featuresOf = announcedFeatures(roster);
+    this.#awaited = [...this.state.members.values()].filter(
+      (member) => this.#isAwaited(member) && featuresOf(member)?.includes('types') === true,
+    );
+    this.until = ledgerNow() + WAIT_INTERVALS * settings.heartbeatIntervalMs;
+  }
+
+  readonly awaitsTypes = (): boolean => {
+    if (this.#awaited.length === 0) return false;
+    this.#awaited =
+      this.#options.ledgerNow() < this.until ? this.#awaited.filter((each) => this.#isAwaited(each)) : [];
+    return this.#awaited.length > 0;
+  };
+
+  #isAwaited(member: Member): boolean {
+    return (
+      member.profile.types === undefined && isPresent(member) && this.state.members.get(member.id) === member
+    );
+  }
+}
