@@ -17,7 +17,7 @@ import {
 } from '../base/state.ts';
 import { follow, type Chart } from '../base/transitions.ts';
 import { droppedHandlersOf, forgetScopes } from '../limits/lingering.ts';
-import { holdingOf, reviewTypes } from '../types/known-types.ts';
+import { heldTypesOf, reviewTypes } from '../types/known-types.ts';
 
 export type MemberEvent = EventOf<Extract<EventType, `member.${string}`>>;
 
@@ -28,7 +28,7 @@ export function applyMember(state: FleetState, event: MemberEvent, chart: Chart)
   const status = follow(chart, {}, { what, status: before }, event) as MemberStatus;
   const dropped = droppedHandlersOf(state, known);
   const profileBefore = known?.profile;
-  const heldBefore = holdingOf(known);
+  const heldBefore = heldTypesOf(known);
   switch (event.type) {
     case 'member.joined': {
       const { survived = [] } = event;
@@ -79,7 +79,7 @@ export function applyMember(state: FleetState, event: MemberEvent, chart: Chart)
   }
   forgetScopes(state, event.id, dropped);
   reviewFailureHooks(state, event.id, profileBefore);
-  reviewTypes(state, heldBefore, holdingOf(state.members.get(event.id)));
+  reviewTypes(state, heldBefore, heldTypesOf(state.members.get(event.id)));
 }
 
 function keepUnlisted({ unlisted }: FleetState, member: Member): void {

@@ -14,7 +14,7 @@ export function applyDefaults(
   task.spec = { ...task.spec, ...changes, notBefore: notBefore ?? task.spec.notBefore };
   task.valueBytes = valuesIn(task);
   task.dueAt = notBefore;
-  delete task.ownOptions;
+  task.ownOptions = undefined;
   task.defaultedIn = task.attempt;
   // The retries that a throwing function has used must leave the handler its first attempt.
   task.failures = Math.min(task.failures, task.spec.maxRetries);

@@ -8,7 +8,7 @@ import type { TaskOptionValues } from '../tasks/options.ts';
 export const typeKinds = ['task', 'workflow', 'actor', 'machine', 'source', 'handler'] as const;
 export type TypeKind = (typeof typeKinds)[number];
 
-export type JsonSchema = Readonly<Record<string, unknown>>;
+type JsonSchema = Readonly<Record<string, unknown>>;
 
 /** Each describes the value as it is sent, which is the input of the user's schema. */
 export interface TypeSchemas {

@@ -23,18 +23,18 @@ export function hasHolders({ announcements }: KnownType): boolean {
 }
 
 /** What a member adds to the counts of announcements. */
-export interface Holding {
+export interface HeldTypes {
   readonly digests: readonly TypeDigest[];
   readonly isInService: boolean;
 }
 
-export function holdingOf(member: Member | undefined): Holding | null {
+export function heldTypesOf(member: Member | undefined): HeldTypes | null {
   if (member?.profile.types === undefined || !isPresent(member)) return null;
   return { digests: member.profile.types, isInService: isInService(member) };
 }
 
 /** Call after any event of a member, with what it held before and holds now. */
-export function reviewTypes(state: FleetState, before: Holding | null, after: Holding | null): void {
+export function reviewTypes(state: FleetState, before: HeldTypes | null, after: HeldTypes | null): void {
   if (before?.digests === after?.digests && before?.isInService === after?.isInService) return;
   // Adding comes first, so that an announcement which the member keeps never looks new.
   if (after !== null) count(state, after, 1);
@@ -44,12 +44,12 @@ export function reviewTypes(state: FleetState, before: Holding | null, after: Ho
 }
 
 /** An announcement that enters service moves to the end, and so wins over others of its version. */
-function count({ types }: FleetState, holding: Holding, change: 1 | -1): void {
-  for (const { type, digest } of holding.digests) {
+function count({ types }: FleetState, ofMember: HeldTypes, change: 1 | -1): void {
+  for (const { type, digest } of ofMember.digests) {
     const { announcements } = present(types.get(type), 'type ', type);
     const index = announcements.findIndex((each) => each.digest === digest);
     const held = present(announcements[index], 'announcement of type ', type);
-    const inService = held.inService + (holding.isInService ? change : 0);
+    const inService = held.inService + (ofMember.isInService ? change : 0);
     const counted = { ...held, holders: held.holders + change, inService };
     const enters = held.inService === 0 && inService > 0;
     types.set(type, {

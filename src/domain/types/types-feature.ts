@@ -2,7 +2,7 @@
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { Feature, InvariantCheck } from '../base/feature.ts';
 import type { FleetState } from '../base/state.ts';
-import { findAnnouncement, hasHolders, holdingOf } from './known-types.ts';
+import { findAnnouncement, hasHolders, heldTypesOf } from './known-types.ts';
 
 export const typesFeature: Feature<'types'> = {
   apply: {
@@ -32,7 +32,7 @@ export const typesFeature: Feature<'types'> = {
 function checkTypes(state: FleetState, check: InvariantCheck): void {
   const counts = new Map<unknown, { holders: number; inService: number }>();
   for (const member of state.members.values()) {
-    const { digests = [], isInService = false } = holdingOf(member) ?? {};
+    const { digests = [], isInService = false } = heldTypesOf(member) ?? {};
     for (const each of digests) {
       const held = findAnnouncement(state, each);
       check(held !== undefined, `the announcement of ${each.type} by ${member.id} is not stored`);

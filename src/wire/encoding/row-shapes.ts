@@ -13,6 +13,7 @@ const literals: readonly RowBuilder[] = [
   (v) => ({ type: v[0], payload: v[1] }),
   // `task.submitted`, and its task.
   (v) => ({ type: v[0], task: v[1] }),
+  (v) => ({ type: v[0], task: v[1], ownOptions: v[2] }),
   (v) => ({
     id: v[0],
     type: v[1],
@@ -36,6 +37,17 @@ const literals: readonly RowBuilder[] = [
     payload: v[5],
     target: v[6],
     priority: v[7],
+  }),
+  (v) => ({
+    id: v[0],
+    attempt: v[1],
+    fencingToken: v[2],
+    attemptToken: v[3],
+    type: v[4],
+    payload: v[5],
+    target: v[6],
+    priority: v[7],
+    needsDefaults: v[8],
   }),
   // The report, `task.completed`, and the outcome.
   (v) => ({ kind: v[0], id: v[1], attempt: v[2], result: v[3] }),

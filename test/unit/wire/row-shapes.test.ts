@@ -12,6 +12,7 @@ function addShapes(value: unknown, shapes: Set<string>): void {
   for (const each of Object.values(value)) addShapes(each, shapes);
 }
 
+const plain = defineTask('plain');
 const flow = defineTask('flow');
 const counter = defineActor('counter', {
   state: () => ({ count: 0 }),
@@ -38,9 +39,10 @@ test('each object literal matches the rows that a fleet sends for plain tasks, s
   await simulation.joinFleet({
     id: 'cyd',
     slots: 10,
-    tasks: [counter.handle(), flow.handle((_, { step }) => step('one', () => 1))],
+    tasks: [plain.handle(() => 1), counter.handle(), flow.handle((_, { step }) => step('one', () => 1))],
   });
   await (await fleet.submit(flow)).result();
+  for (const handle of await fleet.submitMany(plain, [1, 2, 3, 4])) await handle.result();
   // The first calls create the actors.
   for (let i = 0; i < 2; i += 1)
     await simulation.settled(

@@ -158,7 +158,7 @@ export class Catalog {
     if (row === undefined) {
       if (task !== undefined) this.#add(task);
     } else if (task === undefined) this.#drop(row);
-    else if (row.awaitsDefaults === true && task.ownOptions === undefined) {
+    else if (row.awaitsDefaults === true && task.defaultedIn !== undefined) {
       this.#drop(row);
       this.#add(task);
     } else this.#update(row, task);
