@@ -77,7 +77,7 @@ export const exactValues: readonly Mutant[] = [
   },
   {
     rule: 'type marks',
-    breaks: 'a worker of 0.7.0 replays a workflow that has acted on those of format 8',
+    breaks: 'a worker without extendedMarks replays a workflow that has acted on them',
     file: 'src/domain/placement/eligibility/requirement.ts',
     find: "features.push('extendedMarks')",
     replace: 'void 0',
