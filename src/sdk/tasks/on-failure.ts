@@ -78,7 +78,7 @@ function handlerOf(run: FailureHandler, { errors = [], changed = [], temporal }:
     const payload = payloadOf(packedPayloadOf(task.payload, context), inputMarks, definition);
     define(context, definition);
     try {
-      const returned = await run({ ...failed, payload, carried: task.carried ?? {} }, context);
+      const returned = await run({ ...failed, payload, carried: task.carried }, context);
       if (returned instanceof Continuation) throw new DoNotRetry('onFailure cannot use continueAsNew');
       return null;
     } finally {
