@@ -31,7 +31,10 @@ describe('API1, object level', () => {
   });
 
   test('no scope allows voting on behalf of an agent', async () => {
-    const { body } = await site().call(`${root}/consensus/propose`, { as: 'all', json: { ...proposal, people: undefined } });
+    const { body } = await site().call(`${root}/consensus/propose`, {
+      as: 'all',
+      json: { ...proposal, people: undefined },
+    });
     const ballots = `${root}/consensus/proposals/${String(body['proposal_id'])}/ballots`;
     const forged = { voter: 'ada', decision: 'approve' };
     expect(await site().call(ballots, { as: 'all', json: forged })).toMatchObject({

@@ -1,4 +1,4 @@
-/** What `status`, `doctor` and `init` say about the places of the leader and the ledger, and how a leader of 0.8.0 meets near standbys. */
+/** What `status`, `doctor` and `init` say about the places of the leader and the ledger, and how a leader of the previous release meets near standbys. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Follows the guide to recovering a fleet in another region, on the shipped configurations, beside processes of release 0.8.0. */
+/** Follows the guide to recovering a fleet in another region, on the shipped configurations, beside processes of the previous release. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

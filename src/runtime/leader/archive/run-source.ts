@@ -284,7 +284,5 @@ function isCurrent(context: DecisionContext, { task, version }: Chosen, hadName:
 }
 
 function textOf(version: StoredTask | string): string {
-  return typeof version === 'string'
-    ? version
-    : JSON.stringify(taskRow(readable(version)));
+  return typeof version === 'string' ? version : JSON.stringify(taskRow(readable(version)));
 }
