@@ -8,21 +8,21 @@ import type { TaskOptionValues } from '../tasks/options.ts';
 export const typeKinds = ['task', 'workflow', 'actor', 'machine', 'source', 'handler'] as const;
 export type TypeKind = (typeof typeKinds)[number];
 
-type JsonSchema = Readonly<Record<string, unknown>>;
+export type ValueSchema = Readonly<Record<string, unknown>>;
 
 /** Each describes the value as it is sent, which is the input of the user's schema. */
 export interface TypeSchemas {
   /** Of a machine: its input. */
-  readonly payload?: JsonSchema;
-  readonly result?: JsonSchema;
+  readonly payload?: ValueSchema;
+  readonly result?: ValueSchema;
   /** Of a machine: its events. */
-  readonly messages?: JsonSchema;
+  readonly messages?: ValueSchema;
   /** By the `type` of the request. */
-  readonly answers?: Readonly<Record<string, JsonSchema>>;
+  readonly answers?: Readonly<Record<string, ValueSchema>>;
   /** The argument of each method of an actor. */
-  readonly methods?: Readonly<Record<string, JsonSchema>>;
+  readonly methods?: Readonly<Record<string, ValueSchema>>;
   /** The events that an actor emits. */
-  readonly events?: JsonSchema;
+  readonly events?: ValueSchema;
 }
 
 export interface AnnouncedType {

@@ -9,7 +9,7 @@ import { ANY_TYPE, bindingsIn, type Binding, type Listed } from './binding.ts';
 import {
   METHODS_MAX,
   type AnnouncedType,
-  type JsonSchema,
+  type ValueSchema,
   type TypeSchemas,
 } from '../../domain/types/announced-type.ts';
 import { jsonSchemaOf, type StandardSchema } from '../../values/standard-schema.ts';
@@ -160,7 +160,7 @@ function schemasOf({
 
 function jsonSchemasOf(
   named: Iterable<readonly [string, StandardSchema | null]>,
-): Record<string, JsonSchema> | undefined {
+): Record<string, ValueSchema> | undefined {
   const converted = [...named].flatMap(([name, schema]) => {
     const json = jsonSchemaOf(schema);
     return json === undefined ? [] : [[name, json] as const];

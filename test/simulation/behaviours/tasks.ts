@@ -90,6 +90,19 @@ export const tasks: Behaviours = {
     await stage.becomes(id, 'completed');
   }),
 
+  'a task gets the defaults that its type computes, and waits for their delay': play({}, async (stage) => {
+    const defaults = (payload: unknown) => ({ priority: 9, ...(payload as object) });
+    const work = defineTask('work', { defaults }).handle(() => null).handler;
+    stage.join({ a: { handlers: { work } } });
+    await stage.led('a');
+    const soon = await stage.submit({});
+    await stage.becomes(soon, 'completed');
+    expectThat(stage.task(soon).spec.priority === 9, 'it has the defaults');
+    const later = await stage.submit({ delayMs: 3_000 } as never);
+    await stage.becomes(later, 'scheduled');
+    await stage.becomes(later, 'completed');
+  }),
+
   'a retry asks again for an approval whose vote has expired': play({}, async (stage) => {
     await fleetOf(stage);
     const id = await stage.submit({}, { approval: { people: ['alice'], timeoutMs: 3_000 } });

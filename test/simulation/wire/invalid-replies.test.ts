@@ -24,6 +24,7 @@ import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { heartbeatOf } from '../../support/heartbeats.ts';
 import { Stage } from '../behaviours/stage.ts';
 import { portsOf, worldOf } from '../support/bus-fixture.ts';
+import { OwnTypes } from '../../../src/runtime/agent/membership/own-types.ts';
 
 const json = { 'Content-Type': 'application/json' };
 const w = 'w' as AgentId;
@@ -122,6 +123,7 @@ function requestsOn(world: SimulatedWorld) {
     log: silentLog,
     settings: defaultSettings,
     isActive: () => true,
+    ownTypes: new OwnTypes([]),
     inbox: { listen: none, ignore: none },
     onUpdate: none,
     onWelcome: (reply) => welcomed.push(reply),

@@ -173,6 +173,7 @@ class Comparison {
 
 const situations = [
   ...['state', 'handler', 'capabilities', 'name', 'version', 'features', 'size', 'heartbeat', 'retirement'],
+  ...['approval', 'defaults'],
   ...['slot', 'hung slot', 'keptSlot', 'downDaemon', 'reserved', 'pauses', 'running', 'starts'],
   'a group passes an older task',
   'a hung retry fails',

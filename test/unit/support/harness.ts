@@ -15,6 +15,7 @@ import type {
   EventType,
   LedgerEvent,
   Profile,
+  TypeDigest,
 } from '../../../src/domain/base/events.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../../../src/domain/base/ids.ts';
 import { defaultSettings, derivedSettings, type Settings } from '../../../src/domain/settings/settings.ts';
@@ -23,6 +24,7 @@ import { assert } from '../../../src/lib/assert.ts';
 import { supportedFormat } from '../../../src/domain/formats/format.ts';
 import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
 import type { Attempt, FleetState, Member, Proposal, Task } from '../../../src/domain/base/state.ts';
+import type { Announcement } from '../../../src/domain/types/types-model.ts';
 
 export const agent = (name: string): AgentId => name as AgentId;
 export const life = (name: string): Incarnation => name as Incarnation;
@@ -36,6 +38,19 @@ export const profileOf = (given: Partial<Profile> = {}): Profile => ({
   handles: ['*'],
   ...given,
 });
+
+/** The digest stands for the announcement: `v2-approval` has version 2 and an approval, and `v1-computed` computed defaults. */
+function announcementFor({ type, digest }: TypeDigest): Announcement {
+  const [version, ...traits] = digest.slice(1).split('-');
+  const definition = {
+    type,
+    kind: 'task',
+    version: Number(version),
+    ...(traits.includes('approval') && { hasApproval: true }),
+    ...(traits.includes('computed') && { defaults: 'computed' }),
+  } as const;
+  return { digest, definition };
+}
 
 export const taskOf = (given: Partial<TaskRequest> = {}): TaskRequest => ({
   type: 'scan',
@@ -152,7 +167,13 @@ export class Harness implements DecisionContext {
   }
 
   join(id: string, profile: Partial<Profile> = {}, incarnation = `${id}-1`): Member {
-    const request = { id: agent(id), incarnation: life(incarnation), profile: profileOf(profile) };
+    const announcements = (profile.types ?? []).map(announcementFor);
+    const request = {
+      id: agent(id),
+      incarnation: life(incarnation),
+      profile: profileOf(profile),
+      announcements,
+    };
     accept(decideJoin(this, request));
     return this.member(id);
   }

@@ -48,6 +48,15 @@ const start = fc.record({
     slots: fc.constantFrom(1, 2, 3, 4),
     capabilities: fc.constantFrom<string[]>([], ['gpu']),
     handles: rarely(['*'], ['scan'], ['clean']),
+    types: fc.oneof(
+      { weight: 6, arbitrary: fc.constant(undefined) },
+      {
+        weight: 1,
+        arbitrary: fc
+          .constantFrom('v1', 'v2-approval', 'v2-computed')
+          .map((digest) => [{ type: 'scan', digest }]),
+      },
+    ),
   }),
   /** Null until a later step brings the first heartbeat. */
   heartbeat: fc.option(heartbeat, { freq: 6 }),
@@ -281,7 +290,7 @@ export class MixedFleet extends LimitedFleet {
     if (before !== undefined) this.#kill(before);
     this.roster.heartbeats.set(id, first);
     this.roster.suspects.delete(id);
-    this.join(id, profile, `${id}-${(this.#processes += 1)}`);
+    this.join(id, given(profile), `${id}-${(this.#processes += 1)}`);
   }
 
   #kill(member: Member): void {

@@ -37,6 +37,7 @@ function needsOf(task: Task) {
   const { type, requiredCapabilities: capabilities, options, payload } = task.spec;
   const [text, ran] = [typeof payload === 'string' ? payload : '', task.versions?.ran ?? 1];
   const version = Math.max(options?.minVersion ?? 1, ran);
+  const hasBegun = [...(task.durable?.saved.values() ?? [])].some(({ kind }) => kind !== undefined);
   return {
     type,
     capabilities,
@@ -47,6 +48,9 @@ function needsOf(task: Task) {
     features: [...(isDaemon(task) ? ['daemons'] : []), ...(task.durable === undefined ? [] : ['durable'])],
     bytes: text.length > SMALL_BYTES ? text.length : 0,
     isAlone: mustRunAlone(task),
+    wouldBeAsked:
+      task.typeApproval?.isGranted !== true && !hasBegun && task.durable?.predecessor === undefined,
+    needsDefaults: task.ownOptions !== undefined && !hasBegun,
   };
 }
 
@@ -357,6 +361,36 @@ export class ReferenceScheduler {
 
   /** The rules by which the agent could not take the task even if it were alive and idle. */
   lacks(member: Member, task: Task): string[] {
+    const { type, needsDefaults } = needsOf(task);
+    const current = this.#state.types.get(type)?.announcements.at(-1)?.definition;
+    const evaluates = (other: Member) => {
+      const own = this.#definitionOn(other, type);
+      return own?.defaults !== undefined && own.version === current?.version;
+    };
+    const isEvaluator = (other: Member) =>
+      isPresent(other) &&
+      evaluates(other) &&
+      this.#lacksBesideDefaults(other, task).every((rule) => rule === 'heartbeat');
+    const hasEvaluator =
+      needsDefaults && current?.defaults !== undefined && this.#members().some(isEvaluator);
+    return [
+      ...this.#lacksBesideDefaults(member, task),
+      ...brokenRules({ defaults: !hasEvaluator || evaluates(member) }),
+    ];
+  }
+
+  #definitionOn({ profile }: Member, type: string) {
+    const digest = profile.types?.find((each) => each.type === type)?.digest;
+    return this.#state.types.get(type)?.announcements.find((each) => each.digest === digest)?.definition;
+  }
+
+  #lacksBesideDefaults(member: Member, task: Task): string[] {
+    const { type, wouldBeAsked } = needsOf(task);
+    const asks = (other: Member) => this.#definitionOn(other, type)?.hasApproval === true;
+    const isDeclared = this.#members().some(
+      (other) => isPresent(other) && other.profile.retired !== true && asks(other),
+    );
+    const approval = !wouldBeAsked || !isDeclared || asks(member);
     const { agent, mayNeedRetired } = needsOf(task);
     const isAlternative = (other: Member) =>
       other.status === 'alive' &&
@@ -365,7 +399,7 @@ export class ReferenceScheduler {
     const dependsOnRetired = () =>
       agent !== undefined || (mayNeedRetired && !this.#members().some(isAlternative));
     const retirement = member.profile.retired !== true || dependsOnRetired();
-    return [...this.#unmetNeeds(member, task), ...brokenRules({ retirement })];
+    return [...this.#unmetNeeds(member, task), ...brokenRules({ retirement, approval })];
   }
 
   #unmetNeeds(member: Member, task: Task): string[] {
