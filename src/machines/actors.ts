@@ -1,5 +1,4 @@
 /** Actors that are tasks and votes of the fleet. They only describe work: the driver submits it and delivers its end as an event. */
-import type { VersionFields } from '../domain/versions/versions.ts';
 import type {
   ActorLogic,
   ActorRef,
@@ -15,9 +14,10 @@ import type { ProposalInput } from '../sdk/fleet/proposal.ts';
 import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { isAddress as hasAddress } from '../values/addresses.ts';
-import { asStart, isTaskType, versionFieldsOf } from '../sdk/tasks/typed-tasks.ts';
+import { asStart, isTaskType } from '../sdk/tasks/typed-tasks.ts';
 import { defineTask } from '../sdk/definition/task.ts';
 import type { TaskType } from '../sdk/definition/types.ts';
+import { definitionKey } from '../sdk/definition/keys.ts';
 
 /** The same symbol in every copy of this package. */
 const workKey = Symbol.for('conclave.actor');
@@ -110,13 +110,6 @@ export interface TaskAddress {
   readonly orStart?: { readonly payload: unknown };
 }
 
-const versionKey = Symbol.for('conclave.addressVersion');
-
-/** The version that messages to this address ask for. */
-export function versionFieldsAt(address: TaskAddress): VersionFields {
-  return (address as { readonly [versionKey]?: VersionFields })[versionKey] ?? {};
-}
-
 export function isAddress(value: unknown): value is TaskAddress {
   return hasAddress(value);
 }
@@ -137,10 +130,12 @@ export function named<Type extends TaskType | string>(
   let address: TaskAddress = { conclave$$to: to };
   if (options.orStart !== undefined) {
     const start = asStart({ ...definition.task(options.orStart), payload: null });
+    // An address may be stored, and then be sent by other code.
+    removeDefaultsMark(start);
     address = { ...address, orStart: { ...start, payload: options.orStart } };
   }
   // Not enumerable, so not stored: an address in a context would still ask for this version after a rollback.
-  Object.defineProperty(address, versionKey, { value: versionFieldsOf(definition) });
+  Object.defineProperty(address, definitionKey, { value: definition });
   return address as unknown as ActorRef<Snapshot<unknown>, EventOf<Type>>;
 }
 

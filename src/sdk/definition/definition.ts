@@ -85,7 +85,7 @@ export function newDefinition<Fields extends Partial<Definition>>(
   return { ...open, ...fields } as Definition & Fields;
 }
 
-/** The definition of a type, or of a task that a type has made. Undefined for any other value. */
+/** The definition of a type, or of a task or an address that was made with one. Undefined for any other value. */
 export function definitionOf(value: unknown): Definition | undefined {
   return isRecord(value) ? (value as { readonly [definitionKey]?: Definition })[definitionKey] : undefined;
 }

@@ -1,4 +1,4 @@
-/** One attempt of a type's handler: payload, approval, context, handler, result. */
+/** One attempt of a type's handler: defaults, payload, approval, context, handler, result. */
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import { isRecordedWork } from '../../domain/workflows/step-kinds.ts';
@@ -6,13 +6,18 @@ import { errorMessage } from '../../lib/error-message.ts';
 import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
 import { arriving, codecFor, type PackedValue } from '../../values/codec.ts';
 import { Continuation } from '../steps/continuation.ts';
-import type { Handler } from '../tasks/handler.ts';
-import { readPayload } from '../tasks/stored-input.ts';
+import type { Handler, TaskContext } from '../tasks/handler.ts';
+import { readPayload, migrated } from '../tasks/stored-input.ts';
 import { checkApproval } from '../tasks/type-approval.ts';
 import type { Binding } from './binding.ts';
 import { accessOf, followRules, packedPayloadOf, requireJournal } from './context.ts';
-import type { Definition } from './definition.ts';
+import type { Definition, PayloadFunctions } from './definition.ts';
 import { bindingKey } from './keys.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { ApprovalGate } from '../../domain/votes/approval-gate.ts';
+import type { RunningTask } from '../../runtime/agent/attempts/running-task.ts';
+import { copyOfPlain } from '../../wire/encoding/plain.ts';
+import type { TaskDefaults } from '../tasks/task.ts';
 
 /** `run` is the driver of the definition's kind. */
 export function bind(
@@ -23,10 +28,14 @@ export function bind(
   const handler: Handler = (task, context) => {
     const listed = accessOf(context).steps?.listed;
     const lost = listed === undefined ? null : lostIn(listed, binding);
-    return lost === null ? run(task, context) : refuseWrapper(task.type, lost, context);
+    if (lost !== null) return refuseWrapper(task.type, lost, context);
+    // The agent has seen to the defaults, unless it does not know this definition as that of the task.
+    const isKnown = listed?.type === task.type && listed.definition.kind !== 'handler';
+    return (isKnown ? run : runAfterDefaults)(task, context);
   };
   const version = Math.max(definition.version, FIRST_VERSION);
   const binding: Binding = { type: definition.type, version, definition, handler, ...more };
+  const runAfterDefaults = afterDefaults(binding, run);
   Object.assign(handler, { [bindingKey]: binding });
   return binding;
 }
@@ -54,6 +63,70 @@ function refuseWrapper(type: string, lost: string, context: object): Promise<nev
     : steps?.refuse?.(field, message);
 }
 
+/** Hands a task back with its type's defaults, in place of running it, if the leader could not apply them. */
+export function afterDefaults({ type, definition }: Binding, run: Handler): Handler {
+  const { defaults } = definition;
+  if (defaults === undefined) return run;
+  const evaluateFirst = async (
+    gate: ApprovalGate,
+    task: RunningTask,
+    context: TaskContext,
+  ): Promise<unknown> => {
+    let isHandedBack: boolean;
+    try {
+      const { options } =
+        typeof defaults === 'function'
+          ? await computed(definition, defaults, task, context)
+          : { options: defaults };
+      isHandedBack = gate.giveDefaults(options);
+    } catch (error) {
+      gate.fail(error);
+      throw error;
+    }
+    if (isHandedBack) throw suspension("gets its type's defaults");
+    return await run(task, context);
+  };
+  return (task, context) => {
+    const gate = task.type === type ? accessOf(context).approval?.() : undefined;
+    return gate?.needsDefaults() === true ? evaluateFirst(gate, task, context) : run(task, context);
+  };
+}
+
+/**
+ * The function gets what a submitter of this version would have passed to `task`, and only if the schema takes that. Its result is in an
+ * object, so that a promise is refused and not awaited.
+ */
+async function computed(
+  definition: Definition,
+  defaults: PayloadFunctions['defaults'],
+  task: RunningTask,
+  context: object,
+): Promise<{ readonly options?: TaskDefaults }> {
+  const access = accessOf(context);
+  let sent = packedPayloadOf(task.payload, context);
+  if (definition.kind === 'machine') {
+    const { instance = {} } = access.workflow?.() ?? {};
+    if (instance.fromSnapshot === true) return {};
+    sent = { json: task.payload, marks: instance.inputMarks };
+  }
+  await takePayload(definition, sent, context);
+  const { json, marks } = await migrated(definition, sent, access.origin?.().version ?? null);
+  // A copy, since the handler may yet get the payload in this attempt.
+  const copy = { json: copyOfPlain(json), marks };
+  return {
+    options: defaults(
+      codecFor(definition, 'payload').read(copy, 'payload', { errors: definition.errors ?? [] }),
+    ),
+  };
+}
+
+/** The attempt has ended, so catching this changes nothing. It lets a wrapper around the handler release what it holds. */
+function suspension(what: string): Error {
+  return Object.assign(new Error(`the task ${what}, and does not run in this attempt`), {
+    name: 'Suspended',
+  });
+}
+
 /** The driver of tasks and workflows. `run` is the user's function. */
 export function taskDriver(definition: Definition, run: Handler): Handler {
   const { type, payload: schema, approval } = definition;
@@ -62,7 +135,7 @@ export function taskDriver(definition: Definition, run: Handler): Handler {
   return async (task, context) => {
     const sent = packedPayloadOf(task.payload, context);
     const payload = await takePayload(definition, sent, context);
-    if (approval !== undefined) await requireApproval(approval, payload, context);
+    if (approval !== undefined) await requireApproval(approval, payload, sent, context);
     const warnings = accessOf(context).steps?.warnings;
     followRules(context, definition);
     if (schema !== null && sent.marks === undefined && definition.migrate === undefined)
@@ -120,6 +193,7 @@ function hasRecordedWork(context: object): boolean {
 async function requireApproval(
   rule: NonNullable<Definition['approval']>,
   payload: unknown,
+  sent: PackedValue,
   context: object,
 ): Promise<void> {
   const access = accessOf(context);
@@ -135,16 +209,21 @@ async function requireApproval(
     // A forgotten `return` or a failed look-up gives undefined, and must not let the task run.
     if (approval === null) return;
     checkApproval(approval);
-    gate.request(approval);
+    gate.request(approval, shownPayload(payload, sent));
   } catch (error) {
     // Otherwise a wrapper could record a step in its `catch`, and the next attempt would take the task for one that has begun.
     gate.fail(error);
     throw error;
   }
-  // The attempt has ended, so catching this changes nothing. It lets a wrapper around the handler release what it holds.
-  throw Object.assign(new Error('the task needs approval, and does not run in this attempt'), {
-    name: 'Suspended',
-  });
+  throw suspension('needs approval');
+}
+
+/** The handler's payload as JSON, for the voters. Undefined if that is the stored payload. */
+function shownPayload(payload: unknown, sent: PackedValue): unknown {
+  if (payload === sent.json) return undefined;
+  // A schema may make anything of a payload, and the result of a step leaves out only the parts that cannot be stored.
+  const { json } = codecFor('exact', 'stepResult').write(payload, 'payload');
+  return isDeepStrictEqual(json, sent.json) ? undefined : json;
 }
 
 async function checkResult(definition: Definition, returned: unknown): Promise<void> {

@@ -33,8 +33,7 @@ export interface TaskTypeOptions<
   readonly result?: StandardSchema<ResultInput, Result> | undefined;
   /**
    * Default options for tasks of this type, such as `{ maxRetries: 5, priority: 8 }`, or a function that computes them from the
-   * payload. Options given at submission take precedence. A submit that gives only the type's name, as HTTP and the command do, gets none
-   * of them. Default none.
+   * payload. They apply however a task is submitted, and its submitter's own options win. Default none.
    */
   readonly defaults?: TaskDefaults | ((payload: PayloadInput) => TaskDefaults) | undefined;
   /**

@@ -23,7 +23,9 @@ export function taskWith(defaults: RequestDefaults, task: TaskInput, at = ''): T
   if (maxRetries === undefined && approval === undefined && task.constructor === Object) return task;
   checkApproval(approval, `${at}approval`);
   return {
-    ...(maxRetries === undefined ? {} : { maxRetries }),
+    // The mark lets the default of the task's type win over the setting.
+    ...(maxRetries !== undefined &&
+      task.maxRetries === undefined && { maxRetries, defaultsMark: 'settings' }),
     ...given(task),
     type: task.type,
     ...(!isRecord(approval) ? {} : { approval: { ...votingOf(defaults, approval), ...given(approval) } }),

@@ -17,15 +17,15 @@ export function readPayload(
 }
 
 /** The converted payload is packed like a submitted one, so that the schema sees no difference. */
-async function migrated(
+export async function migrated(
   rules: Definition,
   sent: PackedValue,
   fromVersion: PayloadOrigin['version'],
 ): Promise<PackedValue> {
-  if (fromVersion !== null && fromVersion >= rules.version) return sent;
+  if (rules.migrate === undefined || (fromVersion !== null && fromVersion >= rules.version)) return sent;
   try {
     const codec = codecFor(rules, 'payload');
-    return codec.write(await rules.migrate?.(codec.read(sent, 'payload'), fromVersion), 'payload');
+    return codec.write(await rules.migrate(codec.read(sent, 'payload'), fromVersion), 'payload');
   } catch (cause) {
     throw Object.assign(invalidField('payload', `cannot be migrated: ${errorMessage(cause)}`), { cause });
   }

@@ -30,10 +30,16 @@ export function typeOf(task: TaskInput | undefined): TaskType | null {
   return isRecord(task) ? ((task as Partial<TypedTask>)[definitionKey] ?? null) : null;
 }
 
-/** Strips the reference to the definition before the task is sent, and gives an exact payload its marks. Throws `INVALID` or `TOO_LARGE`. */
+/** Tells the leader that a task of this type needs no agent to evaluate its defaults, since `task` has called the function. */
+export function defaultsMarkOf(type: unknown): { readonly defaultsMark: 'applied' } | undefined {
+  return typeof definitionOf(type)?.defaults === 'function' ? { defaultsMark: 'applied' } : undefined;
+}
+
+/** Replaces the reference to the definition by marks: that of its defaults, and those of an exact payload. Throws `INVALID` or `TOO_LARGE`. */
 export function untyped(task: TaskInput): TaskInput {
   if (typeOf(task) === null) return task;
   const { [definitionKey]: type, ...sent } = task as TypedTask;
+  Object.assign(sent, defaultsMarkOf(type));
   if (!isExact(type)) return sent;
   return Object.assign(sent, { payload: sendable(codecFor(type, 'payload').write(sent.payload, 'payload')) });
 }
