@@ -341,11 +341,13 @@ test('it checks the stored states of actors and machines, and replays a call tha
   expect(await fleet.check(accountWith('refund', {}).handle())).toMatchObject({
     groups: [{ verdict: 'diverges', expected: { name: 'pay' }, examples: [{ name: 'closing' }] }],
   });
-  const { handler } = gateWith('closed').handle();
-  expect(await fleet.check({ gate: (task, context) => handler(task, context) })).toMatchObject({
+  const item = gateWith('closed').handle();
+  const handler = (task, context) => item.handler(task, context);
+  expect(await fleet.check([{ ...item, handler }])).toMatchObject({
     ok: false,
     instances: { checked: 1, stuck: 1 },
   });
+  expect(await fleet.check({ gate: handler })).toMatchObject({ ok: false, counts: { refused: 1 } });
 });
 
 test.each([

@@ -6,6 +6,7 @@ import { TaskReplay } from '../../../src/sdk/check/replay-task.ts';
 import { DEFAULT_FLEET } from '../../../src/sdk/options/defaults.ts';
 import { markedText } from '../../../src/wire/encoding/marked-text.ts';
 import { Run } from './run.ts';
+import { registryOf } from '../../../src/sdk/definition/registry.ts';
 
 /** Call before the handler runs, since it may change the values. */
 export function inputOf(task, context): CheckedInput {
@@ -43,11 +44,9 @@ export async function checkReplays(setting, handlers): Promise<void> {
     const { type, attempt, version } = input.assignment;
     const copies = runs.map(({ program, mode }) => new Run(program, mode, () => 0));
     for (const copy of copies) copy.hasReachedLastSleep = isChanged;
-    const { handler } = handlers({ ...setting, runs: copies }, 'checker', version).find(
-      (each) => each.type === type,
-    );
+    const [binding] = registryOf(handlers({ ...setting, runs: copies }, 'checker', version)).get(type);
     const replay = new TaskReplay({ clock, random, log: silentLog }, input);
-    replay.start(handler, undefined);
+    replay.start(binding, undefined);
     const result = await replay.result;
     if (typeof result === 'string') return;
     const { verdict, reason } = result;
