@@ -18,6 +18,7 @@ import { asStart, isTaskType } from '../sdk/tasks/typed-tasks.ts';
 import { defineTask } from '../sdk/definition/task.ts';
 import type { TaskType } from '../sdk/definition/types.ts';
 import { definitionKey } from '../sdk/definition/keys.ts';
+import { removeDefaultsMark } from '../wire/messages/defaults-marks.ts';
 
 /** The same symbol in every copy of this package. */
 const workKey = Symbol.for('conclave.actor');

@@ -95,7 +95,7 @@ test.each([[{ maxRetries: 0 }], [() => ({ maxRetries: 0 })]])(
   "the defaults %j win over a client's setting",
   async (defaults) => {
     const site = await siteWith([defineTask('job', { defaults }).handle(() => null)]);
-    const fleet = await site.simulation.connectFleet({ settings: { maxRetries: 7 } });
+    const fleet = await site.connectFleet({ settings: { maxRetries: 7 } });
     const tasks = await fleet.submitMany([
       { type: 'job' },
       { type: 'job', maxRetries: 7 },
@@ -118,7 +118,8 @@ describe('a typed task calls the function once, and runs in its first attempt', 
       orStart: (type) => (fleet) => fleet.named(type, 'one').send('go', { orStart: 1 }),
       'a schedule': (type) => (fleet) =>
         fleet.schedule('often', { everyMs: 15 * SECOND, task: type.task(1) }),
-      call: (type) => parent(({ call }) => call('child', type.task(1))),
+      // A replay of the parent would make the task again.
+      call: (type, task = type.task(1)) => parent(({ call }) => call('child', task)),
       start: (type) => parent(({ start }) => start('child', type.task(1))),
       send: (type) => parent(({ send }) => send('go', { type, name: 'one', orStart: 1 }, 'go')),
       fromTask: (type) => machine({ invoke: { src: fromTask(type), input: 1 } }),

@@ -6,12 +6,7 @@ import type { AnnouncedSource } from '../../domain/base/source.ts';
 import { chooseVersion, FIRST_VERSION, type TypeVersions } from '../../domain/versions/versions.ts';
 import { failureHookOf } from '../../wire/companion-types.ts';
 import { ANY_TYPE, bindingsIn, type Binding, type Listed } from './binding.ts';
-import {
-  METHODS_MAX,
-  type AnnouncedType,
-  type ValueSchema,
-  type TypeSchemas,
-} from '../../domain/types/announced-type.ts';
+import { METHODS_MAX, type AnnouncedType, type TypeSchemas } from '../../domain/types/announced-type.ts';
 import { jsonSchemaOf, type StandardSchema } from '../../values/standard-schema.ts';
 import type { Definition } from './definition.ts';
 import { announcedOptionsOf, unlessEmpty } from './options.ts';
@@ -158,9 +153,7 @@ function schemasOf({
   });
 }
 
-function jsonSchemasOf(
-  named: Iterable<readonly [string, StandardSchema | null]>,
-): Record<string, ValueSchema> | undefined {
+function jsonSchemasOf(named: Iterable<readonly [string, StandardSchema | null]>): TypeSchemas['methods'] {
   const converted = [...named].flatMap(([name, schema]) => {
     const json = jsonSchemaOf(schema);
     return json === undefined ? [] : [[name, json] as const];
