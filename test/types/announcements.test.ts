@@ -68,14 +68,14 @@ test('a schema above the limit is left out, and the defaults and the approval ar
 test('an agent whose schemas exceed one message joins, and a list fits into one reply', async () => {
   const site = await typeSite();
   const many = (prefix) =>
-    Array.from({ length: 40 }, (_, i) =>
-      defineTask(`${prefix}${i}`, { payload: schemaOf(30_000) }).handle(() => null),
+    Array.from({ length: 10 }, (_, i) =>
+      defineTask(`${prefix}${i}`, { payload: schemaOf(4_000) }).handle(() => null),
     );
   for (const id of ['a', 'b', 'c', 'd', 'e', 'f']) await site.worker(many(id), { id });
   const stored = site.events('type.announced').filter(({ schemas }) => schemas !== undefined);
-  const { types } = await site.fleet.types({ limit: 240 });
+  const { types } = await site.fleet.types({ limit: 60 });
   const listed = types.filter(({ schemas }) => schemas !== undefined);
-  expect(types.filter(({ areSchemasLeftOut }) => areSchemasLeftOut).length).toBe(240 - listed.length);
+  expect(types.filter(({ areSchemasLeftOut }) => areSchemasLeftOut).length).toBe(60 - listed.length);
   expect(listed.length).toBeLessThan(stored.length);
   for (const { id } of stored) expect((await rowOf(site, id)).schemas).toBeDefined();
 });

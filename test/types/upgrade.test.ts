@@ -11,13 +11,7 @@ async function beforeTheRaise() {
     await site.agentOf('ada').leave();
     await site.until(() => site.state.format === FORMAT_LATEST);
   };
-  return {
-    ...site,
-    get state() {
-      return site.state;
-    },
-    raise,
-  };
+  return { ...site, raise };
 }
 
 test('nothing is stored of types before the format is raised, and all of it afterwards', async () => {
