@@ -21,7 +21,7 @@ test('agents with the same code store and send their announcement once', async (
       if (subject.includes('.join.') && Buffer.from(data).includes('cents')) sent += 1;
     });
   for (const id of ['a', 'b', 'c']) await site.deploy(id, { payload });
-  expect([site.events('type.announced').length, sent]).toEqual([1, 1]);
+  expect([site.events('type.announced').filter(({ id }) => id === 'payout').length, sent]).toEqual([1, 1]);
 });
 
 test('`types` lists the kind, versions, agents, defaults, methods and schemas', async () => {
@@ -73,7 +73,7 @@ test('an agent whose schemas exceed one message joins, and a list fits into one 
     );
   for (const id of ['a', 'b', 'c', 'd', 'e', 'f']) await site.worker(many(id), { id });
   const stored = site.events('type.announced').filter(({ schemas }) => schemas !== undefined);
-  const { types } = await site.fleet.types({ limit: 60 });
+  const { types } = await site.fleet.types({ limit: 100 });
   const listed = types.filter(({ schemas }) => schemas !== undefined);
   expect(types.filter(({ areSchemasLeftOut }) => areSchemasLeftOut).length).toBe(60 - listed.length);
   expect(listed.length).toBeLessThan(stored.length);

@@ -21,6 +21,8 @@ test('an agent without the approval gets no task, and `explain` says why', async
     canTake: false,
     obstacles: [{ kind: 'handler' }],
   });
+  await site.pass(60 * SECOND);
+  expect(await site.reasons()).toContain('approval');
   await site.fleet.retire('new');
   await stuck.result();
   expect(site.runs).toEqual(['old']);
@@ -45,9 +47,9 @@ test('an approved task goes to any agent', async () => {
 test('a begun run and its successor stay with the agent that has no approval', async () => {
   const site = await typeSite();
   const flow = (definition) =>
-    defineWorkflow('flow', definition).handle(async ({ payload }, { sleep, continueAs }) => {
+    defineWorkflow('flow', definition).handle(async ({ payload }, { sleep, continueAsNew }) => {
       await sleep('wait', 5 * SECOND);
-      return payload === 1 ? continueAs(2) : payload;
+      return payload === 1 ? continueAsNew(2) : payload;
     });
   await site.worker([flow({})], { id: 'old', capabilities: ['rare'] });
   const handle = await site.fleet.submit({ type: 'flow', payload: 1, requiredCapabilities: ['rare'] });

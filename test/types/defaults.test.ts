@@ -65,7 +65,7 @@ describe.each([
     await site.deploy('worker', { defaults: given });
     const repeat = async () => [
       (await site.fleet.submit({ ...job, idempotencyKey: 'one' })).id,
-      (await site.fleet.submitMany([job], { idempotencyKey: 'batch' }))[0].id,
+      (await site.ask('api.submit', { tasks: [job], idempotencyKey: 'batch' })).ids[0],
     ];
     const first = await repeat();
     await site.deploy('next', { version: 2, defaults: { priority: 1, delayMs: 5, cost: 2 } });

@@ -19,6 +19,7 @@ import { Avoidance } from './failing/avoidance.ts';
 import { busySince, type FreeAgent } from './free-agent.ts';
 import { FreeSlots } from './free-slots.ts';
 import { Isolation } from './isolation.ts';
+import { withAskers } from '../eligibility/declarations.ts';
 
 export class AgentChoice {
   readonly slots: FreeSlots;
@@ -133,7 +134,11 @@ export class AgentChoice {
   #isBetterElsewhere(task: Task, member: Member): boolean {
     const wanted = { ...needsOf(task), isAlone: true, lastRetry: this.avoidance.lastRetryOf(task) };
     const ability = this.slots.classes.of(member.id)?.ability;
-    if (!this.slots.isOpen(member) || ability === undefined || !canTake(ability, wanted.requirement))
+    if (
+      !this.slots.isOpen(member) ||
+      ability === undefined ||
+      !canTake(ability, withAskers(this.#state, wanted.requirement))
+    )
       return true;
     const other = this.slots.quietest(wanted, this.avoidance.barsOf(wanted));
     if (other === undefined || other.used === 0) return other !== undefined;

@@ -4,17 +4,17 @@ import type { PresentAbility } from './ability.ts';
 import type { Requirement } from './requirement.ts';
 import { announcesOneOf, canTake } from './rules.ts';
 
-/** The announcements that declare an approval, if one is in service and the task would be asked. The task waits for their agents. */
-export function askersOf(
-  { types }: FleetState,
-  { type, skipsApproval }: Requirement,
-): readonly string[] | null {
-  const announcements = skipsApproval === true ? undefined : types.get(type)?.announcements;
+/**
+ * Adds `askers` if an agent in service declares an approval and the task would be asked, and otherwise returns the same object. Unlike a
+ * preference, this can leave the task without an agent, so whoever asks what the fleet lacks must call it.
+ */
+export function withAskers({ types }: FleetState, requirement: Requirement): Requirement {
+  const announcements =
+    requirement.skipsApproval === true ? undefined : types.get(requirement.type)?.announcements;
   if (announcements?.some((each) => each.inService > 0 && each.definition.hasApproval === true) !== true)
-    return null;
-  return announcements
-    .filter(({ definition }) => definition.hasApproval === true)
-    .map(({ digest }) => digest);
+    return requirement;
+  const asking = announcements.filter(({ definition }) => definition.hasApproval === true);
+  return { ...requirement, askers: asking.map(({ digest }) => digest) };
 }
 
 /**

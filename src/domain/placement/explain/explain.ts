@@ -15,6 +15,7 @@ import { awaitedVote } from './blockers.ts';
 import { explanationText, type TextFacts } from './explain-text.ts';
 import type { Ahead, AskedPeople, BallotCounts, Explanation, Run, RunProgress } from './explanation.ts';
 import { judgeAgents, type AgentFacts, type Demand } from './verdicts.ts';
+import { withAskers } from '../eligibility/declarations.ts';
 
 /** Facts that are not in the replicated state. */
 export interface LiveFacts extends AgentFacts, TextFacts, AgeOptions {
@@ -45,7 +46,7 @@ export function explain(state: FleetState, task: Task, liveFacts: LiveFacts): Ex
     task.status === 'pending'
       ? holdsOf(state, task, liveFacts.now, liveFacts.pending.filter(mayReserve))
       : [];
-  const lack = lackOf(demand.requirement, demand.abilities);
+  const lack = lackOf(withAskers(state, demand.requirement), demand.abilities);
   const facts = {
     id: task.spec.id,
     status: task.status,

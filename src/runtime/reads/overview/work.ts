@@ -13,6 +13,7 @@ import type { TypeOutcomes, TypeStatistics } from '../statistics/type-statistics
 import type { DivergedTypes } from './diverged.ts';
 import type { Flow } from './flows.ts';
 import type { Able } from './survey.ts';
+import { withAskers } from '../../../domain/placement/eligibility/declarations.ts';
 
 export type WorkRow = OverviewView['work'][number];
 
@@ -178,7 +179,7 @@ function reasonFor(
     };
   const [hold] = holdsOf(shop.state, oldest, shop.at);
   if (hold !== undefined) return { state: 'waits', why: `${hold.scope} ${verb('is', 'was')} at its limit` };
-  return { state: 'waits', why: capacityText(requirement, shop) };
+  return { state: 'waits', why: capacityText(withAskers(shop.state, requirement), shop) };
 }
 
 /** Why capable agents are not taking the task. */

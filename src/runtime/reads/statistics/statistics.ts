@@ -25,6 +25,7 @@ import { lastMinute, WindowedCounter } from '../../../lib/windowed-counter.ts';
 import { firstAttemptOf, waitedMsOf } from '../../../domain/tasks/durations.ts';
 import { presentAbilities, type Announcements } from '../../../domain/placement/eligibility/ability.ts';
 import { lackOf, type Lack } from '../../../domain/placement/eligibility/rules.ts';
+import { withAskers } from '../../../domain/placement/eligibility/declarations.ts';
 
 export type TaskPace = Pick<
   StatusView['tasks'],
@@ -204,7 +205,7 @@ export class Statistics {
     const abilities = presentAbilities(this.#state, this.#announcements);
     const fleet = abilities.map(({ key, agents }) => key + [...agents].join()).join();
     for (const wanted of fleet === this.#judgedBy ? this.#unjudged : this.#wanted.values()) {
-      wanted.lack = lackOf(wanted.requirement, abilities);
+      wanted.lack = lackOf(withAskers(this.#state, wanted.requirement), abilities);
       if (wanted.lack === null) this.#unmet.delete(wanted);
       else this.#unmet.add(wanted);
     }

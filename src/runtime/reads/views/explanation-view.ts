@@ -21,6 +21,7 @@ import { sourceText } from '../../../lib/source-text.ts';
 import { sourceView } from './source-views.ts';
 import { currentCallOf } from '../../../domain/workflows/current-call.ts';
 import { lackOf } from '../../../domain/placement/eligibility/rules.ts';
+import { withAskers } from '../../../domain/placement/eligibility/declarations.ts';
 
 /** The pending tasks that one explanation examines. */
 const examined = { skip: 0, take: 10_000, order: 'oldest' } as const;
@@ -66,7 +67,8 @@ export function explanationOf(
   };
   if (task.status !== 'suspended') return withSource(explained(task), state, task, source);
   const abilities = presentAbilities(state, announcements);
-  const isUnplaceable = (each: Task): boolean => lackOf(requirementOf(each), abilities) !== null;
+  const isUnplaceable = (each: Task): boolean =>
+    lackOf(withAskers(state, requirementOf(each)), abilities) !== null;
   const blockers = blockersOf(state, task, isUnplaceable).map(({ task: each, key }) => {
     const { id, type, options } = each.spec;
     const { status, text } = explained(each);
