@@ -23,6 +23,8 @@ export const taskMachine = setup({
         event.type === 'task.approved' ||
         event.type === 'task.defaulted') &&
       taskGuards.isLater(event),
+    /** The task kept a refused message, which a retry has delivered. */
+    isDelivered: ({ event }) => event.type === 'task.completed' && taskGuards.isDelivered(event),
     /** The task is a daemon, which waits after a loss. */
     hasBackoff: ({ event }) => event.type === 'task.attemptLost' && taskGuards.hasBackoff(event),
   },
@@ -69,6 +71,7 @@ export const taskMachine = setup({
             'task.assigned': '#active',
             'task.defaulted': [{ guard: 'isLater', target: 'scheduled' }, { target: 'pending' }],
             'task.attemptResumed': '#active.running',
+            'task.completed': { guard: 'isDelivered', target: '#completed' },
             'task.failed': '#failed',
           },
         },

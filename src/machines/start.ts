@@ -12,7 +12,8 @@ import type { ActorTree } from './tree.ts';
 import { setMissingTimers } from './versions.ts';
 import { isRunning, newActor } from './xstate-internals.ts';
 import { resolvePaths, withPaths, type PersistedActor } from './persisted-references.ts';
-import { codecFor } from '../values/codec.ts';
+import { markRefusedPayload } from '../runtime/agent/attempts/refused-payload.ts';
+import { codecFor, isMismatch } from '../values/codec.ts';
 
 /** What `getPersistedSnapshot` of a machine's actor returns. */
 interface PersistedSnapshot extends Pick<PersistedState, 'value' | 'historyValue'> {
@@ -26,9 +27,13 @@ export async function startOf(
   { inputMarks: marks, fromSnapshot = false }: Pick<InstanceInput, 'inputMarks' | 'fromSnapshot'>,
 ): Promise<(tree: ActorTree) => void> {
   const [schema, field] = fromSnapshot ? [null, 'snapshot'] : [chart.input, 'input'];
-  const value = await codecFor('machine', 'payload').receive(schema, { json: payload, marks }, field, {
-    errors: chart.errors,
-  });
+  const value = await codecFor('machine', 'payload')
+    .receive(schema, { json: payload, marks }, field, {
+      errors: chart.errors,
+    })
+    .catch((error: unknown) => {
+      throw isMismatch(error) ? markRefusedPayload(error) : error;
+    });
   if (!fromSnapshot) return (tree) => tree.start(tree.references.fromOutside(value) ?? undefined);
   const snapshot = checkedSnapshot(chart, value);
   return (tree) => resume(tree, tree.references.fromOutside(snapshot));

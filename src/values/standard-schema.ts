@@ -28,6 +28,8 @@ export interface SchemaIssue {
 /** The upper bound of a NATS message's size. */
 const BYTES_MAX = 64 * 1024 ** 2;
 
+const mismatches = new WeakSet<Error>();
+
 /** The schema itself may be a function, as those of arktype are. */
 export function isStandardSchema(value: unknown): value is StandardSchema {
   return (
@@ -68,7 +70,14 @@ export async function received<Output>(
 /** Throws like `received`. */
 export function outputOf<Output>(result: SchemaResult<Output>, field: string): Output {
   if (result.issues === undefined) return result.value;
-  throw invalidFields(result.issues.slice(0, PROBLEMS_MAX).map((issue) => problemIn(issue, field)));
+  const error = invalidFields(result.issues.slice(0, PROBLEMS_MAX).map((issue) => problemIn(issue, field)));
+  mismatches.add(error);
+  throw error;
+}
+
+/** Whether a schema has found issues in a value. An error that the schema itself throws, as in an outage, says nothing about the value. */
+export function isMismatch(thrown: unknown): thrown is Error {
+  return thrown instanceof Error && mismatches.has(thrown);
 }
 
 /** Returns the value as the receiver will see it, for schema validation. Throws `INVALID` or `TOO_LARGE` if it cannot be sent. */

@@ -1,6 +1,7 @@
 /** The names of the task types that accompany another: `TYPE:actor`, `TYPE:failed` and `TYPE:refused`. */
 import { hash } from 'node:crypto';
 import { HOOK_SUFFIX, type FailureHook } from '../domain/base/failure-hook.ts';
+import { REFUSED_SUFFIX } from '../domain/base/refused-message.ts';
 import type { AnnouncedSource } from '../domain/base/source.ts';
 
 const TYPE_LENGTH_MAX = 63;
@@ -15,7 +16,7 @@ export function companionTypeOf(type: string, suffix: string): string {
 
 /** The type of the tasks that keep a source's refused messages. */
 export function refusedTypeOf(source: string): string {
-  return companionTypeOf(source, ':refused');
+  return companionTypeOf(source, REFUSED_SUFFIX);
 }
 
 export function announcedSourceOf(name: string, stream: string): AnnouncedSource {

@@ -130,7 +130,9 @@ test.each(cells)('%s, after %s: %s', async (input, deployment, cell) => {
   await deploy('new', build(after));
   await pass(LATER);
 
-  const { tasks } = await fleet.tasks({ type: 'order' });
+  // A message that is refused fails in a task of its own.
+  const refused = await fleet.tasks({ type: 'order:refused' });
+  const tasks = [...refused.tasks, ...(await fleet.tasks({ type: 'order' })).tasks];
   const ends = tasks.map(({ status, diverged }) => (diverged === undefined ? status : 'diverged'));
   expect(ends.find((end) => end !== 'completed') ?? ends[0]).toBe(cell.replace('!', ''));
   const predicted = groups.map(({ verdict }) => verdict).filter((verdict) => verdict !== 'follows');

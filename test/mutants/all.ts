@@ -3,6 +3,7 @@
  * and fails if they still pass.
  */
 import { accounts } from './accounts.ts';
+import { invalidInput } from './invalid-input.ts';
 import { ai } from './ai.ts';
 import { archiveBlocks } from './archive-blocks.ts';
 import { answers } from './answers.ts';
@@ -124,6 +125,7 @@ export const mutants: readonly Mutant[] = [
   ...output,
   ...ai,
   ...caches,
+  ...invalidInput,
   ...callCosts,
   ...archivedKeys,
   ...callKeys,

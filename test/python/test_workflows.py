@@ -215,20 +215,15 @@ def test_messages_are_chosen_by_their_field_type(app, serve, fleet, cluster):
     async def approving(ctx):
         approval = await ctx.receive("ok", Approval, timeout=timedelta(days=3))
         late = await ctx.receive("late", Approval, timeout=0.3)
-        try:
-            await ctx.receive("bad", Quote)
-        except conclave.ConclaveError as error:
-            await ctx.sleep("replay", 0.3)
-            return [approval.by, late, str(error), await ctx.receive("any")]
+        return [approval.by, late, await ctx.receive("any")]
 
     serve()
     run = fleet.submit(approving, name="order-17")
     run.send({"type": "other"})
-    run.send({"type": "quote"})
     until_status(run, "suspended")
     assert "waits at ok for a message of type approval" in cluster.command("explain", run.id)
     fleet.named(approving, "order-17").send(Approval(type="approval", by="ada"))
-    assert result(run) == ["ada", None, "message.amount: Field required", {"type": "other"}]
+    assert result(run) == ["ada", None, {"type": "other"}]
 
 
 def test_a_message_arrives_while_a_step_runs_and_cancels_it(app, serve, fleet):

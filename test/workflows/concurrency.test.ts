@@ -108,19 +108,18 @@ describe('receive', () => {
     expect(await task.outcome()).toMatchObject({ result: { type: 'no' }, unread: 1 });
   });
 
-  test("uses the type's messages schema, and a refusal that was caught is thrown again on replay", async () => {
+  test("uses the type's messages schema, also on replay", async () => {
     const chat = defineTask('chat', { messages: z.object({ type: z.literal('say'), at: z.coerce.date() }) });
     const { fleet } = await stage([
       chat.handle(async (_, { receive, sleep }) => {
-        const first = await receive('first').catch((error: unknown) => (error as Error).message);
-        const { at } = await receive('second', { type: 'say' });
+        const { type, at } = await receive('first');
         await sleep('later', 1_000);
-        return [first, at.getTime()];
+        return [type, at.getTime()];
       }),
     ]);
     const task = await fleet.submit({ type: 'chat' });
     for (const message of [{ type: 'shout' }, { type: 'say', at: 5 }]) await task.send(message);
-    expect(await task.result()).toEqual([expect.stringMatching(/^message\.type does not match/), 5]);
+    expect(await task.result()).toEqual(['say', 5]);
   });
 });
 

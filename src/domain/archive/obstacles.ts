@@ -7,6 +7,7 @@ import { chainOf } from '../base/ids.ts';
 import { ACTOR_SUFFIX } from '../base/actor-tasks.ts';
 import { attemptKey, isEnded, type FleetState, type Task } from '../base/state.ts';
 import { kindOf } from '../base/task-kind.ts';
+import { refusedMessagesOf } from '../workflows/kept-messages.ts';
 import { largeValuesOf } from '../values/task-values.ts';
 import { firstIdOf } from '../workflows/chains.ts';
 import { nameKeyOf, nameRecordOf } from '../workflows/names.ts';
@@ -49,6 +50,7 @@ function isNeeded(state: FleetState, task: Task): boolean {
     (requestsTo(state, id)?.size ?? 0) > 0 ||
     isNeededByParent(state, task) ||
     isNeededByCompanion(state, task) ||
+    refusedMessagesOf(state, task).length > 0 ||
     hasLingeringHandler(state, task)
   );
 }

@@ -31,6 +31,7 @@ export function taskBytes(task: Task): number {
   if (spec.parent !== undefined) bytes += valueBytes(spec.parent);
   if (spec.source !== undefined) bytes += valueBytes({ source: spec.source });
   if (spec.failure !== undefined) bytes += valueBytes(spec.failure);
+  if (spec.refused !== undefined) bytes += valueBytes({ refused: spec.refused });
   if (durable !== undefined) bytes += workflowBytes(durable);
   if (task.versions !== undefined) bytes += bytesInSnapshot.versions;
   if (task.typeApproval !== undefined) bytes += valueBytes({ typeApproval: task.typeApproval });

@@ -113,6 +113,8 @@ export interface Blame {
   readonly message?: number;
   /** A stored failure ended the handler, so every replay would end in the same way. */
   readonly isStored?: true;
+  /** The schema has refused the payload of a task that has recorded nothing, so the handler has not run. */
+  readonly isPayload?: true;
 }
 
 export type AttemptEnd = (typeof attemptEnds)[number];
@@ -214,6 +216,8 @@ interface EventFields extends FeatureEventFields {
     readonly successor?: TaskId;
     /** The task is an actor that has been idle for its `idleMs`. `attempt` ended with its last suspension. */
     readonly isIdle?: true;
+    /** The task kept a refused message, which a retry has delivered. It has had no attempt. */
+    readonly isDelivered?: true;
   };
   /** This attempt failed or ran too long; another follows at `retryAt`. */
   'task.attemptFailed': OfAttempt & {
@@ -269,6 +273,8 @@ interface EventFields extends FeatureEventFields {
     readonly blame?: Blame;
     /** The whole error as its agent has encoded it. Only the parent's mailbox keeps it. */
     readonly thrown?: string;
+    /** See `Task.hasFreedName`. */
+    readonly freesName?: true;
   };
   /** `stopBy`: when a daemon is cancelled even if its handler has not stopped. */
   'task.cancelling': OfTask & Asked & { readonly stopBy?: number };

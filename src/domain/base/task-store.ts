@@ -32,7 +32,7 @@ export interface Tasks<Task> extends Iterable<[TaskId, Task]> {
   /** All tasks as they are stored, or those that pass the test. This is the cheap scan. */
   heads(test?: (stored: Task | CompressedTask) => boolean): (Task | CompressedTask)[];
   uncompressed(): Task[];
-  /** For reading only: this task's failure hooks, and its children whose type ends with `ACTOR_SUFFIX`. The first call scans all tasks. */
+  /** For reading only: this task's failure hooks, its refused messages, and its children whose type ends with `ACTOR_SUFFIX`. The first call scans all tasks. */
   companionsOf(owner: TaskId): Task[];
   /** The tasks that are not compressed, and copies of the compressed ones that pass the test. */
   where(test: (compressed: CompressedTask) => boolean): IterableIterator<Task>;

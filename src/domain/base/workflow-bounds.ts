@@ -37,6 +37,8 @@ export function tooManyValuesText({ values, parts }: WorkflowBounds): string {
 /** Unread messages that were sent to one task. The outcomes of its children and votes do not count. */
 export const UNREAD_MAX = 1_000;
 export const UNREAD_BYTES_MAX = 1_048_576;
+/** The refused messages that are kept for one task. Beyond them, the oldest is dropped. */
+export const REFUSED_KEPT_MAX = 1_000;
 /** Messages from tasks that are delayed for one recipient. Beyond this, their senders wait. */
 export const BACKLOG_MAX = 10_000;
 export const BACKLOG_BYTES_MAX = 4_194_304;

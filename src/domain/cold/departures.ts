@@ -67,7 +67,8 @@ const SMALL_BYTES = 256;
 
 export function mayGoCold({ tasks, waking }: FleetState, task: Task): boolean {
   const { spec, status, attempt, cold } = task;
-  if (cold !== undefined) return false;
+  // A retry delivers a refused message in one decision, which cannot read the value stream.
+  if (cold !== undefined || (spec.refused !== undefined && status !== 'completed')) return false;
   if (attempt === 0 && (status === 'pending' || status === 'scheduled')) return true;
   if (status === 'suspended') return attempt > 0 && !waking.has(spec.id);
   if (!isEnded(task) || spec.parent === undefined) return isEnded(task);

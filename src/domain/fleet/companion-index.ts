@@ -1,11 +1,12 @@
 /**
- * The kept tasks of a machine's actors and of failure hooks, by the task that they belong to. A parent itself lists only its latest
+ * The kept tasks of a machine's actors, of failure hooks and of refused messages, by the task that they belong to. A parent itself lists only its latest
  * children, and none while it is cold.
  */
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { ACTOR_SUFFIX } from '../base/actor-tasks.ts';
 import { HOOK_SUFFIX } from '../base/failure-hook.ts';
 import type { TaskId } from '../base/ids.ts';
+import { REFUSED_SUFFIX } from '../base/refused-message.ts';
 import type { Task } from '../base/state.ts';
 import { CompressedTask } from '../base/task-store.ts';
 import { decompressTask } from './compressed-tasks.ts';
@@ -34,11 +35,13 @@ export class CompanionIndex {
 export function mayBeCompanion(stored: Task | CompressedTask): boolean {
   if (!(stored instanceof CompressedTask)) return ownerOf(stored) !== undefined;
   const { type, hasOrigin } = stored.shape;
-  return type.endsWith(hasOrigin ? ACTOR_SUFFIX : HOOK_SUFFIX);
+  return type.endsWith(hasOrigin ? ACTOR_SUFFIX : HOOK_SUFFIX) || type.endsWith(REFUSED_SUFFIX);
 }
 
 function ownerOf({ spec }: Task): TaskId | undefined {
-  return spec.parent !== undefined && spec.type.endsWith(ACTOR_SUFFIX) ? spec.parent.id : spec.failure?.id;
+  return spec.parent !== undefined && spec.type.endsWith(ACTOR_SUFFIX)
+    ? spec.parent.id
+    : (spec.failure ?? spec.refused)?.id;
 }
 
 function linkOf(stored: Task | CompressedTask): { readonly id: TaskId; readonly owner: TaskId } | undefined {

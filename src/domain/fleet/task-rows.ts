@@ -63,6 +63,7 @@ const taskLayout: Layout<Task> = {
   expiredVotes: 'added',
   ownOptions: 'added',
   defaultedIn: 'added',
+  hasFreedName: 'added',
 };
 
 /** The added fields of a task and of its spec share one object, so no name may be in both. */
@@ -83,6 +84,7 @@ const specLayout: Layout<Omit<TaskSpec, keyof Task>> = {
   parent: 'column',
   failure: 'added',
   source: 'added',
+  refused: 'added',
 };
 true satisfies Covers<TaskSpec, keyof typeof specLayout>;
 

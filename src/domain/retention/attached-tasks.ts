@@ -1,4 +1,4 @@
-/** The tasks that are removed together with another one: the earlier tasks of its chain, its failure hooks, and the actors of a machine. */
+/** The tasks that are removed together with another one: the earlier tasks of its chain, its failure hooks, its refused messages, and the actors of a machine. */
 import { ACTOR_SUFFIX, runningRoleOf } from '../base/actor-tasks.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
@@ -7,7 +7,7 @@ import { CompressedTask } from '../base/task-store.ts';
 import { kindOf } from '../base/task-kind.ts';
 
 /**
- * The ended tasks that hold copies of this one's data: its failure hooks, and the tasks of type `TYPE:actor` that ran the promises and
+ * The ended tasks that hold copies of this one's data: its failure hooks, its refused messages, and the tasks of type `TYPE:actor` that ran the promises and
  * listeners of an instance.
  */
 export function endedCompanionsOf({ tasks }: FleetState, task: Task): TaskId[] {
@@ -18,7 +18,9 @@ export function endedCompanionsOf({ tasks }: FleetState, task: Task): TaskId[] {
     // An actor that was stored in format 3 has no role, and only the types tell it from a child that a workflow called.
     const isOwnActor =
       runningRoleOf(each.spec) !== undefined || (isMachine && each.spec.type === spec.type + ACTOR_SUFFIX);
-    return (isOwnActor || each.spec.failure !== undefined) && isEnded(each) ? each.spec.id : [];
+    return (isOwnActor || (each.spec.failure ?? each.spec.refused) !== undefined) && isEnded(each)
+      ? each.spec.id
+      : [];
   });
 }
 

@@ -128,6 +128,10 @@ function retryAskingAgain(context: DecisionContext, ids: readonly TaskId[]): Ver
   return retried.length === 0 && first?.kind === 'refused' ? first : accepted(retried);
 }
 
+function keepsMessage({ tasks }: FleetState, id: TaskId): boolean {
+  return tasks.peek(id)?.spec.refused !== undefined;
+}
+
 /** Returns the number changed; a retry gets the same answer. */
 export function decideBulk(
   context: DecisionContext,
@@ -149,7 +153,12 @@ export function decideBulk(
       tasks.flatMap((id) => context.state.tasks.get(id) ?? []),
     );
     if (refusal !== null) return refusal;
-  } else for (const id of tasks) (change === 'cancel' ? decideCancel : decideRetry)(context, id);
+  } else if (change === 'cancel') for (const id of tasks) decideCancel(context, id);
+  // A refused message stays failed while the mailbox of its recipient is full.
+  else
+    tasks = tasks.filter(
+      (id) => decideRetry(context, id).kind === 'accepted' || !keepsMessage(context.state, id),
+    );
   const changed = [...(deleteArchived?.() ?? []), ...tasks];
   if (changed.length === 0) return accepted(0);
   context.emit({

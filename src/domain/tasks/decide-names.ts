@@ -7,7 +7,14 @@ import type { DecidedValue } from '../base/stored-value.ts';
 import { createTask, notBeforeOf } from './create-task.ts';
 import type { TaskRequest } from './task-spec.ts';
 import { emitCancelled } from './end-task.ts';
-import { addressedByName, failedHolderText, holderOf, nameRecordOf, nextNamed } from '../workflows/names.ts';
+import {
+  addressedByName,
+  failedHolderText,
+  holderOf,
+  leavesNameUnused,
+  nameRecordOf,
+  nextNamed,
+} from '../workflows/names.ts';
 import { isStopping } from '../workflows/workflow-state.ts';
 import { cancelOpen } from './cancel-task.ts';
 
@@ -20,7 +27,10 @@ export const REPLACED = 'replaced by a task of the same name';
  */
 export function namesakeOf(state: FleetState, request: TaskRequest<DecidedValue>): Task | undefined {
   const { name, once, replaces } = request.options ?? {};
-  if (once === true && name !== undefined) return addressedByName(state, request.type, name);
+  if (once === true && name !== undefined) {
+    const latest = addressedByName(state, request.type, name);
+    return latest !== undefined && leavesNameUnused(state, latest) ? undefined : latest;
+  }
   const holder = replaces === true ? undefined : holderOf(state, request);
   if (holder === undefined || isEnded(holder)) return undefined;
   if (!isLeaving(state, holder)) return holder;

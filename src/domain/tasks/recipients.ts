@@ -10,6 +10,7 @@ import {
   hasReleasedName,
   lacksItsName,
   latestNamed,
+  leavesNameUnused,
   nextNamed,
   noNamedTask,
 } from '../workflows/names.ts';
@@ -36,7 +37,10 @@ export function recipientOf(state: FleetState, outgoing: Addressing): Verdict<Ta
   if (!isEnded(task)) return accepted(startsBehind(state, task, outgoing) ? null : task);
   if (isFailedActor(task) && outgoing.request === undefined) return accepted(task);
   const keepsName =
-    task.status === 'failed' && task.spec.options?.name !== undefined && !lacksItsName(state, task);
+    task.status === 'failed' &&
+    task.spec.options?.name !== undefined &&
+    !hasReleasedName(task) &&
+    !lacksItsName(state, task);
   if (keepsName && once !== true)
     return refused('CONFLICT', failedHolderText(task, 'id' in to ? undefined : to.name));
   return refused('ALREADY_ENDED', `task ${task.spec.id} is ${task.status}`);
@@ -57,7 +61,8 @@ export function requestedTaskAt(state: FleetState, outgoing: Addressing): Task |
 export function taskAt(state: FleetState, { to, type, once, start, delayMs }: Addressing): Task | undefined {
   if ('id' in to) return latestOf(state, to.id);
   const holder = latestNamed(state, to.type, to.name);
-  if (holder === undefined || (once !== true && hasReleasedName(holder))) return undefined;
+  if (holder === undefined || (once === true ? leavesNameUnused(state, holder) : hasReleasedName(holder)))
+    return undefined;
   const task = addressedThrough(state, holder);
   if (once === true) return task;
   const isPlain = (start ?? null) === null && delayMs === undefined;

@@ -5,6 +5,7 @@ import { forgottenBy, isForgottenKey } from '../workflows/forgetting.ts';
 import { lacksItsName } from '../workflows/names.ts';
 import { CHILD_FAILED, type Blame, type Discards } from '../base/events.ts';
 import { currentAttempt, type FleetState, type Proposal, type Task } from '../base/state.ts';
+import { redeliveryWarningsOf, whyUndeliverable } from './refused-messages.ts';
 import { reopenableVotesOf } from '../votes/ask-again.ts';
 import { recordKinds, waitOf } from '../workflows/step-kinds.ts';
 import { reopenableVoteOf, wasNotApproved, wasVotedDown } from '../base/not-approved.ts';
@@ -93,6 +94,10 @@ export function obstacleOf(state: FleetState, task: Task, { askAgain }: AskAgain
 
 function obstacleBesideVote(state: FleetState, task: Task): RetryAdvice | null {
   const { id } = task.spec;
+  if (task.spec.refused !== undefined) {
+    const text = whyUndeliverable(state, task);
+    return text === null ? null : { allows: 'none', text };
+  }
   // A retry would run it beside the task that has the name or key. A source's refused message is checked again instead.
   if (task.attempt === 0 && task.error?.code === 'CONFLICT' && task.spec.source === undefined)
     return {
@@ -176,6 +181,7 @@ export function descendantsOf(
 export function warningsOf(state: FleetState, task: Task, stuck: readonly string[]): string[] {
   const unwanted = task.status === 'failed' ? whyUnwanted(state, task) : null;
   const warnings = unwanted === null ? [] : [`the result of task ${task.spec.id} may go unused: ${unwanted}`];
+  warnings.push(...redeliveryWarningsOf(task));
   const [callee] = failedCalleesOf(state, task);
   if (callee !== undefined)
     warnings.push(

@@ -48,6 +48,11 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
   const { from, only, fresh, skip, call, now } = request;
   if (lackedByRetry(task, request) !== null)
     return refused('LIMIT_REACHED', `task ${spec.id} has just moved to the value stream; retry later`);
+  const [option] = Object.keys(
+    given({ from, only, call, fresh: fresh || undefined, skip: skip || undefined }),
+  );
+  if (spec.refused !== undefined && option !== undefined)
+    return wrongField(option, `must not be given, since task ${spec.id} only keeps a refused message`);
   if (call !== undefined) {
     if ((from ?? only) !== undefined || fresh === true)
       return wrongField('call', 'must not be given with `from`, `only` or `fresh`');

@@ -2,6 +2,7 @@
 import type { ActorRole } from '../base/actor-tasks.ts';
 import type { HookedFailure } from '../base/failure-hook.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
+import type { KeptMessage } from '../base/refused-message.ts';
 import type { Tick } from '../base/request-fields.ts';
 import type { RequestValue, StoredValue } from '../base/stored-value.ts';
 import type { ProposalRequest } from '../votes/proposal-request.ts';
@@ -34,6 +35,8 @@ export interface TaskSpec<Payload = StoredValue | null> {
   readonly failure?: HookedFailure;
   /** The source whose stream it reads, or whose refused message it keeps. */
   readonly source?: string;
+  /** Set if it keeps a message that another task has refused. */
+  readonly refused?: KeptMessage;
 }
 
 export interface Parent {

@@ -22,7 +22,8 @@ import {
   type ChildMessage,
   type WorkflowState,
 } from './workflow-state.ts';
-import { holderOf, nameKeyOf, nameRecordOf } from './names.ts';
+import { formatFor } from '../base/format-table.ts';
+import { holderOf, leavesNameUnused, nameKeyOf, nameRecordOf } from './names.ts';
 import { given } from '../base/fields.ts';
 import {
   isLargeValue,
@@ -88,15 +89,23 @@ export function relateNew(
     return;
   }
   assert((holderOf(state, task.spec)?.status ?? 'failed') === 'failed', 'two open tasks have one name');
+  const previous = record === undefined ? undefined : state.tasks.get(record.latest);
   state.names.set(key, {
     key,
     latest: id,
     next: null,
     burstAt,
     ...(record?.series && { series: record.series }),
+    ...(previous && useOfName(state, previous)),
   });
-  const previous = record === undefined ? undefined : state.tasks.get(record.latest);
   if (previous !== undefined) succeed(state, previous, task, event.isRestart === true, onPassed);
+}
+
+/** What the record of a name remembers when the name passes on from this task. */
+function useOfName(state: FleetState, previous: Task): { readonly wasUsed: true } | null {
+  return state.format < formatFor.refusedPayloads || leavesNameUnused(state, previous)
+    ? null
+    : { wasUsed: true };
 }
 
 /** Call when the task has ended and is in its retention queue. */
@@ -110,7 +119,7 @@ export function relateEnded(state: FleetState, task: Task, onPassed: OnPassed, t
   if (record?.next === id) state.names.set(record.key, { ...record, next: null });
   if (record?.latest !== id || record.next === null) return;
   const next = present(state.tasks.get(record.next), 'task ', record.next);
-  state.names.set(record.key, { ...record, latest: record.next, next: null });
+  state.names.set(record.key, { ...record, latest: record.next, next: null, ...useOfName(state, task) });
   succeed(state, task, next, false, onPassed);
   if ((next.dueAt ?? 0) <= state.at) state.waking.add(record.next);
 }

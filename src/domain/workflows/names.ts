@@ -1,4 +1,4 @@
-/** Looks up tasks by their name. At most one task of a type holds a name: an open one, or a failed one that may still be retried. */
+/** Looks up tasks by their name. At most one task of a type holds a name: an open one, or a failed one that may still be retried, unless its payload was invalid. */
 import type { TaskSpec } from '../base/events.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { isStopping } from './workflow-state.ts';
@@ -53,8 +53,13 @@ export function holderOf(state: NameState, { type, options }: Named): Task | und
   return task === undefined || hasReleasedName(task) ? undefined : task;
 }
 
-export function hasReleasedName({ status }: Task): boolean {
-  return status === 'completed' || status === 'cancelled';
+export function hasReleasedName({ status, hasFreedName }: Task): boolean {
+  return status === 'completed' || status === 'cancelled' || hasFreedName === true;
+}
+
+/** Whether `once` treats the name of this task, its latest, as new: every task that has had the name was refused for its payload. */
+export function leavesNameUnused(state: NameState, task: Task): boolean {
+  return task.hasFreedName === true && nameRecordOf(state, task.spec)?.wasUsed !== true;
 }
 
 /** Whether the task has a name that it does not hold: it waits for the holder's end, or it was replaced. */

@@ -269,6 +269,8 @@ export interface NameRecord {
   readonly burstAt: number;
   /** Only if an actor of the name has emitted an event. */
   readonly series?: Series;
+  /** A task before the latest has had the name, and has not freed it: see `leavesNameUnused`. */
+  readonly wasUsed?: true;
 }
 
 interface VoteOwner {
@@ -293,6 +295,7 @@ export const nameRow = rowOf<NameRecord>('a name', {
   next: column.textOrNull(),
   burstAt: column.number,
   series: column.added(),
+  wasUsed: column.added(),
 });
 
 export const workflowsModel = defineModel<WorkflowEvents, WorkflowsState>()({

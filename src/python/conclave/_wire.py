@@ -159,6 +159,7 @@ class Changes(TypedDict, total=False):
     values: list[Record]
     read: list[int]
     accepted: list[int]
+    refused: list[Json]
     answers: list[Json]
     children: list[Json]
     votes: list[Json]
@@ -176,6 +177,7 @@ class Blame(TypedDict, total=False):
     step: str
     message: int
     isStored: Literal[True]
+    isPayload: Literal[True]
 
 
 class Wake(TypedDict):

@@ -340,7 +340,8 @@ class Context:
     ) -> Any:
         """
         The oldest unread message, or None after `timeout`. It takes only messages whose field `type` is among `type`,
-        which defaults to the `Literal` of that field in the schema.
+        which defaults to the `Literal` of that field in the schema. One that does not match the schema is kept as a
+        failed task, and the wait goes on.
         """
         return await self._perform(_receive(_checked_name(name), schema, type, timeout, accepts=False))
 

@@ -3,8 +3,9 @@ import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import { isRecordedWork } from '../../domain/workflows/step-kinds.ts';
 import { errorMessage } from '../../lib/error-message.ts';
+import { markRefusedPayload } from '../../runtime/agent/attempts/refused-payload.ts';
 import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
-import { arriving, codecFor, type PackedValue } from '../../values/codec.ts';
+import { arriving, codecFor, isMismatch, type PackedValue } from '../../values/codec.ts';
 import { Continuation } from '../steps/continuation.ts';
 import type { Handler, TaskContext } from '../tasks/handler.ts';
 import { readPayload, migrated } from '../tasks/stored-input.ts';
@@ -168,9 +169,12 @@ function takePayload(definition: Definition, sent: PackedValue, context: object)
   const mayDiffer = sent.marks !== undefined || migrate !== undefined;
   const kept = mayDiffer ? access.steps?.keptValues?.(definition) : undefined;
   const read = readPayload(kept ? { ...definition, ...kept } : definition, sent, origin?.version ?? null);
-  return definition.replay === 'strict'
-    ? read.catch((error: unknown) => refusePayload(context, error))
-    : read;
+  if (definition.payload === null && definition.replay !== 'strict') return read;
+  return read.catch((error: unknown) => {
+    if (isMismatch(error)) markRefusedPayload(error);
+    if (definition.replay !== 'strict') throw error;
+    return refusePayload(context, error);
+  });
 }
 
 /** A task that has begun may have had effects, which its parent would take for undone if it failed. */

@@ -286,6 +286,8 @@ export const ChangesSchema = Closed({
   ),
   /** The requests in `read` that will be answered later. Any other that has no answer gets null. */
   accepted: Type.Optional(Type.Array(Count)),
+  /** The messages in `read` that the schema has refused. Each is kept in a failed task with this error. Only in ledger format 10 or later. */
+  refused: Type.Optional(Type.Array(Closed({ number: Count, error: Closed(rejectionFields) }))),
   /** For a plain actor: the number of the unread message whose method is about to begin its first step. */
   call: Type.Optional(Count),
   /** That call has ended. Its children go, and all saved values but the state. */
@@ -333,6 +335,8 @@ export const BlameSchema = Closed({
   message: Type.Optional(Count),
   /** A stored failure ended the handler, so the failure is final, and only a retry with `from` or `fresh` can help. */
   isStored: Type.Optional(Type.Literal(true)),
+  /** The schema has refused the payload. If the task has recorded nothing, the failure is final and frees its name. Only in ledger format 10 or later. */
+  isPayload: Type.Optional(Type.Literal(true)),
 });
 
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */

@@ -111,6 +111,7 @@ export const AttemptViewSchema = Closed({
       step: Type.Optional(Text('the step or wait that threw')),
       message: Type.Optional(Count('number of the message that a retry with `skip` drops')),
       isStored: Type.Optional(Flag('a stored failure ended the handler, so a retry needs `from` or `fresh`')),
+      isPayload: Type.Optional(Flag('the schema refused the payload, so the handler did not run')),
     }),
   ),
   log: Type.Optional(Text('the last 4 KiB of its log; only if its handler logged and then threw')),

@@ -99,11 +99,11 @@ test("a retry from a step keeps another branch's earlier work and its open wait"
   expect((await task.outcome()).status).toBe('completed');
 });
 
-test.each(['its schema', 'the handler', 'a step'])('skip drops the message that %s refused', async (who) => {
+test.each(['the handler', 'a step'])('skip drops the message that %s refused', async (who) => {
   const paid = z.object({ cents: z.number() });
   const { fleet } = await stage({
     order: async (_, { receive, step }) => {
-      const message = await receive('paid', { type: 'paid', ...(who === 'its schema' && { schema: paid }) });
+      const message = await receive('paid', { type: 'paid' });
       const { cents } =
         who === 'a step' ? await step('book', () => paid.parse(message)) : paid.parse(message);
       return [cents, await receive('address', { type: 'address' })];

@@ -372,7 +372,7 @@ describe('receive', () => {
       work: async (_, { receive, step }) => {
         const numbers: number[] = [];
         for (const i of [1, 2]) {
-          const { n } = await receive(`message-${i}`, { schema });
+          const { n } = schema.parse(await receive(`message-${i}`));
           numbers.push(await step(`step-${i}`, () => n));
         }
         return numbers;
@@ -380,7 +380,7 @@ describe('receive', () => {
     });
     const task = await fleet.submit({ type: 'work', maxRetries: 1, delayMs: 100 });
     for (const n of [1, 'bad', 3]) await task.send({ n });
-    expect(await task.outcome()).toMatchObject({ status: 'failed', error: { code: 'INVALID' }, unread: 2 });
+    expect(await task.outcome()).toMatchObject({ status: 'failed', error: { name: 'ZodError' }, unread: 2 });
     await fleet.retry(task.id, { skip: true });
     expect(await task.result()).toEqual([1, 3]);
   });

@@ -5,7 +5,7 @@ import { fullRolesOf } from '../../base/actor-tasks.ts';
 import { isPresent, type FleetState, type Member } from '../../base/state.ts';
 import type { HoldingOf } from '../../capacity/holding.ts';
 import type { FeaturesOf } from '../../formats/agent-features.ts';
-import type { VersionsOf } from '../../versions/versions.ts';
+import { codeIn, type VersionsOf } from '../../versions/versions.ts';
 import type { MaxPayloadOf } from './message-size.ts';
 
 /** Reads what members announce in their heartbeats. Without a function, nothing is ruled out. */
@@ -59,6 +59,11 @@ export function abilityOf(member: Member, announcements: Announcements): Ability
   const ability = { ...fields, key: valueKey(fields) };
   latestAbilities.set(member, ability);
   return ability;
+}
+
+/** Differs between agents that announce another version, statechart or schema for the type. */
+export function codeOf({ versions, types }: Ability, type: string): string {
+  return `${codeIn(versions, type)}:${types?.find((each) => each.type === type)?.digest ?? ''}`;
 }
 
 export interface PresentAbility extends Ability {

@@ -173,6 +173,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
         ...(isError && { isError }),
       })),
       accepted: changes.accepted,
+      refused: changes.refused,
       call: changes.call,
       endsCall: changes.endsCall,
       calls: changes.calls,

@@ -68,6 +68,7 @@ export function taskLine(
       );
     case 'task.completed': {
       if (event.successor !== undefined) return plain(`${what} continues as a new task`, event.successor);
+      if (event.isDelivered === true) return plain(`${what} ended`, 'its message was delivered again');
       if (event.isIdle === true) return plain(`${what} ended`, 'it was idle for its idleMs');
       const text = agent === undefined ? `${what} completed` : `${agent} completed ${what}`;
       return plain(text, resultWords(event.result));

@@ -121,9 +121,10 @@ function scopeKey(type = '', code?: string): string {
   return code === undefined ? type : `${type} ${code}`;
 }
 
-/** The errors of promises and callbacks are listed only under their type. One that no `onError` takes is the failure of its instance. */
+/** The errors of promises and callbacks are listed only under their type. One that no `onError` takes is the failure of its instance. A refused message is listed under the type of its recipient too. */
 function scopeKeysOf({ task: { spec }, error }: Failure): string[] {
   const types = runningRoleOf(spec) === undefined ? ['', spec.type] : [spec.type];
+  if (spec.refused !== undefined && spec.refused.type !== spec.type) types.push(spec.refused.type);
   return [undefined, ...codesOf(error)].flatMap((code) => types.map((type) => scopeKey(type, code)));
 }
 

@@ -1,4 +1,5 @@
 /** Selects the tasks of a bulk request: those that match its filter, allow the change, and are unchanged since it was made. */
+import { refusedMessageTypeOf } from '../../../domain/base/refused-message.ts';
 import {
   awaitsFirstCall,
   BULK_STEP_MAX,
@@ -290,6 +291,13 @@ function* candidates(
   const statuses = status === undefined ? statusesOf(filter, change) : [status];
   if (ids === undefined)
     for (const each of statuses) yield* catalog.each({ ...filter, status: each }, takesCompressed);
+  // The failures of a type include the messages that its tasks have refused, so its retry does too.
+  if (ids === undefined && change === 'retry' && filter.type !== undefined && statuses.includes('failed')) {
+    const type = refusedMessageTypeOf(filter.type);
+    if (type !== filter.type)
+      for (const task of catalog.each({ ...filter, type, status: 'failed' }))
+        if (task.spec.refused?.type === filter.type) yield task;
+  }
   for (const task of new Set(
     ids?.map((id) => keptOrLatest(catalog.state, latestIdOf(catalog.state, id as TaskId))),
   )) {

@@ -23,6 +23,7 @@ const rules: Rules = {
   cancelTask: latest,
   answers: joined,
   accepted: joined,
+  refused: joined,
   call: latest,
   endsCall: latest,
   isActor: latest,

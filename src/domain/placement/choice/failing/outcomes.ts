@@ -8,7 +8,7 @@ import type { EventOf } from '../../../base/events.ts';
 import type { TaskId } from '../../../base/ids.ts';
 import type { Attempt, Member, Task } from '../../../base/state.ts';
 import { RETRY_LATER } from '../../../capacity/capacity-wait.ts';
-import { isUnknownState } from '../../../versions/task-versions.ts';
+import { isDecline } from '../../../versions/task-versions.ts';
 import { recordKinds, retriesLeftIn } from '../../../workflows/step-kinds.ts';
 import { hasRunStably } from '../../../base/daemon.ts';
 
@@ -58,7 +58,7 @@ export function failedAttemptsOf({ attempts, daemon }: Task, skipped = 0): reado
     const attempt = attempts[i] as Attempt;
     const { end, error } = attempt;
     if (end === 'suspended' || (daemon !== undefined && hasRunStably(attempt))) break;
-    const isError = end === 'failed' && error?.code !== RETRY_LATER && !isUnknownState(error);
+    const isError = end === 'failed' && error?.code !== RETRY_LATER && !isDecline(attempt);
     if (isError || end === 'timedOut' || end === 'lost') found = [...found, attempt];
   }
   return found;
