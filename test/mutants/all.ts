@@ -77,6 +77,7 @@ import { definitions } from './definitions.ts';
 import { delays } from './delays.ts';
 import { daemons } from './daemons.ts';
 import { firstDrafts } from './first-drafts.ts';
+import { announcedTypes } from './types.ts';
 
 export const mutants: readonly Mutant[] = [
   ...writing,
@@ -135,6 +136,7 @@ export const mutants: readonly Mutant[] = [
   ...sources,
   ...hold,
   ...typeApprovals,
+  ...announcedTypes,
   ...definitions,
   ...firstDrafts,
   ...daemons,

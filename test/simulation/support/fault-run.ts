@@ -24,6 +24,7 @@ import { orderHandlers } from '../../archive/support/repeated-orders.ts';
 import { keepOrdering } from './order-workload.ts';
 import { wastedSlots } from './wasted-slot-check.ts';
 import { DaemonWorkload } from './daemon-workload.ts';
+import { defaultsHandlers, keepSubmittingByName } from './defaults-workload.ts';
 
 export interface RunOptions {
   readonly seed: number;
@@ -146,6 +147,7 @@ async function run(options: RunOptions): Promise<Verdict> {
         ...(hasDaemons(seed) && { daemon: daemons.handlerOn(id) }),
         ...(isEager && orderHandlers),
         ...(hasHooks(seed) && hookHandlers(work)),
+        ...(hasDefaults(seed) && defaultsHandlers(work)),
       },
       vote: () => (['approve', 'approve', 'reject', 'abstain'] as const)[random.below(4)] ?? 'abstain',
     });
@@ -156,6 +158,7 @@ async function run(options: RunOptions): Promise<Verdict> {
   if (hasWorkflows(seed)) workloads.push(workflows.keepStarting(fleet.client('workflows', 120_000)));
   if (hasInstances(seed)) workloads.push(keepMessaging(fleet.client('instances', 120_000), work));
   if (hasHooks(seed)) workloads.push(keepFailing(fleet.client('hooks', 120_000), work));
+  if (hasDefaults(seed)) workloads.push(keepSubmittingByName(fleet.client('defaults', 120_000), work));
   if (hasDaemons(seed)) workloads.push(daemons.start(fleet.client('daemons', 120_000), hosts.length));
   if (isEager) workloads.push(keepOrdering(fleet.client('orders', 120_000), work));
   let strikes = 0;
@@ -224,6 +227,9 @@ const hasInstances = (seed: number): boolean => seed % 3 === 1;
 
 /** A fifth of the fleets have failure hooks. */
 const hasHooks = (seed: number): boolean => seed % 5 === 3;
+
+/** Another fifth have types with defaults. */
+const hasDefaults = (seed: number): boolean => seed % 5 === 1;
 
 /** About a third of the fleets have daemons. */
 const hasDaemons = (seed: number): boolean => (seed % 17) % 3 === 0;
