@@ -37,13 +37,13 @@ export interface KnownType {
 }
 
 /** `id` is the task type. */
-interface TypeEvents {
+export interface TypeEvents {
   /** The event of the member that has it follows. */
   'type.announced': { readonly id: string } & Announcement;
   'type.removed': { readonly id: string; readonly by?: string; readonly reason?: string };
 }
 
-interface TypesState {
+export interface TypesState {
   /** In the order in which they became known. */
   readonly types: Map<string, KnownType>;
 }
