@@ -21,7 +21,7 @@ async function order(flow = pay, settings = {}) {
   const type = defineWorkflow('order', { messages, cleanup: false, defaults: { maxRetries: 1 } });
   const caught: unknown[] = [];
   const handler = type.handle((task, context) =>
-    flow(task, context).catch((error) => (caught.push(error), Promise.reject(error))),
+    flow(task, context).catch((error: Error) => (caught.push(error), Promise.reject(error))),
   );
   const all = await valueFleet({ machines: [handler], settings });
   const task = await all.fleet.submit(type, null, { name: 'one' });
