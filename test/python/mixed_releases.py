@@ -3,8 +3,9 @@
 import asyncio
 import os
 from decimal import Decimal
+from typing import Annotated
 
-from pydantic import BaseModel
+from pydantic import AfterValidator, BaseModel
 
 import conclave
 
@@ -44,3 +45,11 @@ async def order(ctx: conclave.Context, price: Price) -> Price:
             assert error.status == 402
         await ctx.receive(f"go {turn}")
     return price
+
+
+@app.workflow()
+async def quote(ctx: conclave.Context) -> str:
+    try:
+        return await ctx.step("quote", str, "NOK", returns=Annotated[str, AfterValidator(lambda code: {}[code])])
+    except KeyError:
+        return await ctx.receive("rate")

@@ -1,7 +1,8 @@
-"""A step that has had its effect gives its result to the handler, or stops a task with `strict_results`."""
+"""A step that has had its effect gives its result to the handler, or stops the task."""
 
 import asyncio
 import collections
+import contextlib
 import copy
 import dataclasses
 import enum
@@ -25,11 +26,11 @@ from pydantic import (
     create_model,
     model_validator,
 )
-from support import result, until_status
+from support import result, until, until_status
 
 import conclave
 from conclave._check.replay import judge
-from conclave._history import FIRST_PARTS
+from conclave._history import FIRST_PARTS, STRICT_AFTER
 from conclave._values import Mismatch, codec_for
 from conclave.testing import FakeContext
 
@@ -198,7 +199,7 @@ Rated = Annotated[str, AfterValidator(lambda currency: {"EUR": currency}[currenc
 def test_a_replay_gets_the_kept_result_and_a_key_error_stops_the_task(app, serve, fleet):
     seen = []
 
-    @app.workflow(strict_results=True)
+    @app.workflow()
     async def converting(ctx):
         seen.append(await ctx.step("find", lambda: ADA, returns=Customer))
         await ctx.receive("go")
@@ -215,35 +216,94 @@ def test_a_replay_gets_the_kept_result_and_a_key_error_stops_the_task(app, serve
     assert seen == [ADA, ADA]
 
 
-def test_without_strict_results_the_handler_gets_the_key_error_also_in_a_replay(app, serve, fleet, warned):
-    @app.workflow()
-    async def falling_back(ctx):
-        try:
-            return await ctx.step("quote", str, "NOK", returns=Rated)
-        except KeyError as error:
-            return [*error.args, await ctx.receive("rate")]
+def falling_back(app, rates, **options):
+    """A workflow that catches the `KeyError` of its validator. Returns it, and the steps for which it has done so."""
+    caught = set()
+    rated = Annotated[str, AfterValidator(lambda currency: rates[currency])]
 
+    @app.workflow(**options)
+    async def quoting(ctx):
+        for step in ("first", "second"):
+            try:
+                await ctx.step(step, str, "NOK", returns=rated)
+            except KeyError:
+                caught.add(step)
+            if await ctx.receive(f"after {step}") == "end":
+                return
+
+    return quoting, caught
+
+
+def begun_as_by_release_0_9(fleet, handler, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(conclave._recorder, "STRICT_AFTER", "(unused)")
+        patch.setattr(conclave._step.Step, "predates_strict_results", True)
+        until_status(run := fleet.submit(handler), "suspended")
+    return run
+
+
+def test_a_stored_run_that_has_caught_the_key_error_finishes(app, serve, fleet, monkeypatch):
+    handler, caught = falling_back(app, {})
     serve()
-    run = fleet.submit(falling_back)
+    run = begun_as_by_release_0_9(fleet, handler, monkeypatch)
+    caught.clear()
+    run.send("end")
+    result(run)
+    assert caught == {"first"}
+
+
+def test_the_new_steps_of_a_stored_run_are_strict_also_in_a_retry(app, serve, fleet, monkeypatch):
+    handler, caught = falling_back(app, {})
+    serve()
+    run = begun_as_by_release_0_9(fleet, handler, monkeypatch)
+    run.send("go")
+    assert until_status(run, "failed")["error"]["code"] == "INVALID"
+    run.retry()
+    until(lambda: run.info().get("diverged"))
+    assert caught == {"first"}
+    run.cancel(force=True)
+
+
+@pytest.mark.parametrize("is_stored", [False, True])
+def test_a_run_that_was_strict_diverges_when_its_validator_begins_to_raise(app, serve, fleet, monkeypatch, is_stored):
+    rates = {"NOK": "NOK"}
+    handler, caught = falling_back(app, rates, strict_results=is_stored or None)
+    serve()
+    run = begun_as_by_release_0_9(fleet, handler, monkeypatch) if is_stored else fleet.submit(handler)
     until_status(run, "suspended")
-    run.send(11)
-    assert result(run) == ["NOK", 11]
-    assert sum("strict_results" in line for line in warned()) == 1
+    rates.clear()
+    run.send("end")
+    until(lambda: run.info().get("diverged"))
+    assert not caught
+    run.cancel(force=True)
 
 
-def test_strict_results_must_be_a_boolean(app):
-    with pytest.raises(conclave.ConclaveError, match="strict_results"):
-        app.workflow(strict_results="yes")
+def test_a_fake_context_does_not_let_the_handler_catch_a_refused_result(app):
+    @app.workflow()
+    async def catching(ctx):
+        with contextlib.suppress(Exception):
+            await ctx.step("quote", str, "NOK", returns=Rated)
+
+    with pytest.raises(Mismatch):
+        asyncio.run(FakeContext(catching).run())
+
+
+@pytest.mark.parametrize("value", [False, "yes"])
+def test_strict_results_cannot_be_turned_off(app, value):
+    with pytest.raises(conclave.ConclaveError) as refusal:
+        app.workflow(strict_results=value)
+    assert refusal.value.fields[0]["field"] == "strict_results"
 
 
 def test_the_check_reports_a_validator_that_raises(app):
-    @app.workflow(strict_results=True)
+    @app.workflow()
     async def checked(ctx):
         await ctx.step("charge", str, returns=Rated)
 
     entry = {"after": 0, "order": 1, "startedAt": 0}
     record = {"name": "charge", "kind": "step", "value": "NOK", "tookMs": 0, "journal": entry}
-    assignment = {"id": "A", "attempt": 2, "durable": {"saved": [record, *FIRST_PARTS], "messages": [], "open": []}}
+    parts = [*FIRST_PARTS, {"name": STRICT_AFTER, "kind": "part", "value": 0}]
+    assignment = {"id": "A", "attempt": 2, "durable": {"saved": [record, *parts], "messages": [], "open": []}}
     with asyncio.Runner(loop_factory=conclave.new_event_loop) as runner:
         finding = runner.run(judge(checked, assignment, 120))
     assert finding.verdict == "diverges" and "KeyError" in finding.reason

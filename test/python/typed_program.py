@@ -47,3 +47,13 @@ def decision_in(vote: conclave.Vote) -> str:
 @conclave.App().vote()
 async def chooses(proposal: conclave.Proposal) -> conclave.Vote | conclave.Choice:
     return conclave.Choice("a")
+
+
+def by_tenant(tenant: str) -> conclave.TaskOptions:
+    return {"group": f"tenant:{tenant}"}
+
+
+conclave.App().task(defaults={"max_retries": 0, "backoff": {"first": 2}})
+conclave.App().task(defaults=lambda order: {"priority": order.priority})
+conclave.App().workflow(defaults=by_tenant)
+conclave.App().task(defaults={"maxRetries": 0})  # type: ignore[arg-type]

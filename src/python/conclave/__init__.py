@@ -21,7 +21,7 @@ from .errors import (
 )
 from .proposals import Ballot, ProposalResult
 from .schedules import Tick
-from .tasks import TaskType, named
+from .tasks import TaskOptions, TaskType, named
 from .votes import Choice, Proposal, Vote
 from .worker import Worker, new_event_loop
 
@@ -50,6 +50,7 @@ __all__ = [
     "RetryLater",
     "Run",
     "TaskFailed",
+    "TaskOptions",
     "TaskType",
     "Tick",
     "Unanswered",

@@ -31,9 +31,11 @@ from ._agent_messages import (
     VoteRequest,
     WorkMessage,
 )
+from ._announcement import Announcement
 from ._attempt import Attempt, Stale
 from ._ballots import Ballots
 from ._connection import Connection, log, random_id, retried
+from ._defaults_mark import TYPES_FORMAT
 from ._held import Held
 from ._output import Output
 from ._reports import Reports
@@ -80,6 +82,7 @@ _ENDED_OUTPUT_BYTES_MAX = 32 * 1_048_576
 class AgentOptions:
     settings: Json
     profile: Profile
+    announcement: Announcement
     #: In seconds.
     drain: float
     max_silence_ms: int
@@ -111,12 +114,19 @@ class Agent:
         self._held = Held(self.reports)
         self.is_draining = False
         self._is_member = False
+        #: The ledger lacks this agent's types, because its format was too low for them at the last join.
+        self._owes_types = False
         self._has_checked_format = False
         self._is_fleet_too_old = False
         self._joining: asyncio.Task[None] | None = None
         self._inbox: Subscription | None = None
         self._ballots = Ballots(self._vote, lambda ballot: self._ask("ballot", encode(ballot)))
         self._samples = SampleAgents(self._connection, options.profile, app.voter is not None)
+        self._features = [
+            *_FEATURES,
+            *([] if app.voter is None else ["panels"]),
+            *([] if options.announcement.is_empty else ["types"]),
+        ]
         self._term = 0
         self._interval = 1.0
         #: Monotonic time from which the agent warns that it reaches no leader.
@@ -299,6 +309,7 @@ class Agent:
                 self._spawn(self._check_format())
             self._heed(cast(Directives, reply))
             self._is_member = True
+            self._owes_types = not (reply.get("hasTypes") or self._options.announcement.is_empty)
             await self._open_inbox()
             if self.is_draining:
                 await self._ask("join", self._membership("drain"))
@@ -320,18 +331,23 @@ class Agent:
         self._end(ConclaveError("CONFLICT", f"{what}: roll to 0.9.0 first, or stop everything and start this release"))
 
     async def _ask_to_join(self) -> Json:
-        data = self._membership("join", profile=self._options.profile)
-        headers = {"Conclave-Max-Silence": str(self._options.max_silence_ms)}
-        if self._app.failure_hooks:
-            headers["Conclave-Failure-Hooks"] = ",".join(self._app.failure_hooks.values())
+        subject, announcement = f"{self._prefix}.agent.join.{self._id}", self._options.announcement
+        headers = announcement.headers | {"Conclave-Max-Silence": str(self._options.max_silence_ms)}
         try:
-            return await self._connection.request(f"{self._prefix}.agent.join.{self._id}", data, headers)
+            return await announcement.join(
+                self._options.profile,
+                lambda fields: self._connection.request(subject, self._membership("join", **fields), headers),
+            )
         except ConclaveError as error:
             # While this process listens on the inbox, NATS cannot report that the former holder of the id is gone.
             if error.code == "HOLDER_SILENT" and self._inbox is not None:
                 inbox, self._inbox = self._inbox, None
                 await inbox.unsubscribe()
             raise
+
+    def _announce_if_due(self, format: int) -> None:
+        if self._owes_types and format >= TYPES_FORMAT and not (self.is_draining or self._refused.done()):
+            self._rejoin()
 
     def _end(self, error: ConclaveError) -> None:
         if not self._refused.done():
@@ -434,7 +450,7 @@ class Agent:
             maxSilenceMs=self._options.max_silence_ms,
             running=[],
             reportsPending=0,
-            features=_FEATURES if self._app.voter is None else [*_FEATURES, "panels"],
+            features=self._features,
             maxPayload=self._connection.nats.max_payload,
             versions=[],
         )
@@ -477,6 +493,7 @@ class Agent:
         self._expect_directives(directives["repeatMs"])
         if directives["term"] >= self._term:
             self._heed(directives)
+            self._announce_if_due(directives.get("format", 0))
         # The reply to a join tells whether the ledger of a new leader has everything that this agent has seen.
         if "terms" in directives and self._is_member and not (self.is_draining or self._refused.done()):
             latest = directives["terms"][-1]
@@ -502,6 +519,7 @@ class Agent:
             return self._refuse_old_fleet(work.get("format"))
         if work["isUnknown"]:
             self._rejoin()
+        self._announce_if_due(work.get("format", 0))
         attempts = []
         for assignment in work["assign"]:
             key = (assignment["id"], assignment["attempt"])

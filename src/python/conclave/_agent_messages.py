@@ -16,6 +16,18 @@ class Profile(TypedDict):
     retired: NotRequired[Literal[True]]
 
 
+class AnnouncedType(TypedDict):
+    type: str
+    #: The highest. The other fields describe its handler.
+    version: int
+    kind: Literal["task", "workflow"]
+    lowerVersions: NotRequired[list[int]]
+    defaults: NotRequired[Json | Literal["computed"]]
+    hasFailureHook: NotRequired[Literal[True]]
+    schemas: NotRequired[dict[str, Json]]
+    areSchemasLeftOut: NotRequired[Literal[True]]
+
+
 class AttemptName(TypedDict):
     id: str
     attempt: int
@@ -63,6 +75,7 @@ class Directives(TypedDict):
     term: int
     heartbeatIntervalMs: int
     terms: NotRequired[list[TermStart]]
+    format: NotRequired[int]
     #: Only in the broadcast.
     repeatMs: NotRequired[int]
 

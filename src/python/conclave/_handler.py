@@ -9,7 +9,7 @@ from ._around import Hook
 from ._history import patterns_of
 from ._step import Tries
 from .errors import invalid
-from .tasks import TaskType
+from .tasks import Defaults, TaskType, checked_defaults
 
 P = TypeVar("P")
 R = TypeVar("R")
@@ -37,8 +37,12 @@ class Handler(TaskType[P, R]):
         cleanup_ms: int | None = None,
         needs_no_cleanup: bool = False,
         migrate: Migrate | None = None,
-        strict_results: bool = False,
+        defaults: Defaults = None,
+        was_always_strict: bool = False,
     ) -> None:
+        if isinstance(inspect.unwrap(function), TaskType):
+            advice = "put other decorators below that of the app, or use App(around=...)"
+            raise invalid("handler", f"is already defined, and would lose its version and its options; {advice}")
         if migrate is not None and not callable(migrate):
             raise invalid("migrate", "must be a function, as in (payload, from_version)")
         name = name or function.__name__
@@ -58,7 +62,10 @@ class Handler(TaskType[P, R]):
         self.cleanup_ms = cleanup_ms
         self.needs_no_cleanup = needs_no_cleanup
         self.migrate = migrate
-        self.strict_results = strict_results
+        self.defaults = checked_defaults(self, defaults)
+        #: It states `strict_results=True`, so none of its stored runs has gone on from a validator's exception.
+        self.was_always_strict = was_always_strict
+        self.has_failure_hook = False
         self.has_warned_of_payload = False
         #: Those of its app.
         self.around: Sequence[Hook] = ()

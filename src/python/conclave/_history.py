@@ -21,6 +21,8 @@ _LANGUAGE: Record = {"name": "(language)", "kind": "part", "value": "python"}
 _ORDERING: Record = {"name": "(asyncio)", "kind": "part", "value": "ordered"}
 #: These are stored with a task's first record.
 FIRST_PARTS = (_LANGUAGE, _ORDERING)
+#: The part with the order after which results are strict. Up to there, a worker of 0.9.0 or earlier has run the task.
+STRICT_AFTER = "(strict after)"
 #: The part of a workflow with `cleanup=False`, which keeps the leader from warning of its cancellation.
 NO_CLEANUP: Record = {"name": "(no cleanup)", "kind": "part", "value": True}
 #: The part with the order of the last outcome after which the handler's own output is kept.
@@ -83,6 +85,8 @@ class History:
         notes = [value for name, value in self.parts.items() if name.startswith(FAILURE_NOTE)]
         orders = [each.order for each in self.recorded.values() if each.order < math.inf]
         self.last_order = int(max([0, *orders, *(note["order"] for note in notes)]))
+        # A retry from a step may have forgotten records, whose orders are then given again.
+        self.strict_after: int = min(self.parts.get(STRICT_AFTER, self.last_order), self.last_order)
         self._required = self._required_among(notes)
         self._claims: list[tuple[float, Recorded, Operation]] = []
         self._has_unordered = any(each.is_unordered for each in self.recorded.values())
@@ -139,6 +143,7 @@ class History:
         operation.is_added = "isAdded" in record["journal"]
         self._has_new_work |= operation.is_added
         operation.has_end = recorded.order < math.inf
+        operation.predates_strict_results = recorded.order <= self.strict_after
         if operation.has_end:
             heapq.heappush(self._claims, (recorded.order, recorded, operation))
         else:

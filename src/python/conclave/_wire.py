@@ -135,6 +135,8 @@ class Assignment(TypedDict, total=False):
     #: Only in a check, which copies it from the reply.
     lacksCleanup: bool
     payloadVersion: int
+    #: The type's defaults are yet to be applied. These are the options that the submitter gave.
+    needsDefaults: list[str]
     version: int
     startVersion: int
     startAt: float
@@ -227,6 +229,7 @@ class Diverged(TypedDict):
 class Returned(TypedDict):
     kind: Literal["returned"]
     needsVersion: NotRequired[int]
+    defaults: NotRequired[Json]
 
 
 #: The last report of an attempt. `Attempt.report` adds the fields that all reports have.

@@ -12,7 +12,7 @@ from ._handler import Handler as Handler
 from ._handler import Migrate as Migrate
 from .context import Context, StepOptions, tries_with
 from .errors import invalid, milliseconds
-from .tasks import Duration
+from .tasks import Defaults, Duration
 from .votes import Voter
 
 P = TypeVar("P")
@@ -62,14 +62,22 @@ class App:
         name: str | None = None,
         *,
         version: int = 1,
+        defaults: Defaults = None,
         migrate: Migrate | None = None,
         on_failure: OnFailure | None = None,
     ) -> _Decorator:
-        """A handler that runs from start to end in each attempt. A plain `def` runs in a thread."""
+        """
+        A handler that runs from start to end in each attempt. A plain `def` runs in a thread.
+        `defaults` are options of `submit`, or a function of the payload that returns them. They apply to each task of
+        the type, however it is submitted, and the submitter's own options win.
+        """
         _check_name(name, "task")
 
         def decorate(function: Callable[..., Any]) -> Handler[Any, Any]:
-            return self._add(Handler(function, name, version, is_workflow=False, migrate=migrate), on_failure)
+            handler: Handler[Any, Any] = Handler(
+                function, name, version, is_workflow=False, migrate=migrate, defaults=defaults
+            )
+            return self._add(handler, on_failure)
 
         return decorate
 
@@ -78,12 +86,13 @@ class App:
         name: str | None = None,
         *,
         version: int = 1,
+        defaults: Defaults = None,
         errors: Sequence[type[Exception]] = (),
         changed: Sequence[str] = (),
         step_retries: float = 5,
         step_backoff: Duration = 4,
         step_timeout: Duration | None = None,
-        strict_results: bool = False,
+        strict_results: Literal[True] | None = None,
         cleanup: Duration | Literal[False] | None = None,
         migrate: Migrate | None = None,
         on_failure: OnFailure | None = None,
@@ -91,7 +100,7 @@ class App:
         """
         A handler whose steps and waits are recorded. A step that raises one of `errors` gets no default retries.
         `changed` lists the names that this code has added or removed, in which `*` stands for any text.
-        With `strict_results`, a validator's built-in exception on a step's result stops the task, and cannot be caught.
+        `defaults` are as for `task`. `strict_results` is always on: a step's refused result stops the task.
         `cleanup` is how long the handler may go on with steps after its task is cancelled or has expired.
         Without it, the leader warns once of a cancellation after a finished step. `False` silences that.
         """
@@ -100,8 +109,9 @@ class App:
             raise invalid("errors", "must be a list of exception classes")
         if not isinstance(changed, list | tuple) or not all(isinstance(each, str) for each in changed):
             raise invalid("changed", "must be a list of names")
-        if not isinstance(strict_results, bool):
-            raise invalid("strict_results", "must be True or False")
+        if strict_results is not None and strict_results is not True:
+            advice = "to catch a validator's exception in the handler, raise a class of your own"
+            raise invalid("strict_results", f"is always on, so leave it out; {advice}")
         options = StepOptions(retries=step_retries, backoff=step_backoff, timeout=step_timeout)
         tries = replace(tries_with(DEFAULT_TRIES, options, "step_"), expected_retries=0)
         cleanup_ms = None if cleanup is None or cleanup is False else milliseconds(cleanup, "cleanup")
@@ -120,7 +130,8 @@ class App:
                 cleanup_ms=cleanup_ms,
                 needs_no_cleanup=cleanup is False,
                 migrate=migrate,
-                strict_results=strict_results,
+                defaults=defaults,
+                was_always_strict=strict_results is True,
             )
             return self._add(handler, on_failure)
 
@@ -147,9 +158,10 @@ class App:
             raise invalid("on_failure", f"needs the type {type}, which has a handler of its own")
         self._add_version(handler)
         self._add_version(
-            Handler(workflow, type, handler.version, is_workflow=True, strict_results=handler.strict_results)
+            Handler(workflow, type, handler.version, is_workflow=True, was_always_strict=handler.was_always_strict)
         )
         self.failure_hooks[type] = handler.name
+        handler.has_failure_hook = True
         return handler
 
     def _add_version(self, handler: Handler[Any, Any]) -> Handler[Any, Any]:

@@ -297,8 +297,8 @@ class Context:
                 name_of(function), "result", f"has the type {returns!r}, which cannot be stored, so its step never runs"
             )
             raise
-        errors, is_strict = self._handler.errors, self._handler.strict_results
-        step = Step(_checked_name(name), errors, function, arguments, codec, tries, is_strict=is_strict)
+        errors, was_strict = self._handler.errors, self._handler.was_always_strict
+        step = Step(_checked_name(name), errors, function, arguments, codec, tries, was_always_strict=was_strict)
         return await self._perform(step, options.get("cancellable", True))
 
     @must_be_awaited

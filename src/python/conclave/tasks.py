@@ -1,13 +1,15 @@
 """Task types, the options of a task, and the addresses of messages."""
 
-from collections.abc import Mapping, Sequence
+import inspect
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any, Generic, TypedDict, TypeVar
 
 from ._carried import Carried, carried_field
+from ._defaults_mark import APPLIED
 from ._values import Json, codec_for, plain
-from .errors import invalid, milliseconds
+from .errors import ConclaveError, field_of, invalid, milliseconds
 
 P = TypeVar("P")
 R = TypeVar("R")
@@ -20,6 +22,10 @@ _NO_START: Any = object()
 
 class TaskType(Generic[P, R]):
     """A type's name, payload and result. `App` makes these; make one yourself for a type that is handled elsewhere."""
+
+    is_workflow = False
+    #: Options in their wire form, or a function of the payload. Only a decorator sets them.
+    defaults: "Json | Callable[[Any], TaskOptions] | None" = None
 
     def __init__(self, name: str, *, payload: type[P] | Any = Any, result: type[R] | Any = Any, version: int = 1):
         if not isinstance(name, str) or not name:
@@ -78,6 +84,21 @@ class TaskOptions(TypedDict, total=False):
     carried: Carried
 
 
+#: The options of each task of a type, unless its submitter gives others. A function gets the handler's payload.
+Defaults = TaskOptions | Callable[[Any], TaskOptions] | None
+
+#: By wire option, those that a task cannot have beside it.
+_CONFLICTS = {
+    "delayMs": ["runAt"],
+    "runAt": ["delayMs"],
+    "daemon": ["runTimeoutMs", "expiresMs"],
+    "runTimeoutMs": ["daemon"],
+    "expiresMs": ["daemon"],
+    "once": ["replaces"],
+    "replaces": ["once"],
+}
+#: The address of a message names the task that it starts.
+_NOT_FOR_A_START = {"name", "once", "replaces", "maxDelayMs", "idempotencyKey"}
 _WIRE_NAMES = {
     "idempotency_key": "idempotencyKey",
     "max_retries": "maxRetries",
@@ -96,7 +117,49 @@ def type_of(given: "TaskType[P, R] | str") -> TaskType[P, R]:
 
 def task_fields(type: TaskType[Any, Any], payload: object, options: Mapping[str, object]) -> Json:
     """A task on the wire, without its `type`. Raises `INVALID`; the leader checks the values of the options."""
-    fields: Json = {"payload": type.payload.dump_checked(payload, "payload", type.name)}
+    stored = type.payload.dump_checked(payload, "payload", type.name)
+    fields = _option_fields(type, options)
+    if callable(type.defaults):
+        fields = _with_defaults(type, type.payload.load(stored, "payload"), fields) | APPLIED
+    elif type.defaults:
+        fields = _with_defaults(type, None, fields)
+    fields["payload"] = stored
+    return fields | {"minVersion": type.version} if type.version > 1 else fields
+
+
+def checked_defaults(type: TaskType[Any, Any], defaults: Defaults) -> Json | Callable[[Any], TaskOptions] | None:
+    """What a type keeps of its option `defaults`. Raises `INVALID`."""
+    if inspect.iscoroutinefunction(defaults):
+        raise invalid("defaults", "must not be an async def")
+    return defaults if defaults is None or callable(defaults) else _as_defaults(type, defaults)
+
+
+def default_fields(type: TaskType[Any, Any], payload: object, overruled: Collection[str]) -> Json:
+    """A task's defaults on the wire, without those of these names. Raises what the type's function raises."""
+    defaults = _as_defaults(type, type.defaults(payload)) if callable(type.defaults) else type.defaults or {}
+    return {name: value for name, value in defaults.items() if name not in overruled}
+
+
+def _with_defaults(type: TaskType[Any, Any], payload: object, own: Json) -> Json:
+    """A default also yields to an option that it conflicts with, as in `addedDefaults` of the leader."""
+    conflicts = [each for name in own if own[name] is not False for each in _CONFLICTS.get(name, ())]
+    fields = default_fields(type, payload, conflicts) | own
+    if "maxDelayMs" not in own and fields.get("replaces") is not True:
+        fields.pop("maxDelayMs", None)
+    return fields
+
+
+def _as_defaults(type: TaskType[Any, Any], options: object) -> Json:
+    if not isinstance(options, Mapping):
+        raise invalid("defaults", 'must be options, such as {"max_retries": 0}, or a function that returns them')
+    try:
+        return _option_fields(type, options)
+    except ConclaveError as error:
+        raise invalid(f"defaults.{field_of(error)}", error.fields[0]["message"]) from None
+
+
+def _option_fields(type: TaskType[Any, Any], options: Mapping[str, object]) -> Json:
+    fields: Json = {}
     for key, value in options.items():
         if key not in TaskOptions.__annotations__:
             raise invalid(key, f"is not an option of a task; those are {', '.join(TaskOptions.__annotations__)}")
@@ -113,9 +176,9 @@ def task_fields(type: TaskType[Any, Any], payload: object, options: Mapping[str,
             fields["runAt"] = _run_at_field(value)
         else:
             fields[name] = milliseconds(value, key) if name.endswith("Ms") else plain.dump(value, key)
-    if fields.get("daemon", False) is not False and getattr(type, "is_workflow", False):
+    if fields.get("daemon", False) is not False and type.is_workflow:
         raise invalid("daemon", "is only for a plain task, not for a workflow")
-    return fields | {"minVersion": type.version} if type.version > 1 else fields
+    return fields
 
 
 def _backoff_field(backoff: object) -> Json:
@@ -157,7 +220,8 @@ def named(type: TaskType[Any, Any] | str, name: str, *, or_start: object = _NO_S
         raise invalid("name", "must be a string that is not empty")
     fields: Json = {"minVersion": type.version} if type.version > 1 else {}
     if or_start is not _NO_START:
-        fields["orStart"] = task_fields(type, or_start, {})
+        start = task_fields(type, or_start, {})
+        fields["orStart"] = {key: value for key, value in start.items() if key not in _NOT_FOR_A_START}
     return Address({"type": type.name, "name": name}, fields)
 
 

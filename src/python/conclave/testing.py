@@ -67,7 +67,8 @@ class FakeContext(Generic[P, R]):
         self._results = dict(results or {})
         self._order = Order(now.timestamp() * 1000, [plain.dump_checked(each, "message") for each in messages])
         self._tick = tick
-        self._mistake: str | None = None
+        #: What fails the task, whatever the handler catches.
+        self._mistake: BaseException | None = None
         self._assignment: Assignment = {
             "id": "TEST",
             "attempt": 1,
@@ -152,7 +153,7 @@ class FakeContext(Generic[P, R]):
             root.cancel()
             await asyncio.gather(root, return_exceptions=True)
         if self._mistake is not None:
-            raise _Mistake(self._mistake)
+            raise self._mistake
         if awaited is not None:
             raise WouldWait(awaited)
         if self._cancellation.is_delivered and (root.cancelled() or root.exception() is None):
@@ -179,7 +180,7 @@ class FakeContext(Generic[P, R]):
         """A test's cancellation comes only at an operation."""
 
     def refuse(self, mistake: str) -> None:
-        self._mistake = self._mistake or mistake
+        self._mistake = self._mistake or _Mistake(mistake)
         raise _Mistake(mistake)
 
     async def perform(self, operation: Operation) -> Any:
@@ -204,7 +205,7 @@ class FakeContext(Generic[P, R]):
         await asyncio.sleep(0)
         match operation:
             case Step():
-                return operation.result(operation.stored(await self._order.work(self._step(operation))), {})
+                return self._result_of(operation, await self._order.work(self._step(operation)))
             case Call() | Request():
                 return await self._other_task(operation)
             case Ask():
@@ -252,6 +253,13 @@ class FakeContext(Generic[P, R]):
                 if not step.has_retry(error, number) or (step.tries.retries == math.inf and number == 100):
                     raise restored_error(stored_error(error), step.errors).with_traceback(error.__traceback__) from None
             current.is_withdrawn = True
+
+    def _result_of(self, step: Step, returned: object) -> Any:
+        try:
+            return step.result(step.stored(returned), {})
+        except Mismatch as error:
+            self._mistake = self._mistake or error
+            raise _Mistake(str(error)) from None
 
     async def _other_task(self, operation: Call | Request) -> Any:
         if operation.name not in self._results:

@@ -13,7 +13,9 @@ from ._agent import Agent, AgentOptions, Restored
 from ._agent_messages import (
     Profile,
 )
+from ._announcement import Announcement
 from ._connection import ConnectOptions, checked_id, log, random_id, settings_of
+from ._failure import hook_type_of
 from ._forks import handling_signals, renew_after_fork
 from ._loop import HandlerLoop
 from ._threads import Threads
@@ -53,6 +55,7 @@ class Worker:
         """
         if not app.handlers and app.voter is None:
             raise invalid("app", "has no handlers; add one with @app.task() or @app.workflow()")
+        _check_hooks(app)
         if type(slots) is not int or not 1 <= slots <= 10_000:
             raise invalid("slots", "must be a whole number from 1 to 10000")
         if threads is not None and (type(threads) is not int or not 1 <= threads <= 10_000):
@@ -74,7 +77,8 @@ class Worker:
         if retired:
             profile["retired"] = True
         drain_seconds = milliseconds(drain, "drain") / 1000
-        self._options = AgentOptions(settings_of(servers, options), profile, drain_seconds, max_silence_ms)
+        settings = settings_of(servers, options)
+        self._options = AgentOptions(settings, profile, Announcement(app), drain_seconds, max_silence_ms)
         self._app = app
         self._thread_count = threads
         self._agent: Agent | None = None
@@ -133,6 +137,12 @@ class Worker:
                     except Restored as restored:
                         # Its attempts, reports and terms belong to a history that the ledger does not have.
                         log.warning("%s; the worker drops its work, and joins again", restored)
+
+
+def _check_hooks(app: App) -> None:
+    for name, versions in app.handlers.items():
+        if any(each.has_failure_hook for each in versions.values()) and hook_type_of(name) not in app.failure_hooks:
+            raise invalid(name, "has lost its on_failure; define it with a decorator of the app that the worker runs")
 
 
 def _new_id() -> str:

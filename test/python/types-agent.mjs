@@ -1,0 +1,28 @@
+/** A leader whose types have defaults, and which submits by name for the tests. With `held`, it keeps the fleet in format 9. */
+import { defineTask, joinFleet } from '../../src/index.ts';
+
+const [servers, id, mode] = process.argv.slice(2);
+const agent = await joinFleet({
+  servers,
+  id,
+  slots: 10,
+  settings: {
+    heartbeatIntervalMs: 250,
+    deadAfterIntervals: 100,
+    leaderSilenceMs: 60_000,
+    appendTimeoutMs: 20_000,
+    appendResignReplicatedMs: 60_000,
+    retryBackoffMs: 10,
+    // Long enough for a worker to join this leader before it raises the format.
+    formatDelayMs: 3_000,
+    ...(mode === 'held' && { formatMax: 9 }),
+  },
+  tasks: [
+    defineTask('ts-fixed', { defaults: { maxRetries: 0, priority: 8 } }).handle(() => null),
+    defineTask('ts-computed', { defaults: (tenant) => ({ group: `tenant:${tenant}`, priority: 8 }) }).handle(
+      () => null,
+    ),
+    defineTask('ts-submit').handle(async ({ payload }) => (await agent.fleet.submit(payload)).id),
+  ],
+});
+process.stdout.write('joined\n');
