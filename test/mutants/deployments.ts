@@ -6,8 +6,8 @@ export const deployments: readonly Mutant[] = [
     rule: 'deployments, payloads',
     breaks: 'a begun strict task fails when its payload is refused',
     file: 'src/sdk/definition/run-attempt.ts',
-    find: "return definition.replay === 'strict'",
-    replace: 'return false',
+    find: "if (definition.replay !== 'strict') throw error;",
+    replace: 'if (error !== null) throw error;',
     tests: of('deployments/payloads'),
   },
   {

@@ -51,7 +51,7 @@ export const repairs: readonly Mutant[] = [
     rule: 'waiting, repairs',
     breaks: 'a task is retried after a stored failure has ended its handler',
     file: 'src/domain/reports/decide-reports.ts',
-    find: 'report.isFinal || blame?.isStored === true',
+    find: 'report.isFinal || (blame?.isStored ?? blame?.isPayload) === true',
     replace: 'report.isFinal',
     tests: decisions('is final, and only a retry with from or fresh is accepted'),
   },

@@ -65,8 +65,8 @@ export const steps: readonly Mutant[] = [
     rule: 'waiting, saving',
     breaks: 'a message is read before anything has come of it',
     file: 'src/sdk/steps/kinds/waits.ts',
-    find: "isRefused ? 'ifHandled' : 'lazily'",
-    replace: "'first'",
+    find: "stored: 'lazily',",
+    replace: "stored: 'first',",
     tests: of(
       'simulation/workflows/steps',
       'leaves a message unread until its effect is saved, so that a retry can skip it',

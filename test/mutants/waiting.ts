@@ -120,7 +120,7 @@ export const waiting: readonly Mutant[] = [
     rule: 'waiting, retention',
     breaks: "a workflow's child is deleted as if it were an actor",
     file: 'src/domain/retention/attached-tasks.ts',
-    find: '(isOwnActor || each.spec.failure !== undefined) && isEnded(each)',
+    find: '(isOwnActor || (each.spec.failure ?? each.spec.refused) !== undefined) && isEnded(each)',
     replace: 'isEnded(each)',
     tests: of('simulation/retention/deletion', "are told from a workflow's child of such a type"),
   },

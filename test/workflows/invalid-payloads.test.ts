@@ -1,8 +1,10 @@
 /** A task whose payload is invalid fails at once and frees its name, if it has recorded nothing. */
 import { expect, test } from 'vitest';
+import { createMachine } from 'xstate';
 import { z } from 'zod';
 import { FORMAT_FLOOR } from '../../src/domain/base/format-table.ts';
 import { defineTask, defineWorkflow } from '../../src/index.ts';
+import { defineMachine } from '../../src/machines/index.ts';
 import { MINUTE, SECOND, valueFleet } from '../simulation/support/value-fleet.ts';
 
 /** `code.accepts` stands for the deployed schema. */
@@ -33,6 +35,19 @@ test.for([
   expect(await corrected.outcome()).toMatchObject({ status: 'completed' });
   expect((await submit('db', { once: true })).id).toBe(corrected.id);
   await expect(fleet.retry(wrong.id)).rejects.toMatchObject({ code: 'CONFLICT' });
+});
+
+test("a machine's invalid input frees its name", async () => {
+  const gate = defineMachine(
+    'gate',
+    createMachine({ initial: 'open', states: { open: { type: 'final' } } }),
+    { input: z.string() },
+  );
+  const { fleet } = await valueFleet({ machines: [gate.handle()] });
+  const outcomeOf = async (payload) =>
+    (await fleet.submit({ type: 'gate', payload, name: 'one', once: true })).outcome();
+  expect(await outcomeOf(1)).toMatchObject({ status: 'failed', attempt: 1, error: { code: 'INVALID' } });
+  expect(await outcomeOf('a')).toMatchObject({ status: 'completed' });
 });
 
 test('a message with orStart takes the name too', async () => {

@@ -88,7 +88,7 @@ test("a payload that only the handler's schema refuses, or a bad result, fails t
   const unchecked = await fleet.submit({ type: 'scan', payload: { path: 5 }, maxRetries: 1 });
   expect(await unchecked.outcome()).toMatchObject({
     status: 'failed',
-    attempt: 2,
+    attempt: 1,
     error: { code: 'INVALID', message: expect.stringMatching(/^payload\.path does not match its schema: /) },
   });
   await expect((await fleet.submit(strange)).result()).rejects.toThrow(
