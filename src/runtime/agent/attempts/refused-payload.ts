@@ -1,5 +1,7 @@
 /** Marks the error with which a schema has refused the payload of a task. The mark is kept beside the error, so that wrappers see no difference. */
-const refusals = new WeakSet<object>();
+import { processWide } from '../../../lib/process-wide.ts';
+
+const refusals = processWide('refusedPayloads', () => new WeakSet<object>());
 
 export function markRefusedPayload<E extends Error>(error: E): E {
   refusals.add(error);
