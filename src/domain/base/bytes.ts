@@ -47,8 +47,9 @@ export function taskBytes(task: Task): number {
   if (task.cold?.failing !== undefined) bytes += valueBytes(task.cold.failing);
   if (task.segments !== undefined)
     bytes += bytesInPage.part * sumOf(task.segments, ({ parts }) => parts.length);
-  if (isCompressible(task)) bytes -= task.cold === undefined ? savedInPlace(task) : savedByCompression(task);
-  return bytes + valueBytes(error);
+  if ((task.cold ?? task.isSmallRun) !== undefined && isCompressible(task))
+    bytes -= task.cold === undefined ? savedInPlace(task) : savedByCompression(task);
+  return error === null ? bytes : bytes + valueBytes(error);
 }
 
 /**
@@ -168,10 +169,25 @@ export function workflowGrowth(before: WorkflowMeasure, durable: Workflow): numb
     growthOf(before.note, durable.note) +
     growthOf(before.states, durable.states) +
     growthOf(before.visited, durable.visited) +
-    growthOf(before.cleanup, durable.cleanup) +
-    growthOf(before.predecessor, durable.predecessor) +
-    growthOf(before.successor, durable.successor) +
-    growthOf(before.divergence, durable.divergence)
+    rareGrowth(before, durable)
+  );
+}
+
+/** Few workflows have any of these fields, and every event of a workflow measures it. */
+function rareGrowth(before: WorkflowMeasure, after: Workflow): number {
+  const { cleanup, predecessor, successor, divergence } = after;
+  if (
+    cleanup === before.cleanup &&
+    predecessor === before.predecessor &&
+    successor === before.successor &&
+    divergence === before.divergence
+  )
+    return 0;
+  return (
+    growthOf(before.cleanup, cleanup) +
+    growthOf(before.predecessor, predecessor) +
+    growthOf(before.successor, successor) +
+    growthOf(before.divergence, divergence)
   );
 }
 

@@ -6,10 +6,9 @@ import { getOrMake } from '../../lib/get-or-make.ts';
 import { given } from '../base/fields.ts';
 import { formatFor } from '../base/format-table.ts';
 import type { DecisionContext } from '../base/decision.ts';
-import type { FleetState, Task } from '../base/state.ts';
+import type { FleetState } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { currentAnnouncement } from '../types/known-types.ts';
-import { hasRecordedWork } from '../workflows/recorded-work.ts';
 import { inheriting } from './inherit-carried.ts';
 import { DEFAULT_PRIORITY, type TaskOptionValues } from './options.ts';
 import { storedOptionsIn, type StoredOptions } from './stored-options.ts';
@@ -43,14 +42,14 @@ const nullableOptions = [
 ] as const;
 
 /** Null if there are none to add, and `computed` if only an agent can tell. */
-function defaultsFor(
+export function defaultsFor(
   { state, awaitsTypes }: TypeKnowledge,
   request: AnyRequest,
 ): TaskOptionValues | 'computed' | null {
   if (request.own === 'all' || state.format < formatFor.types) return null;
   // The leader submits hooks and the tasks of sources by itself, and a statechart decides the options of its actors.
   if ((request.failure ?? request.source ?? request.parent?.actor) !== undefined) return null;
-  const current = awaitsTypes?.() === true ? undefined : currentAnnouncement(state, request.type);
+  const current = awaitsTypes?.() === true ? undefined : state.types.get(request.type)?.announcements.at(-1);
   // A bare function may be a wrapper around a handler that has defaults.
   return current === undefined || current.definition.kind === 'handler'
     ? 'computed'
@@ -76,13 +75,6 @@ export function withDefaults<Request extends AnyRequest>(
   const { delayMs, runAt, idempotencyKey } = added;
   const changes = { ...changesFor(added, request.options), ...given({ delayMs, runAt, idempotencyKey }) };
   return { ...request, ...changes, own: 'all' };
-}
-
-/** The own options of a request that `withDefaults` has returned, if its defaults are left to an agent. */
-export function awaitedWith(knowledge: TypeKnowledge, request: AnyRequest): readonly string[] | undefined {
-  return typeof request.own === 'object' && defaultsFor(knowledge, request) !== null
-    ? request.own
-    : undefined;
 }
 
 function canIdentify({ options, approval }: AnyRequest, added: TaskOptionValues): boolean {
@@ -150,10 +142,3 @@ export function defaultsBytesOf(state: FleetState, type: string): number {
 }
 
 const measured = new WeakMap<object, number>();
-
-/** The task's own options, if its next attempt must evaluate its type's defaults. A run that has begun keeps the options that it has. */
-export function awaitedDefaultsOf(
-  task: Partial<Pick<Task, 'ownOptions' | 'durable' | 'cold'>>,
-): readonly string[] | undefined {
-  return task.ownOptions === undefined || hasRecordedWork(task) ? undefined : task.ownOptions;
-}

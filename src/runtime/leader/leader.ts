@@ -416,7 +416,7 @@ export class Leader {
         this.gate.check.ofOwn(() => decideFollowUps(context, () => this.committer.capacity));
       this.#sources.review(context);
       if (this.retention.isFull) return;
-      if (this.typeWatch.awaitsTypes()) {
+      if (this.typeWatch.awaitsTypes?.() === true) {
         this.committer.pokeAt(this.typeWatch.until);
         return;
       }

@@ -27,7 +27,8 @@ function tasksIn(operation: string, body: unknown): readonly unknown[] {
     : [];
 }
 
-const hasMark = (task: unknown): task is Marked => isRecord(task) && 'defaultsMark' in task;
+const hasMark = (task: unknown): task is Marked =>
+  typeof task === 'object' && task !== null && 'defaultsMark' in task;
 
 /** The header for a request, or null if it has no marks. */
 export function defaultsHeaderOf(operation: string, body: unknown): string | null {

@@ -22,7 +22,7 @@ import { ownTagsOf } from '../../../domain/tags/tags.ts';
 import { lateStartOf } from '../../../domain/workflows/start-time.ts';
 import { carriedBytes } from '../../../domain/base/carried.ts';
 import type { AssignedSource } from '../../../wire/messages/source-work.ts';
-import { awaitedDefaultsOf } from '../../../domain/tasks/type-defaults.ts';
+import { hasRecordedWork } from '../../../domain/workflows/recorded-work.ts';
 
 /** One work message while it is being composed. */
 export interface Draft {
@@ -82,8 +82,9 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (options?.group !== undefined) assignment.group = options.group;
   if ((options?.tags ?? task.addedTags) !== undefined) assignment.tags = [...ownTagsOf(task)];
   if (options?.values !== undefined) assignment.isExact = true;
-  const own = awaitedDefaultsOf(task);
-  if (own !== undefined) assignment.needsDefaults = [...own];
+  // A run that has begun keeps the options that it has.
+  if (task.ownOptions !== undefined && !hasRecordedWork(task))
+    assignment.needsDefaults = [...task.ownOptions];
   // A daemon's stored output would grow for ever.
   if (task.daemon !== undefined) Object.assign(assignment, { isDaemon: true, keepOutput: false });
   if (task.daemon !== undefined && progressTimeoutOf(spec) !== undefined) assignment.needsProgress = true;

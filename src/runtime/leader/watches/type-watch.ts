@@ -17,6 +17,8 @@ export class TypeWatch {
   #awaited: readonly Member[] = [];
   /** Ledger time. */
   until = 0;
+  /** Undefined once no agent is awaited, so that a submit then pays nothing for it. */
+  awaitsTypes: (() => boolean) | undefined;
 
   constructor(options: LeaderOptions) {
     this.#options = options;
@@ -33,12 +35,13 @@ export class TypeWatch {
       (member) => this.#isAwaited(member) && featuresOf(member)?.includes('types') === true,
     );
     this.until = ledgerNow() + WAIT_INTERVALS * settings.heartbeatIntervalMs;
+    this.awaitsTypes = this.#review;
   }
 
-  readonly awaitsTypes = (): boolean => {
-    if (this.#awaited.length === 0) return false;
-    this.#awaited =
-      this.#options.ledgerNow() < this.until ? this.#awaited.filter((each) => this.#isAwaited(each)) : [];
+  readonly #review = (): boolean => {
+    const isDue = this.#options.ledgerNow() >= this.until;
+    this.#awaited = isDue ? [] : this.#awaited.filter((each) => this.#isAwaited(each));
+    if (this.#awaited.length === 0) this.awaitsTypes = undefined;
     return this.#awaited.length > 0;
   };
 
