@@ -32,7 +32,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   'run-schedule': ['conclave run-schedule nightly'],
   tasks: ['conclave tasks --status failed --type scan --newest', 'conclave tasks --search 4711'],
   failures: ['conclave failures --since 1h', 'conclave failures --type charge --code ECONNREFUSED'],
-  types: ['conclave types', 'conclave types --window 1h'],
+  types: ['conclave types', 'conclave types --type order', 'conclave types --window 1h'],
   type: ['conclave type order', 'conclave type order --on-version 2'],
   storage: ['conclave storage'],
   task: ['conclave task 01M8343JPDZWZFWX0000000000'],
@@ -95,6 +95,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
     adminCommandNames.map((operation) => [operation, [`conclave ${adminCommands[operation].example}`]]),
   ),
+  remove: [`conclave ${adminCommands.remove.example}`, 'conclave remove type:scan'],
   events: [
     "conclave events 'task.*' --type scan --agent agent_3",
     'conclave events task.failed agent.died leader.elected --json',

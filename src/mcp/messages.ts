@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { Unanswered } from '../sdk/client.ts';
-import { actorDefaults, actorStateFrom, messageOfCall, rejectionView } from '../wire/messages/calls.ts';
+import { actorStart, actorStateFrom, messageOfCall, rejectionView } from '../wire/messages/calls.ts';
 import { TypeName } from '../wire/messages/fields.ts';
 import { ReceiptSchema, SendSchema, type ReceiptView, type SendMessage } from '../wire/messages/send.ts';
 import { Label, reminderFields } from '../wire/messages/workflows.ts';
@@ -128,7 +128,7 @@ export function callTool({ call, send }: Grants): Tool {
       const message = messageOfCall(method, argument);
       await checkRecipient(context.ask, call, to, message);
       await checkReplyAddresses(context.ask, send, message);
-      return answerTo(context, { ...to, message, orStart: actorDefaults }, signal, from);
+      return answerTo(context, { ...to, message, orStart: actorStart }, signal, from);
     },
   });
 }

@@ -1,6 +1,6 @@
 /** The tool that reads a long value in parts. */
 import { NAME_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
-import { invalidField } from '../domain/base/errors.ts';
+import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { camelCase, snakeCase } from '../lib/snake-case.ts';
 import { ByIdSchema } from '../wire/messages/fields.ts';
 import { shapeOf } from '../wire/validation/naming.ts';
@@ -13,7 +13,7 @@ import { latestTask } from './workflows.ts';
 import { addressIn, valueAddressOf, type ValueAddress } from '../sdk/client.ts';
 import { given } from '../domain/base/fields.ts';
 
-const owners = ['task', 'proposal', 'agent', 'status', 'step'] as const;
+const owners = ['task', 'proposal', 'agent', 'status', 'step', 'type'] as const;
 
 const PartSchema = Type.Object(
   {
@@ -41,7 +41,7 @@ export const readValue = toolOf({
   ),
   says: {
     of: 'what has the field; default task',
-    id: 'id of the task, proposal or agent; for a step, of its task',
+    id: 'id of the task, proposal or agent; for a step, of its task; for a type, its name',
     field:
       'top-level field, such as payload, error, attempts, data, ballots or pauses; default result. For a step, its name',
     offset: '`next_offset` from the previous part; default 0',
@@ -87,6 +87,11 @@ function fieldValue(owner: object, field: string): unknown {
 async function ownerOf(ask: Ask, { of, id, field }: FieldAddress): Promise<object> {
   if (of === 'status') return ask('status', {});
   if (id === undefined) throw invalidField('id', `is required to read a field of a ${of}`);
+  if (of === 'type') {
+    const [type] = (await ask('types', { type: id })).types;
+    if (type === undefined) throw new ConclaveError('NOT_FOUND', `the fleet has no type ${id}`);
+    return type;
+  }
   if (of !== 'task') return ask(of, { id });
   const task = await latestTask(ask, id);
   return field === 'why' ? { why: (await ask('explain', { id: task.id })).text } : task;

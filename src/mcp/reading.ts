@@ -7,6 +7,7 @@ import { ByIdSchema, NothingSchema } from '../wire/messages/fields.ts';
 import { ProposalsSchema } from '../wire/messages/votes.ts';
 import { TasksSchema } from '../wire/messages/tasks.ts';
 import { Closed, type OutcomeView } from '../wire/views/views.ts';
+import { TypesSchema } from '../wire/views/task-types.ts';
 import { pick, toolOf, type Ask, type ToolContext } from './tool.ts';
 import { shapes } from './views.ts';
 import { unmatchedNames, warningsField, type NamedChoice } from '../wire/validation/unmatched-names.ts';
@@ -102,6 +103,16 @@ export const listFailures = toolOf({
     );
     return found.groups.length === 0 ? withWarnings(ask, filter, found) : found;
   },
+});
+
+export const listTypes = toolOf({
+  name: 'list_types',
+  description: 'Lists task types with their kind, agents, default options, methods and JSON Schemas.',
+  hints,
+  takes: Closed(pick(TypesSchema.properties, 'type', 'limit')),
+  says: { type: 'only this type', limit: 'most types; default 50' },
+  gives: shapes.types,
+  run: async ({ ask }, query) => withWarnings(ask, query, await ask('types', query)),
 });
 
 export const explainTask = toolOf({

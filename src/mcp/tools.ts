@@ -9,6 +9,7 @@ import {
   listAgents,
   listFailures,
   listProposals,
+  listTypes,
   waitForTask,
 } from './reading.ts';
 import type { Tool } from './tool.ts';
@@ -28,7 +29,7 @@ const tools: Surface<(grants: Grants) => Tool | Tool[] | null, OperationName> = 
   tasks: () => findTasks,
   task: () => readValue,
   failures: () => listFailures,
-  types: { omitted: 'fleet_status names a type that fails' },
+  types: () => listTypes,
   type: { omitted: 'find_tasks finds the tasks at a step or on a version' },
   storage: forOperators,
   explain: () => explainTask,

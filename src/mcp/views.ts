@@ -16,8 +16,9 @@ import {
 } from '../wire/views/views.ts';
 import { FailureGroupSchema, FailuresViewSchema, RejectedActorSchema } from '../wire/views/failures.ts';
 import { TasksPageSchema } from '../wire/views/list-pages.ts';
+import { TypeViewSchema } from '../wire/views/task-types.ts';
 import { pick } from './tool.ts';
-import { isUntrusted } from './untrusted.ts';
+import { isUntrusted, untrusted } from './untrusted.ts';
 import { mapTaskOptions, optionNamesFor } from '../domain/tasks/option-fields.ts';
 import { isStoredOption, viewNameOf } from '../domain/tasks/stored-options.ts';
 import { WarningsSchema } from '../wire/views/warnings.ts';
@@ -142,6 +143,17 @@ const FailuresSchema = Type.Object(
   closed,
 );
 
+const type = TypeViewSchema.properties;
+const TypeSchema = Type.Object(
+  {
+    ...pick(type, 'type', 'kind', 'versions', 'agents', 'agentCount', 'open', 'defaults'),
+    ...pick(type, 'hasApproval', 'hasFailureHook', 'methods', 'schemas', 'areSchemasLeftOut'),
+  },
+  closed,
+);
+/** The options have the names under which `submit_task` takes them. */
+const defaults = shapeOf(type.defaults, new Map());
+
 const untrustedFields = (...names: readonly string[]): Readonly<Record<string, Difference>> =>
   Object.fromEntries(names.map((name) => [name, isUntrusted]));
 const ballots = untrustedFields('reason', 'choice');
@@ -174,6 +186,13 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [RunningStepsSchema, untrustedFields('names')],
   [AttemptViewSchema, untrustedFields('error', 'blame')],
   [OutcomeViewSchema, untrustedFields('result', 'error')],
+  [
+    TypeSchema,
+    {
+      ...untrustedFields('methods', 'schemas'),
+      defaults: { ...isUntrusted, outward: (value) => untrusted(defaults.outward(value)) },
+    },
+  ],
   [GroupSchema, untrustedFields('rootCause')],
   [group.rejected, untrustedFields('reminder')],
   [RejectedActorSchema, untrustedFields('name', 'reminder')],
@@ -203,6 +222,7 @@ export const shapes = {
     ),
   ),
   failures: shape(FailuresSchema),
+  types: shape(Type.Object({ types: Type.Array(TypeSchema), total: page.total, warnings }, closed)),
   explained: shape(ExplainedSchema),
   outcome: shape(OutcomeViewSchema),
   proposals: shape(Type.Object({ proposals: Type.Array(ProposalSchema), ...page }, closed)),

@@ -47,7 +47,7 @@ export function submitTool({ submit: types, hasApproval, send }: Grants): Tool {
     }),
     says: {
       key: KEY_DESCRIPTION,
-      type: 'task type; `handles` in list_agents shows the available types',
+      type: 'task type; list_types shows its schema, and the defaults for the options left out',
       payload: 'input of the handler: any JSON',
       needsApproval: 'run only after the fleet approves it by vote; use for risky steps',
     },

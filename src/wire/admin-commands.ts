@@ -54,7 +54,7 @@ export const adminCommands = {
     ],
   },
   remove: {
-    does: 'remove an agent immediately; its tasks are reassigned and its process exits',
+    does: 'remove an agent immediately (its tasks are reassigned and its process exits), or a type that no agent has any more',
     done: 'is removed',
     state: 'removed',
     example: 'remove agent_3',

@@ -255,6 +255,7 @@ describe('API5, function level', () => {
     retireAgent: 'admin',
     resumeAgent: 'admin',
     removeAgent: 'admin',
+    removeType: 'admin',
     lowerVersion: 'admin',
   };
 

@@ -69,6 +69,7 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'DELETE /coordination/schedules/{name}',
     'DELETE /coordination/session',
     'DELETE /coordination/tasks/{task_id}',
+    'DELETE /coordination/types/{task_type}',
     'GET /coordination/agents',
     'GET /coordination/agents/{agent_id}',
     'GET /coordination/consensus/proposals',

@@ -7,7 +7,7 @@ import type { RouteOptions } from 'fastify';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { mapTaskFilters } from '../../src/domain/tasks/filters.ts';
 import { makeToken, type Scope } from '../../src/http/access/tokens.ts';
-import { joinFleet, type Fleet, type Handlers } from '../../src/index.ts';
+import { defineTask, joinFleet, type Fleet, type Handlers } from '../../src/index.ts';
 import { assistantOn } from '../support/mcp-client.ts';
 import { readDocument } from './fuzz-document.ts';
 import { notingRoutes } from './guarded-site.ts';
@@ -60,6 +60,15 @@ interface Planted {
 
 let plantings = 0;
 
+/** A type whose only agent has left. */
+async function plantType({ servers, fleet }: Site): Promise<void> {
+  const gone = defineTask('gone', { defaults: { target: MARKER } }).handle(() => null);
+  const agent = await joinFleet(
+    agentOptions({ servers, fleet, id: 'gone', electable: false, tasks: [gone] }),
+  );
+  await agent.leave();
+}
+
 async function plant({ site, fleet }: { readonly site: Site; readonly fleet: Fleet }): Promise<Planted> {
   const name = `open-${(plantings += 1)}`;
   const secret = { payload: { card: `a ${MARKER}` }, target: `a ${MARKER}`, group: `tenant:a${MARKER}` };
@@ -78,6 +87,7 @@ async function plant({ site, fleet }: { readonly site: Site; readonly fleet: Fle
       timeoutMs: 600_000,
     }),
     fleet.schedule(name, { cron: '0 0 1 1 *', task: { ...secret, type: 'wait' } }),
+    plantType(site),
   ]);
   onTestFinished(() => agent.leave().catch(() => undefined));
   await Promise.all([failed.outcome(), completed.outcome()]);
@@ -85,7 +95,16 @@ async function plant({ site, fleet }: { readonly site: Site; readonly fleet: Fle
   for (const paused of [`schedule:${name}`, `type:${name}`]) await fleet.pause(paused, { reason: MARKER });
   await site.call(`${root}/status?consistent=true`, { headers: bearer(everything) });
   const task_id = [open.id, other.id, failed.id, completed.id];
-  return { name, ids: { task_id, proposal_id: [proposal], agent_id: [name], name: [name, `type:${name}`] } };
+  return {
+    name,
+    ids: {
+      task_id,
+      proposal_id: [proposal],
+      agent_id: [name],
+      task_type: ['gone'],
+      name: [name, `type:${name}`],
+    },
+  };
 }
 
 /** Requests that aim at planted data, in addition to the route's own examples. */

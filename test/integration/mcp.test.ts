@@ -42,6 +42,7 @@ const looking = [
   'find_tasks',
   'read_value',
   'list_failures',
+  'list_types',
   'explain_task',
   'wait_for_task',
   'list_proposals',

@@ -2,15 +2,26 @@
 import type { Command } from 'commander';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
-import { adminCommands, adminCommandNames, type AdminCommand } from '../../wire/admin-commands.ts';
+import {
+  adminCommands,
+  adminCommandNames,
+  type AdminCommand,
+  type AdminCommandName,
+} from '../../wire/admin-commands.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { name } from '../input/values.ts';
 import { choiceOfPause } from '../../wire/validation/unmatched-names.ts';
 
+const work = 'type:NAME, capability:NAME, a group, KIND:*, * or an agent id';
+const namesTaken: Partial<Record<AdminCommandName, string>> = {
+  pause: work,
+  resume: work,
+  remove: 'an agent id, or type:NAME to forget the defaults and schemas of a type',
+};
+
 export function addAdminCommands(program: Command): void {
   for (const operation of adminCommandNames) {
     const { does, done, state }: AdminCommand = adminCommands[operation];
-    const takesWork = operation === 'pause' || operation === 'resume';
     const give = async (
       { fleet, print, warnOfUnknown }: Connected,
       id: string,
@@ -25,11 +36,7 @@ export function addAdminCommands(program: Command): void {
     program
       .command(operation)
       .description(does)
-      .argument(
-        '<name>',
-        takesWork ? 'type:NAME, capability:NAME, a group, KIND:*, * or an agent id' : 'agent id',
-        nameOfOrdered,
-      )
+      .argument('<name>', namesTaken[operation] ?? 'agent id', nameOfOrdered)
       .option('--reason <text>', 'reason to record in the ledger')
       .action(onFleet(give));
   }

@@ -69,9 +69,9 @@ function waitOption(): Option {
 async function call(this: Command): Promise<void> {
   const [type, actorName, method, argument] = this.processedArgs as [string, string, string, JsonOption?];
   const { key: idempotencyKey, waitFor } = this.opts<Waiting>();
-  const { actorDefaults, messageOfCall } = await import('../../wire/messages/calls.ts');
+  const { actorStart, messageOfCall } = await import('../../wire/messages/calls.ts');
   const message = messageOfCall(method, argument?.value);
-  const sending = { idempotencyKey, orStart: null, startOptions: actorDefaults };
+  const sending = { idempotencyKey, orStart: null, startOptions: actorStart };
   await withInstances(this, async (client, isJson) =>
     print(await client.answer({ type, name: actorName }, message, sending, waitFor), isJson, (id) =>
       actorLabel(type, actorName, id),

@@ -39,6 +39,8 @@ const EXPLAIN_MS = 2_000;
 const waiting: ReadonlySet<string> = new Set(['awaiting_approval', 'pending']);
 
 const help = `
+An option that is left out comes from the type's defaults (see conclave types), or else is the default shown here.
+
 --jsonl stores the tasks in order and prints their ids. If it stops, the error says which lines were stored.
 With --key K, line N gets the key K:N, so running the same command again skips the stored lines.
 

@@ -1,4 +1,4 @@
-/** `conclave types` lists each task type's recent outcomes, and its waiting and run times. */
+/** `conclave types` lists each task type's definition, its recent outcomes, and its waiting and run times. */
 import type { Command } from 'commander';
 import { given } from '../../domain/base/fields.ts';
 import type { TypesView, TypeView } from '../../index.ts';
@@ -6,8 +6,10 @@ import { duration } from '../../lib/duration.ts';
 import { TYPES_WINDOW_MS_MAX, TYPES_WINDOW_MS_MIN } from '../../domain/tasks/durations.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { integer, milliseconds, name } from '../input/values.ts';
+import { withFleetOption } from '../../lib/suggestions.ts';
+import { definitionsTable, definitionText } from '../output/definition-text.ts';
 import { pageOf, type Cell } from '../output/output.ts';
-import { colors, type Printable } from '../output/styled.ts';
+import { colors, paragraphs, type Printable } from '../output/styled.ts';
 
 interface Options {
   readonly type?: string;
@@ -18,8 +20,10 @@ interface Options {
 export function addTypes(program: Command): void {
   program
     .command('types')
-    .description('list task types with their rates of success and failure, and waiting and run times')
-    .option('--type <type>', 'only this type', name('type', 'type'))
+    .description(
+      'list task types with their kind, agents, defaults and schemas, their outcomes, and waiting and run times',
+    )
+    .option('--type <type>', 'only this type, with its methods and its schemas in full', name('type', 'type'))
     .option(
       '--window <duration>',
       'how far to look back, from 1m to 1h (default: 5m)',
@@ -33,7 +37,17 @@ async function types({ fleet, print, warnOfUnknown }: Connected, options: Option
   const filter = given({ type: options.type, windowMs: options.window, limit: options.limit });
   const view = await fleet.types(filter);
   if (view.total === 0) await warnOfUnknown(filter);
-  print(view, () => typesText(view));
+  const announced = view.types.filter(({ kind }) => kind !== undefined);
+  const definitions = (): Printable[] =>
+    options.type === undefined ? definitionsList(announced, fleet.name) : announced.map(definitionText);
+  print(view, () => paragraphs([...definitions(), typesText(view)]));
+}
+
+function definitionsList(rows: readonly TypeView[], fleet: string): Printable[] {
+  if (rows.length === 0) return [];
+  return [
+    [definitionsTable(rows), `for one in full: ${withFleetOption('conclave types', fleet)} --type TYPE`],
+  ];
 }
 
 const titles = [

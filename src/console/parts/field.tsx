@@ -6,24 +6,34 @@ interface Props {
   readonly value: string;
   readonly onChange: (value: string) => void;
   /** For example, `from 1 to 10`. */
-  readonly hint?: string;
+  readonly hint?: string | undefined;
   readonly problem?: string | undefined;
+  /** Unlike a problem, it does not keep the form from being sent. */
+  readonly warning?: string | undefined;
+  /** What applies while the field is empty. */
+  readonly placeholder?: string | undefined;
   /** Makes the field a text area with this many visible lines. */
   readonly lines?: number;
   readonly isRequired?: boolean;
   readonly isNumber?: boolean;
   /** Suggested values. */
-  readonly usual?: readonly string[];
+  readonly usual?: readonly string[] | undefined;
 }
 
-export function Field({ name, value, onChange, hint, problem, lines, isRequired, isNumber, usual }: Props) {
+/** A text area grows with its text up to this height. */
+const LINES_MAX = 10;
+
+export function Field(props: Props) {
+  const { name, value, onChange, hint, problem, warning, placeholder, lines, isRequired, isNumber, usual } =
+    props;
   const id = useId();
   const shared = {
     id,
     value,
+    placeholder,
     required: isRequired === true,
     'aria-invalid': problem !== undefined,
-    'aria-describedby': `${id}-more`,
+    'aria-describedby': `${id}-more ${id}-warning`,
     onInput: ({ currentTarget }: { readonly currentTarget: { readonly value: string } }) =>
       onChange(currentTarget.value),
   };
@@ -39,7 +49,11 @@ export function Field({ name, value, onChange, hint, problem, lines, isRequired,
             {...(usual === undefined ? {} : { list: `${id}-usual` })}
           />
         ) : (
-          <textarea {...shared} rows={lines} spellcheck={false} />
+          <textarea
+            {...shared}
+            rows={Math.max(lines, Math.min(LINES_MAX, value.split('\n').length))}
+            spellcheck={false}
+          />
         )}
       </span>
       {usual !== undefined && (
@@ -51,6 +65,9 @@ export function Field({ name, value, onChange, hint, problem, lines, isRequired,
       )}
       <small id={`${id}-more`} class={problem === undefined ? '' : 'bad'}>
         {problem ?? hint}
+      </small>
+      <small id={`${id}-warning`} class="warn" aria-live="polite">
+        {problem === undefined && warning}
       </small>
     </div>
   );

@@ -188,7 +188,7 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
     diverged.set(type, (diverged.get(type) ?? 0) + 1);
   fleet.set('conclave_tasks_diverged', 'type', bounded([...diverged]));
   fleet.setOne('conclave_task_oldest_waiting_seconds', (view.tasks.oldestWaitingMs ?? 0) / 1_000);
-  fillTypes(fleet, readReplica.queries.types({ limit: TYPES_MAX }).types);
+  fillTypes(fleet, readReplica.queries.types({ limit: TYPES_MAX, schemas: false }).types);
   fillLimits(fleet, readReplica.queries.limits().limits);
   fleet.set('conclave_proposals', 'status', Object.entries(view.proposals.byStatus));
   fleet.setTotal('conclave_tasks_submitted_total', tasksCreated);

@@ -1,7 +1,7 @@
 /** Routes that send something to a task: a message, a request that has an answer, or a call to an actor. Each takes an id or a name. */
 import type { FastifyInstance, FastifyRequest, FastifySchema } from 'fastify';
 import { callerText } from '../../wire/messages/callers.ts';
-import { actorDefaults, messageOfCall } from '../../wire/messages/calls.ts';
+import { actorStart, messageOfCall } from '../../wire/messages/calls.ts';
 import { SendSchema, type SendMessage } from '../../wire/messages/send.ts';
 import { carriedFields, Label } from '../../wire/messages/workflows.ts';
 import { inTraceOf, traceContextIn } from '../../wire/trace-context.ts';
@@ -56,7 +56,7 @@ const senders = {
       outgoing.orStart ?? (taskToken === null && outgoing.id === undefined ? inTraceOf(headers, {}) : null);
     return sendRequest(backend, exchange, {
       ...outgoing,
-      ...(start && { orStart: { ...actorDefaults, ...start } }),
+      ...(start && { orStart: { ...(!('maxRetries' in start) && actorStart), ...start } }),
     });
   },
 } satisfies Record<string, typeof sendMessage>;

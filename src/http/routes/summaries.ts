@@ -1,12 +1,11 @@
 /** Routes that summarise many tasks: the steps and versions of a type, and what uses the storage. */
 import type { FastifyInstance } from 'fastify';
 import { given } from '../../domain/base/fields.ts';
-import { TypeName } from '../../wire/messages/fields.ts';
 import type { Backend } from '../backend.ts';
 import { reading } from '../requests/read-route.ts';
 import { whenOf } from '../schemas/moment-query.ts';
 import { answers, ref } from '../schemas/openapi.ts';
-import { queries } from '../schemas/pages.ts';
+import { queries, typeParameter } from '../schemas/pages.ts';
 import { exactly, shapes } from '../schemas/schemas.ts';
 import { foundSummary, type TypeSummary } from '../../wire/views/type-summary.ts';
 
@@ -20,9 +19,7 @@ export function addType(app: FastifyInstance, { reads }: Backend): void {
     operationId: 'getType',
     tags: ['tasks'],
     summary: 'Get the steps and versions of a task type: where its tasks wait, what is slow, and what fails',
-    params: exactly({
-      task_type: { ...(TypeName as object), description: 'the task type', examples: ['scan'] },
-    }),
+    params: exactly({ task_type: typeParameter }),
     querystring: queries.type,
     gives: answers('its steps and versions', ref('TypeSummary')),
   });

@@ -3,6 +3,7 @@ import { ARCHIVED_HELP, FILTER_TEXT_MAX, SORT_HELP } from '../../domain/tasks/fi
 import { proposalStatuses } from '../../domain/base/statuses.ts';
 import { FailuresSchema } from '../../wire/views/failures.ts';
 import { TypesSchema } from '../../wire/views/task-types.ts';
+import { TypeName } from '../../wire/messages/fields.ts';
 import { AgentsSchema } from '../../wire/messages/members.ts';
 import { ProposalsSchema } from '../../wire/messages/votes.ts';
 import { TasksSchema } from '../../wire/messages/tasks.ts';
@@ -68,7 +69,8 @@ export const queries = {
     ...taskFilters,
     limit: says('maximum number of groups; default 50'),
   }),
-  types: queryByTaskType(TypesSchema, {
+  types: queryByTaskType(Closed({ ...TypesSchema.properties, schemas: Type.Optional(Type.Boolean()) }), {
+    schemas: says('false leaves out the schemas; default true'),
     type: says('only this task type'),
     windowMs: says('how far to look back, in milliseconds; default 5 minutes'),
     limit: says('maximum number of types; default 50'),
@@ -169,6 +171,8 @@ export const pages = {
 };
 
 export const idParameter: JsonSchema = { type: 'string', minLength: 1, maxLength: 63, description: 'its id' };
+
+export const typeParameter = { ...(TypeName as object), description: 'the task type', examples: ['scan'] };
 
 /** The path parameters of a request for a single item. */
 export function byId(field: string): JsonSchema {

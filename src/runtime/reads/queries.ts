@@ -209,12 +209,19 @@ export class Queries {
     return failuresView(this.#catalogNow(), query, this.#source.ledgerNow(), cut);
   }
 
-  types(query: TypesQuery = {}, bytesMax = Infinity): TypesView {
+  /** `schemas: false` is for callers that poll. */
+  types(
+    { schemas = true, ...query }: TypesQuery & { readonly schemas?: boolean } = {},
+    bytesMax = Infinity,
+  ): TypesView {
     const { state, types } = this.#catalogNow();
-    return withDefinitions(state, this.countTypes().view(query, types, this.#source.ledgerNow()), bytesMax);
+    return withDefinitions(state, this.countTypes().view(query, types, this.#source.ledgerNow()), {
+      bytesMax,
+      schemas,
+    });
   }
 
-  /** Null if the type has neither a retained task nor an agent. */
+  /** Null if the type has no retained task, no agent and no announcement. */
   type(query: TypeSummaryQuery): TypeSummary | null {
     const { type } = query;
     const source = { catalog: this.#catalogNow(), cold: this.cold };
@@ -231,7 +238,8 @@ export class Queries {
       ...blockedSummary(source.catalog, type, this.#source.ledgerNow()),
       ...versionSummaries(source, type, this.#everybody()),
     };
-    return summary.total + summary.versionsTotal === 0 ? null : summary;
+    const isKnown = summary.total + summary.versionsTotal > 0 || source.catalog.state.types.has(type);
+    return isKnown ? summary : null;
   }
 
   selected(selection: Selection, change: BulkChange): SelectedTasks {

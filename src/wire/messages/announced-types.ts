@@ -19,15 +19,16 @@ import { optionSchemas } from './task-options.ts';
 export const DefaultsSchema = Closed(optionSchemas);
 
 const AnyObject = Type.Record(Type.String(), Type.Unknown());
-const one = Type.Optional(AnyObject);
-const byName = Type.Optional(Type.Record(Type.String(), AnyObject));
+const one = (description: string) =>
+  Type.Optional(Type.Record(Type.String(), Type.Unknown(), { description }));
+const byName = (description: string) => Type.Optional(Type.Record(Type.String(), AnyObject, { description }));
 const schemaFields = {
-  payload: one,
-  result: one,
-  messages: one,
-  answers: byName,
-  methods: byName,
-  events: one,
+  payload: one("of a task's payload, or a machine's input"),
+  result: one("of a task's result"),
+  messages: one("of a workflow's messages, or a machine's events"),
+  answers: byName('of the answer to each type of request'),
+  methods: byName('of the argument of each method'),
+  events: one('of the events that an actor emits'),
 } satisfies Record<keyof TypeSchemas, TSchema>;
 
 function schemaOf(kind: FieldKind, description: string, defaults: TSchema): TSchema {

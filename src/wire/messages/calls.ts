@@ -8,6 +8,9 @@ import { PUBLIC_KEY, type WorkflowQuery, type WorkflowView } from './send.ts';
 /** The default options of an actor's task. The retries outnumber the crashes after which a call is rejected, whatever the fleet's default is. */
 export const actorDefaults = { maxRetries: 5 } as const;
 
+/** The options with which a caller that lacks the definition starts an actor. The mark lets the type's own default win. */
+export const actorStart = { ...actorDefaults, defaultsMark: 'settings' } as const;
+
 /** The message that calls a method. */
 export function messageOfCall(type: string, argument: unknown): object {
   if (argument === undefined) return { type };

@@ -293,7 +293,7 @@ const http = {
   others: words(`
     followEvents followRecent followOverview listStatecharts getStatechart listLimits setLimit removeLimit getElection triggerElection
     getHistory listEntries searchHistory whoAmI logIn logOut listProposals getProposal castBallot listSchedules getSchedule
-    setSchedule removeSchedule runSchedule getType getStorage getDrainForecast isAlive isReady getMetrics getStatus getOverview listFailures listTypes
+    setSchedule removeSchedule runSchedule getType removeType getStorage getDrainForecast isAlive isReady getMetrics getStatus getOverview listFailures listTypes
     getProposalPayload listAgents getAgent pauseWork resumeWork drainAgent retireAgent resumeAgent removeAgent`),
 };
 
@@ -317,7 +317,7 @@ const mcp = {
     cancel_reminder: write('false', (call, { id }) => call('cancel_reminder', { id, reminder: 'due' })),
     cancel_task: write(ENDED, (call, { id }) => call('cancel_task', { id })),
   },
-  others: words('fleet_status list_agents list_failures list_proposals vote'),
+  others: words('fleet_status list_agents list_failures list_proposals list_types vote'),
 };
 
 export const surfaces = { wire, sdk, python, command, http, mcp };

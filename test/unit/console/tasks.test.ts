@@ -215,6 +215,10 @@ describe('the form of a task', () => {
     });
   });
 
+  it('sends no option that the user has not filled in', () => {
+    expect(requestOf({ ...emptyDraft, type: 'scan' }).body).toEqual({ task_type: 'scan' });
+  });
+
   it('shows an error beside a field with invalid JSON or an invalid number', () => {
     const { problems } = requestOf({ ...emptyDraft, payload: '{"a":', options: { priority: 'high' } });
     expect(Object.keys(problems)).toEqual(['payload', 'priority']);

@@ -5,9 +5,14 @@ import { change, Refusal } from '../../api/request.ts';
 import type { Task } from '../../api/shapes.ts';
 import { ActButton } from '../../parts/act-button.tsx';
 import { useActing } from '../../parts/acting.ts';
+import { Choices } from '../../parts/choices.tsx';
 import { Field } from '../../parts/field.tsx';
 import { Json } from '../../parts/json.tsx';
+import { readJson } from '../../parts/json-text.ts';
 import { useKeyOf } from '../../parts/request-key.ts';
+import { formOf, outlineOf, starterText } from '../../schemas/outline.ts';
+import { useWarning } from '../../schemas/use-warning.ts';
+import { useDefinition } from '../../state/definitions.ts';
 import { whyNot } from '../../state/session.ts';
 import { time } from '../../state/shown.ts';
 
@@ -16,13 +21,27 @@ interface Response {
   readonly answer?: unknown;
 }
 
+/** The field suggests the further methods. */
+const BUTTONS_MAX = 20;
 const WAIT_MS = 5_000;
 /** These statuses say that the method has thrown, or that the call was invalid. After any other, it may still run. */
 const REJECTIONS = [400, 422];
 
 export function CallForm({ task }: { readonly task: Task }) {
   const [method, setMethod] = useState('');
-  const [argument, setArgument] = useState('');
+  // Null until the user has edited the argument.
+  const [typed, setTyped] = useState<string | null>(null);
+  const { methods, schemas } = useDefinition(task.task_type) ?? {};
+  const schema = formOf(new Map(Object.entries(schemas?.methods ?? {})).get(method.trim()));
+  const argument = typed ?? starterText(schema);
+  const warning = useWarning(schema, readJson(argument).value);
+  const isUnknown = methods?.some((each) => each.startsWith(method.trim())) === false;
+  const choose = (name: string): void => {
+    if (name === method) return;
+    setMethod(name);
+    setTyped(null);
+    setWrong(undefined);
+  };
   const [wrong, setWrong] = useState<string>();
   const [response, setResponse] = useState<Response | null>(null);
   const [answered, setAnswered] = useState(0);
@@ -61,14 +80,28 @@ export function CallForm({ task }: { readonly task: Task }) {
       <h2>Call a method</h2>
       {isOpen && (
         <form class="form send" onSubmit={submit}>
-          <Field name="Method" isRequired value={method} onChange={setMethod} />
+          <Choices
+            label="What the actor offers"
+            names={methods?.slice(0, BUTTONS_MAX) ?? []}
+            chosen={method}
+            onChoose={choose}
+          />
+          <Field
+            name="Method"
+            isRequired
+            usual={methods}
+            warning={isUnknown ? 'Its agents announce no such method.' : undefined}
+            value={method}
+            onChange={setMethod}
+          />
           <Field
             name="Argument"
-            hint="any JSON, or nothing"
+            hint={(schema && outlineOf(schema)) ?? 'any JSON, or nothing'}
+            warning={warning}
             lines={2}
             problem={wrong}
             value={argument}
-            onChange={setArgument}
+            onChange={setTyped}
           />
           <ActButton why={whyNot.value} isBusy={isBusy}>
             Call

@@ -70,7 +70,12 @@ export function InstanceAside({ diagram, task, workflow, instance, children }: P
         </Section>
       )}
       {isOpen && time.value !== 'past' && (
-        <SendEvent key={id} task={id} accepted={acceptedEvents(diagram, states)} />
+        <SendEvent
+          key={id}
+          task={id}
+          taskType={workflow.task_type}
+          accepted={acceptedEvents(diagram, states)}
+        />
       )}
     </>
   );

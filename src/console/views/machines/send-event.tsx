@@ -4,27 +4,43 @@ import { parseJson } from '../../../lib/parse/json.ts';
 import { change } from '../../api/request.ts';
 import { ActButton } from '../../parts/act-button.tsx';
 import { useActing } from '../../parts/acting.ts';
+import { Choices } from '../../parts/choices.tsx';
 import { Field } from '../../parts/field.tsx';
 import { useKeyOf } from '../../parts/request-key.ts';
+import { formOf, outlineOf, starterFields } from '../../schemas/outline.ts';
+import { useWarning } from '../../schemas/use-warning.ts';
+import { useDefinition } from '../../state/definitions.ts';
 import { whyNot } from '../../state/session.ts';
 import { Section } from './machine-aside.tsx';
 
 interface Props {
   readonly task: string;
+  readonly taskType: string;
   /** The events that the instance handles in its current state. */
   readonly accepted: readonly string[];
 }
 
-export function SendEvent({ task, accepted }: Props) {
+export function SendEvent({ task, taskType, accepted }: Props) {
   const [type, setType] = useState('');
-  const [data, setData] = useState('');
+  // Null until the user has edited the fields.
+  const [typed, setTyped] = useState<string | null>(null);
+  const name = type.trim();
+  const events = useDefinition(taskType)?.schemas?.messages;
+  const starter = starterFields(events, name);
+  const data = typed ?? (Object.keys(starter).length === 0 ? '' : JSON.stringify(starter, null, 2));
+  const fields = fieldsOf(data);
+  const schema = name === '' ? undefined : formOf(events, name);
+  const warning = useWarning(schema, typeof fields === 'string' ? undefined : { ...fields, type: name });
+  const choose = (chosen: string): void => {
+    // Fields that were typed for another event's schema would not fit.
+    if (events !== undefined && chosen !== name) setTyped(null);
+    setType(chosen);
+  };
   const [wrong, setWrong] = useState<{ readonly type?: string; readonly data?: string }>({});
   const [sent, setSent] = useState({ count: 0, type: '' });
   const { isBusy, problem, act } = useActing();
   const keyOf = useKeyOf();
   const send = (): void => {
-    const fields = fieldsOf(data);
-    const name = type.trim();
     setWrong({
       ...(name === '' ? { type: 'Choose or type an event.' } : {}),
       ...(typeof fields === 'string' ? { data: fields } : {}),
@@ -37,10 +53,10 @@ export function SendEvent({ task, accepted }: Props) {
       await change('POST', `tasks/${encodeURIComponent(task)}/messages`, body, headers);
       setSent({ count: sent.count + 1, type: name });
       setType('');
-      setData('');
+      setTyped(null);
     });
   };
-  const isIgnored = type.trim() !== '' && !accepted.includes(type.trim());
+  const isIgnored = name !== '' && !accepted.includes(name);
   return (
     <Section title="Send an event">
       <form
@@ -50,21 +66,7 @@ export function SendEvent({ task, accepted }: Props) {
           send();
         }}
       >
-        {accepted.length > 0 && (
-          <div role="group" aria-label="Events that this state handles">
-            {accepted.map((each) => (
-              <button
-                key={each}
-                type="button"
-                class="button"
-                aria-pressed={each === type}
-                onClick={() => setType(each)}
-              >
-                {each}
-              </button>
-            ))}
-          </div>
-        )}
+        <Choices label="Events that this state handles" names={accepted} chosen={type} onChoose={choose} />
         <Field
           name="Event"
           value={type}
@@ -76,10 +78,11 @@ export function SendEvent({ task, accepted }: Props) {
           <Field
             name="Fields"
             value={data}
-            onChange={setData}
+            onChange={setTyped}
             lines={2}
             problem={wrong.data}
-            hint="optional, as a JSON object"
+            hint={(schema && outlineOf(schema, 'type')) ?? 'optional, as a JSON object'}
+            warning={warning}
           />
         )}
         <div>

@@ -28,7 +28,11 @@ export interface TypeRows {
 export function useTypeRows(): TypeRows {
   const [periodMs, onPeriod] = useState<number>(periods[0].ms);
   const fleet = overview.value;
-  const fetched = useFetched<TaskTypes>(fleet && 'types', { window_ms: periodMs, limit: FETCHED_MAX });
+  const fetched = useFetched<TaskTypes>(fleet && 'types', {
+    window_ms: periodMs,
+    limit: FETCHED_MAX,
+    schemas: false,
+  });
   // The rows stay while another period or moment loads.
   const data = useLast(fetched.data);
   const rows = data && fleet && rowsOf(data, fleet);
@@ -47,7 +51,7 @@ function rowsOf({ types }: TaskTypes, { runs, work }: Overview): TypeRow[] {
   const rows = [...names].map((type) => {
     const recent = types.find((each) => each.task_type === type);
     const own = runs.find((each) => each.type === type);
-    const isActor = own?.is_actor === true || recent?.calls !== undefined;
+    const isActor = recent?.kind === 'actor' || own?.is_actor === true || recent?.calls !== undefined;
     return { type, isActor, recent, runs: own, work: work.find((each) => each.type === type) };
   });
   // Runs that only wait are not busy, but they are the user's work as much as those that are.

@@ -12,7 +12,7 @@ import { parseList } from '../../../lib/parse/list.ts';
 import { parseInteger } from '../../../lib/parse/number.ts';
 import { accept, type Parsed } from '../../../lib/parse/parsed.ts';
 import { snakeCase } from '../../../lib/snake-case.ts';
-import type { Problems, Task } from '../../api/shapes.ts';
+import type { Problems, Task, TaskType } from '../../api/shapes.ts';
 import { readJson } from '../../parts/json-text.ts';
 import { parseBoolean } from '../../../lib/parse/boolean.ts';
 
@@ -35,11 +35,11 @@ export function pathOf({ option, part }: OptionField): string {
 export const emptyDraft: TaskDraft = {
   type: '',
   payload: '',
-  options: { priority: '5', max_retries: '3' },
+  options: {},
   isVotedOn: false,
 };
 
-/** A draft copied from an existing task, since most new tasks differ little from the latest of their type. */
+/** A copy of an existing task. Its options become the user's own, so they win over the type's defaults. */
 export function draftLike(task: Task): TaskDraft {
   const { task_type: type, payload } = task;
   const options = optionFields.map(
@@ -59,7 +59,7 @@ export function requestOf(draft: TaskDraft): { readonly body: object; readonly p
   if (payload.problem !== undefined) problems['payload'] = payload.problem;
   const options = optionsFrom(optionFields, (field) => {
     const text = draft.options[pathOf(field)] ?? '';
-    // An empty field is omitted, so that the server's default applies.
+    // An empty field is omitted, so that the type's default applies, or else the server's.
     if (text.trim() === '') return undefined;
     const parsed = valueOf(field, text);
     if (parsed.ok) return parsed.value;
@@ -116,6 +116,20 @@ function listItem(item: string): string {
   return item.includes('"') ? `'${item}'` : `"${item}"`;
 }
 
-export function hintOf({ value: { kind }, help }: OptionField): string {
-  return kind === 'duration' ? `such as 30s or 5m; ${help}` : help;
+/** The text of the type's fixed default for this field, or undefined if it has none. */
+export function defaultOf(field: OptionField, defaults: TaskType['defaults']): string | undefined {
+  const value = pathOf(field)
+    .split('.')
+    .reduce<unknown>((parent, key) => (isRecord(parent) ? parent[key] : undefined), defaults);
+  if (value === undefined) return undefined;
+  return typeof value === 'boolean' ? String(value) : textOf(field, value);
+}
+
+/** The help names the fleet's default, which does not hold for a type that has its own. */
+export function hintOf(field: OptionField, defaults: TaskType['defaults']): string {
+  const { value, help } = field;
+  const own = defaultOf(field, defaults);
+  const general = help.replace(/ \(default: .*\)$/, '');
+  const text = own === undefined ? help : `${general} (this type's default: ${own})`;
+  return `${value.kind === 'duration' ? 'such as 30s or 5m; ' : ''}${defaults === 'computed' ? general : text}`;
 }

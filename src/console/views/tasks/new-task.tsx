@@ -1,36 +1,63 @@
-/** The form that submits a task. It is prefilled from the latest task of the chosen type. */
+/** The form that submits a task. Its payload starts from the type's schema, and it sends only the options that the user fills in. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { OptionField } from '../../../domain/tasks/option-fields.ts';
 import type { OptionName } from '../../../domain/tasks/options.ts';
-import { read } from '../../api/request.ts';
-import type { Page, Task } from '../../api/shapes.ts';
+import type { Page, Task, TaskType, TaskTypes } from '../../api/shapes.ts';
 import { ActButton } from '../../parts/act-button.tsx';
 import { useCreating } from '../../parts/creating.ts';
 import { Field } from '../../parts/field.tsx';
+import { readJson } from '../../parts/json-text.ts';
 import { Panel } from '../../parts/panel.tsx';
+import { formOf, outlineOf, starterText } from '../../schemas/outline.ts';
+import { useWarning } from '../../schemas/use-warning.ts';
+import { useDefinition } from '../../state/definitions.ts';
+import { useFetched } from '../../state/fetched.ts';
 import { whyNot } from '../../state/session.ts';
-import { draftLike, emptyDraft, hintOf, optionFields, pathOf, requestOf, type TaskDraft } from './draft.ts';
+import { defaultOf, draftLike, emptyDraft, hintOf, optionFields, pathOf, requestOf } from './draft.ts';
 
 /** The options that the form always shows. The others are folded away while they are empty. */
 const common: readonly OptionName[] = ['target', 'priority', 'maxRetries', 'requiredCapabilities', 'delayMs'];
 const commonFields = common.flatMap((name) => optionFields.filter(({ option }) => option === name));
 const otherFields = optionFields.filter((field) => !commonFields.includes(field));
 
-export function NewTask({ types }: { readonly types: readonly string[] }) {
+const TYPES_MAX = 500;
+const once = { isConstant: true };
+
+/** `used`: the types of the retained tasks. */
+export function NewTask({ types: used }: { readonly types: readonly string[] }) {
   const [draft, setDraft] = useState(emptyDraft);
-  const { isBusy, problems, refusal, onSubmit } = useCreating('tasks', 'task_id', () => requestOf(draft));
+  const listed = useFetched<TaskTypes>('types', { limit: TYPES_MAX, schemas: false }, once).data?.types ?? [];
+  const types = [...new Set([...used, ...listed.map(({ task_type: type }) => type)])].sort();
+  const type = types.includes(draft.type.trim()) ? draft.type.trim() : null;
+  const definition = useDefinition(type);
+  const latest = useFetched<Page<Task>>(type && 'tasks', { type, order: 'newest', limit: 1 }, once).data
+    ?.items[0];
+  // Null until the user has edited the payload.
+  const [typed, setTyped] = useState<string | null>(null);
+  const schema = formOf(definition?.schemas?.payload);
+  const payload = typed ?? starterText(schema);
+  const warning = useWarning(schema, payload.trim() === '' ? null : readJson(payload).value);
+  const { isBusy, problems, refusal, onSubmit } = useCreating('tasks', 'task_id', () =>
+    requestOf({ ...draft, payload }),
+  );
+  const copy = (task: Task): void => {
+    const like = draftLike(task);
+    setDraft(like);
+    setTyped(like.payload);
+  };
   const optionField = (field: OptionField) => {
     const path = pathOf(field);
     return (
       <Field
         key={path}
         name={field.label}
-        hint={hintOf(field)}
+        hint={hintOf(field, definition?.defaults)}
+        placeholder={defaultOf(field, definition?.defaults)}
         isNumber={field.value.kind === 'integer'}
         problem={problems[path]}
         value={draft.options[path] ?? ''}
         onChange={(value) =>
-          setDraft((latest) => ({ ...latest, options: { ...latest.options, [path]: value } }))
+          setDraft((before) => ({ ...before, options: { ...before.options, [path]: value } }))
         }
       />
     );
@@ -40,27 +67,9 @@ export function NewTask({ types }: { readonly types: readonly string[] }) {
   hasOthers.current ||= otherFields.some((field) => (draft.options[pathOf(field)] ?? '') !== '');
 
   const form = useRef<HTMLFormElement>(null);
-  const typeField = (): HTMLInputElement | null | undefined => form.current?.querySelector('input');
-  const given = useRef(emptyDraft);
-  const chooseType = (type: string): void => {
-    setDraft((latest) => ({ ...latest, type }));
-    if (!types.includes(type)) return;
-    void latestOf(type).then((task) => {
-      // Do not prefill once the user has moved to another field.
-      if (task === undefined || document.activeElement !== typeField()) return;
-      const like = draftLike(task);
-      const before = given.current;
-      // Do not overwrite the user's edits.
-      setDraft((latest) => (isSame(latest, { ...before, type }) ? like : latest));
-      given.current = like;
-    });
-  };
-  useLayoutEffect(() => typeField()?.focus(), []);
+  useLayoutEffect(() => form.current?.querySelector('input')?.focus(), []);
   return (
-    <Panel
-      title="New task"
-      state={<span class="dim">Choose an existing type to prefill the form from its latest task.</span>}
-    >
+    <Panel title="New task" state={<span class="dim">{noteOf(definition)}</span>}>
       <form ref={form} class="region form" onSubmit={onSubmit}>
         <Field
           name="Type"
@@ -68,17 +77,23 @@ export function NewTask({ types }: { readonly types: readonly string[] }) {
           usual={types}
           problem={problems['task_type']}
           value={draft.type}
-          onChange={chooseType}
+          onChange={(text) => setDraft((before) => ({ ...before, type: text }))}
         />
         {commonFields.slice(0, 1).map(optionField)}
         <Field
           name="Payload"
-          hint="any JSON, given to the handler"
+          hint={(schema && outlineOf(schema)) ?? 'any JSON, given to the handler'}
+          warning={warning}
           lines={8}
           problem={problems['payload']}
-          value={draft.payload}
-          onChange={(payload) => setDraft((latest) => ({ ...latest, payload }))}
+          value={payload}
+          onChange={setTyped}
         />
+        {latest !== undefined && (
+          <button type="button" class="button long" onClick={() => copy(latest)}>
+            Copy the latest task of this type
+          </button>
+        )}
         {commonFields.slice(1).map(optionField)}
         <details class="long" open={hasOthers.current}>
           <summary>More options</summary>
@@ -108,11 +123,9 @@ export function NewTask({ types }: { readonly types: readonly string[] }) {
   );
 }
 
-function isSame(one: TaskDraft, other: TaskDraft): boolean {
-  return JSON.stringify(one) === JSON.stringify(other);
-}
-
-async function latestOf(type: string): Promise<Task | undefined> {
-  const { items } = await read<Page<Task>>('tasks', { type, order: 'newest', limit: 1 });
-  return items[0];
+function noteOf(definition: TaskType | null): string {
+  const approval = definition?.has_approval === true ? ' The type declares an approval.' : '';
+  return definition?.defaults === 'computed'
+    ? `An option left empty gets the default that the type computes from the payload.${approval}`
+    : `An option left empty gets the type's default.${approval}`;
 }

@@ -8,6 +8,7 @@ import { SelectFilter } from '../../parts/filter-fields.tsx';
 import { Nothing } from '../../parts/nothing.tsx';
 import { ReportTable, type ReportColumn } from '../../parts/report-table.tsx';
 import { count, duration, plural } from '../../parts/wording.ts';
+import { useDefinition } from '../../state/definitions.ts';
 import { SLOW_PAUSE_MS, useFetched } from '../../state/fetched.ts';
 import { hrefOf, route } from '../../state/route.ts';
 import { overview, shownAt } from '../../state/shown.ts';
@@ -16,6 +17,7 @@ import { AttentionAbout } from '../overview/attention.tsx';
 import type { Filter } from '../tasks/filter.ts';
 import { ActorTables } from './actor-tables.tsx';
 import { ListLink, percent, timeColumns } from './cells.tsx';
+import { Definition } from './definition.tsx';
 import { TypeChart, useTypeHistory } from './type-chart.tsx';
 
 type Step = TypeSummary['steps'][number];
@@ -30,8 +32,10 @@ export function TypePage() {
     { pauseMs: SLOW_PAUSE_MS },
   );
   const runs = overview.value?.runs.find((each) => each.type === type);
+  const definition = useDefinition(type);
   const isMachine = runs?.is_machine === true;
-  const isActor = runs?.is_actor === true || (data?.methods ?? data?.blocked) !== undefined;
+  const isActor =
+    definition?.kind === 'actor' || runs?.is_actor === true || (data?.methods ?? data?.blocked) !== undefined;
   const failed = sumOf(data?.versions ?? [], (each) => each.failed);
   return (
     <div class="report">
@@ -52,6 +56,7 @@ export function TypePage() {
       <AttentionAbout name={type} />
       {(data === null || problem !== null) && <Nothing class="region" isKnown={false} problem={problem} />}
       {data !== null && <Report key={type} summary={data} {...{ isActor, isMachine, onVersion }} />}
+      {data !== null && definition !== null && <Definition of={definition} />}
     </div>
   );
 }

@@ -9,7 +9,11 @@ import { TYPE_AGENTS_MAX, type TypesView, type TypeView } from '../../../wire/vi
  * Rows are listed while their definitions fit into `bytesMax`, and get their schemas from what is left. The first row is always listed,
  * so a query for one type finds it.
  */
-export function withDefinitions(state: FleetState, view: TypesView, bytesMax: number): TypesView {
+export function withDefinitions(
+  state: FleetState,
+  view: TypesView,
+  { bytesMax, schemas }: { readonly bytesMax: number; readonly schemas: boolean },
+): TypesView {
   const agents = agentsByType(state, view.types);
   const rows: TypeView[] = [];
   let bytesLeft = bytesMax;
@@ -23,7 +27,7 @@ export function withDefinitions(state: FleetState, view: TypesView, bytesMax: nu
   }
   const types = rows.map((row): TypeView => {
     const text = state.types.get(row.type)?.announcements.at(-1)?.schemas;
-    if (text === undefined) return row;
+    if (text === undefined || !schemas) return row;
     const bytes = Buffer.byteLength(text);
     if (bytes > bytesLeft) return { ...row, areSchemasLeftOut: true };
     bytesLeft -= bytes;
