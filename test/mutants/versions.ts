@@ -38,7 +38,7 @@ export const versions: readonly Mutant[] = [
     rule: 'versions, unknown states',
     breaks: 'an attempt that did not know the state counts as a run of its version',
     file: 'src/domain/fleet/apply-task.ts',
-    find: 'if (isDecline(attempt)) noteDeclined(task);',
+    find: 'if (attempt.error !== null && isDecline(attempt)) noteDeclined(task);',
     replace: '',
     tests: of('machines/deployment'),
   },
