@@ -152,7 +152,9 @@ export class FleetNode {
   }
 
   update(changes: Partial<Profile>): void {
-    this.#profile = { ...this.#profile, ...changes };
+    const { pools: _, ...unpooled } = this.#profile;
+    // Slots that are given are for all types.
+    this.#profile = { ...(changes.slots === undefined ? this.#profile : unpooled), ...changes };
     this.worker.update();
   }
 

@@ -59,7 +59,8 @@ function rowOf(agent: AgentView, hasPids: boolean): Cell[] {
     priority,
     health === null ? null : rounded(health),
     rounded(load),
-    `${running}/${slots}`,
+    agent.pools?.map((pool) => `${pool.running}/${pool.slots} ${pool.name}`).join(', ') ??
+      `${running}/${slots}`,
     completed,
     heardMsAgo === null ? null : `${duration(heardMsAgo)} ago`,
     agent.capabilities.join(', '),

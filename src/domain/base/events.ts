@@ -40,8 +40,10 @@ export type Encoding = (typeof encodings)[number];
 export interface Profile {
   readonly capabilities: readonly string[];
   readonly priority: number;
-  /** Maximum number of concurrent attempts, at least 1. */
+  /** Maximum number of concurrent attempts of the types that are not in `pools`, at least 1. */
   readonly slots: number;
+  /** Only of an agent that was given no `slots`: the types in `handles` that have slots of their own. See `slots.ts`. */
+  readonly pools?: { readonly workflows: readonly string[]; readonly actors: readonly string[] };
   readonly electable: boolean;
   readonly labels: Readonly<Record<string, string>>;
   /** Task types it has handlers for; `*`: any. */

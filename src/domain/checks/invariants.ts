@@ -30,6 +30,8 @@ import {
 } from '../base/state.ts';
 import { isDaemon } from '../base/daemon.ts';
 import { runningRoleOf } from '../base/actor-tasks.ts';
+import { poolOf, slotsIn, usedIn } from '../base/slots.ts';
+import { recountPools } from '../base/pool-counts.ts';
 
 /**
  * Describes every violated invariant. `since` holds the events applied since the last check, if known; each agent assigned a task
@@ -193,6 +195,12 @@ function checkMember(state: FleetState, member: Member, check: InvariantCheck): 
         (ended.end === 'lost' || ended.end === 'cancelled'));
     check(mayLinger, `${what}: lingers in attempt ${attempt} of ${id}`);
   }
+  const recounted = { ...member };
+  recountPools(state, recounted);
+  check(
+    recounted.workflows === member.workflows && recounted.actors === member.actors,
+    `${what}: counts ${member.workflows ?? 0} workflows and ${member.actors ?? 0} actors`,
+  );
   const others = [...member.held].filter((id) => {
     const spec = state.tasks.get(id)?.spec;
     return !isDaemon(spec) || runningRoleOf(spec ?? {}) !== undefined;
@@ -356,12 +364,11 @@ function checkSlots(state: FleetState, since: readonly LedgerEvent[], check: Inv
   const changedLater = new Set<string>();
   for (const event of [...since].reverse()) {
     if (event.type === 'member.updated' || event.type === 'member.joined') changedLater.add(event.id);
-    const member = event.type === 'task.assigned' ? state.members.get(event.agent) : undefined;
+    if (event.type !== 'task.assigned') continue;
+    const member = state.members.get(event.agent);
     if (member === undefined || changedLater.has(member.id)) continue;
-    const { slots } = member.profile;
-    check(
-      usedSlots(member) <= slots,
-      `member ${member.id} was given ${usedSlots(member)} for ${slots} slots`,
-    );
+    const pool = poolOf(member.profile, state.tasks.peek(event.id)?.spec.type ?? '');
+    const [used, slots] = [usedIn(member, pool), slotsIn(member.profile, pool)];
+    check(used <= slots, `member ${member.id} was given ${used} for ${slots} slots`);
   }
 }

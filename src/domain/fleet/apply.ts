@@ -24,6 +24,7 @@ import { applyOutput } from '../output/record-output.ts';
 import { keepIncident } from '../incidents/keep-incident.ts';
 import { applyCallDropped } from '../tasks/drop-call.ts';
 import { applyMoving, applyStabilized } from '../tasks/apply-daemon.ts';
+import { countLingering } from '../base/pool-counts.ts';
 
 /** A gap between terms this long means that the fleet was stopped: an election takes less. */
 const STOPPED_MS = 10_000;
@@ -152,9 +153,12 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       break;
     case 'attempt.released': {
       const member = state.members.get(event.agent);
-      if (member?.lingering.delete(attemptKey(event.id, event.attempt)) === true)
+      const key = attemptKey(event.id, event.attempt);
+      if (member?.lingering.delete(key) === true) {
+        countLingering(state, member, key, -1);
         noteCompany(member, state.at);
-      forgetScopes(state, event.agent, [attemptKey(event.id, event.attempt)]);
+      }
+      forgetScopes(state, event.agent, [key]);
       break;
     }
     default:

@@ -18,6 +18,7 @@ import {
 import { follow, type Chart } from '../base/transitions.ts';
 import { droppedHandlersOf, forgetScopes } from '../limits/lingering.ts';
 import { heldTypesOf, reviewTypes } from '../types/known-types.ts';
+import { recountPools } from '../base/pool-counts.ts';
 
 export type MemberEvent = EventOf<Extract<EventType, `member.${string}`>>;
 
@@ -77,9 +78,11 @@ export function applyMember(state: FleetState, event: MemberEvent, chart: Chart)
     default:
       assertNever(event);
   }
+  const member = state.members.get(event.id);
+  if (member !== undefined) recountPools(state, member);
   forgetScopes(state, event.id, dropped);
   reviewFailureHooks(state, event.id, profileBefore);
-  reviewTypes(state, heldBefore, heldTypesOf(state.members.get(event.id)));
+  reviewTypes(state, heldBefore, heldTypesOf(member));
 }
 
 function keepUnlisted({ unlisted }: FleetState, member: Member): void {

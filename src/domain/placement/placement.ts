@@ -47,7 +47,7 @@ export class Placement {
     this.#order = new TaskOrder(state, {
       ...options,
       laneOf: (task) => this.avoidance.laneOf(task),
-      freeAbilityOf: (id) => this.#choice.slots.freeAbilityOf(id),
+      freeAbilityOf: (id, type) => this.#choice.slots.freeAbilityOf(id, type),
     });
     this.#choice = new AgentChoice(state, options, this.#order);
     this.offers = this.#order.offers;

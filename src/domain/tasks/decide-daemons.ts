@@ -19,12 +19,12 @@ export function beginMove(context: DecisionContext, task: Task, move: DaemonMove
   context.emit({ type: 'task.moving', id: spec.id, attempt, stopBy: stopDeadlineOf(context, task), ...move });
 }
 
-/** The agent that keeps a slot for the daemon that moves for balance. Only one daemon moves so at a time. */
-export function destinationOfMove({ members, tasks }: FleetState): AgentId | undefined {
+/** The daemon that moves for balance, for which its destination keeps a slot. Only one daemon moves so at a time. */
+export function movingDaemon({ members, tasks }: FleetState): Task | undefined {
   for (const { daemons, held } of members.values())
     for (const id of daemons === undefined ? [] : held) {
-      const to = tasks.get(id)?.daemon?.move?.to;
-      if (to !== undefined) return to;
+      const task = tasks.get(id);
+      if (task?.daemon?.move?.to !== undefined) return task;
     }
   return undefined;
 }

@@ -148,9 +148,7 @@ export class Worker {
   }
 
   get load(): number {
-    return (
-      this.#options.condition.load ?? Math.min(1, this.attempts.usedSlots / this.#options.profile().slots)
-    );
+    return this.#options.condition.load ?? Math.min(1, this.attempts.usedSlots / this.#requests.slots);
   }
 
   start(): void {
@@ -361,7 +359,7 @@ export class Worker {
           this.#chart.leaving === 'draining'
             ? this.attempts.count + this.#work.unanswered + Number(this.#options.hasLeaderWork())
             : this.attempts.usedSlots;
-        return { running, slots: this.#options.profile().slots };
+        return { running, slots: this.#requests.slots };
       },
       chart: this.#chart,
     });

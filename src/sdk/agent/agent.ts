@@ -90,7 +90,7 @@ export class Agent {
     checkNames(changes, { capabilities: true, priority: true, slots: true, labels: true });
     const wanted = { id: this.id, ...this.#node.profile, ...(plain(changes) as typeof changes) };
     const { capabilities, priority, slots, labels } = profileFrom(wanted);
-    this.#node.update({ capabilities, priority, slots, labels });
+    this.#node.update({ capabilities, priority, labels, ...(changes.slots !== undefined && { slots }) });
   }
 
   /**

@@ -10,6 +10,7 @@ import { METHODS_MAX, type AnnouncedType, type TypeSchemas } from '../../domain/
 import { jsonSchemaOf, type StandardSchema } from '../../values/standard-schema.ts';
 import type { Definition } from './definition.ts';
 import { announcedOptionsOf, unlessEmpty } from './options.ts';
+import { defaultPools } from '../../domain/types/default-pools.ts';
 
 /** The bindings of one type, in ascending order of their versions. */
 export type Versions = readonly [Binding, ...Binding[]];
@@ -98,15 +99,22 @@ function sourcesIn(registry: Registry): [type: string, source: AnnouncedSource][
   });
 }
 
-/** The part of an agent's profile that its bindings decide. */
-export function profileOf(registry: Registry): Pick<Profile, 'handles' | 'failureHooks' | 'sources'> {
+/** The part of an agent's profile that its bindings decide, with the `slots` that it was given. */
+export function profileOf(
+  registry: Registry,
+  slots?: number,
+): Pick<Profile, 'handles' | 'failureHooks' | 'sources' | 'pools'> {
   const hooked = [...registry].filter(([, versions]) => versions.some(({ hook }) => hook !== undefined));
   const sources = sourcesIn(registry).map(([, source]) => source);
-  return {
+  const profile = {
     handles: [...registry.keys()].sort(),
     ...(hooked.length > 0 && { failureHooks: hooked.map(([type]) => failureHookOf(type)) }),
     ...(sources.length > 0 && { sources }),
   };
+  const kinds = [...registry]
+    .filter(([type]) => type !== ANY_TYPE)
+    .map(([type, versions]) => ({ type, kind: (versions.at(-1) ?? versions[0]).definition.kind }));
+  return { ...profile, ...given({ pools: slots === undefined ? defaultPools(profile, kinds) : undefined }) };
 }
 
 /** What the agent's heartbeats say about its versions. */

@@ -14,6 +14,7 @@ import {
 } from '../../domain/base/statuses.ts';
 import { taskKinds } from '../../domain/base/task-kind.ts';
 import { withViewedOptions } from '../messages/task-options.ts';
+import { slotPools } from '../../domain/base/slots.ts';
 
 /** The deeply read-only type of a schema. */
 export type Shown<S extends TSchema> = Frozen<Static<S>>;
@@ -416,6 +417,21 @@ export const AgentViewSchema = Closed({
   ),
   priority: Type.Number(described('weight in elections and in votes by priority')),
   slots: Type.Integer({ minimum: 1, description: 'maximum number of concurrent tasks' }),
+  pools: Type.Optional(
+    Type.Array(
+      Closed({
+        name: Type.Enum(
+          [...slotPools],
+          described('tasks: plain tasks and bare handlers; actors: also machines'),
+        ),
+        slots: Count('how many of these it runs at once'),
+        running: Count('slots in use'),
+      }),
+      described(
+        'how its slots are divided, if it was given no `slots`; absent if every task may use every slot',
+      ),
+    ),
+  ),
   electable: Flag('whether it can become leader'),
   retired: Type.Optional(Flag('present if it gets only the tasks that need its code')),
   labels: Type.Record(Type.String(), Type.String(), described('free-form')),

@@ -133,11 +133,13 @@ async function run(options: RunOptions): Promise<Verdict> {
   const hosts = Array.from({ length: profile.agents }, (_, i) => `agent-${i + 1}`);
   for (const [i, id] of hosts.entries()) {
     if (leadsNear(seed)) world.host(id).serverName = `server-${i % SERVERS}`;
+    const priority = random.below(3);
+    const slots = 1 + random.below(4);
     fleet.join(id, {
       // An agent with settings of its own would miss the change of `formatMax`.
       ...(leadsNear(seed) && !isUpgraded && seed % 2 === 1 && i === 1 && { settings: { leadNearLedger: 0 } }),
-      priority: random.below(3),
-      slots: 1 + random.below(4),
+      priority,
+      slots: (seed + i) % 3 === 0 ? undefined : slots,
       electable: i < 3 || random.next() < 0.6,
       maxSilenceMs: seed % 11 >= 8 && i % 2 === 1 ? 20_000 : undefined,
       handlers: {

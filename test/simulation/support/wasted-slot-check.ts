@@ -3,6 +3,7 @@
  * `explain` names. A leader at rest has placed all that it can. So if `explain` can say only that a task waits for its turn, either
  * placement has overlooked the task, or it follows a rule that nobody is told.
  */
+import { totalSlots } from '../../../src/domain/base/slots.ts';
 import { usedSlots } from '../../../src/domain/base/state.ts';
 import type { Leader } from '../../../src/runtime/leader/leader.ts';
 import type { SimulatedFleet } from '../../../src/simulation/index.ts';
@@ -28,7 +29,7 @@ function overlookedTasks(leader: Leader): string[] {
   const { state, queries, liveness } = leader;
   if (state.counts.tasks.pending === 0) return [];
   const hasFreeSlot = [...state.members.values()].some(
-    (member) => usedSlots(member) < member.profile.slots && liveness.stateOf(member.id) === 'alive',
+    (member) => usedSlots(member) < totalSlots(member.profile) && liveness.stateOf(member.id) === 'alive',
   );
   if (!hasFreeSlot) return [];
   const ready = [...state.tasks.uncompressed()].filter(({ status }) => status === 'pending');

@@ -43,21 +43,35 @@ const heartbeat = fc.record({
   load: rarely(0, 0.5, 1),
 });
 
+const capabilities = fc.constantFrom<string[]>([], ['gpu']);
+const withSlots = fc.record({
+  slots: fc.constantFrom(1, 2, 3, 4),
+  capabilities,
+  handles: rarely(['*'], ['scan'], ['clean']),
+  types: fc.oneof(
+    { weight: 6, arbitrary: fc.constant(undefined) },
+    {
+      weight: 1,
+      arbitrary: fc
+        .constantFrom('v1', 'v2-approval', 'v2-computed')
+        .map((digest) => [{ type: 'scan', digest }]),
+    },
+  ),
+});
+/** Agents differ in the kinds of their types, as they may during a deployment. */
+const withoutSlots = fc.record({
+  capabilities,
+  handles: fc.constant(['clean', 'scan']),
+  pools: fc.constantFrom(
+    { workflows: ['clean'], actors: [] },
+    { workflows: [], actors: ['clean'] },
+    { workflows: ['scan'], actors: [] },
+    { workflows: ['scan'], actors: ['clean'] },
+  ),
+});
+
 const start = fc.record({
-  profile: fc.record({
-    slots: fc.constantFrom(1, 2, 3, 4),
-    capabilities: fc.constantFrom<string[]>([], ['gpu']),
-    handles: rarely(['*'], ['scan'], ['clean']),
-    types: fc.oneof(
-      { weight: 6, arbitrary: fc.constant(undefined) },
-      {
-        weight: 1,
-        arbitrary: fc
-          .constantFrom('v1', 'v2-approval', 'v2-computed')
-          .map((digest) => [{ type: 'scan', digest }]),
-      },
-    ),
-  }),
+  profile: fc.oneof({ weight: 4, arbitrary: withSlots }, { weight: 1, arbitrary: withoutSlots }),
   /** Null until a later step brings the first heartbeat. */
   heartbeat: fc.option(heartbeat, { freq: 6 }),
 });
@@ -249,7 +263,10 @@ export class MixedFleet extends LimitedFleet {
     const pick = <T>(all: readonly T[]): T | undefined => all[nth % all.length];
     const members = [...this.state.members.values()];
     if (what === 'release') {
-      const key = pick(members.flatMap(({ lingering }) => [...lingering]));
+      // A report is made from the record of its attempt, and a daemon keeps only its latest.
+      const isRecorded = (key: string) =>
+        this.task(partsOfKey(key).id).attempts.some(({ attempt }) => attempt === partsOfKey(key).attempt);
+      const key = pick(members.flatMap(({ lingering }) => [...lingering]).filter(isRecorded));
       if (key !== undefined) this.report(partsOfKey(key).id, { kind: 'returned' }, partsOfKey(key).attempt);
       return;
     }

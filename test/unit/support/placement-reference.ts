@@ -29,7 +29,13 @@ const groupOf = ({ spec }: Task) => spec.options?.group;
 const costOf = ({ spec }: Task) => spec.options?.cost ?? 1;
 const isDaemon = ({ spec }: Task) => spec.options?.daemon !== undefined;
 const kindOf = (group: string) => group.replace(/:.*/, ':*');
-const usedSlots = ({ held, lingering }: Member) => held.size + lingering.size;
+const poolOf = ({ profile: { pools = {} } }: Member, type: string) =>
+  Object.entries<readonly string[]>(pools).find(([, types]) => types.includes(type))?.[0];
+const sharePool = (member: Member, a: Task, b: Task) =>
+  poolOf(member, a.spec.type) === poolOf(member, b.spec.type);
+const slotsFor = (member: Member, { spec }: Task) =>
+  poolOf(member, spec.type) === undefined ? member.profile.slots : 10;
+const hasOneSlot = ({ profile }: Member) => profile.slots === 1 && profile.pools === undefined;
 const brokenRules = (rules: Record<string, boolean>) => Object.keys(rules).filter((name) => !rules[name]);
 
 /** What a task asks of an agent. */
@@ -137,7 +143,8 @@ export class ReferenceScheduler {
       bucketOf: (task) => this.#buckets.get(task)!,
       lineOf,
       scopesOf,
-      mayTake: (member, task) => this.lacks(member, task).length === 0,
+      mayTake: (member, task, instead) =>
+        this.lacks(member, task).length === 0 && sharePool(member, task, instead),
       hasFreeAgent: (task) => this.#agentFor(task) !== undefined,
       isOpen: (task) => sharedScopesOf(task).every((scope) => this.#isOpen(scope, task, 1)),
     });
@@ -208,7 +215,7 @@ export class ReferenceScheduler {
         this.#agentFor(ordinary) === undefined || this.#isHeld(ordinary)
           ? []
           : this.#freeFor(ordinary).sort((a, b) =>
-              mustRunAlone(ordinary) ? this.#byQuiet(a, b) : this.#byLoad(a, b),
+              mustRunAlone(ordinary) ? this.#byQuiet(a, b, ordinary) : this.#byLoad(a, b, ordinary),
             );
       if (usual === undefined) continue;
       const due = this.#progress
@@ -264,7 +271,9 @@ export class ReferenceScheduler {
   }
 
   #keepSlotFor(daemon: Task, rival: Task): void {
-    const contested = this.#freeFor(rival).filter(({ apart }) => apart === null);
+    const contested = this.#freeFor(rival).filter(
+      (member) => member.apart === null && sharePool(member, rival, daemon),
+    );
     const [free] = this.#byFailures(this.#freeFor(daemon), daemon, contested);
     const unheard = this.#members().find(
       (member) => member.apart === null && this.obstacles(member, daemon).join() === 'heartbeat',
@@ -272,9 +281,28 @@ export class ReferenceScheduler {
     this.#kept.set(daemon, (free ?? unheard)?.id);
   }
 
-  /** The slots that the agent keeps for other daemons than this task, which are down. */
-  #keptOn({ id }: Member, task?: Task): number {
-    return [...this.#kept].filter(([daemon, agent]) => agent === id && daemon !== task).length;
+  /** The slots that the task could use, but that the agent keeps for other daemons, which are down. */
+  #keptOn(member: Member, task: Task): number {
+    return [...this.#kept].filter(
+      ([daemon, agent]) => agent === member.id && daemon !== task && sharePool(member, daemon, task),
+    ).length;
+  }
+
+  #keepsForMove(member: Member, task: Task): boolean {
+    return (
+      this.#move?.to === member.id && this.#move.task !== task && sharePool(member, this.#move.task, task)
+    );
+  }
+
+  /** How many of these handlers of the member hold a slot that the task could use. */
+  #holding(member: Member, task: Task, handlers: readonly string[]): number {
+    const typeOf = (key: string) =>
+      (this.#state.tasks.get(partsOfKey(key).id)?.spec ?? this.#state.droppedHandlers.get(key))?.type ?? '';
+    return handlers.filter((key) => poolOf(member, typeOf(key)) === poolOf(member, task.spec.type)).length;
+  }
+
+  #usedSlots(member: Member, task: Task): number {
+    return this.#holding(member, task, [...Array.from(member.held, (id) => `${id}/0`), ...member.lingering]);
   }
 
   #placeOf(task: Task): Place {
@@ -331,6 +359,7 @@ export class ReferenceScheduler {
     const couldHaveRun = (other: Task) =>
       !mustRunAlone(other) &&
       this.lacks(member, other).length === 0 &&
+      sharePool(member, other, task) &&
       sharedScopesOf(other).every((scope) => this.#isOpen(scope, other, 1));
     for (const other of this.ready()) {
       if (groupOf(other) !== groupOf(task) || other.spec.priority !== task.spec.priority) continue;
@@ -347,12 +376,13 @@ export class ReferenceScheduler {
 
   /** The rules by which the agent may not take the task now. */
   obstacles(member: Member, task: Task): string[] {
-    const keepsSlot = this.#move?.to === member.id && this.#move.task !== task;
-    const free = member.profile.slots - usedSlots(member) - Number(keepsSlot);
+    const keepsSlot = this.#keepsForMove(member, task);
+    const unused = slotsFor(member, task) - this.#usedSlots(member, task);
+    const free = unused - Number(keepsSlot);
     const passing = brokenRules({
       state: this.#isAlive(member),
-      slot: usedSlots(member) < member.profile.slots,
-      keptSlot: !keepsSlot || usedSlots(member) + 1 !== member.profile.slots,
+      slot: unused > 0,
+      keptSlot: !keepsSlot || unused !== 1,
       downDaemon: free <= 0 || free > this.#keptOn(member, task),
       reserved: member.apart === null || isDaemon(task),
     });
@@ -429,7 +459,10 @@ export class ReferenceScheduler {
     const able = this.#members().filter(
       (member) => isPresent(member) && this.lacks(member, task).every((rule) => rule === 'heartbeat'),
     );
-    return able.length > 0 && able.every(({ lingering, profile }) => lingering.size >= profile.slots);
+    return (
+      able.length > 0 &&
+      able.every((member) => this.#holding(member, task, [...member.lingering]) >= slotsFor(member, task))
+    );
   }
 
   #isAlive({ id, status }: Member): boolean {
@@ -512,7 +545,7 @@ export class ReferenceScheduler {
   #agentFor(task: Task): Member | undefined {
     const free = this.#freeFor(task);
     const isAlone = mustRunAlone(task);
-    const byRank = (a: Member, b: Member) => (isAlone ? this.#byQuiet(a, b) : this.#byLoad(a, b));
+    const byRank = (a: Member, b: Member) => (isAlone ? this.#byQuiet(a, b, task) : this.#byLoad(a, b, task));
     const weight = (member: Member) =>
       this.#isChosenLast(member, task) ? 1_000 : isDaemon(task) ? this.#daemonWeight(member, task) : 0;
     const [usual] = free.toSorted((a, b) => weight(a) - weight(b) || byRank(a, b));
@@ -532,7 +565,8 @@ export class ReferenceScheduler {
 
   #byFailures(members: readonly Member[], task: Task, contested: readonly Member[] = []): Member[] {
     const penalty = (member: Member) => this.#penalty(member, task) + (contested.includes(member) ? 100 : 0);
-    const byRank = (a: Member, b: Member) => (mustRunAlone(task) ? this.#byQuiet(a, b) : this.#byLoad(a, b));
+    const byRank = (a: Member, b: Member) =>
+      mustRunAlone(task) ? this.#byQuiet(a, b, task) : this.#byLoad(a, b, task);
     const unreserved = members.filter(({ apart }) => apart === null);
     return (unreserved.length > 0 ? unreserved : members).toSorted(
       (a, b) => penalty(a) - penalty(b) || byRank(a, b),
@@ -585,12 +619,14 @@ export class ReferenceScheduler {
 
   /** A task that waits for its agent to empty, and should change to another. */
   misplaced(): Task | null {
+    // A pass that has assigned a task is repeated, and may then keep fewer slots.
+    if (this.#hasAssigned && this.#kept.size > 0) this.next();
     this.#noteFreedAgents();
     const member = this.#emptied();
     const task = member?.apart ? this.#state.tasks.get(member.apart) : undefined;
     if (member === undefined || task?.status !== 'assigned') return null;
     if (!this.#isAlive(member) || this.lacks(member, task).length > 0) return task;
-    const [other] = this.#freeFor(task).sort((a, b) => this.#byQuiet(a, b));
+    const [other] = this.#freeFor(task).sort((a, b) => this.#byQuiet(a, b, task));
     if (other === undefined) return null;
     const isImpatient = this.#state.at - task.attempts.at(-1)!.assignedAt > patienceOf(task);
     const hasYoungerWork = this.#busySince(other) > this.#busySince(member);
@@ -598,44 +634,46 @@ export class ReferenceScheduler {
   }
 
   #freeFor(task: Task): Member[] {
-    const mayBeFree = (member: Member) => this.#isAlive(member) && usedSlots(member) < member.profile.slots;
+    const mayBeFree = (member: Member) =>
+      this.#isAlive(member) && this.#usedSlots(member, task) < slotsFor(member, task);
     return this.#members().filter((member) => mayBeFree(member) && this.obstacles(member, task).length === 0);
   }
 
-  #byLoad(a: Member, b: Member): number {
+  #byLoad(a: Member, b: Member, task: Task): number {
     const used = (member: Member) =>
-      usedSlots(member) + Number(this.#move?.to === member.id) + this.#keptOn(member);
+      this.#usedSlots(member, task) + Number(this.#keepsForMove(member, task)) + this.#keptOn(member, task);
     const load = (member: Member) =>
-      Math.max(this.#options.loadOf(member.id), used(member) / member.profile.slots);
+      Math.max(this.#options.loadOf(member.id), used(member) / slotsFor(member, task));
     const turn = ({ id }: Member) => this.#agentTurns.get(id) ?? 0;
     return load(a) - load(b) || turn(a) - turn(b) || (a.id < b.id ? -1 : 1);
   }
 
   /** Prefers idle agents, and among those single-slot ones; then the agent whose oldest work is youngest; then the less busy. */
-  #byQuiet(a: Member, b: Member): number {
-    const rank = (member: Member) => (this.#busySlots(member) > 0 ? 2 : Number(member.profile.slots > 1));
+  #byQuiet(a: Member, b: Member, task: Task): number {
+    const rank = (member: Member) => (this.#busySlots(member) > 0 ? 2 : Number(!hasOneSlot(member)));
     return (
       rank(a) - rank(b) ||
       this.#busySince(b) - this.#busySince(a) ||
       this.#busySlots(a) - this.#busySlots(b) ||
-      this.#byLoad(a, b)
+      this.#byLoad(a, b, task)
     );
   }
 
   /** A daemon that waits for its first restart still counts where it ran. */
-  #daemonWeight({ id, profile }: Member, { spec }: Task): number {
+  #daemonWeight(member: Member, task: Task): number {
+    const [{ id }, { spec }] = [member, task];
     const own = [...this.#state.tasks.values()].filter((each) => {
       const last = each.attempts.at(-1);
       if (!isDaemon(each) || each.spec.type !== spec.type || last?.agent !== id) return false;
       if (each.status === 'scheduled') return last.end === 'failed' && each.failures <= 1;
       return each.status === 'assigned' || each.status === 'running';
     });
-    return (own.length + 0.5) / profile.slots;
+    return (own.length + 0.5) / slotsFor(member, task);
   }
 
   #mayReserve(member: Member): boolean {
-    if (member.profile.slots === 1) return true;
-    const wide = this.#members().filter((each) => each.profile.slots > 1 && this.#isAlive(each));
+    if (hasOneSlot(member)) return true;
+    const wide = this.#members().filter((each) => !hasOneSlot(each) && this.#isAlive(each));
     if (this.#apart.length >= Math.max(1, Math.floor(wide.length / 2))) return false;
     return this.#busySlots(member) === 0 || this.#emptied() === undefined;
   }
@@ -661,7 +699,7 @@ export class ReferenceScheduler {
   // What the leader remembers
 
   #noteFreedAgents(): void {
-    const apart = this.#members().filter((member) => member.profile.slots > 1 && member.apart !== null);
+    const apart = this.#members().filter((member) => !hasOneSlot(member) && member.apart !== null);
     if (this.#apart.some(({ id }) => !apart.some((each) => each.id === id))) this.#isOthersTurn = true;
     this.#apart = apart;
   }

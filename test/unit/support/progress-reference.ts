@@ -15,7 +15,8 @@ export interface OtherRules {
   readonly bucketOf: (task: Task) => string;
   readonly lineOf: (task: Task) => string;
   readonly scopesOf: (task: Task) => string[];
-  readonly mayTake: (member: Member, task: Task) => boolean;
+  /** Whether the task could use the member's slot that `instead` gets. */
+  readonly mayTake: (member: Member, task: Task, instead: Task) => boolean;
   readonly hasFreeAgent: (task: Task) => boolean;
   /** No pause or limit holds all tasks with these needs. */
   readonly isOpen: (task: Task) => boolean;
@@ -126,7 +127,8 @@ export class ProgressReference {
     for (const other of this.#longestReadyBeside(task)) {
       const bucket = bucketOf(other);
       const couldHaveStarted =
-        isOpen(other) && (mayTake(member, other) || (this.#sharesLimit(task, other) && hasFreeAgent(other)));
+        isOpen(other) &&
+        (mayTake(member, other, task) || (this.#sharesLimit(task, other) && hasFreeAgent(other)));
       if (bucket !== bucketOf(task) && !couldHaveStarted) continue;
       const stall = this.#stalls.get(bucket);
       if (this.#readyAt.get(other)! < this.#readyAt.get(task)!) {
@@ -144,7 +146,8 @@ export class ProgressReference {
     }
     if (isPromoted && task.daemon === undefined) this.#promoted.set(task, { bucket: bucketOf(task), member });
     if (turn === null) return;
-    const couldHaveRun = (other: Task) => !mustRunAlone(other) && isOpen(other) && mayTake(member, other);
+    const couldHaveRun = (other: Task) =>
+      !mustRunAlone(other) && isOpen(other) && mayTake(member, other, task);
     const lines = ready().filter(
       (other) => other.spec.priority === task.spec.priority && (other === task || couldHaveRun(other)),
     );
@@ -179,7 +182,7 @@ export class ProgressReference {
   #contends(task: Task, { bucket, member }: { bucket: string; member: Member }, other: Task): boolean {
     return (
       bucket === this.#rules.bucketOf(other) ||
-      this.#rules.mayTake(member, other) ||
+      this.#rules.mayTake(member, other, task) ||
       this.#sharesLimit(task, other)
     );
   }

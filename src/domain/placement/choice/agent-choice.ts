@@ -20,6 +20,7 @@ import { busySince, type FreeAgent } from './free-agent.ts';
 import { FreeSlots } from './free-slots.ts';
 import { Isolation } from './isolation.ts';
 import { withAskers } from '../eligibility/declarations.ts';
+import { shareSlots } from '../../base/slots.ts';
 
 export class AgentChoice {
   readonly slots: FreeSlots;
@@ -110,12 +111,13 @@ export class AgentChoice {
     this.slots.refresh();
   }
 
-  couldRunOn(agent: AgentId, queue: Queue): boolean {
+  couldRunOn(agent: AgentId, queue: Queue, insteadOf: Queue): boolean {
     const { classes } = this.slots;
     const agentClass = classes.of(agent);
     return (
       (queue.requirement.agent ?? agent) === agent &&
       agentClass !== undefined &&
+      shareSlots(agentClass.ability, queue.requirement.type, insteadOf.requirement.type) &&
       classes.matching(queue).includes(agentClass) &&
       this.avoidance.barsOf(queue)?.(agent) !== Infinity
     );
@@ -150,7 +152,7 @@ export class AgentChoice {
     const agent = this.#siblings.agentFor(task);
     if (agent === undefined || queue.isAlone || this.slots.freeFor(agent, queue) === undefined)
       return undefined;
-    return this.couldRunOn(agent, queue) && this.#order.isOpen(queue) ? agent : undefined;
+    return this.couldRunOn(agent, queue, queue) && this.#order.isOpen(queue) ? agent : undefined;
   }
 
   #touchAgentOf(task: Task): void {

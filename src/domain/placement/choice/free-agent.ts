@@ -2,6 +2,7 @@
 import type { AgentId } from '../../base/ids.ts';
 import { currentAttempt, slotsBesideDaemons, type FleetState, type Member } from '../../base/state.ts';
 import type { KeyedHeap } from '../../../lib/heap.ts';
+import { totalSlots } from '../../base/slots.ts';
 
 export interface FreeAgent {
   readonly key: AgentId;
@@ -44,7 +45,7 @@ export function busySince({ tasks }: FleetState, member: Member): number {
 }
 
 export function asQuietAgent(state: FleetState, member: Member, free: FreeAgent): QuietAgent {
-  const hasOneSlot = member.profile.slots === 1;
+  const hasOneSlot = totalSlots(member.profile) === 1;
   return { ...free, hasOneSlot, used: slotsBesideDaemons(member), busySince: busySince(state, member) };
 }
 

@@ -1,8 +1,8 @@
-/** The agents that have a free slot, in one heap for each class of agents. The least loaded is chosen, and ties rotate. */
+/** The agents that have a free slot, in one heap for each class of agents and pool of slots. The least loaded is chosen, and ties rotate. */
 import { KeyedHeap } from '../../../lib/heap.ts';
 import { fullRolesOf } from '../../base/actor-tasks.ts';
 import type { AgentId } from '../../base/ids.ts';
-import { usedSlots, type FleetState, type Member } from '../../base/state.ts';
+import type { FleetState, Member } from '../../base/state.ts';
 import type { Ability } from '../eligibility/ability.ts';
 import { ClassIndex } from '../eligibility/class-index.ts';
 import type { QueueNeeds } from '../order/queues.ts';
@@ -17,11 +17,18 @@ import {
   type Penalty,
   type QuietAgent,
 } from './free-agent.ts';
-import { addTo } from './daemons/daemon-index.ts';
 import type { Isolation } from './isolation.ts';
+import { poolOf, poolsInUse, slotsIn, usedIn, type SlotPool } from '../../base/slots.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
 
 interface AgentClass {
   readonly ability: Ability;
+  readonly poolsInUse: readonly SlotPool[];
+  readonly heaps: Readonly<Record<SlotPool, PoolHeaps>>;
+}
+
+/** The agents of a class that have a free slot in one pool. */
+interface PoolHeaps {
   readonly free: KeyedHeap<FreeAgent>;
   /** The same agents, ordered for tasks that must run alone. */
   readonly quiet: KeyedHeap<QuietAgent>;
@@ -39,9 +46,9 @@ export class FreeSlots {
   #turn = 0;
   readonly #touched = new Set<AgentId>();
   /** The agents that are reserved for a task that must run alone. Only daemons may use their free slots. */
-  readonly #forDaemons = new Map<AgentId, FreeAgent>();
-  /** By agent: the slots that are kept for daemons which move there, or are down. */
-  readonly #kept = new Map<AgentId, number>();
+  readonly #reserved = new Set<AgentId>();
+  /** By agent: the type of each daemon for which a slot is kept, because it moves there or is down. */
+  readonly #kept = new Map<AgentId, string[]>();
 
   constructor(state: FleetState, options: PlacementOptions, isolation: Isolation) {
     this.#state = state;
@@ -49,9 +56,8 @@ export class FreeSlots {
     this.#isolation = isolation;
     this.classes = new ClassIndex(state, options, (ability) => ({
       ability,
-      free: new KeyedHeap(isLessLoaded),
-      quiet: new KeyedHeap(isQuieter),
-      unsorted: new Map(),
+      poolsInUse: poolsInUse(ability),
+      heaps: { tasks: emptyHeaps(), workflows: emptyHeaps(), actors: emptyHeaps() },
     }));
   }
 
@@ -72,10 +78,16 @@ export class FreeSlots {
     this.#touched.clear();
   }
 
-  /** Keeps one more slot of the agent, or one less. */
-  keepSlots(agent: AgentId, change: 1 | -1): void {
-    addTo(this.#kept, agent, change);
+  /** Keeps a slot of the agent for a daemon of this type. Returns the function that frees it. */
+  keepSlot(agent: AgentId, type: string): () => void {
+    const types = getOrMake(this.#kept, agent, (): string[] => []);
+    types.push(type);
     this.touch(agent);
+    return () => {
+      types.splice(types.indexOf(type), 1);
+      if (types.length === 0) this.#kept.delete(agent);
+      this.touch(agent);
+    };
   }
 
   /** Sends the agent behind those with the same load. */
@@ -97,17 +109,18 @@ export class FreeSlots {
     return status === 'alive' && this.#options.isEligible(id);
   }
 
-  freeAbilityOf(id: AgentId): Ability | undefined {
+  /** Undefined unless the agent has a free slot for this type. */
+  freeAbilityOf(id: AgentId, type: string): Ability | undefined {
     this.refresh();
     const agentClass = this.classes.of(id);
-    return agentClass?.free.get(id) === undefined ? undefined : agentClass.ability;
+    return agentClass && heapsFor(agentClass, type).free.get(id) && agentClass.ability;
   }
 
   /** Undefined unless this agent can take such a task now. */
   freeFor(id: AgentId, needs: QueueNeeds): FreeAgent | undefined {
     const agentClass = this.classes.of(id);
     return agentClass && this.classes.matching(needs).includes(agentClass)
-      ? agentClass.free.get(id)
+      ? heapsFor(agentClass, needs.requirement.type).free.get(id)
       : undefined;
   }
 
@@ -115,7 +128,9 @@ export class FreeSlots {
     this.refresh();
     const agentClass = this.classes.of(id);
     if (agentClass === undefined || !this.classes.matching(needs).includes(agentClass)) return undefined;
-    return agentClass.free.get(id) ?? this.#forDaemons.get(id);
+    const pool = poolOf(agentClass.ability, needs.requirement.type);
+    const reserved = this.#reserved.has(id) ? this.#state.members.get(id) : undefined;
+    return reserved === undefined ? agentClass.heaps[pool].free.get(id) : this.#freeIn(reserved, pool);
   }
 
   /** Of the agents that can take such a task now, the best of those with the lowest penalty. */
@@ -125,79 +140,109 @@ export class FreeSlots {
       return quietest !== undefined && this.#isolation.mayReserve(quietest) ? quietest : undefined;
     }
     const { features, agent } = needs.requirement;
-    const best = firstAmong(this.classes.matching(needs), 'free', agent, penalty, isLessLoaded);
-    if (best !== undefined || this.#forDaemons.size === 0 || features?.includes('daemons') !== true)
+    const best = firstAmong(this.classes.matching(needs), freeHeap, needs, penalty, isLessLoaded);
+    if (best !== undefined || this.#reserved.size === 0 || features?.includes('daemons') !== true)
       return best;
-    return [...this.#forDaemons.values()].find(
-      ({ key }) =>
-        (agent ?? key) === key && penalty?.(key) !== Infinity && this.freeForDaemon(key, needs) !== undefined,
-    );
+    this.refresh();
+    const reserved = new KeyedHeap(isLessLoaded);
+    for (const id of this.#reserved) {
+      const free = (agent ?? id) === id ? this.freeForDaemon(id, needs) : undefined;
+      if (free !== undefined) reserved.set(free);
+    }
+    return penalty === undefined ? reserved.peek() : leastPenalised([reserved], penalty, isLessLoaded);
   }
 
   quietest(needs: QueueNeeds, penalty: Penalty | undefined): QuietAgent | undefined {
     const classes = this.classes.matching(needs);
-    for (const { quiet, unsorted } of classes) {
+    for (const each of classes) {
+      const { quiet, unsorted } = heapsFor(each, needs.requirement.type);
       for (const [id, free] of unsorted) {
         const member = this.#state.members.get(id);
         if (member !== undefined) quiet.set(asQuietAgent(this.#state, member, free));
       }
       unsorted.clear();
     }
-    return firstAmong(classes, 'quiet', needs.requirement.agent, penalty, isQuieter);
+    return firstAmong(classes, quietHeap, needs, penalty, isQuieter);
   }
 
   #refreshOne(id: AgentId): void {
     const member = this.#state.members.get(id);
     const before = this.classes.of(id);
     const agentClass = member && this.classes.update(member);
-    if (before !== undefined && before !== agentClass) close(before, id);
+    if (before !== undefined && before !== agentClass)
+      for (const pool of before.poolsInUse) close(before.heaps[pool], id);
     const isOpen = member !== undefined && this.isOpen(member);
     this.#isolation.update(id, member, isOpen);
-    this.#forDaemons.delete(id);
+    this.#reserved.delete(id);
     this.seedSupport.update(id, member, agentClass?.ability.features);
     if (member !== undefined && agentClass !== undefined) this.#enter(member, agentClass, isOpen);
     else this.classes.forget(id);
   }
 
   #enter(member: Member, agentClass: AgentClass, isOpen: boolean): void {
-    const { id, profile } = member;
-    const used = usedSlots(member) + (this.#kept.get(id) ?? 0);
-    const isFree = used < profile.slots && isOpen;
-    if (!isFree || member.apart !== null) close(agentClass, id);
-    if (!isFree) return;
-    const load = Math.max(this.#options.loadOf(id), used / profile.slots);
-    const free = { key: id, load, turn: this.#turns.get(id) ?? 0 };
-    if (member.apart !== null) this.#forDaemons.set(id, free);
-    else {
-      agentClass.free.set(free);
-      agentClass.unsorted.set(id, free);
+    const { id, apart } = member;
+    if (isOpen && apart !== null) this.#reserved.add(id);
+    for (const pool of agentClass.poolsInUse) {
+      const heaps = agentClass.heaps[pool];
+      const free = isOpen && apart === null ? this.#freeIn(member, pool) : undefined;
+      if (free === undefined) close(heaps, id);
+      else {
+        heaps.free.set(free);
+        heaps.unsorted.set(id, free);
+      }
     }
+  }
+
+  /** Undefined if every slot of the pool is used or kept. */
+  #freeIn(member: Member, pool: SlotPool): FreeAgent | undefined {
+    const { id, profile } = member;
+    const slots = slotsIn(profile, pool);
+    const kept = this.#kept.get(id)?.filter((type) => poolOf(profile, type) === pool).length ?? 0;
+    const used = usedIn(member, pool) + kept;
+    if (used >= slots) return undefined;
+    return {
+      key: id,
+      load: Math.max(this.#options.loadOf(id), used / slots),
+      turn: this.#turns.get(id) ?? 0,
+    };
   }
 }
 
-/** The first agent in these heaps of the classes. For a task that names its agent, `only` is that one. */
-function firstAmong<Name extends 'free' | 'quiet', Agent extends FreeAgent>(
-  classes: readonly Record<Name, KeyedHeap<Agent>>[],
-  heap: Name,
-  only: string | undefined,
+function heapsFor({ ability, heaps }: AgentClass, type: string): PoolHeaps {
+  return heaps[poolOf(ability, type)];
+}
+
+const freeHeap = ({ free }: PoolHeaps): KeyedHeap<FreeAgent> => free;
+const quietHeap = ({ quiet }: PoolHeaps): KeyedHeap<QuietAgent> => quiet;
+
+function emptyHeaps(): PoolHeaps {
+  return { free: new KeyedHeap(isLessLoaded), quiet: new KeyedHeap(isQuieter), unsorted: new Map() };
+}
+
+/** The first agent in these heaps of the classes. A task that names its agent gets only that one. */
+function firstAmong<Agent extends FreeAgent>(
+  classes: readonly AgentClass[],
+  heapIn: (heaps: PoolHeaps) => KeyedHeap<Agent>,
+  { requirement: { type, agent: only } }: QueueNeeds,
   penalty: Penalty | undefined,
   isBefore: (a: Agent, b: Agent) => boolean,
 ): Agent | undefined {
   if (penalty !== undefined)
     return leastPenalised(
-      classes.map((each) => each[heap]),
+      classes.map((each) => heapIn(heapsFor(each, type))),
       penalty,
       isBefore,
     );
   let best: Agent | undefined;
   for (const each of classes) {
-    const agent = only === undefined ? each[heap].peek() : each[heap].get(only);
+    const heap = heapIn(heapsFor(each, type));
+    const agent = only === undefined ? heap.peek() : heap.get(only);
     if (agent !== undefined && (best === undefined || isBefore(agent, best))) best = agent;
   }
   return best;
 }
 
-function close({ free, quiet, unsorted }: AgentClass, id: AgentId): void {
+function close({ free, quiet, unsorted }: PoolHeaps, id: AgentId): void {
   free.remove(id);
   quiet.remove(id);
   unsorted.delete(id);

@@ -5,6 +5,7 @@
 import type { AgentId } from '../../base/ids.ts';
 import { slotsBesideDaemons, type Member } from '../../base/state.ts';
 import type { QuietAgent } from './free-agent.ts';
+import { totalSlots } from '../../base/slots.ts';
 
 export class Isolation {
   /** Reserved agents that are still running other tasks. */
@@ -20,7 +21,7 @@ export class Isolation {
   }
 
   update(id: AgentId, member: Member | undefined, isOpen: boolean): void {
-    const isWide = member !== undefined && member.profile.slots > 1;
+    const isWide = member !== undefined && totalSlots(member.profile) > 1;
     if (isWide && isOpen) this.#wide.add(id);
     else this.#wide.delete(id);
     if (isWide && member.apart !== null) this.#apart.add(id);

@@ -18,7 +18,7 @@ export interface Announcements {
 
 /** The type `Ability` and its key both follow from this object, so a new field is written only here. */
 function readAbility(member: Member, { maxPayloadOf, featuresOf, versionsOf, holdingOf }: Announcements) {
-  const { handles, failureHooks, sources, types, capabilities, retired } = member.profile;
+  const { handles, failureHooks, sources, types, capabilities, retired, pools } = member.profile;
   const features = featuresOf?.(member);
   const maxPayload = maxPayloadOf?.(member);
   return {
@@ -27,6 +27,8 @@ function readAbility(member: Member, { maxPayloadOf, featuresOf, versionsOf, hol
     failureHooks,
     sources,
     types,
+    /** No rule reads it. Agents of one class must sort their types into the same pools. */
+    pools,
     capabilities,
     isRetired: retired === true,
     /** The roles in statecharts of which it runs as many as it can. */

@@ -6,7 +6,7 @@ import { duration, MINUTE_MS } from '../../../lib/duration.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { runningRoleOf } from '../../base/actor-tasks.ts';
 import { isListening } from '../../base/source.ts';
-import { currentAttempt, usedSlots, type FleetState, type Member, type Task } from '../../base/state.ts';
+import { currentAttempt, type FleetState, type Member, type Task } from '../../base/state.ts';
 import { waitsForHook } from '../../failure-hooks/announced-hooks.ts';
 import { lingeringTasksOf } from '../../limits/lingering.ts';
 import { groupOf, scopesOf, type Scoped } from '../../limits/scopes.ts';
@@ -20,6 +20,7 @@ import { requirementOf } from '../eligibility/requirement.ts';
 import { takesNow } from '../eligibility/rules.ts';
 import { overdueSince } from '../order/ages.ts';
 import type { AgentId } from '../../base/ids.ts';
+import { freeFor, shareSlots } from '../../base/slots.ts';
 
 export const STANDSTILL_MS = 10 * MINUTE_MS;
 /** Once this many holders of slots are known, the remaining agents are left out. */
@@ -108,10 +109,10 @@ export function standstillOf(task: Task, facts: StandstillFacts): Standstill | n
   // Until an agent could take the task, it waited for an agent and not for its turn.
   if (!agents.some(({ since }) => now - since >= STANDSTILL_MS)) return null;
   const [hold] = limits;
-  if (hold === undefined && agents.some((agent) => usedSlots(agent) < agent.profile.slots)) return null;
+  if (hold === undefined && agents.some((agent) => freeFor(agent, task.spec.type) > 0)) return null;
   const holders =
     hold === undefined
-      ? holdersOn(state, agents, () => true)
+      ? holdersOn(state, agents, ({ type }, { profile }) => shareSlots(profile, type, task.spec.type))
       : holdersOn(state, state.members.values(), (spec) => scopesOf(spec).includes(hold.scope));
   const main = mainCause(task, holders, now);
   if (main === undefined) return null;
@@ -153,15 +154,15 @@ function capableAgents(task: Task, { state, abilities }: StandstillFacts): Membe
 function holdersOn(
   state: FleetState,
   agents: Iterable<Member>,
-  isMeant: (spec: Scoped) => boolean,
+  isMeant: (spec: Scoped, agent: Member) => boolean,
 ): Holder[] {
   const holders: Holder[] = [];
   for (const agent of agents) {
-    for (const spec of lingeringTasksOf(state, agent)) if (isMeant(spec)) holders.push({ spec });
+    for (const spec of lingeringTasksOf(state, agent)) if (isMeant(spec, agent)) holders.push({ spec });
     for (const id of agent.held) {
       const task = state.tasks.get(id) as Task;
       const usesSlot = runningRoleOf(task.spec) === undefined && !isListening(task.spec);
-      if (usesSlot && isMeant(task.spec)) holders.push({ spec: task.spec, task });
+      if (usesSlot && isMeant(task.spec, agent)) holders.push({ spec: task.spec, task });
     }
     if (holders.length >= HOLDERS_MAX) break;
   }

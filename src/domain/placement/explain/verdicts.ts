@@ -1,15 +1,8 @@
 /** For each agent, what keeps a task from it now: the rules of `eligibility/`, and what `choice/` knows of slots, states and failures. */
 import { duration } from '../../../lib/duration.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import {
-  isPresent,
-  usedSlots,
-  type FleetState,
-  type Member,
-  type MemberStatus,
-  type Task,
-} from '../../base/state.ts';
-import { destinationOfMove } from '../../tasks/decide-daemons.ts';
+import { isPresent, type FleetState, type Member, type MemberStatus, type Task } from '../../base/state.ts';
+import { movingDaemon } from '../../tasks/decide-daemons.ts';
 import { failingText, type FailingAgent } from '../choice/failing/failing-agent.ts';
 import { barredAgents } from '../choice/failing/barred-agents.ts';
 import { ABSENCE_MS_MAX } from '../choice/failing/departures.ts';
@@ -20,6 +13,8 @@ import type { Requirement } from '../eligibility/requirement.ts';
 import { canHandle, refusingRules, type RuleCode } from '../eligibility/rules.ts';
 import type { AgentVerdict, Obstacle, ObstacleKind } from './explanation.ts';
 import { ruleTexts } from './rule-texts.ts';
+import { freeFor, poolOf, poolTexts, shareSlots, slotsIn, totalSlots, usedIn } from '../../base/slots.ts';
+import type { TaskId } from '../../base/ids.ts';
 
 /** Decisions and texts compare the code. Clients get only the coarser `kind`. */
 export interface CodedObstacle extends Obstacle {
@@ -88,7 +83,7 @@ export function judgeAgents(
   const requirement = withPreferences(fleet, demand.requirement, () => abilities);
   // Another process that hears no heartbeats at all, such as a reader of the past, cannot tell whom the leader has heard.
   const hearsAgents = facts.isLeader === true || abilities.some(({ isUnheard }) => !isUnheard);
-  const destination = destinationOfMove(fleet);
+  const moving = movingDaemon(fleet);
   const withheld = groupedByAgent(facts.withheldSlots ?? []);
   const judged = [...fleet.members.values()].flatMap((member) => {
     const hasHandler = canHandle(abilityOf(member, facts), requirement);
@@ -98,10 +93,15 @@ export function judgeAgents(
     const obstacles = obstaclesOf(member, requirement, facts).filter(
       ({ code }) => code !== 'unheard' || (hearsAgents && isPresent(member)),
     );
-    const freeSlots = member.profile.slots - usedSlots(member);
-    const forMove = Number(member.id === destination);
+    const freeSlots = freeFor(member, requirement.type);
+    const competes = (other: Task | undefined): boolean =>
+      other === undefined || shareSlots(member.profile, other.spec.type, requirement.type);
+    const forMove = Number(member.id === moving?.daemon?.move?.to && competes(moving));
+    const slots = (withheld.get(member.id) ?? []).filter((each) =>
+      competes(fleet.tasks.peek(each.task as TaskId)),
+    );
     if (forMove === 1 && freeSlots === 1) obstacles.push(keptSlot);
-    obstacles.push(...withholdings(task, withheld.get(member.id) ?? [], freeSlots - forMove, facts.now));
+    obstacles.push(...withholdings(task, slots, freeSlots - forMove, facts.now));
     // A handler with other code is closer than none.
     const weight = obstacles.reduce((sum, { kind }) => sum + sortWeights[kind], hasHandler ? 0 : 0.5);
     return { id: member.id, state: facts.stateOf(member), since: member.since, obstacles, weight };
@@ -182,21 +182,39 @@ export function obstaclesOf(member: Member, requirement: Requirement, facts: Age
     .map((code): CodedObstacle => ({ code, ...ruleTexts[code].obstacle(requirement, ability, member) }));
   const kinds: (keyof typeof memberTexts)[] = [];
   // Slots do not apply to a member that is dead or has left.
-  if (isPresent(member) && usedSlots(member) >= member.profile.slots) kinds.push('slots');
-  if (member.apart !== null && member.profile.slots > 1 && requirement.features?.includes('daemons') !== true)
+  if (isPresent(member) && freeFor(member, requirement.type) <= 0) kinds.push('slots');
+  if (
+    member.apart !== null &&
+    totalSlots(member.profile) > 1 &&
+    requirement.features?.includes('daemons') !== true
+  )
     kinds.push('apart');
   for (const state of new Set([member.status, facts.stateOf(member)]))
     if (state !== 'alive') kinds.push(state);
-  return [...found, ...kinds.map((kind) => ({ code: kind, kind, ...memberTexts[kind](member) }))];
+  return [
+    ...found,
+    ...kinds.map((kind) => ({ code: kind, kind, ...memberTexts[kind](member, requirement.type) })),
+  ];
 }
 
 const memberTexts: Record<
   Exclude<ObstacleKind, 'handler' | 'capability'>,
-  (member: Member) => Omit<Obstacle, 'kind'>
+  (member: Member, type: string) => Omit<Obstacle, 'kind'>
 > = {
-  slots: (member) => {
-    const used = `${usedSlots(member)} of ${member.profile.slots} slots are in use`;
+  slots: (member, type) => {
+    const { profile } = member;
+    const pool = poolOf(profile, type);
     const { size } = member.lingering;
+    if (profile.pools !== undefined) {
+      const used = `${usedIn(member, pool)} of ${slotsIn(profile, pool)} slots for ${poolTexts[pool]} are in use`;
+      const hung = size === 0 ? '' : `; ${size} of its handlers are still running after their attempt ended`;
+      return {
+        text: used + hung,
+        remedy:
+          'wait until one is free, start another agent, or give it `slots`, which all its tasks then share',
+      };
+    }
+    const used = `${usedIn(member, pool)} of ${profile.slots} slots are in use`;
     const hung = size === 0 ? '' : `, ${size} by handlers that are still running after their attempt ended`;
     return { text: used + hung, remedy: 'wait until one is free, or give it more slots' };
   },

@@ -19,6 +19,7 @@ import { requirementOf, type Requirement } from '../eligibility/requirement.ts';
 import { awaitsLaterRun, mayFreePassedRun } from '../../schedules/overlap.ts';
 import type { Ability } from '../eligibility/ability.ts';
 import { takesNow } from '../eligibility/rules.ts';
+import { slotsFor } from '../../base/slots.ts';
 
 /** Offers per second, in the whole fleet, to processes that declined their latest one. */
 export const PACED_OFFERS_PER_S = 100;
@@ -29,8 +30,8 @@ const REST_MS = { min: 250, perTask: 0.1 };
 
 /** What offers need of placement. */
 export interface OfferHost {
-  /** The agent's ability, if it has a free slot and takes new tasks. */
-  readonly freeAbilityOf: (agent: AgentId) => Ability | undefined;
+  /** The agent's ability, if it has a free slot for this type and takes new tasks. */
+  readonly freeAbilityOf: (agent: AgentId, type: string) => Ability | undefined;
   /** Whether no pause and no limit holds such a task now. */
   readonly admits: (task: Scoped) => boolean;
   /** Whether the task's data can be read now. */
@@ -61,6 +62,7 @@ interface Cursor {
 }
 
 interface OfType {
+  readonly type: string;
   readonly entries: Map<TaskId, Entry>;
   /** The agent that got an offer last comes last, so that the timed offers go round. */
   readonly cursors: Map<AgentId, Cursor>;
@@ -103,8 +105,8 @@ export class Offers {
   make(now: number, capacity: () => number, offer: Offer): void {
     this.nextAt = null;
     this.#looks = LOOKS_MAX;
-    for (const [type, ofType] of this.#types) {
-      this.#addCursors(type, ofType);
+    for (const ofType of this.#types.values()) {
+      this.#addCursors(ofType);
       for (const agent of Array.from(ofType.cursors.keys())) {
         const member = this.#state.members.get(agent) as Member;
         while (capacity() > 0) {
@@ -116,21 +118,21 @@ export class Offers {
     }
   }
 
-  #addCursors(type: string, { cursors }: OfType): void {
+  #addCursors({ type, cursors }: OfType): void {
     for (const member of this.#state.members.values()) {
-      const ability = cursors.has(member.id) ? undefined : this.#host.freeAbilityOf(member.id);
+      const ability = cursors.has(member.id) ? undefined : this.#host.freeAbilityOf(member.id, type);
       if (ability !== undefined && handlesType(member, type))
         cursors.set(member.id, { ability, rest: null, wantedAt: 0, restsUntil: 0, isDeclining: false });
     }
   }
 
   /** The next task to offer to this member now, or null. */
-  #next({ entries, cursors }: OfType, member: Member, now: number): Task | null {
+  #next({ type, entries, cursors }: OfType, member: Member, now: number): Task | null {
     const cursor = cursors.get(member.id) as Cursor;
-    const ability = this.#host.freeAbilityOf(member.id);
+    const ability = this.#host.freeAbilityOf(member.id, type);
     // A replay that stalls keeps its slot for a while, and work that comes meanwhile must find one.
-    if (ability === undefined || (this.#open.get(member.id) ?? 0) >= Math.max(1, member.profile.slots >> 1))
-      return null;
+    const share = Math.max(1, slotsFor(member.profile, type) >> 1);
+    if (ability === undefined || (this.#open.get(member.id) ?? 0) >= share) return null;
     if (ability !== cursor.ability) Object.assign(cursor, { ability, wantedAt: 0 });
     for (;;) {
       const at = Math.max(
@@ -181,7 +183,7 @@ export class Offers {
   #refresh(id: TaskId): void {
     const task = this.#state.tasks.peek(id) as Task;
     const { type } = task.spec;
-    const ofType = getOrMake(this.#types, type, () => ({ entries: new Map(), cursors: new Map() }));
+    const ofType = getOrMake(this.#types, type, () => ({ type, entries: new Map(), cursors: new Map() }));
     const { entries, cursors } = ofType;
     const before = entries.get(id);
     const entry = this.#state.diverged.has(id) ? entryOf(task) : undefined;

@@ -16,8 +16,8 @@ import type { QueueStart } from './stalls.ts';
 interface FreeAgents<Agent> {
   /** The least loaded agent that may take the queue's next task now. */
   best(queue: Queue): Agent | undefined;
-  /** Whether the agent, which has a free slot, could use it for a task of the queue. */
-  couldRunOn(agent: AgentId, queue: Queue): boolean;
+  /** Whether the agent, which has a free slot for a task of `insteadOf`, could use it for one of the queue. */
+  couldRunOn(agent: AgentId, queue: Queue, insteadOf: Queue): boolean;
 }
 
 export interface Next<Agent> {
@@ -152,15 +152,19 @@ export class Pass<Agent extends { readonly key: AgentId }> {
 
   /** Whether the tasks of the other queue need the slot or the limit that this start uses. */
   #contends({ entry, agent }: Omit<QueueStart, 'isPromoted'>, other: Queue): boolean {
-    const isOwn = entry.bucket.level.queue === other;
-    return isOwn || this.#agents.couldRunOn(agent, other) || this.#order.limiter.sharesLimit(entry, other);
+    const { queue } = entry.bucket.level;
+    return (
+      queue === other ||
+      this.#agents.couldRunOn(agent, other, queue) ||
+      this.#order.limiter.sharesLimit(entry, other)
+    );
   }
 
   /** Whether a task of the other queue could have had this start. */
   #competes({ entry, agent }: QueueStart, other: Queue): boolean {
     if (!this.#order.isOpen(other)) return false;
     return (
-      this.#agents.couldRunOn(agent, other) ||
+      this.#agents.couldRunOn(agent, other, entry.bucket.level.queue) ||
       (this.#order.limiter.sharesLimit(entry, other) && this.#agents.best(other) !== undefined)
     );
   }
@@ -168,7 +172,7 @@ export class Pass<Agent extends { readonly key: AgentId }> {
   #endTurn({ bucket }: QueueEntry, agent: AgentId): void {
     const order = this.#order;
     const couldHaveRun = (other: Queue): boolean =>
-      !other.isAlone && this.#agents.couldRunOn(agent, other) && order.isOpen(other);
+      !other.isAlone && this.#agents.couldRunOn(agent, other, bucket.level.queue) && order.isOpen(other);
     if (order.latestTasks !== null) {
       for (const queue of order.queues.all()) {
         const level = queue.levels.find(({ priority }) => priority === bucket.level.priority);

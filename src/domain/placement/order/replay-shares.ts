@@ -8,6 +8,7 @@ import { getOrMake } from '../../../lib/get-or-make.ts';
 import { taskOf, type LedgerEvent } from '../../base/events.ts';
 import type { AgentId, TaskId } from '../../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../../base/state.ts';
+import { slotsFor } from '../../base/slots.ts';
 
 interface Share {
   /** The types that have diverged on the process. */
@@ -48,7 +49,8 @@ export class ReplayShares {
   wouldExceed(agent: AgentId, task: Task): boolean {
     const share = this.#shares.get(agent);
     if (share === undefined || !isCounted(share, task, task.attempt + 1)) return false;
-    const slots = this.#state.members.get(agent)?.profile.slots ?? 1;
+    const member = this.#state.members.get(agent);
+    const slots = member === undefined ? 1 : slotsFor(member.profile, task.spec.type);
     return slots === 1 ? share.hadLastTurn : share.replays.size >= slots >> 1;
   }
 

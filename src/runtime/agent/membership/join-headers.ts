@@ -4,13 +4,15 @@ import type { Headers } from '../../../ports.ts';
 import {
   FAILURE_HOOKS_HEADER,
   MAX_SILENCE_HEADER,
+  SLOTS_BY_KIND,
+  SLOTS_HEADER,
   SOURCE_CODE_HEADER,
   SOURCES_HEADER,
   TYPES_HEADER,
 } from '../../../wire/messages/headers.ts';
 
 export function joinHeadersOf(
-  { failureHooks = [], sources, maxSilenceMs }: Profile,
+  { failureHooks = [], sources, pools, maxSilenceMs }: Profile,
   types: string | null = null,
 ): Headers {
   const streams = sources?.map(({ name, stream }): [string, string] => [name, stream]);
@@ -24,6 +26,7 @@ export function joinHeadersOf(
     ...(streams !== undefined && { [SOURCES_HEADER]: new URLSearchParams(streams).toString() }),
     ...(codes.length > 0 && { [SOURCE_CODE_HEADER]: new URLSearchParams(codes).toString() }),
     ...(types !== null && { [TYPES_HEADER]: types }),
+    ...(pools !== undefined && { [SLOTS_HEADER]: SLOTS_BY_KIND }),
     ...(maxSilenceMs !== undefined && { [MAX_SILENCE_HEADER]: String(maxSilenceMs) }),
   };
 }

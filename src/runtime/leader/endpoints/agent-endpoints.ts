@@ -7,6 +7,8 @@ import type { FailureHook } from '../../../domain/base/failure-hook.ts';
 import {
   FAILURE_HOOKS_HEADER,
   MAX_SILENCE_HEADER,
+  SLOTS_BY_KIND,
+  SLOTS_HEADER,
   SOURCE_CODE_HEADER,
   SOURCES_HEADER,
   TYPES_HEADER,
@@ -54,6 +56,7 @@ import { isStreamName, type AnnouncedSource } from '../../../domain/base/source.
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { ballot } from './ballot-endpoint.ts';
+import { defaultPools } from '../../../domain/types/default-pools.ts';
 
 const joinValidator = validatorFor(JoinSchema);
 const reportValidator = validatorForEither('fetch', validatorFor(FetchSchema), validatorFor(ReportSchema));
@@ -138,6 +141,8 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
     const bytes =
       message.data.length +
       valueBytes(failureHooks) +
+      // Its pools repeat the names in `handles`.
+      (body.kind === 'join' ? valueBytes(body.profile.handles) : 0) +
       TYPE_HEADER_GROWTH * (message.headers[TYPES_HEADER]?.length ?? 0) +
       sourceBytes +
       bytesOfSurvivors(listedOrUnlisted(leader.state, id));
@@ -161,11 +166,18 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
       const announced = announcedIn(leader, body, message);
       if (announced === null) break;
       const { types, announcements = [] } = announced;
+      const pools =
+        message.headers[SLOTS_HEADER] === SLOTS_BY_KIND && leader.state.format >= formatFor.slotPools
+          ? defaultPools(
+              { ...body.profile, ...given({ failureHooks }) },
+              announcements.map(({ definition }) => definition),
+            )
+          : undefined;
       const silenceMs = Number(message.headers[MAX_SILENCE_HEADER]);
       const request: JoinRequest = {
         id,
         incarnation,
-        profile: normal({ ...body.profile, ...given({ failureHooks, sources, types }) }),
+        profile: normal({ ...body.profile, ...given({ failureHooks, sources, types, pools }) }),
         announcements,
         maxSilenceMs: isAllowedSilence(silenceMs) ? silenceMs : undefined,
       };
@@ -297,7 +309,8 @@ function hearsayOf(leader: Leader, id: AgentId, incarnation: Incarnation): Holde
 /** Sorts and deduplicates the lists, so that equal profiles compare equal. */
 function normal(profile: Profile): Profile {
   const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort();
-  const { priority, slots, electable, labels, encoding, failureHooks, sources, types, retired } = profile;
+  const { priority, slots, electable, labels, encoding, failureHooks, sources, types, pools, retired } =
+    profile;
   const lists = { capabilities: sorted(profile.capabilities), handles: sorted(profile.handles) };
   return {
     ...lists,
@@ -305,6 +318,6 @@ function normal(profile: Profile): Profile {
     slots,
     electable,
     labels,
-    ...given({ encoding, failureHooks, sources, types, retired }),
+    ...given({ encoding, failureHooks, sources, types, pools, retired }),
   };
 }

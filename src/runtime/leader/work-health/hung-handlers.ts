@@ -1,8 +1,10 @@
-/** Finds agents whose slots are all held by handlers that were told to stop and did not. */
+/** Finds agents whose slots, or those of one pool, are all held by handlers that were told to stop and did not. */
 import type { AgentId } from '../../../domain/base/ids.ts';
-import { isPresent, usedSlots, type FleetState, type Member, type Task } from '../../../domain/base/state.ts';
+import { isPresent, type FleetState, type Member, type Task } from '../../../domain/base/state.ts';
 import { nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
 import { isListening } from '../../../domain/base/source.ts';
+import { freeIn, poolOf, poolsInUse, poolTexts, type SlotPool } from '../../../domain/base/slots.ts';
+import { lingeringIn } from '../../../domain/base/pool-counts.ts';
 
 /** A handler gets this long to react to its abort signal. */
 const ABORT_GRACE_MS = 5_000;
@@ -21,13 +23,20 @@ export class HungHandlers {
     const before = this.#blocked;
     this.#blocked = new Map();
     const hung: AgentId[] = [];
+    const pools = new Set<string>();
     for (const member of state.members.values()) {
-      const handler = blockingHandler(state, member);
-      if (handler === undefined) continue;
+      const [blocked] = poolsInUse(member.profile).flatMap((pool) => {
+        const handler = blockingHandler(state, member, pool);
+        return handler === undefined ? [] : { handler, pool };
+      });
+      if (blocked === undefined) continue;
+      const { handler, pool } = blocked;
       const known = before.get(member.id);
       const since = known?.handler === handler ? known.since : now;
       this.#blocked.set(member.id, { handler, since });
-      if (now - since >= ABORT_GRACE_MS) hung.push(member.id);
+      if (now - since < ABORT_GRACE_MS) continue;
+      hung.push(member.id);
+      if (member.profile.pools !== undefined) pools.add(poolTexts[pool]);
     }
     const [subject] = hung;
     if (subject === undefined) return null;
@@ -35,21 +44,26 @@ export class HungHandlers {
     const others = hung.some((id) => state.members.get(id)?.daemons !== undefined)
       ? ', apart from those of running daemons'
       : '';
+    const which = pools.size === 0 ? '' : ` for ${[...pools].join(' or ')}`;
     return {
       subject,
       count: hung.length,
-      text: `handlers that timed out or were cancelled still hold every slot of ${isOne ? 'agent' : 'agents'} ${nameList(hung)}${others}`,
+      text: `handlers that timed out or were cancelled still hold every slot${which} of ${isOne ? 'agent' : 'agents'} ${nameList(hung)}${others}`,
       remedy: `restart ${isOne ? 'the agent' : 'these agents'}, and make the handlers stop when their \`signal\` aborts`,
     };
   }
 }
 
-/** Undefined if the agent has a free slot, or a handler whose result is still wanted. */
-function blockingHandler({ tasks }: FleetState, member: Member): string | undefined {
-  if (!isPresent(member) || usedSlots(member) < member.profile.slots) return undefined;
-  const held = [...member.held].filter((id) => !keepsItsSlot(tasks.get(id)));
+/** Undefined if the pool has a free slot, or a handler whose result is still wanted. */
+function blockingHandler(state: FleetState, member: Member, pool: SlotPool): string | undefined {
+  if (!isPresent(member) || freeIn(member, pool) > 0) return undefined;
+  const { tasks } = state;
+  const held = [...member.held].filter((id) => {
+    const task = tasks.get(id);
+    return !keepsItsSlot(task) && poolOf(member.profile, task?.spec.type ?? '') === pool;
+  });
   if (held.some((id) => tasks.get(id)?.status !== 'cancelling')) return undefined;
-  const [lingering] = member.lingering;
+  const [lingering] = lingeringIn(state, member, pool);
   const [cancelling] = held;
   return lingering ?? cancelling;
 }

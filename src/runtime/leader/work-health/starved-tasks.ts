@@ -8,7 +8,7 @@ import type { AgentId } from '../../../domain/base/ids.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
 import { readySince } from '../../../domain/tasks/ready-since.ts';
 import { emptiedFor, waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
-import { usedSlots, type FleetState, type Member, type Task } from '../../../domain/base/state.ts';
+import { type FleetState, type Member, type Task } from '../../../domain/base/state.ts';
 import { requirementOf } from '../../../domain/placement/eligibility/requirement.ts';
 import { commandText, nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
 import {
@@ -18,6 +18,7 @@ import {
 } from '../../../domain/placement/eligibility/ability.ts';
 import { takesNow } from '../../../domain/placement/eligibility/rules.ts';
 import { obstaclesOf } from '../../../domain/placement/explain/verdicts.ts';
+import { freeFor, freeIn, poolOf, poolsInUse, type SlotPool } from '../../../domain/base/slots.ts';
 
 /** Minimum wait before a task can count as starved. */
 const WAITED_MS = 120_000;
@@ -39,9 +40,9 @@ export interface StarvedTasksOptions extends Announcements {
 interface AgentGroup {
   readonly ability: Ability;
   hasAlive: boolean;
-  /** One member in each state that has a free slot, or null. */
-  alive: Member | null;
-  draining: Member | null;
+  /** For each state and pool, one member that has a free slot. */
+  readonly alive: Partial<Record<SlotPool, Member>>;
+  readonly draining: Partial<Record<SlotPool, Member>>;
 }
 
 interface Starved {
@@ -70,7 +71,7 @@ export class StarvedTasks {
     for (const task of candidates) {
       const member =
         emptiedFor(this.#options.state, task) ?? freeAgentFor(task, this.#groupsFor(task, groups));
-      if (member === null || usedSlots(member) > member.profile.slots) continue;
+      if (member === null || freeFor(member, task.spec.type) < 0) continue;
       const since = before.get(task) ?? now;
       this.#freeSince.set(task, since);
       if (now - since >= FREE_MS)
@@ -112,14 +113,15 @@ export class StarvedTasks {
       const seen = memberState(member.id);
       if (seen !== 'alive' && seen !== 'draining') continue;
       const ability = abilityOf(member, this.#options);
-      const group = getOrMake(groups, ability.key, () => ({
+      const group = getOrMake(groups, ability.key, (): AgentGroup => ({
         ability,
         hasAlive: false,
-        alive: null,
-        draining: null,
+        alive: {},
+        draining: {},
       }));
       group.hasAlive ||= seen === 'alive';
-      if (usedSlots(member) < member.profile.slots) group[seen] ??= member;
+      for (const pool of poolsInUse(member.profile))
+        if (freeIn(member, pool) > 0) group[seen][pool] ??= member;
     }
     return [...groups.values()];
   }
@@ -167,5 +169,5 @@ function freeAgentFor(task: Task, groups: readonly AgentGroup[]): Member | null 
   const unretired = able.filter(({ ability }) => !ability.isRetired);
   const capable = unretired.some(({ hasAlive }) => hasAlive) ? unretired : able;
   const state = capable.some(({ hasAlive }) => hasAlive) ? 'alive' : 'draining';
-  return capable.find((group) => group[state] !== null)?.[state] ?? null;
+  return capable.flatMap((group) => group[state][poolOf(group.ability, requirement.type)] ?? [])[0] ?? null;
 }

@@ -42,6 +42,7 @@ import {
 } from './task-lines.ts';
 import { localTimeText } from '../../../lib/parse/local-time.ts';
 import { counted } from '../../../lib/counted.ts';
+import { totalSlots } from '../../../domain/base/slots.ts';
 
 /** Looks up tasks and proposals in order to name them. */
 export interface Names {
@@ -236,13 +237,14 @@ function memberLine(event: Exclude<MemberEvent, AdminEvent>): Omit<LineText, 'ab
   }
 }
 
-function profileWords({ capabilities, handles, slots, priority, electable, retired }: Profile): string {
+function profileWords(profile: Profile): string {
+  const { capabilities, handles, priority, electable, retired } = profile;
   const skills =
     capabilities.length > 0 ? capabilities : handles.map((type) => (type === '*' ? 'any task' : type));
   const parts = [
     ...(retired === true ? ['retired'] : []),
     skills.length === 0 ? 'no handlers' : skills.join(', '),
-    counted(slots, 'slot'),
+    counted(totalSlots(profile), 'slot'),
     ...(priority === 0 ? [] : [`priority ${priority}`]),
     ...(electable ? [] : ['not electable']),
   ];

@@ -6,6 +6,7 @@ import { sumOf } from '../../../lib/sum.ts';
 import { loadOf, type Seen } from '../views/views.ts';
 import { kindOf } from './kind.ts';
 import type { KindSums } from './survey.ts';
+import { totalSlots } from '../../../domain/base/slots.ts';
 
 export type MemberRow = OverviewView['members'][number];
 export type KindRow = OverviewView['kinds'][number];
@@ -42,7 +43,7 @@ function memberRow(seen: Seen, standing: RowContext): MemberRow {
     id,
     state,
     isLeader: id === standing.leader,
-    slots: profile.slots,
+    slots: totalSlots(profile),
     running: usedSlots(member),
     note: noteOf(seen, standing),
     since: sinceOf(seen, standing),
@@ -85,7 +86,7 @@ function noteOf({ member, state, suspicion }: Seen, { leader, candidate }: RowCo
     case 'alive': {
       if (member.id === leader) return 'leader';
       if (member.id === candidate?.id) return `candidate for term ${candidate.term}`;
-      return used >= member.profile.slots ? 'alive, full' : 'alive';
+      return used >= totalSlots(member.profile) ? 'alive, full' : 'alive';
     }
   }
 }

@@ -8,6 +8,7 @@ import { getOrMake } from '../../../lib/get-or-make.ts';
 import { usedSlots } from '../../../domain/base/state.ts';
 import type { Seen } from '../views/views.ts';
 import { kindOf } from './kind.ts';
+import { freeIn, poolsInUse, totalSlots, type SlotPool } from '../../../domain/base/slots.ts';
 
 /** Agents that can take the same tasks. */
 export interface Able {
@@ -20,8 +21,8 @@ export interface Able {
   present: number;
   /** Number that accept tasks now. */
   alive: number;
-  /** Free slots of those that accept tasks. */
-  free: number;
+  /** The pools in which one of those has a free slot. */
+  readonly freePools: Set<SlotPool>;
 }
 
 export interface KindSums {
@@ -64,25 +65,32 @@ export function surveyOf(everybody: Iterable<Seen>, announcements: Announcements
 
 function countAble(able: Map<string, Able>, { member, state }: Seen, ability: Ability): void {
   const { plural } = kindOf(member.profile);
-  const none = (): Able => ({ ability, id: member.id, kind: plural, present: 0, alive: 0, free: 0 });
+  const none = (): Able => ({
+    ability,
+    id: member.id,
+    kind: plural,
+    present: 0,
+    alive: 0,
+    freePools: new Set(),
+  });
   const found = getOrMake(able, ability.key, none);
   found.present += 1;
   if (found.kind !== plural) found.kind = null;
   if (state !== 'alive') return;
   found.alive += 1;
-  found.free += Math.max(0, member.profile.slots - usedSlots(member));
+  for (const pool of poolsInUse(member.profile)) if (freeIn(member, pool) > 0) found.freePools.add(pool);
 }
 
 function countKind(kinds: Map<string, KindSums>, { member, state }: Seen): void {
   const sums = getOrMake(kinds, kindOf(member.profile).name, noSums);
   sums.agents += 1;
   if (state === 'dead' || state === 'suspect') {
-    sums[state] += member.profile.slots;
+    sums[state] += totalSlots(member.profile);
     return;
   }
   const used = usedSlots(member);
   // A draining agent has no free slots.
-  const slots = state === 'draining' ? used : Math.max(used, member.profile.slots);
+  const slots = state === 'draining' ? used : Math.max(used, totalSlots(member.profile));
   sums.running += used;
   sums.slots += slots;
   sums.byUsed[used] = (sums.byUsed[used] ?? 0) + 1;

@@ -7,6 +7,7 @@ import type { Seen } from '../views/views.ts';
 import { kindOf } from './kind.ts';
 import { firstSinceOf, type RowContext } from './rows.ts';
 import type { Survey } from './survey.ts';
+import { totalSlots } from '../../../domain/base/slots.ts';
 
 export type TroubledRow = OverviewView['troubled'][number];
 
@@ -80,7 +81,7 @@ function rowOf(group: readonly Seen[], members: readonly Seen[], standing: RowCo
     text: groupText(group),
     detail: shared === null ? null : `all ${shared.text}`,
     since: firstSinceOf(group, standing),
-    slots: sumOf(group, ({ member }) => member.profile.slots),
+    slots: sumOf(group, ({ member }) => totalSlots(member.profile)),
     running: sumOf(group, ({ member }) => usedSlots(member)),
     id: group.length === 1 ? (group[0]?.member.id ?? null) : null,
     label: shared?.label ?? null,

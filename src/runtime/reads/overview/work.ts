@@ -14,6 +14,7 @@ import type { DivergedTypes } from './diverged.ts';
 import type { Flow } from './flows.ts';
 import type { Able } from './survey.ts';
 import { withAskers } from '../../../domain/placement/eligibility/declarations.ts';
+import { poolOf } from '../../../domain/base/slots.ts';
 
 export type WorkRow = OverviewView['work'][number];
 
@@ -188,7 +189,8 @@ function capacityText(requirement: Requirement, { able, verb }: Workshop): strin
   const capable = able.filter(({ ability }) => canTake(ability, requirement));
   const present = sumOf(capable, (each) => each.present);
   const alive = sumOf(capable, (each) => each.alive);
-  if (sumOf(capable, (each) => each.free) > 0) return 'queued';
+  if (capable.some(({ ability, freePools }) => freePools.has(poolOf(ability, requirement.type))))
+    return 'queued';
   if (present === 1) return `its only agent ${verb('is', 'was')} ${alive === 1 ? 'full' : 'unavailable'}`;
   if (alive < present) return `none of ${present} agents ${verb('has', 'had')} a free slot`;
   const [kind] = capable.map((each) => each.kind);

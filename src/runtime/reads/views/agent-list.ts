@@ -6,6 +6,7 @@ import type { Seen } from './views.ts';
 import type { AgentView } from '../../../wire/views/views.ts';
 import type { AgentsPage } from '../../../wire/views/list-pages.ts';
 import { itself, shownPage, sliceOf, type Cut } from '../paging/cursor.ts';
+import { totalSlots } from '../../../domain/base/slots.ts';
 
 /** An agent that is dead or has left never counts as full. */
 function isAsked(seen: Seen, query: AgentsQuery): boolean {
@@ -13,7 +14,7 @@ function isAsked(seen: Seen, query: AgentsQuery): boolean {
   const { capability, text, full } = query;
   if (query.state !== undefined && state !== query.state) return false;
   if (capability !== undefined && !member.profile.capabilities.includes(capability)) return false;
-  const isFull = state !== 'dead' && state !== 'left' && usedSlots(member) >= member.profile.slots;
+  const isFull = state !== 'dead' && state !== 'left' && usedSlots(member) >= totalSlots(member.profile);
   if (full !== undefined && full !== isFull) return false;
   return text === undefined || wordsOf(seen).some((word) => word.includes(text.toLowerCase()));
 }

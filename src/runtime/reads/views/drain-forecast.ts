@@ -1,5 +1,5 @@
 /** Estimates how many daemons of some agents would start elsewhere after a drain. It counts the slots that are free now, and no limits. */
-import { isPresent, usedSlots, type FleetState, type Member, type Task } from '../../../domain/base/state.ts';
+import { isPresent, type FleetState, type Member, type Task } from '../../../domain/base/state.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
 import type { FailingAgent } from '../../../domain/placement/choice/failing/failing-agent.ts';
 import {
@@ -12,6 +12,7 @@ import { requirementOf, signatureOf } from '../../../domain/placement/eligibilit
 import { canTake } from '../../../domain/placement/eligibility/rules.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { FORECAST_LISTED_MAX, type DrainForecast } from '../../../wire/views/drain-forecast.ts';
+import { freeFor, poolOf } from '../../../domain/base/slots.ts';
 
 interface ForecastFacts extends Announcements {
   readonly isAlive: (member: Member) => boolean;
@@ -40,6 +41,11 @@ export function drainForecast(
   };
 }
 
+interface Candidates {
+  readonly type: string;
+  readonly agents: readonly Member[];
+}
+
 /** For each daemon, the agents that could take it. */
 function candidatesFor(
   daemons: readonly Task[],
@@ -48,7 +54,7 @@ function candidatesFor(
     others,
     facts,
   }: { readonly state: FleetState; readonly others: readonly Member[]; readonly facts: ForecastFacts },
-): Member[][] {
+): Candidates[] {
   const abilities = presentAbilities(state, facts);
   const known = new Map<string, Member[]>();
   return daemons.map((task) => {
@@ -57,7 +63,7 @@ function candidatesFor(
       facts.failingAgents.some(
         (each) => each.isExcluded && each.agent === id && each.type === requirement.type,
       );
-    return getOrMake(known, signatureOf(requirement), () =>
+    const agents = getOrMake(known, signatureOf(requirement), () =>
       others.filter(
         (member) =>
           (requirement.agent ?? member.id) === member.id &&
@@ -65,17 +71,19 @@ function candidatesFor(
           !isExcluded(member),
       ),
     );
+    return { type: requirement.type, agents };
   });
 }
 
 /** The daemons with the fewest candidates choose first, so that no other takes the only slot that one could have. */
-function countWithoutSlot(candidates: readonly (readonly Member[])[]): number {
-  const taken = new Map<Member, number>();
+function countWithoutSlot(candidates: readonly Candidates[]): number {
+  const taken = new Map<string, number>();
   let withoutSlot = 0;
-  for (const agents of candidates.toSorted((a, b) => a.length - b.length)) {
-    const agent = agents.find((each) => usedSlots(each) + (taken.get(each) ?? 0) < each.profile.slots);
+  for (const { type, agents } of candidates.toSorted((a, b) => a.agents.length - b.agents.length)) {
+    const keyOf = ({ id, profile }: Member): string => `${id} ${poolOf(profile, type)}`;
+    const agent = agents.find((each) => (taken.get(keyOf(each)) ?? 0) < freeFor(each, type));
     if (agent === undefined) withoutSlot += 1;
-    else taken.set(agent, (taken.get(agent) ?? 0) + 1);
+    else taken.set(keyOf(agent), (taken.get(keyOf(agent)) ?? 0) + 1);
   }
   return withoutSlot;
 }

@@ -1,5 +1,5 @@
 /**
- * Chooses the next move that spreads the daemons of one type over the agents, in proportion to their slots.
+ * Chooses the next move that spreads the daemons of one type over the agents, in proportion to their slots for it.
  *
  * The shares follow the Sainte-Laguë method: an agent's nth daemon weighs (n − ½) / slots. A new daemon goes where it weighs least, and one
  * moves only if it would weigh less elsewhere. Every move lowers the total weight, so the moves end, and none undoes another.
@@ -8,6 +8,7 @@ import type { AgentId } from '../../../base/ids.ts';
 import type { Member, Task } from '../../../base/state.ts';
 import type { QueueNeeds } from '../../order/queues.ts';
 import { addTo, type DaemonsOfType } from './daemon-index.ts';
+import { slotsFor } from '../../../base/slots.ts';
 
 export interface PlannedMove {
   readonly task: Task;
@@ -16,6 +17,7 @@ export interface PlannedMove {
 }
 
 export interface MoveRules {
+  readonly type: string;
   /** The agents that may give up or receive a daemon. */
   readonly members: readonly Member[];
   /** Called only for an agent that has less than its share. */
@@ -25,8 +27,8 @@ export interface MoveRules {
   readonly isReady: (member: Member) => boolean;
 }
 
-export function weightOf(nth: number, { profile }: Member): number {
-  return (nth - 0.5) / profile.slots;
+export function weightOf(nth: number, { profile }: Member, type: string): number {
+  return (nth - 0.5) / slotsFor(profile, type);
 }
 
 /** Sets aside the shares of the agents that are not ready yet. Otherwise their daemons would first move to the others. */
@@ -48,8 +50,9 @@ export function nextMove(daemons: DaemonsOfType, rules: MoveRules): PlannedMove 
 
 /** The heaviest daemon that can move, with the agent on which it would be lightest. */
 function bestMove({ counts, working, movable }: DaemonsOfType, rules: MoveRules): PlannedMove | undefined {
-  const lastWeight = (member: Member): number => weightOf(working.get(member.id) ?? 0, member);
-  const nextWeight = (member: Member): number => weightOf((counts.get(member.id) ?? 0) + 1, member);
+  const lastWeight = (member: Member): number => weightOf(working.get(member.id) ?? 0, member, rules.type);
+  const nextWeight = (member: Member): number =>
+    weightOf((counts.get(member.id) ?? 0) + 1, member, rules.type);
   const donors = rules.members
     .filter(({ id }) => working.has(id))
     .sort((a, b) => lastWeight(b) - lastWeight(a));

@@ -41,7 +41,7 @@ export class Daemons {
   /** The daemon that moves for balance, until its next attempt has started. */
   #moving: Task | undefined;
   /** The agent on which one slot is kept for it. */
-  #reserved: AgentId | undefined;
+  #reserved: { readonly agent: AgentId; readonly release: () => void } | undefined;
   /** Full agents that have less than their share. Under a backlog, a slot is free only in the pass that follows its release. */
   readonly #awaited = new Map<AgentId, QueueNeeds>();
   #reviewAt = 0;
@@ -88,7 +88,8 @@ export class Daemons {
     const to = task.daemon?.move?.to;
     if (to !== undefined) {
       this.#moving = task;
-      this.#reserve(to);
+      this.#release();
+      this.#reserved = { agent: to, release: this.#options.slots.keepSlot(to, task.spec.type) };
     } else if (
       task === this.#moving &&
       task.status !== 'assigned' &&
@@ -106,7 +107,7 @@ export class Daemons {
     let best: FreeAgent | undefined;
     let lightest = Infinity;
     for (const member of this.#state.members.values()) {
-      const share = weightOf((counts?.get(member.id) ?? 0) + 1, member);
+      const share = weightOf((counts?.get(member.id) ?? 0) + 1, member, type);
       const weight = avoidance.isChosenLast(member, task) ? Infinity : share;
       const capacity =
         weight > lightest || avoidance.isExcluded(member.id, type)
@@ -173,8 +174,8 @@ export class Daemons {
   /** If the reserved agent can no longer take the daemon, it is placed like any other. */
   #assignReserved(task: Task, { assign }: DaemonActions): void {
     const { slots, couldStart } = this.#options;
-    const agent = this.#reserved;
-    this.#reserve(undefined);
+    const agent = this.#reserved?.agent;
+    this.#release();
     if (agent !== undefined && slots.freeForDaemon(agent, needsOf(task)) !== undefined && couldStart(task))
       assign(task, agent);
     else this.#endMove();
@@ -208,14 +209,14 @@ export class Daemons {
   #rebalance(members: readonly Member[], now: number, { move }: DaemonActions): void {
     const { couldStart, avoidance } = this.#options;
     this.#upgrades?.review(this.#state, now);
-    const rules: MoveRules = {
+    const rules: Omit<MoveRules, 'type'> = {
       members,
       isReady: (member) => readyAt(member) <= now,
       mayReceive: (member, needs) => this.#mayReceive(member, needs, now),
       mayMove: (task, to) => couldStart(task) && !hasLatelyFailedOn(task, to, now),
     };
     for (const [type, daemons] of this.#index.types) {
-      const next = nextMove(daemons, rules);
+      const next = nextMove(daemons, { ...rules, type });
       if (next === undefined) continue;
       const streak = avoidance.memory.streaks.longOf(next.to.id, type);
       if (streak !== undefined) noteProbe(streak, now);
@@ -250,15 +251,13 @@ export class Daemons {
 
   #endMove(): void {
     this.#moving = undefined;
-    this.#reserve(undefined);
+    this.#release();
     this.#reviewAt = 0;
   }
 
-  #reserve(agent: AgentId | undefined): void {
-    const { slots } = this.#options;
-    if (this.#reserved !== undefined) slots.keepSlots(this.#reserved, -1);
-    if (agent !== undefined) slots.keepSlots(agent, 1);
-    this.#reserved = agent;
+  #release(): void {
+    this.#reserved?.release();
+    this.#reserved = undefined;
   }
 }
 

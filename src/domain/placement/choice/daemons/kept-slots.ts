@@ -19,6 +19,7 @@ import type { Avoidance } from '../failing/avoidance.ts';
 import type { Penalty } from '../free-agent.ts';
 import type { FreeSlots } from '../free-slots.ts';
 import type { WithheldSlot } from '../withheld-slot.ts';
+import { shareSlots } from '../../../base/slots.ts';
 
 /** For how long a daemon in its backoff holds work of its own priority. That covers three tries with the default backoff. */
 const SAME_PRIORITY_MS = 5_000;
@@ -41,6 +42,8 @@ export class KeptSlots {
   readonly candidates = new Set<TaskId>();
   readonly #state: FleetState;
   readonly #options: DaemonsOptions;
+  /** Each frees one slot of `all`. */
+  readonly #releases: (() => void)[] = [];
   /** The candidates that this pass has not reached, the next one last. Null until the pass asks. */
   #unreached: Task[] | null = null;
   /** The signatures for which this pass has found no free agent that is yet to be heard. */
@@ -61,7 +64,8 @@ export class KeptSlots {
 
   /** Call before each pass. */
   release(): void {
-    for (const { agent } of this.all.splice(0)) this.#options.slots.keepSlots(agent as AgentId, -1);
+    this.all.length = 0;
+    for (const free of this.#releases.splice(0)) free();
     this.#unreached = null;
     this.#withoutUnheard.clear();
   }
@@ -87,13 +91,16 @@ export class KeptSlots {
     const needs = needsOf(daemon);
     const ofFailures = avoidance.penaltyFor(daemon, needs);
     const isContested = (id: AgentId): boolean =>
-      rival !== undefined && (rival.requirement.agent ?? id) === id && slots.freeFor(id, rival) !== undefined;
+      rival !== undefined &&
+      (rival.requirement.agent ?? id) === id &&
+      slots.freeFor(id, rival) !== undefined &&
+      shareSlots(slots.classes.of(id)?.ability ?? {}, rival.requirement.type, daemon.spec.type);
     const penalty: Penalty | undefined =
       ofFailures && ((id) => ofFailures(id) + (isContested(id) ? CONTESTED_PENALTY : 0));
     const free = daemon.status === 'pending' ? undefined : slots.best(needs, penalty);
     const agent = free?.key ?? this.#unheardAgentFor(needs);
     if (agent === undefined) return;
-    slots.keepSlots(agent, 1);
+    this.#releases.push(slots.keepSlot(agent, daemon.spec.type));
     slots.refresh();
     const until = holdsItsPriority(daemon, now) ? samePriorityUntil(daemon) : keptUntil(daemon);
     this.all.push({ code: 'downDaemon', agent, task: daemon.spec.id, until });
@@ -133,7 +140,10 @@ export class KeptSlots {
   #unheardAgentFor({ requirement, signature }: QueueNeeds): AgentId | undefined {
     if (this.#withoutUnheard.has(signature)) return undefined;
     for (const id of this.#state.members.keys()) {
-      const ability = (requirement.agent ?? id) === id ? this.#options.slots.freeAbilityOf(id) : undefined;
+      const ability =
+        (requirement.agent ?? id) === id
+          ? this.#options.slots.freeAbilityOf(id, requirement.type)
+          : undefined;
       if (ability?.isUnheard === true && canTake(ability, requirement)) return id;
     }
     this.#withoutUnheard.add(signature);

@@ -38,6 +38,7 @@ import type { TaskOrder } from '../../order/task-order.ts';
 import type { Penalty, QuietAgent } from '../free-agent.ts';
 import type { FreeSlots } from '../free-slots.ts';
 import type { WithheldSlot } from '../withheld-slot.ts';
+import { isHungFor } from '../../../base/pool-counts.ts';
 
 /** Each failure of the task on an agent is a penalty of 1, so a streak only decides between agents that have failed it equally often. */
 const STREAK_PENALTY = 0.5;
@@ -332,7 +333,7 @@ export class Avoidance {
     const { type } = queue.requirement;
     for (const other of this.#state.members.values()) {
       const isUsable =
-        isWorthWaitingFor(other) &&
+        isWorthWaitingFor(this.#state, other, type) &&
         !this.isExcluded(other.id, type) &&
         this.#options.slots.classes.isAble(other.id, queue);
       if (isUsable && mayRelieve(this.#state, other, retry, type)) return true;
@@ -374,7 +375,11 @@ export class Avoidance {
     for (const member of this.#state.members.values()) {
       const stage = streaks.longOf(member.id, type)?.stage;
       if (stage === 'excluded' || (stage === 'failing' && hasUnexcluded)) continue;
-      if (!isWorthWaitingFor(member) || !this.#options.slots.classes.isAble(member.id, wanted)) continue;
+      if (
+        !isWorthWaitingFor(this.#state, member, type) ||
+        !this.#options.slots.classes.isAble(member.id, wanted)
+      )
+        continue;
       hasUnexcluded = true;
       if (stage === undefined && recentTypes.has(this.#state, member, type, this.#now))
         return { excluded, hasUnexcluded, awaitsAbsent: false, hasSound: true };
@@ -408,7 +413,7 @@ export class Avoidance {
     const { healthOf } = this.#options;
     if (healthOf?.(agent) !== 0) return false;
     for (const member of this.#state.members.values()) {
-      if (healthOf(member.id) === 0 || !isWorthWaitingFor(member)) continue;
+      if (healthOf(member.id) === 0 || !isWorthWaitingFor(this.#state, member, type)) continue;
       if (member.profile.handles.some((each) => each === type || each === '*')) return true;
     }
     return false;
@@ -422,6 +427,6 @@ export class Avoidance {
 }
 
 /** A suspect counts, because a busy agent often misses a heartbeat. One whose slots are all held by hung handlers does not. */
-function isWorthWaitingFor({ status, lingering, profile }: Member): boolean {
-  return status === 'alive' && lingering.size < profile.slots;
+function isWorthWaitingFor(state: FleetState, member: Member, type: string): boolean {
+  return member.status === 'alive' && !isHungFor(state, member, type);
 }
