@@ -78,6 +78,7 @@ import { delays } from './delays.ts';
 import { daemons } from './daemons.ts';
 import { firstDrafts } from './first-drafts.ts';
 import { announcedTypes } from './types.ts';
+import { slotPools } from './slot-pools.ts';
 
 export const mutants: readonly Mutant[] = [
   ...writing,
@@ -140,6 +141,7 @@ export const mutants: readonly Mutant[] = [
   ...definitions,
   ...firstDrafts,
   ...daemons,
+  ...slotPools,
   ...delays,
   ...panels,
   ...signIn,
