@@ -227,7 +227,7 @@ export const daemons: readonly Mutant[] = [
     rule: 'daemons',
     breaks: 'the slot of a moving daemon is not reserved',
     file: 'src/domain/placement/choice/free-slots.ts',
-    find: ' + (this.#kept.get(id) ?? 0)',
+    find: ' + kept',
     replace: '',
     tests: of(tests, 'the slot stays reserved against a backlog, also under a new leader'),
   },

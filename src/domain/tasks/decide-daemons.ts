@@ -9,7 +9,6 @@ import { HOUR_MS } from '../../lib/duration.ts';
 import { hasRunStably, type DaemonMove, type DaemonUpgrade } from '../base/daemon.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { Loss } from '../base/events.ts';
-import type { AgentId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { capacityWaitOf } from '../capacity/capacity-wait.ts';
 import { ranVersion } from '../versions/task-versions.ts';

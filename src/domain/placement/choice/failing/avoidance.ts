@@ -375,11 +375,8 @@ export class Avoidance {
     for (const member of this.#state.members.values()) {
       const stage = streaks.longOf(member.id, type)?.stage;
       if (stage === 'excluded' || (stage === 'failing' && hasUnexcluded)) continue;
-      if (
-        !isWorthWaitingFor(this.#state, member, type) ||
-        !this.#options.slots.classes.isAble(member.id, wanted)
-      )
-        continue;
+      const isUsable = isWorthWaitingFor(this.#state, member, type);
+      if (!isUsable || !this.#options.slots.classes.isAble(member.id, wanted)) continue;
       hasUnexcluded = true;
       if (stage === undefined && recentTypes.has(this.#state, member, type, this.#now))
         return { excluded, hasUnexcluded, awaitsAbsent: false, hasSound: true };
