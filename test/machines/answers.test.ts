@@ -33,7 +33,8 @@ async function started(options = {}) {
 }
 
 test('fifty requests share one write, and each gets its own answer', async () => {
-  const { one, quiet, events, pass } = await started();
+  // The leader reserves room in the entry for the start that each message may cause.
+  const { one, quiet, events, pass } = await started({ settings: { entryBytesMax: 40_000 } });
   // A client batches requests only once it knows that its leader takes them.
   await quiet.request(add, start);
   await pass(SECOND);

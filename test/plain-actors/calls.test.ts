@@ -9,7 +9,8 @@ import { MINUTE, SECOND, textOf } from '../simulation/support/value-fleet.ts';
 const nested = (levels: number) => times(levels).reduce((inner) => ({ inner }), null);
 
 test('the first call creates the actor, and concurrent calls run in order and share writes', async () => {
-  const { one, two, events } = await actorFleet();
+  // The leader reserves room in the entry for the start that each message may cause.
+  const { one, two, events } = await actorFleet({}, { settings: { entryBytesMax: 40_000 } });
   expect(await Promise.all(times(50).map(() => one.call('add')))).toEqual(times(50).map((i) => i + 1));
   expect(events('task.saved').length).toBeLessThan(5);
   await one.send('add', 10);

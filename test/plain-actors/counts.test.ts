@@ -53,7 +53,9 @@ test.each([
       ],
       failures: { total: 2, unlisted: 0, rejected: { count: 22, unawaited: 2, unlisted: 0 } },
     });
-    expect((await fleet.types()).types).toMatchObject([{ failed: 0, calls: 43, rejectedCalls: 22 }]);
+    expect((await fleet.types({ type: 'counter' })).types).toMatchObject([
+      { failed: 0, calls: 43, rejectedCalls: 22 },
+    ]);
     expect(await fleet.status()).toMatchObject({ health: 'healthy', tasks: { byStatus: { failed: 0 } } });
 
     hostOf((await fleet.status()).leader).crash();

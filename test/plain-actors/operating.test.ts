@@ -69,16 +69,17 @@ describe('a bulk change', () => {
     await fleet.named('order', 'a').send({ type: 'pay' }, { orStart: null });
     await fleet.submit({ type: 'order', name: 'b' });
     await fleet.named('order', 'b').send({ type: 'passed on' }, { orStart: null });
-    // No actor of the type has run, so the fleet cannot know that it is one.
+    // No actor of the type has run, but its agent has announced the kind, so it is spared.
     expect(await fleet.cancelMany({ status: 'pending' }, { dryRun: true })).toMatchObject({
-      count: 3,
-      withUnread: 2,
-      types: [
-        { type: 'order', count: 2, withUnread: 1 },
-        { type: 'counter', count: 1, withUnread: 1 },
-      ],
+      count: 2,
+      withUnread: 1,
+      types: [{ type: 'order', count: 2, withUnread: 1 }],
     });
-    expect(await fleet.cancelMany({ status: 'pending' })).toEqual({ count: 3, before: expect.any(Number) });
+    expect(await fleet.cancelMany({ status: 'pending' })).toEqual({
+      count: 2,
+      skippedActors: 1,
+      before: expect.any(Number),
+    });
   });
 
   test('counts the unread messages of compressed workflows', async () => {
