@@ -10,11 +10,11 @@ const DAY = 86_400_000;
 
 async function fleetOf(...tasks: TaskHandler[]) {
   const simulation = simulateFleet({ seed: 1 });
-  await simulation.joinFleet({ id: 'shop', slots: 10, tasks });
+  await simulation.joinFleet({ id: 'shop', tasks });
   const fleet = await simulation.connectFleet();
   const restartWith = async (...next: TaskHandler[]) => {
     simulation.hostOf('shop').crash();
-    await simulation.joinFleet({ id: 'shop', slots: 10, tasks: next });
+    await simulation.joinFleet({ id: 'shop', tasks: next });
   };
   return { ...simulation, fleet, restartWith };
 }

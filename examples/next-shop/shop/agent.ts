@@ -6,7 +6,6 @@ import { services } from './services.ts';
 await joinFleet({
   servers: process.env.NATS_URL,
   id: process.env.AGENT_ID ?? 'shop',
-  slots: 10,
   tasks: [cartHandler, loungeHandler, checkoutHandler(services)],
 }).catch((error: unknown) => {
   if (process.env.NODE_ENV === 'development') throw error;
