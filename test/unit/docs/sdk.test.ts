@@ -72,8 +72,8 @@ describe("an editor's hover", () => {
   test.each(['inputMarks', 'machineVersion'])(
     'calls %s internal, without the tag that would remove it',
     (name) => {
-      expect(hoverOf(fieldOf('TaskOptions', name))).toMatch(/^Internal:/);
-      expect(fieldOf('TaskOptions', name).getJsDocTags(checker)).toEqual([]);
+      expect(hoverOf(fieldOf('TaskInput', name))).toMatch(/^Internal:/);
+      expect(fieldOf('TaskInput', name).getJsDocTags(checker)).toEqual([]);
     },
   );
 });
