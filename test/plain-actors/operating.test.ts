@@ -77,6 +77,7 @@ describe('a bulk change', () => {
     });
     expect(await fleet.cancelMany({ status: 'pending' })).toEqual({
       count: 2,
+      skipped: 1,
       skippedActors: 1,
       before: expect.any(Number),
     });
