@@ -43,7 +43,9 @@ test.skipIf(release === null)(
         ],
       }),
     ];
-    onTestFinished(async () => void (await Promise.all(agents.map((agent) => agent.leave()))));
+    onTestFinished(async () => {
+      await Promise.all(agents.map((agent) => agent.leave()));
+    });
 
     // The previous leader accepts the marks of typed submits and children, and adds no defaults.
     expect(await (await client.submit(payout, null)).result()).toBe(8);

@@ -45,7 +45,8 @@ export function keepSubmittingByName(client: Fleet, options: WorkloadOptions): W
       .then((task) => task.outcome());
     world.track(run);
     void run
-      .catch(({ code }: { code?: string }) => {
+      .catch((error: unknown) => {
+        const { code } = error as { code?: string };
         if (!expected.has(code ?? '')) checker.note(`a submit by name failed with ${code}`);
       })
       .then(() => (workload.pending -= 1));

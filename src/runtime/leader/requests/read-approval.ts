@@ -3,7 +3,7 @@ import { refused } from '../../../domain/base/decision.ts';
 import { invalid } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
-import { isLargeValue, isStub, type JsonText } from '../../../domain/base/stored-value.ts';
+import { isLargeValue, isStub } from '../../../domain/base/stored-value.ts';
 import { resolved, type BaseTexts } from '../../../domain/cold/bases.ts';
 import type { ReportedApproval } from '../../../domain/reports/decide-approval.ts';
 import type { ApprovalMessage } from '../../../wire/messages/submit.ts';
@@ -44,7 +44,7 @@ export function readApproval(
   const request = approvalRequest(
     { type, ...(target !== null && { target }), approval },
     // Agents that vote read a large payload from the value stream, which has only the stored one.
-    isLargeValue(payload) ? payload : ((shownPayload as JsonText | undefined) ?? payload),
+    isLargeValue(payload) ? payload : (shownPayload ?? payload),
     `task:${id}`,
   );
   const bytes = bytesOfProposals([request], state);
