@@ -12,7 +12,7 @@ import type { ActorTree } from './tree.ts';
 import { setMissingTimers } from './versions.ts';
 import { isRunning, newActor } from './xstate-internals.ts';
 import { resolvePaths, withPaths, type PersistedActor } from './persisted-references.ts';
-import { markRefusedPayload } from '../runtime/agent/attempts/refused-payload.ts';
+import { markRefusedPayload } from '../values/errors/refused-payload.ts';
 import { codecFor, isMismatch } from '../values/codec.ts';
 
 /** What `getPersistedSnapshot` of a machine's actor returns. */

@@ -4,7 +4,7 @@ import type { TaskContext } from '../sdk/tasks/handler.ts';
 import { MACHINE } from '../wire/messages/instances.ts';
 import type { StepGuard } from './step-guard.ts';
 import { stepFunctions, type MethodContext } from './types.ts';
-import { contextKey } from '../runtime/agent/context-key.ts';
+import { contextKey } from '../lib/context-key.ts';
 
 export interface CallScope extends Pick<
   MethodContext,

@@ -3,7 +3,7 @@
  * copy of this package.
  */
 import type { AttemptAccess } from '../../runtime/agent/attempts/handler-context.ts';
-import { contextKey } from '../../runtime/agent/context-key.ts';
+import { contextKey } from '../../lib/context-key.ts';
 import type { PackedValue } from '../../values/codec.ts';
 import type { StandardSchema } from '../../values/standard-schema.ts';
 import type { StepRules } from './definition.ts';

@@ -3,7 +3,7 @@ import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import { isRecordedWork } from '../../domain/workflows/step-kinds.ts';
 import { errorMessage } from '../../lib/error-message.ts';
-import { markRefusedPayload } from '../../runtime/agent/attempts/refused-payload.ts';
+import { markRefusedPayload } from '../../values/errors/refused-payload.ts';
 import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
 import { arriving, codecFor, isMismatch, type PackedValue } from '../../values/codec.ts';
 import { Continuation } from '../steps/continuation.ts';

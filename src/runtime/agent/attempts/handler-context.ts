@@ -8,7 +8,7 @@ import type { RunningAttempt } from './running-attempt.ts';
 import type { RunningTask } from './running-task.ts';
 import type { PayloadOrigin } from './payload-origin.ts';
 import type { ApprovalGate } from '../../../domain/votes/approval-gate.ts';
-import { contextKey } from '../context-key.ts';
+import { contextKey } from '../../../lib/context-key.ts';
 import type { PackedValue } from '../../../values/codec.ts';
 
 export interface AttemptContext {

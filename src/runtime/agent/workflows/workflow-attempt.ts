@@ -15,7 +15,7 @@ import {
 import type { TryEnd, TryToken } from '../../output/agent-output.ts';
 import type { AttemptHooks } from '../attempts/attempt-hooks.ts';
 import type { AssignedSource, SourceReading } from '../../../wire/messages/source-work.ts';
-import { contextKey } from '../context-key.ts';
+import { contextKey } from '../../../lib/context-key.ts';
 
 export interface SavedValue {
   /** The attempt's own copy. */

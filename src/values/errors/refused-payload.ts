@@ -1,5 +1,5 @@
 /** Marks the error with which a schema has refused the payload of a task. The mark is kept beside the error, so that wrappers see no difference. */
-import { processWide } from '../../../lib/process-wide.ts';
+import { processWide } from '../../lib/process-wide.ts';
 
 const refusals = processWide('refusedPayloads', () => new WeakSet<object>());
 
