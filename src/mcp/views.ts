@@ -39,7 +39,17 @@ const StatusSchema = Type.Object(
   closed,
 );
 const AgentSchema = Type.Object(
-  pick(AgentViewSchema.properties, 'id', 'state', 'isLeader', 'capabilities', 'handles', 'slots', 'running'),
+  pick(
+    AgentViewSchema.properties,
+    'id',
+    'state',
+    'isLeader',
+    'capabilities',
+    'handles',
+    'slots',
+    'running',
+    'pools',
+  ),
   closed,
 );
 const ListedTaskSchema = Type.Object(
@@ -96,7 +106,7 @@ const ExplainedSchema = Type.Object(
     ...pick(task, ...storedOptions.map(viewNameOf)),
     why: explanation.text,
     ...pick(explanation, 'blockers'),
-    ...pick(task, 'parent', 'predecessor', 'inheritedTags'),
+    ...pick(task, 'parent', 'messageFor', 'predecessor', 'inheritedTags'),
     workflow: WorkflowSchema,
     ...pick(
       task,

@@ -119,6 +119,37 @@ describe.skipIf(hasNoBrowser)('an announced type in the console', () => {
     expect(await run.result()).toEqual({ type: 'paid', amount: 5 });
   });
 
+  test('a refused message is under failures, with its recipient and its retry', async () => {
+    const client = await shop('refuses');
+    const run = await client.submit(order, null);
+    await client.send(run.id, { type: 'paid' });
+    const kept = async () => (await client.failures()).groups[0]?.example;
+    await expect.poll(kept).toMatchObject({ messageFor: run.id });
+    const id = (await kept())?.id ?? '';
+    const page = await open('#/failures');
+    await page.locator('.groups').getByRole('link').first().click();
+    const panel = page.getByRole('complementary', { name: 'order:refused' });
+    await panel.getByRole('link', { name: '1 refused message' }).waitFor();
+    expect(await panel.getByRole('link', { name: 'View the recipient' }).getAttribute('href')).toContain(
+      run.id,
+    );
+    expect(await faultsOn(page)).toEqual([]);
+    await panel.getByRole('button', { name: 'Retry this' }).click();
+    await page
+      .getByRole('alertdialog')
+      .getByRole('button', { name: /^Retry/ })
+      .click();
+    await until(async () => (await client.task(id)).status === 'completed');
+  });
+
+  test('an agent without slots shows those of each kind of work', async () => {
+    await join({ id: 'pooled', tasks });
+    const page = await open('#/agents/pooled');
+    await expect
+      .poll(() => regionOf(page, 'Slots').getByRole('listitem').allInnerTexts())
+      .toEqual(['0 of 1 for plain tasks', '0 of 10 for workflows', '0 of 10 for actors and machines']);
+  });
+
   test("an event starts from the machine's schema", async () => {
     const instance = await (await shop('events')).submit({ type: 'invoice', name: 'i1' });
     const page = await open(`#/machines/type:invoice?of=${instance.id}`);

@@ -6,6 +6,22 @@ const file = 'src/sdk/definition/run-attempt.ts';
 export const definitions: readonly Mutant[] = [
   {
     rule: 'definitions',
+    breaks: "a call by name overrides the retries of the actor's type",
+    file: 'src/wire/messages/calls.ts',
+    find: "{ ...actorDefaults, defaultsMark: 'settings' }",
+    replace: '{ ...actorDefaults }',
+    tests: of('http/announced-types'),
+  },
+  {
+    rule: 'definitions',
+    breaks: "the console's form overrides the retries of a type",
+    file: 'src/console/views/tasks/draft.ts',
+    find: '  options: {},',
+    replace: "  options: { max_retries: '3' },",
+    tests: of('unit/console/tasks'),
+  },
+  {
+    rule: 'definitions',
     breaks: 'a wrapper that has lost its hook runs',
     file,
     find: 'hook !== undefined && listed.hook === undefined',

@@ -222,7 +222,7 @@ function divergedFacts({ diverged }: TaskView, now: number): Fact[] {
 }
 
 function waitingFacts(task: TaskView, now: number): Fact[] {
-  const { parent, predecessor, successor, cleanup, waiting, endedAt, runningSteps } = task;
+  const { parent, messageFor, predecessor, successor, cleanup, waiting, endedAt, runningSteps } = task;
   // An instance's note repeats its states.
   const note =
     endedAt === null && !isDiverged(task) && waiting?.note?.startsWith('in state ') !== true
@@ -234,10 +234,17 @@ function waitingFacts(task: TaskView, now: number): Fact[] {
     ['continues', predecessor],
     [runningSteps?.total === 1 ? 'in step' : 'in steps', runningSteps && runningStepsText(runningSteps)],
     ['parent', parent],
+    ['message for', messageFor && `${messageFor}, ${messageText(task)}`],
     ['states', waiting?.states.join(', ')],
     ['note', note],
   ] as const;
   return facts.filter(([, value]) => (value ?? '') !== '');
+}
+
+function messageText({ status, retryAdvice }: TaskView): string {
+  if (status === 'completed') return 'to which a retry has delivered it';
+  const isDeliverable = status === 'failed' && retryAdvice?.allows !== 'none';
+  return `whose schema refused it${isDeliverable ? '; once the schema is corrected, a retry delivers it' : ''}`;
 }
 
 function cleanupText(

@@ -183,6 +183,9 @@ const taskFields = {
     Count('the highest version that has run it, if an unread message has raised `version` above that'),
   ),
   parent: Type.Optional(Text('id of the task whose child it is')),
+  messageFor: Type.Optional(
+    Text('id of the task whose schema refused the message that is its payload; a retry delivers it'),
+  ),
   predecessor: Type.Optional(Text('id of the task that it continues')),
   successor: Type.Optional(
     Text('id of the task that continues it; the outcome is that of the latest successor'),

@@ -1,4 +1,5 @@
 /** The detail panel of an agent: its state, running or lost tasks, recent attempts and capabilities. */
+import { poolTexts } from '../../../domain/base/slots.ts';
 import { withVersion } from '../../../domain/versions/version-text.ts';
 import type { Agent, Page, Task } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
@@ -44,6 +45,7 @@ export function AgentPanel({ id, row }: { readonly id: string; readonly row: Age
       ]}
     >
       <AttentionAbout name={id} />
+      {!isGone(agent) && <Pools of={agent} />}
       <Work of={agent} />
       <Abilities of={agent} />
     </Panel>
@@ -59,6 +61,25 @@ function Health({ of }: { readonly of: Agent }) {
         <Silence of={of} /> ago
       </span>
     </>
+  );
+}
+
+/** An agent that was given no `slots` has some for each kind of work, so a free one may not suit a waiting task. */
+function Pools({ of: { pools } }: { readonly of: Agent }) {
+  if (pools === undefined) return null;
+  return (
+    <section class="region" aria-label="Slots">
+      <header>
+        <h2>Slots in use</h2>
+      </header>
+      <ul>
+        {pools.map(({ name, running, slots }) => (
+          <li key={name}>
+            {running} of {slots} for {poolTexts[name]}
+          </li>
+        ))}
+      </ul>
+    </section>
   );
 }
 

@@ -16,6 +16,7 @@ import { overview, shownAt } from '../../state/shown.ts';
 import { Failure } from '../tasks/failure.tsx';
 import type { Filter } from '../tasks/filter.ts';
 import { StoredLogs } from '../tasks/output.tsx';
+import { RecipientLink } from '../tasks/recipient-link.tsx';
 import { RetryButton } from './retry-button.tsx';
 
 const ACTORS_LISTED = 500;
@@ -41,7 +42,11 @@ export function RetryGroup({ group, filter }: Props) {
   return (
     <RetryButton
       filter={{ ...filter, cause }}
-      detail={`Tasks of type ${type} that failed like this: ${root.message}`}
+      detail={
+        group.example.message_for === undefined
+          ? `Tasks of type ${type} that failed like this: ${root.message}`
+          : `Delivers the messages again that were refused like this: ${root.message}`
+      }
     >
       {root.name === VOTE_EXPIRED ? 'Ask again for' : 'Retry'} {tasks === 1 ? 'this' : 'these'}
       <span class="sr">
@@ -129,6 +134,7 @@ function TasksPanel({ group, filter }: Props) {
   const { cause, task_type: type, example } = group;
   const now = shownAt.value;
   const places = placesText(group);
+  const recipient = example.message_for;
   const scope = `type:${type}`;
   const isPaused = overview.value?.status.pauses.some(({ name }) => name === scope) === true;
   const list = hrefOf({ view: 'tasks', filter: { ...filter, status: 'failed', cause } });
@@ -137,13 +143,19 @@ function TasksPanel({ group, filter }: Props) {
       title={type}
       state={
         <a class="accent" href={list}>
-          {plural(group.count, 'failed task')}
+          {plural(group.count, recipient === undefined ? 'failed task' : 'refused message')}
         </a>
       }
-      footer={places !== null && <p class="message">Where: {places}</p>}
+      footer={
+        recipient === undefined ? (
+          places !== null && <p class="message">Where: {places}</p>
+        ) : (
+          <p class="message">No handler got them. Once the schema is corrected, a retry delivers them.</p>
+        )
+      }
       actions={
         <>
-          <PauseButton name={scope} isPaused={isPaused} />
+          {recipient === undefined && <PauseButton name={scope} isPaused={isPaused} />}
           <RetryGroup group={group} filter={filter} />
         </>
       }
@@ -156,17 +168,21 @@ function TasksPanel({ group, filter }: Props) {
             class="accent"
             href={hrefOf({ view: 'tasks', id: example.task_id, filter: { status: 'failed', cause } })}
           >
-            {example.name ?? example.target ?? 'Open the task'}
+            {recipient === undefined
+              ? (example.name ?? example.target ?? 'Open the task')
+              : 'Open the message'}
           </a>,
         ],
-        ['Agent', example.agent ?? 'none'],
+        recipient === undefined
+          ? ['Agent', example.agent ?? 'none']
+          : ['Message for', <RecipientLink id={recipient} />],
       ]}
     >
       <Failure error={example.error} isExpanded />
       <StoredLogs attempts={example.attempts} />
       <section class="region">
         <header>
-          <h2>Payload</h2>
+          <h2>{recipient === undefined ? 'Payload' : 'Refused message'}</h2>
         </header>
         {example.payload_preview === undefined ? (
           <Json value={example.payload} from={`tasks/${example.task_id}`} />

@@ -32,6 +32,7 @@ import { AttentionAbout } from '../overview/attention.tsx';
 import { isActor } from '../actor/calls.ts';
 import { instanceHref } from '../machines/route-id.ts';
 import { scopeText } from '../../parts/pausing.tsx';
+import { RecipientLink } from './recipient-link.tsx';
 import { Tags, tagsIn } from './tags.tsx';
 import { askingAgain, isPlainRetryLeading, retryTask } from '../run/retrying.tsx';
 import { carriedText } from '../../../domain/base/carried.ts';
@@ -83,8 +84,10 @@ export function Values({ task }: { readonly task: Task }) {
       )}
       <section class="region">
         <header>
-          <h2>Payload</h2>
-          {task.result === undefined && <span>no result{task.ended_at === null ? ' yet' : ''}</span>}
+          <h2>{task.message_for === undefined ? 'Payload' : 'Refused message'}</h2>
+          {task.result === undefined && task.message_for === undefined && (
+            <span>no result{task.ended_at === null ? ' yet' : ''}</span>
+          )}
         </header>
         <Json value={task.payload} preview={task.payload_preview} from={exact} />
       </section>
@@ -165,6 +168,7 @@ export function factsOf(task: Task): readonly Fact[] {
         View the parent
       </a>,
     ]);
+  if (task.message_for !== undefined) facts.push(['Message for', <RecipientLink id={task.message_for} />]);
   if (task.predecessor !== undefined)
     facts.push([
       'Continues',

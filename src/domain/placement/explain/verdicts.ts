@@ -173,11 +173,14 @@ function withholdings(
   return obstacles;
 }
 
+/** They say nothing about an agent that lacks the handler. */
+const rulesOfHandlers: ReadonlySet<string> = new Set(['version', 'approval', 'defaults']);
+
 /** Every reason why this member cannot take such a task now, other than its failures. */
 export function obstaclesOf(member: Member, requirement: Requirement, facts: AgentFacts): CodedObstacle[] {
   const ability = abilityOf(member, facts);
   const found = refusingRules(ability, requirement)
-    .filter((code) => code !== 'version' || canHandle(ability, requirement))
+    .filter((code) => !rulesOfHandlers.has(code) || canHandle(ability, requirement))
     .sort((a, b) => textOrder.indexOf(a) - textOrder.indexOf(b))
     .map((code): CodedObstacle => ({ code, ...ruleTexts[code].obstacle(requirement, ability, member) }));
   const kinds: (keyof typeof memberTexts)[] = [];
