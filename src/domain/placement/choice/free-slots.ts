@@ -2,7 +2,7 @@
 import { KeyedHeap } from '../../../lib/heap.ts';
 import { fullRolesOf } from '../../base/actor-tasks.ts';
 import type { AgentId } from '../../base/ids.ts';
-import type { FleetState, Member } from '../../base/state.ts';
+import { usedSlots, type FleetState, type Member } from '../../base/state.ts';
 import type { Ability } from '../eligibility/ability.ts';
 import { ClassIndex } from '../eligibility/class-index.ts';
 import type { QueueNeeds } from '../order/queues.ts';
@@ -25,6 +25,8 @@ interface AgentClass {
   readonly ability: Ability;
   readonly poolsInUse: readonly SlotPool[];
   readonly heaps: Readonly<Record<SlotPool, PoolHeaps>>;
+  /** The heaps of the types that are not in the pool `tasks`. */
+  readonly byType: ReadonlyMap<string, PoolHeaps>;
 }
 
 /** The agents of a class that have a free slot in one pool. */
@@ -54,11 +56,7 @@ export class FreeSlots {
     this.#state = state;
     this.#options = options;
     this.#isolation = isolation;
-    this.classes = new ClassIndex(state, options, (ability) => ({
-      ability,
-      poolsInUse: poolsInUse(ability),
-      heaps: { tasks: emptyHeaps(), workflows: emptyHeaps(), actors: emptyHeaps() },
-    }));
+    this.classes = new ClassIndex(state, options, openClass);
   }
 
   /** Call when the agent's load or ability may have changed. It takes effect at the next `refresh`. */
@@ -140,7 +138,7 @@ export class FreeSlots {
       return quietest !== undefined && this.#isolation.mayReserve(quietest) ? quietest : undefined;
     }
     const { features, agent } = needs.requirement;
-    const best = firstAmong(this.classes.matching(needs), freeHeap, needs, penalty, isLessLoaded);
+    const best = firstAmong(this.classes.matching(needs), 'free', needs, penalty, isLessLoaded);
     if (best !== undefined || this.#reserved.size === 0 || features?.includes('daemons') !== true)
       return best;
     this.refresh();
@@ -162,7 +160,7 @@ export class FreeSlots {
       }
       unsorted.clear();
     }
-    return firstAmong(classes, quietHeap, needs, penalty, isQuieter);
+    return firstAmong(classes, 'quiet', needs, penalty, isQuieter);
   }
 
   #refreshOne(id: AgentId): void {
@@ -196,9 +194,11 @@ export class FreeSlots {
   /** Undefined if every slot of the pool is used or kept. */
   #freeIn(member: Member, pool: SlotPool): FreeAgent | undefined {
     const { id, profile } = member;
-    const slots = slotsIn(profile, pool);
+    // Runs twice for each task, and most agents have one pool.
+    const hasPools = profile.pools !== undefined;
+    const slots = hasPools ? slotsIn(profile, pool) : profile.slots;
     const kept = this.#kept.get(id)?.filter((type) => poolOf(profile, type) === pool).length ?? 0;
-    const used = usedIn(member, pool) + kept;
+    const used = (hasPools ? usedIn(member, pool) : usedSlots(member)) + kept;
     if (used >= slots) return undefined;
     return {
       key: id,
@@ -208,34 +208,41 @@ export class FreeSlots {
   }
 }
 
-function heapsFor({ ability, heaps }: AgentClass, type: string): PoolHeaps {
-  return heaps[poolOf(ability, type)];
+function openClass(ability: Ability): AgentClass {
+  const heaps = { tasks: emptyHeaps(), workflows: emptyHeaps(), actors: emptyHeaps() };
+  const pooled = Object.values(ability.pools ?? {}).flat();
+  const byType = new Map(pooled.map((type) => [type, heaps[poolOf(ability, type)]]));
+  return { ability, poolsInUse: poolsInUse(ability), heaps, byType };
 }
 
-const freeHeap = ({ free }: PoolHeaps): KeyedHeap<FreeAgent> => free;
-const quietHeap = ({ quiet }: PoolHeaps): KeyedHeap<QuietAgent> => quiet;
+function heapsFor({ byType, heaps }: AgentClass, type: string): PoolHeaps {
+  return byType.get(type) ?? heaps.tasks;
+}
 
 function emptyHeaps(): PoolHeaps {
   return { free: new KeyedHeap(isLessLoaded), quiet: new KeyedHeap(isQuieter), unsorted: new Map() };
 }
 
 /** The first agent in these heaps of the classes. A task that names its agent gets only that one. */
-function firstAmong<Agent extends FreeAgent>(
-  classes: readonly AgentClass[],
-  heapIn: (heaps: PoolHeaps) => KeyedHeap<Agent>,
+function firstAmong<Name extends 'free' | 'quiet', Agent extends FreeAgent>(
+  classes: readonly {
+    readonly heaps: { readonly tasks: Record<Name, KeyedHeap<Agent>> };
+    readonly byType: ReadonlyMap<string, Record<Name, KeyedHeap<Agent>>>;
+  }[],
+  name: Name,
   { requirement: { type, agent: only } }: QueueNeeds,
   penalty: Penalty | undefined,
   isBefore: (a: Agent, b: Agent) => boolean,
 ): Agent | undefined {
   if (penalty !== undefined)
     return leastPenalised(
-      classes.map((each) => heapIn(heapsFor(each, type))),
+      classes.map(({ byType, heaps }) => (byType.get(type) ?? heaps.tasks)[name]),
       penalty,
       isBefore,
     );
   let best: Agent | undefined;
-  for (const each of classes) {
-    const heap = heapIn(heapsFor(each, type));
+  for (const { byType, heaps } of classes) {
+    const heap = (byType.get(type) ?? heaps.tasks)[name];
     const agent = only === undefined ? heap.peek() : heap.get(only);
     if (agent !== undefined && (best === undefined || isBefore(agent, best))) best = agent;
   }
