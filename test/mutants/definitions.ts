@@ -40,7 +40,7 @@ export const definitions: readonly Mutant[] = [
     rule: 'definitions',
     breaks: 'a faulty wrapper fails the runs that have begun',
     file,
-    find: 'return hasRecordedWork(context)',
+    find: 'return hasRecordedWork(access)',
     replace: 'return false',
     tests: of('definitions/wrappers', 'a run that has begun waits for the corrected code'),
   },

@@ -40,11 +40,11 @@ export interface StepsAccess {
   readonly runSource?: ((source: never) => Promise<void>) | undefined;
 }
 
-type Access = Partial<Omit<AttemptAccess, 'steps'>> & { readonly steps?: Partial<StepsAccess> };
+export type ContextAccess = Partial<Omit<AttemptAccess, 'steps'>> & { readonly steps?: Partial<StepsAccess> };
 
 /** A context that was built by hand has none of the members, and that of `fakeContext` has few. */
-export function accessOf(context: object): Access {
-  return (context as { readonly [contextKey]?: Access })[contextKey] ?? {};
+export function accessOf(context: object): ContextAccess {
+  return (context as { readonly [contextKey]?: ContextAccess })[contextKey] ?? {};
 }
 
 /** Makes the steps and waits of this context follow the rules from now on. */
@@ -58,7 +58,6 @@ export function requireJournal(context: object): void {
 }
 
 /** The marks describe the payload that was sent, and not one that a wrapper has put in its place. */
-export function packedPayloadOf(payload: unknown, context: object): PackedValue {
-  const { sent } = accessOf(context);
+export function packedPayloadOf(payload: unknown, { sent }: ContextAccess): PackedValue {
   return sent !== undefined && sent.json === payload ? sent : { json: payload };
 }

@@ -11,7 +11,7 @@ import type { Handler, TaskContext } from '../tasks/handler.ts';
 import { readPayload, migrated } from '../tasks/stored-input.ts';
 import { checkApproval } from '../tasks/type-approval.ts';
 import type { Binding } from './binding.ts';
-import { accessOf, followRules, packedPayloadOf, requireJournal } from './context.ts';
+import { accessOf, packedPayloadOf, requireJournal, type ContextAccess } from './context.ts';
 import type { Definition, PayloadFunctions } from './definition.ts';
 import { bindingKey } from './keys.ts';
 import { isDeepStrictEqual } from 'node:util';
@@ -28,6 +28,7 @@ export function bind(
 ): Binding {
   const handler: Handler = (task, context) => {
     const listed = accessOf(context).steps?.listed;
+    if (listed?.handler === handler && listed.type === task.type) return run(task, context);
     const lost = listed === undefined ? null : lostIn(listed, binding);
     if (lost !== null) return refuseWrapper(task.type, lost, context);
     // The agent has seen to the defaults, unless it does not know this definition as that of the task.
@@ -56,10 +57,11 @@ function lostIn(
 
 /** A task that has begun waits for the corrected code, since it may have had effects. */
 function refuseWrapper(type: string, lost: string, context: object): Promise<never> | undefined {
-  const { steps } = accessOf(context);
+  const access = accessOf(context);
+  const { steps } = access;
   const field = `tasks.${type}`;
   const message = `wraps a handler and loses its ${lost}: list it as { ...item, handler: wrap(item.handler) }, where item is the result of handle`;
-  return hasRecordedWork(context)
+  return hasRecordedWork(access)
     ? steps?.diverge?.(invalidField(field, message))
     : steps?.refuse?.(field, message);
 }
@@ -104,13 +106,13 @@ async function computed(
   context: object,
 ): Promise<{ readonly options?: TaskDefaults }> {
   const access = accessOf(context);
-  let sent = packedPayloadOf(task.payload, context);
+  let sent = packedPayloadOf(task.payload, access);
   if (definition.kind === 'machine') {
     const { instance = {} } = access.workflow?.() ?? {};
     if (instance.fromSnapshot === true) return {};
     sent = { json: task.payload, marks: instance.inputMarks };
   }
-  await takePayload(definition, sent, context);
+  await takePayload(definition, sent, access);
   const { json, marks } = await migrated(definition, sent, access.origin?.().version ?? null);
   // A copy, since the handler may yet get the payload in this attempt.
   const copy = { json: copyOfPlain(json), marks };
@@ -134,11 +136,12 @@ export function taskDriver(definition: Definition, run: Handler): Handler {
   // Looking for what a parent does not get costs a copy, so only the first results are examined.
   let resultsToExamine = 10;
   return async (task, context) => {
-    const sent = packedPayloadOf(task.payload, context);
-    const payload = await takePayload(definition, sent, context);
-    if (approval !== undefined) await requireApproval(approval, payload, sent, context);
-    const warnings = accessOf(context).steps?.warnings;
-    followRules(context, definition);
+    const access = accessOf(context);
+    const sent = packedPayloadOf(task.payload, access);
+    const payload = await takePayload(definition, sent, access);
+    if (approval !== undefined) await requireApproval(approval, payload, sent, access);
+    const warnings = access.steps?.warnings;
+    access.steps?.follow?.(definition, context);
     if (schema !== null && sent.marks === undefined && definition.migrate === undefined)
       warnings?.ofPayload(context, schema, { input: task.payload, output: payload });
     let returned: unknown;
@@ -160,9 +163,8 @@ export function taskDriver(definition: Definition, run: Handler): Handler {
 }
 
 /** The payload for the handler. Never settles if its refusal makes the task diverge. */
-function takePayload(definition: Definition, sent: PackedValue, context: object): Promise<unknown> {
+function takePayload(definition: Definition, sent: PackedValue, access: ContextAccess): Promise<unknown> {
   const { version, migrate } = definition;
-  const access = accessOf(context);
   const origin = version > FIRST_VERSION || migrate !== undefined ? access.origin?.() : undefined;
   if (migrate === undefined && sent.json !== null) origin?.takenAsItIs?.(version);
   // Any other payload is the same under both `values`, and a plain task should not pay for a workflow's attempt.
@@ -173,14 +175,14 @@ function takePayload(definition: Definition, sent: PackedValue, context: object)
   return read.catch((error: unknown) => {
     if (isMismatch(error)) markRefusedPayload(error);
     if (definition.replay !== 'strict') throw error;
-    return refusePayload(context, error);
+    return refusePayload(access, error);
   });
 }
 
 /** A task that has begun may have had effects, which its parent would take for undone if it failed. */
-function refusePayload(context: object, cause: unknown): Promise<never> {
-  const diverge = accessOf(context).steps?.diverge;
-  if (diverge === undefined || deferralOf(cause) !== null || !hasRecordedWork(context)) throw cause;
+function refusePayload(access: ContextAccess, cause: unknown): Promise<never> {
+  const diverge = access.steps?.diverge;
+  if (diverge === undefined || deferralOf(cause) !== null || !hasRecordedWork(access)) throw cause;
   const advice =
     cause instanceof ConclaveError && cause.code === 'CONFLICT'
       ? ''
@@ -189,8 +191,8 @@ function refusePayload(context: object, cause: unknown): Promise<never> {
   return diverge(new ConclaveError('CONFLICT', message, { cause }));
 }
 
-function hasRecordedWork(context: object): boolean {
-  return [...(accessOf(context).workflow?.().saved.values() ?? [])].some(isRecordedWork);
+function hasRecordedWork(access: ContextAccess): boolean {
+  return [...(access.workflow?.().saved.values() ?? [])].some(isRecordedWork);
 }
 
 /** Resolves only if the handler may run. */
@@ -198,9 +200,8 @@ async function requireApproval(
   rule: NonNullable<Definition['approval']>,
   payload: unknown,
   sent: PackedValue,
-  context: object,
+  access: ContextAccess,
 ): Promise<void> {
-  const access = accessOf(context);
   const gate = access.approval?.();
   if (gate === undefined)
     throw invalidField(

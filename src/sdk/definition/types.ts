@@ -130,9 +130,9 @@ export interface TaskType<
   /** Builds a task for `submit` or `submitMany`. The payload is validated on submission. */
   task(payload: PayloadInput, options?: TaskOptions): TypedTask<Result>;
   /**
-   * Builds a handler for the `tasks` option of `joinFleet`. If the payload or the result does not match its schema, the attempt
-   * fails with `INVALID` and is retried like any other failure. A payload can mismatch if its submitter used no schema or another
-   * version. A strict task with a recorded step or wait diverges instead if its payload is refused.
+   * Builds a handler for the `tasks` option of `joinFleet`. A payload that does not match its schema fails a new task with
+   * `INVALID`, without retries, and makes a strict task with a recorded step or wait diverge. A result that does not match fails the
+   * attempt, which is retried like any other failure.
    */
   handle(
     run: Run<Payload, PlainTaskContext<Message, PayloadInput, Answers>, ResultInput>,

@@ -11,7 +11,7 @@ import { Continuation } from '../steps/continuation.ts';
 import type { Handler, ExactContext } from './handler.ts';
 import { failureHookOf } from '../../wire/companion-types.ts';
 import type { Binding } from '../definition/binding.ts';
-import { followRules, packedPayloadOf, requireJournal } from '../definition/context.ts';
+import { followRules, packedPayloadOf, requireJournal, accessOf } from '../definition/context.ts';
 import { newDefinition, type Definition } from '../definition/definition.ts';
 
 /** The task that has failed, as it was at that failure. */
@@ -74,7 +74,7 @@ function handlerOf(run: FailureHandler, definition: Definition): Handler {
     if (failure === undefined)
       throw new DoNotRetry(`${task.type} runs onFailure, and only the fleet can submit it`);
     const { inputMarks, ...failed } = failure;
-    const payload = payloadOf(packedPayloadOf(task.payload, context), inputMarks, definition);
+    const payload = payloadOf(packedPayloadOf(task.payload, accessOf(context)), inputMarks, definition);
     followRules(context, definition);
     try {
       const returned = await run({ ...failed, payload, carried: task.carried }, context);
