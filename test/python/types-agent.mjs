@@ -19,9 +19,9 @@ const agent = await joinFleet({
   },
   tasks: [
     defineTask('ts-fixed', { defaults: { maxRetries: 0, priority: 8 } }).handle(() => null),
-    defineTask('ts-computed', { defaults: (tenant) => ({ group: `tenant:${tenant}`, priority: 8 }) }).handle(
-      () => null,
-    ),
+    defineTask('ts-computed', {
+      defaults: (tenant) => ({ group: `tenant:${String(tenant)}`, priority: 8 }),
+    }).handle(() => null),
     defineTask('ts-submit').handle(async ({ payload }) => (await agent.fleet.submit(payload)).id),
   ],
 });
