@@ -44,7 +44,17 @@ export function valueCode(node: MemberDeclaration | ts.ParameterDeclaration): Li
   const bare = defined.map((each) =>
     defined.length === 1 && ts.isParenthesizedTypeNode(each) ? each.type : each,
   );
-  return unionOf(bare.map(typeCode));
+  return unionOf(
+    bare.map((each) =>
+      bare.length > 1 && isMethodType(each) ? ['(', ...typeCode(each), ')'] : typeCode(each),
+    ),
+  );
+}
+
+/** Whether it stands for a method, and so is printed as an arrow, which needs parentheses in a union. */
+function isMethodType(node: ts.TypeNode): boolean {
+  const field = ts.isIndexedAccessTypeNode(node) ? fieldAt(node) : undefined;
+  return field !== undefined && ts.isMethodSignature(field);
 }
 
 /** A type as its source spells it. */
@@ -145,6 +155,19 @@ function referenceCode(name: ts.Node, given: readonly ts.TypeNode[] = []): Linke
     alias.type.getWidth() <= INLINE_LENGTH_MAX
   )
     return typeCode(alias.type);
+  // Without its type arguments, the name of a private function type would not say what the function gets.
+  if (
+    alias !== undefined &&
+    ts.isFunctionTypeNode(alias.type) &&
+    ts.isParameter(name.parent.parent) &&
+    given.length > TYPE_ARGUMENTS_MAX
+  ) {
+    const names = alias.typeParameters?.map((parameter) => parameter.name.text) ?? [];
+    return typeCode(alias.type).flatMap((part) => {
+      const argument = typeof part === 'string' ? given[names.indexOf(part)] : undefined;
+      return argument === undefined ? [part] : typeCode(argument);
+    });
+  }
   const head = own === undefined || (alias !== undefined && isComputed(alias)) ? name.getText() : own;
   if (given.length === 0) return [head];
   return given.length > TYPE_ARGUMENTS_MAX
