@@ -30,6 +30,7 @@ const decided = (outcome: string) => ({ type: 'proposal.decided', outcome });
 const ends = {
   'task.suspended': 'waiting.suspended',
   'task.completed': 'completed',
+  delivered: 'completed',
   'task.attemptFailed': 'waiting.scheduled',
   'task.attemptLost': 'waiting.pending',
   'lost with a backoff': 'waiting.scheduled',
@@ -100,6 +101,9 @@ const records: Readonly<Record<'member' | 'task' | 'proposal', Sheet>> = {
       'retried for approval': { type: 'task.retried', proposal: 'p' },
       approved: approved(null),
       'approved for later': approved(5),
+      defaulted: { ...approved(null), type: 'task.defaulted' },
+      'defaulted for later': { ...approved(5), type: 'task.defaulted' },
+      delivered: { type: 'task.completed', isDelivered: true },
       ...plain('task.due', 'task.assigned', 'task.started', 'task.completed', 'task.attemptFailed'),
       ...plain('task.attemptLost', 'task.attemptReturned', 'task.failed', 'task.cancelling'),
       ...plain('task.cancelled', 'task.retried', 'task.attemptResumed'),
@@ -131,12 +135,15 @@ const records: Readonly<Record<'member' | 'task' | 'proposal', Sheet>> = {
         'task.retried': 'waiting.pending',
         'retried for approval': 'waiting.pending',
         'task.completed': 'completed',
+        delivered: 'completed',
         'task.failed': 'failed',
         'task.cancelled': 'cancelled',
       },
       'waiting.pending': {
         'task.assigned': 'active.assigned',
         'task.attemptResumed': 'active.running',
+        'defaulted for later': 'waiting.scheduled',
+        delivered: 'completed',
         'task.failed': 'failed',
         'task.cancelled': 'cancelled',
       },
@@ -202,10 +209,17 @@ describe.each(Object.entries(records))(
     )('and its table agree in %s on: %s', (leaf, _name, event) => {
       const status = ownName(leaf);
       const isKnown = isHandled(machine, at(machine, leaf), event);
-      expect(chart.table[status]?.[event.type] !== undefined).toBe(isKnown);
+      // A guard may admit only some events of a type.
+      const hasEdge = Object.values(events).some(
+        (each) => each.type === event.type && isHandled(machine, at(machine, leaf), each),
+      );
+      expect(chart.table[status]?.[event.type] !== undefined).toBe(hasEdge);
       const next = (): string => follow(chart, guards, { what: 'it', status }, event);
       if (isKnown) expect(next()).toBe(ownName(leafOf(step(machine, at(machine, leaf), event).snapshot)));
-      else expect(next).toThrow(`no edge for ${event.type} from ${status}`);
+      else
+        expect(next).toThrow(
+          `no ${hasEdge ? 'guard that holds of' : 'edge for'} ${event.type} from ${status}`,
+        );
     });
   },
 );

@@ -2,7 +2,7 @@
 import type { Decision } from '../../../src/domain/base/events.ts';
 import { HUNG_RETRY_WAIT_MS } from '../../../src/domain/placement/hung-retries.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
-import { defineTask } from '../../../src/sdk/definition/task.ts';
+import { defineTask, defineWorkflow } from '../../../src/sdk/definition/task.ts';
 
 const nobody = { requiredCapabilities: ['nobody-has-this'] };
 
@@ -101,6 +101,21 @@ export const tasks: Behaviours = {
     const later = await stage.submit({ delayMs: 3_000 } as never);
     await stage.becomes(later, 'scheduled');
     await stage.becomes(later, 'completed');
+  }),
+
+  'a retry delivers a message that was refused': play({}, async (stage) => {
+    let isCorrected = false;
+    const validate = (value: unknown) => (isCorrected ? { value } : { issues: [{ message: 'is wrong' }] });
+    const messages = { '~standard': { version: 1, vendor: 'test', validate } } as const;
+    const { handler } = defineWorkflow('work', { messages }).handle((_, { receive }) => receive('news'));
+    stage.join({ a: { handlers: { work: handler } } });
+    await stage.led('a');
+    const id = await stage.submit({});
+    await stage.world.settle(stage.client.send(id, 'news'));
+    await stage.until('the message is kept', () => stage.ledger.failed.size === 1);
+    isCorrected = true;
+    await stage.world.settle(stage.client.retry(id));
+    await stage.becomes(id, 'completed');
   }),
 
   'a retry asks again for an approval whose vote has expired': play({}, async (stage) => {

@@ -92,19 +92,32 @@ function held(ledger) {
   return ledger.flatMap(({ events }) => events).reduce(follow, new Map());
 }
 
-/** The jobs that failed for good on an agent which had failed or lost them twice, although they could have waited for another. */
+/**
+ * The jobs that failed for good on an agent which had failed or lost them twice, although they could have waited for another. A restart
+ * forgives errors, but not losses.
+ */
 function spentAgainstRule(ledger, jobs) {
   const [agents, failures, draining, returned, spent] = [new Map(), new Map(), new Set(), new Set(), []];
   for (const { events } of ledger)
     for (const event of events) {
       const { type, id, agent } = event;
       if (type === 'member.draining') draining.add(id);
-      if (type === 'member.joined') draining.delete(id);
+      if (type === 'member.joined') {
+        draining.delete(id);
+        for (const [job, all] of failures)
+          failures.set(
+            job,
+            all.filter((each) => each.agent !== id || each.isLoss),
+          );
+      }
       if (!jobs.has(id)) continue;
-      const failedOn = failures.get(id) ?? [];
+      const failedOn = (failures.get(id) ?? []).map((each) => each.agent);
       // These jobs suspend only after a failed try.
       if (['task.attemptFailed', 'task.attemptLost', 'task.suspended'].includes(type))
-        failures.set(id, [...failedOn, agents.get(id)]);
+        failures.set(id, [
+          ...(failures.get(id) ?? []),
+          { agent: agents.get(id), isLoss: type === 'task.attemptLost' },
+        ]);
       if (type === 'task.assigned') {
         const isAlternative = (other) => !failedOn.includes(other) && !draining.has(other);
         const isAgainstRule =
