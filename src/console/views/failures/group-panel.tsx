@@ -150,7 +150,7 @@ function TasksPanel({ group, filter }: Props) {
         recipient === undefined ? (
           places !== null && <p class="message">Where: {places}</p>
         ) : (
-          <p class="message">No handler got them. Once the schema is corrected, a retry delivers them.</p>
+          <p class="message">Once the schema is corrected, a retry delivers the messages.</p>
         )
       }
       actions={

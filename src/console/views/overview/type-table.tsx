@@ -107,7 +107,9 @@ function Row({ row, isOfActors }: { readonly row: TypeRow; readonly isOfActors: 
           {type}
         </a>
         {isActor && !isOfActors && <small class="kind-of-run">actor</small>}
-        {runs?.is_machine === true && <small class="kind-of-run">machine</small>}
+        {(recent?.kind === 'machine' || runs?.is_machine === true) && (
+          <small class="kind-of-run">machine</small>
+        )}
         {isPaused && <small class="kind-of-run warn">paused</small>}
       </td>
       <Figure head="Open">

@@ -51,7 +51,7 @@ export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: 
   if (task === null || needsPage) return <Panel title="Task" state={problem ?? '…'} />;
   return (
     <Panel
-      title={titleOf(task)}
+      title={task.message_for === undefined ? titleOf(task) : task.task_type}
       state={source === undefined ? <Standing task={task} why={why} /> : <SourceStanding source={source} />}
       actions={<Actions task={task} />}
       facts={source === undefined ? factsOf(task) : []}
