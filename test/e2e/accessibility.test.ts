@@ -40,7 +40,7 @@ const views: Readonly<Record<string, readonly View[]>> = {
   schedules: [
     ['#/limits', 'room when a task ends'],
     ['#/schedules/sweep', 'the previous task was still open'],
-    ['#/schedules/.pause', 'What to pause'],
+    ['#/limits/.pause', 'What to pause'],
     [task('203.0.113.4'), 'feed:partner: 2 of 2 starts used'],
   ],
   votes: [
