@@ -28,6 +28,7 @@ const idleTopics: ReadonlySet<string> = new Set([
   'member',
   'request',
   'statechart',
+  'type',
   'broker',
   'clock',
 ]);

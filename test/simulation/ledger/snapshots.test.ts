@@ -190,6 +190,13 @@ function readReplicaOn(stage: Stage) {
   };
 }
 
+/** Forty tasks. A purge needs two snapshots, and a burst of work may lead to only one. */
+async function workForTwoSnapshots(stage: Stage): Promise<void> {
+  await work(stage, 20);
+  await stage.run(2_000);
+  await work(stage, 20);
+}
+
 test('a read replica that fell behind a purge reports the gap and shows the current state', async () => {
   const stage = await played(often);
   const { readReplica } = readReplicaOn(stage);
@@ -200,7 +207,7 @@ test('a read replica that fell behind a purge reports the gap and shows the curr
   await stage.until('the read replica follows', () => readReplica.state.sequence === stage.ledger.sequence);
   stage.world.host('viewer').cut();
   const before = readReplica.state.sequence;
-  await work(stage, 40);
+  await workForTwoSnapshots(stage);
   await stage.until('the purge', () => ledgerOf(stage).first > before + 1);
   await stage.run(10_000);
   stage.world.heal();
@@ -237,7 +244,7 @@ test('a listener is disconnected at a gap, even if it had read everything before
   await work(stage, 2);
   const before = readReplica.state.sequence;
   stage.world.host('viewer').cut();
-  await work(stage, 40);
+  await workForTwoSnapshots(stage);
   await stage.until('the purge', () => ledgerOf(stage).first > before + 1);
   await stage.run(10_000);
   stage.world.heal();
