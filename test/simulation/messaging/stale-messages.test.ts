@@ -30,6 +30,8 @@ async function played(settings: Partial<Settings> = {}): Promise<Stage> {
   stage.join({ a: { priority: 9, handlers: {} }, w: { electable: false, slots: 4 } });
   await stage.led('a');
   await stage.stand({ a: 'alive', w: 'alive' });
+  // Its inbox opens with the reply to its join, which follows the entry.
+  await stage.until('w has joined', () => stage.node('w').hasJoined);
   return stage;
 }
 
