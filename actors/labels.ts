@@ -199,6 +199,7 @@ export const taskLabels: ChartLabels = {
     isQueued: 'its name is in use',
     isLater: 'it starts later',
     hasBackoff: 'it is a daemon',
+    isDelivered: 'its refused message was delivered',
   },
 };
 

@@ -120,7 +120,7 @@ describe('expiresMs', () => {
   const definition = {};
 
   test('does not apply to an actor that has a state, and warns once', async () => {
-    const { one, two, fleet, countAfter, warnings } = await idleFleet({ definition, settings: cold });
+    const { two, fleet, countAfter, warnings } = await idleFleet({ definition, settings: cold });
     await Promise.all([
       start(fleet, 'one', 'stall', 30 * SECOND),
       start(fleet, 'one', 'add'),

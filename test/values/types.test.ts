@@ -66,6 +66,7 @@ test('the functions among the options still get their parameters typed', () => {
     });
   defineActor('a', {
     state: (name) => ({ name }),
+    version: 2,
     migrate: (_, from) => ({ name: from.toFixed() }),
     methods: { read: ({ state }) => expectTypeOf(state.name).toBeString() },
   });

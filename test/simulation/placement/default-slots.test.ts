@@ -36,9 +36,7 @@ async function shop({ slots = undefined as number | undefined, formatMax = FORMA
     defineTask('failing').handle(() => Promise.reject(new Error('no')), {
       onFailure: () => 'handled',
     }),
-    defineWorkflow('flow').handle(({ payload }, { step }) =>
-      step('work', () => work('workflows', payload)),
-    ),
+    defineWorkflow('flow').handle(({ payload }, { step }) => step('work', () => work('workflows', payload))),
     defineWorkflow('order').handle((_, { step }) =>
       step('reserve', async () => {
         await fleet.actor(stock, 'tea').call('take', 10);
