@@ -263,6 +263,23 @@ describe('distinct', () => {
     expect([result.status, agentsOf(result).sort()]).toEqual(['rejected', [eager, careful, third]]);
   });
 
+  test.each([0, 1, 2])(
+    'a leader that was just killed gets no seat, after %i other votes',
+    async (earlier) => {
+      const sim = simulateFleet({ seed: 1 });
+      for (const [i, id] of ['dns-edr-1', 'dns-2', 'dns-edr-3'].entries())
+        await sim.joinFleet({ id, vote: yes, priority: 9 - i, capabilities: id.split('-') });
+      const fleet = await sim.connectFleet();
+      await sim.pass(5_000);
+      sim.hostOf('dns-edr-1').crash();
+      for (let i = 0; i < earlier; i += 1) await fleet.openProposal({ type: 'other', panel: ['dns'] });
+      await sim.pass(1_000);
+      expect(await fleet.agent('dns-edr-1')).toMatchObject({ state: 'suspect' });
+      const result = await fleet.propose({ ...distinct, panel: ['dns', 'edr'] });
+      expect([result.status, agentsOf(result)]).toEqual(['approved', ['dns-2', 'dns-edr-3']]);
+    },
+  );
+
   test('a seat waits for an agent that has no other, and a restart makes no new agent', async () => {
     let calls = 0;
     const vote = () => ((calls += 1), 'approve');

@@ -4,37 +4,37 @@ import type { Member } from '../../base/state.ts';
 
 /**
  * The agents that have never failed the seat, or else the one whose failure is the oldest. Retired agents come after the others, and
- * those on probation last. `failedAs` has the number of each agent's latest failure among those of the seat, and `turn` rotates equal
- * candidates, so that replicas share the votes.
+ * suspects and those on probation last. `failedAs` has the number of each agent's latest failure among those of the seat, and `turn`
+ * rotates equal candidates, so that replicas share the votes.
  */
 export function rankForSeat(
   members: readonly Member[],
   failedAs: ReadonlyMap<string, number>,
   turn: number,
-  isOnProbation: (member: Member) => boolean,
+  isChosenLast: (member: Member) => boolean,
 ): Member[] {
   const rankOf = ({ id }: Member): number => failedAs.get(id) ?? 0;
   const best = Math.min(...members.map(rankOf));
   const equals = members.filter((each) => rankOf(each) === best);
   const start = turn % Math.max(1, equals.length);
   const lateness = (each: Member): number =>
-    2 * Number(isOnProbation(each)) + Number(each.profile.retired === true);
+    2 * Number(isChosenLast(each)) + Number(each.profile.retired === true);
   return [...equals.slice(start), ...equals.slice(0, start)].sort((a, b) => lateness(a) - lateness(b));
 }
 
-/** Gives as many seats as possible an agent of their own. Agents on probation get none if the others can fill as many. */
+/** Gives as many seats as possible an agent of their own. Those that are chosen last get none if the others can fill as many. */
 export function matchSeats<Seat>(
   candidates: ReadonlyMap<Seat, readonly Member[]>,
-  isOnProbation: (member: Member, seat: Seat) => boolean,
+  isChosenLast: (member: Member, seat: Seat) => boolean,
 ): Map<Seat, Member> {
   const matched = maximumMatching(candidates);
   for (const seat of matched.keys()) {
-    if (!isOnProbation(matched.get(seat) as Member, seat)) continue;
+    if (!isChosenLast(matched.get(seat) as Member, seat)) continue;
     const sound = maximumMatching(
       new Map(
         Array.from(candidates, ([each, members]) => [
           each,
-          members.filter((other) => !isOnProbation(other, each)),
+          members.filter((other) => !isChosenLast(other, each)),
         ]),
       ),
     );

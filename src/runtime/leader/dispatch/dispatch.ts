@@ -35,7 +35,7 @@ export interface DispatchOptions extends InboxCaller, Omit<ComposeOptions, 'bus'
   /** That of this process. Another process may hold the same id, and then its work must go through NATS. */
   readonly incarnation: Incarnation;
   /** Notified of how each inbox responds. */
-  readonly liveness: Pick<Liveness, 'answered' | 'unanswered' | 'unreachable'>;
+  readonly liveness: Pick<Liveness, 'answered' | 'unanswered' | 'unreachable' | 'stateOf'>;
   /** An agent replied with a higher term, so ours may be over. */
   readonly onHigherTerm: () => void;
 }
@@ -66,6 +66,7 @@ export class Dispatch {
     this.#turnTimer = new Timeout(options.clock);
     this.#seating = new Seating({
       ...options,
+      isSuspect: (agent) => options.liveness.stateOf(agent) === 'suspect',
       ask: (agent, item) => this.#box(agent).vote.set(voteKey(item), item),
       withdraw: (agent, item) => this.#boxes.get(agent)?.vote.delete(voteKey(item)) === true,
       flush: () => this.flush(),

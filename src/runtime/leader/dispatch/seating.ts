@@ -25,6 +25,7 @@ const PROBATION_MS = 600_000;
 
 interface SeatingOptions extends Pick<ComposeOptions, 'state' | 'featuresOf' | 'maxPayloadOf'> {
   readonly clock: Clock;
+  readonly isSuspect: (agent: AgentId) => boolean;
   readonly ask: (agent: AgentId, item: VoteItem) => void;
   /** Takes back a request, and returns whether the agent had yet to acknowledge it. */
   readonly withdraw: (agent: AgentId, item: VoteItem) => boolean;
@@ -183,8 +184,10 @@ export class Seating {
         });
   }
 
-  readonly #isOnProbation = (member: Member, { seat }: OpenSeat): boolean =>
-    !this.#probation.isEmpty && this.#probation.isChosenLast(member, seat, this.#options.clock.now());
+  /** If a suspect is dead, the only other agent for its seat may have filled another one by the time that is known. */
+  readonly #isChosenLast = (member: Member, { seat }: OpenSeat): boolean =>
+    this.#options.isSuspect(member.id) ||
+    (!this.#probation.isEmpty && this.#probation.isChosenLast(member, seat, this.#options.clock.now()));
 
   /** An agent that has not been heard yet counts, so that the first one to be heard does not get all seats. Its request waits until then. */
   #canFill(member: Member, seat: string): boolean {
@@ -230,7 +233,7 @@ export class Seating {
 
   #preferred(seat: OpenSeat, able: readonly Member[]): Member[] {
     return rankForSeat(this.#receivers(seat, able), seat.failedAs, this.#turn, (each) =>
-      this.#isOnProbation(each, seat),
+      this.#isChosenLast(each, seat),
     );
   }
 
@@ -252,7 +255,7 @@ export class Seating {
       new Map(
         Array.from(candidates, ([seat, members]) => [seat, members.filter(({ id }) => !seated.has(id))]),
       ),
-      this.#isOnProbation,
+      this.#isChosenLast,
     );
     for (const [seat, [first]] of candidates) {
       const member = matched.get(seat) ?? first;
@@ -276,7 +279,7 @@ export class Seating {
       );
       return [...new Set([...this.#preferred(seat, free), ...this.#receivers(seat, free)])];
     };
-    const matched = matchSeats(new Map(due.map((seat) => [seat, candidatesFor(seat)])), this.#isOnProbation);
+    const matched = matchSeats(new Map(due.map((seat) => [seat, candidatesFor(seat)])), this.#isChosenLast);
     for (const [seat, member] of matched) this.#ask(seat, member);
   }
 
