@@ -1,5 +1,5 @@
 /** The AI SDK's loop in a workflow, on a simulated fleet. `other-versions.test.ts` runs this file with the other major version. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { durable, permits, stepOf } from '../../src/ai/index.ts';
 import { Cancelled, defineTask, RetryLater } from '../../src/index.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
@@ -260,6 +260,10 @@ test('streams text as it arrives, withdraws that of a failed try, and runs none 
 });
 
 test('stores bytes in proportion to the conversation', async () => {
+  // The SDK puts measured durations into its result, whose digits would vary with the machine.
+  let ticks = 0;
+  const now = vi.spyOn(performance, 'now').mockImplementation(() => (ticks += 1));
+  onTestFinished(() => now.mockRestore());
   const bytesAfter = async (rounds: number) => {
     const { model } = scriptedModel((round) =>
       round < rounds ? [text('word '.repeat(200)), toolCall('next')] : [],
