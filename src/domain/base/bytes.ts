@@ -13,6 +13,7 @@ import { submitterBytes } from './submitter.ts';
 
 /** The mark of a patient task, and its `usedTries`, which come and go in events that do not measure the task. */
 const PATIENT_BYTES = 48;
+const OWN_OPTIONS_BYTES = valueBytes({ ownOptions: null });
 
 export { valueBytes };
 
@@ -40,7 +41,7 @@ export function taskBytes(task: Task): number {
   if (durable !== undefined) bytes += workflowBytes(durable);
   if (task.versions !== undefined) bytes += bytesInSnapshot.versions;
   if (task.typeApproval !== undefined) bytes += valueBytes({ typeApproval: task.typeApproval });
-  if (task.ownOptions !== undefined) bytes += valueBytes({ ownOptions: task.ownOptions });
+  if (task.ownOptions !== undefined) bytes += OWN_OPTIONS_BYTES + valueBytes(task.ownOptions);
   if (task.defaultedIn !== undefined) bytes += valueBytes({ defaultedIn: task.defaultedIn });
   if (spec.isPatient === true) bytes += PATIENT_BYTES;
   if (spec.checksSnapshot === true) bytes += valueBytes({ checksSnapshot: true });

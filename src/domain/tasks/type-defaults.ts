@@ -30,8 +30,11 @@ export function ownOptionsOf(request: AnyRequest): readonly string[] {
   if (request.priority !== DEFAULT_PRIORITY) own.push('priority');
   if (request.requiredCapabilities.length > 0) own.push('requiredCapabilities');
   for (const name of nullableOptions) if ((request[name] ?? null) !== null) own.push(name);
-  return own;
+  return own.length === 0 ? none : own;
 }
+
+/** Most tasks keep this list until they end. */
+const none: readonly string[] = [];
 
 const nullableOptions = [
   'target',
