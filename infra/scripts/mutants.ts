@@ -2,7 +2,7 @@
  * Applies each mutant of test/mutants/ to a copy of the repository and runs its tests there, which must fail. Exits with 1
  * if a mutant survives or no longer fits its file.
  *
- * Words select the mutants whose rule, description or file contains all of them, and `--since COMMIT` those whose file has changed.
+ * Words select the mutants whose description or file contains all of them, and `--since COMMIT` those whose file has changed.
  * `--check` runs no tests: it only verifies that each mutant still fits its file and names existing tests.
  */
 import { execFileSync } from 'node:child_process';
@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { mutants } from '../../test/mutants/all.ts';
 import type { Mutant, Tests } from '../../test/mutants/mutant.ts';
-import { reliability, sentences } from '../../test/mutants/rules.ts';
+import { reliability } from '../../test/mutants/rules.ts';
 import { namesIn } from '../../test/support/test-names.ts';
 import { Copy, patternOf, root, type Outcome } from './mutation.ts';
 
@@ -40,8 +40,8 @@ try {
 async function main(): Promise<number> {
   const changed = values.since === undefined ? null : filesChangedSince(values.since);
   const wanted = mutants.filter(
-    ({ rule, breaks, file }) =>
-      changed?.includes(file) !== false && words.every((word) => `${rule} ${breaks} ${file}`.includes(word)),
+    ({ breaks, file }) =>
+      changed?.includes(file) !== false && words.every((word) => `${breaks} ${file}`.includes(word)),
   );
   if (wanted.length === 0) {
     console.log(`No mutant matches: ${process.argv.slice(2).join(' ')}`);
@@ -49,7 +49,7 @@ async function main(): Promise<number> {
   }
   const fitting = wanted.filter((mutant) => {
     const problems = problemsOf(mutant);
-    for (const problem of problems) console.log(`DOES NOT FIT ${mutant.rule}: ${mutant.breaks} → ${problem}`);
+    for (const problem of problems) console.log(`DOES NOT FIT ${mutant.breaks} → ${problem}`);
     return problems.length === 0;
   });
   console.log(`${fitting.length} of ${wanted.length} mutants fit their files and tests`);
@@ -95,17 +95,14 @@ async function runAll(wanted: readonly Mutant[]): Promise<number> {
   const fates = await inCopies(wanted, async (copy, mutant) => {
     const found = await run(copy, mutant);
     const fate: Fate = unreliable.includes(found.by) ? { ...found, kind: 'UNPROVEN' } : found;
-    console.log(`${fate.kind.padEnd(12)} ${mutant.rule.padEnd(14)} ${mutant.breaks} → ${fate.by}`);
-    if (fate.kind === 'SURVIVED') for (const rule of rulesOf(mutant)) console.log(`  unguarded: ${rule}`);
+    console.log(`${fate.kind.padEnd(12)} ${mutant.breaks} → ${fate.by}`);
+    if (fate.kind === 'SURVIVED')
+      for (const rule of mutant.rules ?? []) console.log(`  unguarded: ${reliability[rule - 1]}`);
     return fate;
   });
   const noticed = fates.filter(({ kind }) => kind === 'noticed').length;
   console.log(`${noticed} of ${wanted.length} mutants noticed`);
   return noticed < wanted.length || broken.length > 0 ? 1 : 0;
-}
-
-function rulesOf({ rule, breaksAlso = [] }: Mutant): string[] {
-  return [sentences[rule] ?? [], ...breaksAlso.map((number) => reliability[number - 1] ?? [])].flat();
 }
 
 /** Entries without test names run whole files; all named tests share one run. */

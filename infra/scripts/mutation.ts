@@ -1,17 +1,5 @@
-/**
- * A copy of the repository in which mutants are applied and tests are run. `dist` is rebuilt for the tests whose
- * processes run it.
- */
-import {
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+/** A copy of the repository in which mutants are applied and tests are run. */
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -24,6 +12,8 @@ export interface Change {
   readonly file: string;
   readonly find: string;
   readonly replace: string;
+  /** Whether `dist` must have the change too. */
+  readonly needsBuild?: boolean;
 }
 
 export interface Outcome {
@@ -56,40 +46,36 @@ export interface RunOptions {
 
 const linked = ['node_modules', '.local'];
 const WITHIN_MS = 240_000;
-/** These tests need no build. */
-const pure =
-  /^test\/(unit|machines|workflows|simulation|scenarios|tidy|plain-actors|steps|deployments|keys|liveness|archive\/(?!backup|http|operations)|sources\/(?!cluster|example|permissions|surfaces)|hooks\/(around|carried|on-failure)|values\/(cut-text|array-fields|type-marks)|restores\/(hold|upload-chunks|step-keys|seen-ledger))\b/;
 
 export class Copy {
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-mutants-'));
-  #isBuilt = true;
 
   constructor() {
-    const apart = [...linked, '.git', '.cache', 'coverage'];
-    for (const path of readdirSync(root).filter((each) => !apart.includes(each)))
-      cpSync(join(root, path), join(this.#folder, path), { recursive: true, force: true });
+    // `dist/packed` has an installed project of several hundred megabytes.
+    const apart = [...linked, '.git', '.cache', 'coverage', 'dist/packed'].map((path) => join(root, path));
+    cpSync(root, this.#folder, { recursive: true, filter: (path) => !apart.includes(path) });
     for (const path of linked.filter((each) => existsSync(join(root, each))))
       symlinkSync(join(root, path), join(this.#folder, path));
   }
 
   /** Runs with the change applied. Returns null if the change does not match its file. */
-  async changed<T>({ file, find, replace }: Change, run: () => Promise<T>): Promise<T | null> {
+  async changed<T>(change: Change, run: () => Promise<T>): Promise<T | null> {
+    const { file, find, replace } = change;
     const original = readFileSync(join(this.#folder, file), 'utf8');
     if (original.split(find).length !== 2) return null;
-    this.#write(
-      file,
+    await this.#write(
+      change,
       original.replace(find, () => replace),
     );
     try {
       return await run();
     } finally {
-      this.#write(file, original);
+      await this.#write(change, original);
     }
   }
 
   async test(options: RunOptions): Promise<Outcome> {
     const { files, names = [], isFirstFailureEnough = false, withinMs = WITHIN_MS } = options;
-    if (!this.#isBuilt && !files.every((file) => pure.test(file))) await this.#build();
     const report = join(this.#folder, 'report.json');
     rmSync(report, { force: true });
     const vitest = join(this.#folder, 'node_modules', '.bin', 'vitest');
@@ -113,16 +99,12 @@ export class Copy {
     };
   }
 
-  #write(file: string, text: string): void {
+  async #write({ file, needsBuild = false }: Change, text: string): Promise<void> {
     writeFileSync(join(this.#folder, file), text);
-    this.#isBuilt = false;
-  }
-
-  async #build(): Promise<void> {
+    if (!needsBuild) return;
     const rolldown = join(this.#folder, 'node_modules', '.bin', 'rolldown');
     for (const config of ['rolldown.config.ts', 'infra/programs.config.ts'])
       await execa(rolldown, ['-c', config, '--logLevel', 'silent'], { cwd: this.#folder });
-    this.#isBuilt = true;
   }
 
   close(): void {

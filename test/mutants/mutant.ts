@@ -1,16 +1,16 @@
-/** The definition of a mutant, and shorthands for the tests that many of them name. */
+/** The definition of a mutant. docs/internals/verification.md says which rules get one. */
 
 export interface Mutant {
-  /** The rule's place in the design: a section and, for the ledger, a rule number, such as `3.4` or `4, replies`. */
-  readonly rule: string;
-  /** Numbers of the rules in `rules.ts` that it breaks as well. */
-  readonly breaksAlso?: readonly number[];
   /** What the change makes the program do, as a sentence: "a leader whose append is refused keeps writing". */
   readonly breaks: string;
+  /** Numbers of the rules in `rules.ts` that it breaks. */
+  readonly rules?: readonly number[];
   readonly file: string;
   /** Must occur exactly once in the file. */
   readonly find: string;
   readonly replace: string;
+  /** Its tests reach the changed code in a process that runs `dist`. Other tests load the source. */
+  readonly needsBuild?: true;
   /** The smallest set of tests that must detect it. */
   readonly tests: Tests;
 }
@@ -25,22 +25,3 @@ export interface Tests {
 export function of(file: string, ...names: readonly string[]): Tests {
   return { files: [`test/${file}.test.ts`], names };
 }
-
-/** Behaviours of whole simulated fleets. */
-export function fleet(...names: readonly string[]): Tests {
-  return of('simulation/fleet/fleet', ...names);
-}
-
-/** Random fleets under random faults. */
-export const seeds = of('simulation/fleet/seeds');
-
-/** Code that replaces the monotonic clock in a component's options with the wall clock. */
-export const onTheWallClock = `{
-      ...options,
-      clock: {
-        now: () => options.clock.wallNow(),
-        wallNow: () => options.clock.wallNow(),
-        setTimeout: (run, ms) => options.clock.setTimeout(run, ms),
-        clearTimeout: (timer) => options.clock.clearTimeout(timer),
-      },
-    }`;

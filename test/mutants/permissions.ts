@@ -1,97 +1,158 @@
-/** Lines of the permission templates: what each role may publish and subscribe to. */
+/** What a connection, a client or a handler may do and see. */
 import { of, type Mutant } from './mutant.ts';
-
-const mute = of('integration/permissions', "%s may not publish as another user or on other roles' subjects");
-const deaf = of(
-  'integration/permissions',
-  "%s may not subscribe to others' inboxes, replies or the private root",
-);
-
-/** Adds a line next to an existing one. */
-function added(role: string, stands: string, line: string): Pick<Mutant, 'file' | 'find' | 'replace'> {
-  const quoted = (subject: string): string => `    "${subject}"\n`;
-  return {
-    file: `infra/nats/permissions/${role}.conf`,
-    find: quoted(stands),
-    replace: quoted(stands) + quoted(line),
-  };
-}
-
-const permission = { rule: '4, permissions', breaksAlso: [19] } as const;
 
 export const permissions: readonly Mutant[] = [
   {
-    rule: 'scopes',
-    breaks: 'a caller that may not read sees whatever a method throws',
-    file: 'src/http/access/write-only.ts',
-    find: 'if (isPublicRejection(stored))',
-    replace: 'if (stored !== undefined)',
-    tests: of('http/calls', 'without read, a caller sees only the errors that are meant for it'),
+    breaks: "a heartbeat's sender is read from the body instead of the subject",
+    rules: [19],
+    file: 'src/runtime/messaging/agent-subscription.ts',
+    find: 'onMessage(admitted, from);',
+    replace: 'onMessage(admitted, (admitted as { id?: AgentId }).id ?? from);',
+    tests: of(
+      'simulation/messaging/stale-messages',
+      "a heartbeat's sender comes from the subject, not the body",
+    ),
   },
   {
-    rule: 'scopes',
-    breaks: 'a write returns the whole task to a token that may not read',
-    file: 'src/http/requests/reads.ts',
-    find: '...visibleTo(reply.request, body)',
-    replace: '...body',
-    tests: of('http/scopes', 'gets only ids and statuses from every write'),
+    breaks: 'an agent that never leads may append to the ledger',
+    rules: [19],
+    file: 'infra/nats/permissions/agent.conf',
+    find: '    "conclave.<fleet>.agent.ballot.<name>"',
+    replace: `    "conclave.<fleet>.agent.ballot.<name>"
+    "_conclave.<fleet>.ledger"`,
+    tests: of('integration/permissions', "%s may not publish as another user or on other roles' subjects"),
   },
   {
-    rule: 'scopes',
-    breaks: 'a token that may not read can search payloads',
-    file: 'src/http/routes/bulk.ts',
-    find: 'checkMaySearch(request, selection);',
+    breaks: 'an agent may speak as any other',
+    rules: [19],
+    file: 'infra/nats/permissions/agent.conf',
+    find: '    "conclave.<fleet>.agent.report.<name>"',
+    replace: '    "conclave.<fleet>.agent.report.*"',
+    tests: of('integration/permissions', "%s may not publish as another user or on other roles' subjects"),
+  },
+  {
+    breaks: 'an answer goes wherever the request says',
+    rules: [19],
+    file: 'src/runtime/messaging/respond.ts',
+    find: 'if (subjects.isReply(message.replyTo, from)) return true;',
+    replace: 'if (subjects.isReply(message.replyTo, from) || message.subject !== "") return true;',
+    tests: of('integration/replies', 'no request is answered on a forged reply subject'),
+  },
+  {
+    breaks: 'an agent that may lead may vote as any other',
+    rules: [19],
+    file: 'infra/nats/permissions/electable-agent.conf',
+    find: `    "conclave.<fleet>.agent.ballot.<name>"
+`,
+    replace: `    "conclave.<fleet>.agent.ballot.<name>"
+    "conclave.<fleet>.agent.ballot.*"
+`,
+    tests: of('integration/permissions', "%s may not publish as another user or on other roles' subjects"),
+  },
+  {
+    breaks: 'a client may report as any agent',
+    rules: [19],
+    file: 'infra/nats/permissions/client.conf',
+    find: `    "conclave.<fleet>.api.submit"
+`,
+    replace: `    "conclave.<fleet>.api.submit"
+    "conclave.<fleet>.agent.report.*"
+`,
+    tests: of('integration/permissions', "%s may not publish as another user or on other roles' subjects"),
+  },
+  {
+    breaks: 'an HTTP server may append to the ledger',
+    rules: [19],
+    file: 'infra/nats/permissions/http-server.conf',
+    find: `    "conclave.<fleet>.api.submit"
+`,
+    replace: `    "conclave.<fleet>.api.submit"
+    "_conclave.<fleet>.ledger"
+`,
+    tests: of('integration/permissions', "%s may not publish as another user or on other roles' subjects"),
+  },
+  {
+    breaks: 'an operator may empty the ledger',
+    rules: [19],
+    file: 'infra/nats/permissions/operator.conf',
+    find: `    "conclave.<fleet>.api.submit"
+`,
+    replace: `    "conclave.<fleet>.api.submit"
+    "$JS.API.STREAM.PURGE.CONCLAVE_<fleet>"
+`,
+    tests: of('integration/permissions', "%s may not publish as another user or on other roles' subjects"),
+  },
+  {
+    breaks: 'a stream that republishes its messages is accepted',
+    rules: [19],
+    file: 'src/nats/streams/stream-config.ts',
+    find: 'republish: undefined,',
     replace: '',
-    tests: of('http/scopes', "without the read scope, no filter of %s reveals a task's text"),
+    tests: of('conformance/nats-stream', 'is refused with a different %s, naming the field (%j)'),
   },
   {
-    rule: 'task tokens',
-    breaks: 'a task token can use a route that does not accept one',
-    file: 'src/http/access/task-access.ts',
-    find: "if (declared === undefined) throw forbidden('use this route');",
-    replace: 'if (declared === undefined) return;',
+    breaks: 'a key named __proto__ sets the prototype of a decoded value',
+    file: 'src/wire/encoding/plain.ts',
+    find: 'if (!reservedKeys.has(key)) copy[key] = this.#value(value);',
+    replace: 'if (key !== null) copy[key] = this.#value(value);',
+    tests: of('unit/wire/codec', 'may hold the key %s, however deep'),
+  },
+  {
+    breaks: 'a client may move a source',
+    file: 'src/wire/operations.ts',
+    find: "subject: 'remove', field: 'source'",
+    replace: "subject: 'retry', field: 'source'",
     tests: of(
-      'http/task-tokens',
-      'lets a task token use only the listed routes, for its own task, while it is valid',
+      'sources/permissions',
+      'a connection with the role alone reads, and only an operator may seek and remove',
     ),
   },
   {
-    rule: 'task tokens',
-    breaks: 'a task token reaches another task',
-    file: 'src/http/access/task-access.ts',
-    find: 'if (!isOwn) throw',
-    replace: 'if (isOwn === null) throw',
-    tests: of('http/task-tokens', 'logs, errors, the payload, children and the parent stay hidden'),
+    breaks: "a client uses another's upload",
+    file: 'src/runtime/leader/values/uploads.ts',
+    find: '`${role} ${id} ${name}`',
+    replace: '`${role} ${id}`',
+    tests: of('simulation/values/large-values', 'only its uploader can use an upload'),
   },
   {
-    rule: 'task tokens',
-    breaks: 'a task token sends a reply address',
-    file: 'src/http/access/task-access.ts',
-    find: 'if (hasReference(message)) throw',
-    replace: 'if (hasReference(null)) throw',
+    breaks: 'an agent reads the payload of any task',
+    file: 'src/runtime/leader/values/places.ts',
+    find: 'read.attempt.id === read.task && ',
+    replace: '',
+    tests: of('simulation/values/large-values', 'an agent reads and uploads only for its current attempts'),
+  },
+  {
+    breaks: 'a client can imitate an actor',
+    file: 'src/runtime/leader/requests/read-changes.ts',
+    find: 'sent.isActorMessage === true ? ACTOR_MESSAGE : ROUTE_EVENT',
+    replace: 'type === ROUTE_EVENT ? ROUTE_EVENT : ACTOR_MESSAGE',
+    tests: of('machines/actor-tasks', 'cannot be imitated by a client'),
+  },
+  {
+    breaks: "an error's JSON form keeps its credentials",
+    file: 'src/values/serialize.ts',
+    find: 'withoutCredentials(this.json(error))',
+    replace: 'this.json(error)',
     tests: of(
-      'http/task-tokens',
-      'a token sends only the granted types, within its size, and without references or options',
+      'values/error-credentials',
+      'the ledger gets none from a step, a child, or an error in a result',
     ),
   },
   {
-    rule: 'task tokens',
-    breaks: 'a task token reads logs',
-    file: 'src/http/access/task-views.ts',
-    find: "    case 'log':\n      return null;",
-    replace: "    case 'log':\n      return piece;",
-    tests: of('http/task-tokens', 'logs, errors, the payload, children and the parent stay hidden'),
+    breaks: 'an attempt runs in the async context of its assignment',
+    file: 'src/sdk/hooks/surround.ts',
+    find: 'joining.runInAsyncScope(inOwnContext, undefined, run)',
+    replace: 'inOwnContext(run)',
+    tests: of('hooks/around', 'what an attempt or call enters reaches no other'),
   },
   {
-    rule: 'task tokens',
-    breaks: 'a task token outlives the token that minted it',
-    file: 'src/http/access/task-tokens.ts',
-    find: 'setMinters(minters: readonly TokenEntry[]): void {',
-    replace: 'setMinters(_: unknown, minters = this.#minters): void {',
-    tests: of('http/task-tokens', '%s the minting token revokes its task tokens and closes their streams'),
+    breaks: 'the public events have the errors of rejected calls',
+    file: 'src/runtime/reads/events/public-fields.ts',
+    find: 'calls: false',
+    replace: 'calls: true',
+    tests: of('http/rejected-calls', 'HTTP has the counts and the error, and no other view has the error'),
   },
   {
-    rule: 'machines, addresses',
     breaks: 'an address in an event starts a task',
     file: 'src/machines/inputs.ts',
     find: 'tree.references.fromOutside(event)',
@@ -99,95 +160,10 @@ export const permissions: readonly Mutant[] = [
     tests: of('machines/driver'),
   },
   {
-    ...permission,
-    breaks: 'an agent that may lead may vote as any other',
-    ...added('electable-agent', 'conclave.<fleet>.agent.ballot.<name>', 'conclave.<fleet>.agent.ballot.*'),
-    tests: mute,
-  },
-  {
-    ...permission,
-    breaks: 'an agent that may lead may delete the ledger',
-    ...added('electable-agent', '_conclave.<fleet>.ledger', '$JS.API.STREAM.DELETE.CONCLAVE_<fleet>'),
-    tests: mute,
-  },
-  {
-    ...permission,
-    breaks: 'an agent that may lead hears the inboxes of all',
-    ...added('electable-agent', '_conclave.<fleet>.inbox.<name>', '_conclave.<fleet>.inbox.*'),
-    tests: deaf,
-  },
-  {
-    ...permission,
-    breaks: 'a client may report as any agent',
-    ...added('client', 'conclave.<fleet>.api.submit', 'conclave.<fleet>.agent.report.*'),
-    tests: mute,
-  },
-  {
-    ...permission,
-    breaks: 'a client may control agents',
-    ...added('client', 'conclave.<fleet>.api.submit', 'conclave.<fleet>.api.remove'),
-    tests: mute,
-  },
-  {
-    ...permission,
-    breaks: 'a client hears the answers to others',
-    ...added('client', '_INBOX_client.<fleet>.<name>.>', '_INBOX_client.<fleet>.>'),
-    tests: deaf,
-  },
-  {
-    ...permission,
-    breaks: 'a client may vote as any person',
-    ...added('client', 'conclave.<fleet>.api.submit', 'conclave.<fleet>.person.ballot.*'),
-    tests: mute,
-  },
-  {
-    ...permission,
-    breaks: 'an operator may vote as any person',
-    ...added('operator', 'conclave.<fleet>.person.ballot.<name>', 'conclave.<fleet>.person.ballot.*'),
-    tests: mute,
-  },
-  {
-    ...permission,
-    breaks: 'an HTTP server may append to the ledger',
-    ...added('http-server', 'conclave.<fleet>.api.submit', '_conclave.<fleet>.ledger'),
-    tests: mute,
-  },
-  {
-    ...permission,
-    breaks: 'an HTTP server may give work to agents',
-    ...added('http-server', 'conclave.<fleet>.api.submit', '_conclave.<fleet>.inbox.*'),
-    tests: mute,
-  },
-  {
-    ...permission,
-    breaks: 'an HTTP server hears the private root',
-    ...added('http-server', 'conclave.<fleet>.event.>', '_conclave.<fleet>.>'),
-    tests: deaf,
-  },
-  {
-    ...permission,
-    breaks: 'an HTTP server may not follow the ledger',
-    file: 'infra/nats/permissions/http-server.conf',
-    find: '    "$JS.API.CONSUMER.CREATE.CONCLAVE_<fleet>.*"\n',
-    replace: '',
-    tests: of('unit/infra/permission-files', 'whoever may read the streams may follow the ledger'),
-  },
-  {
-    ...permission,
-    breaks: 'an operator may report as any agent',
-    ...added('operator', 'conclave.<fleet>.api.submit', 'conclave.<fleet>.agent.report.*'),
-    tests: mute,
-  },
-  {
-    ...permission,
-    breaks: 'an operator may empty the ledger',
-    ...added('operator', 'conclave.<fleet>.api.submit', '$JS.API.STREAM.PURGE.CONCLAVE_<fleet>'),
-    tests: mute,
-  },
-  {
-    ...permission,
-    breaks: 'an operator hears the private root',
-    ...added('operator', 'conclave.<fleet>.event.>', '_conclave.<fleet>.>'),
-    tests: deaf,
+    breaks: 'a handler can pause any work',
+    file: 'src/domain/reports/retry-later.ts',
+    find: '!names.includes(pause)',
+    replace: 'names.length === 0',
+    tests: of('simulation/tasks/task-timing', 'may not pause type:other'),
   },
 ];

@@ -1,96 +1,52 @@
-/** The rules of the value stream. */
-import { of, type Mutant, type Tests } from './mutant.ts';
+/** What leaves memory comes back whole: large values, cold tasks and the archive. */
+import { of, type Mutant } from './mutant.ts';
 
-const stream = (title: string): Tests => of('simulation/values/value-stream', title);
-const large = (title: string): Tests => of('simulation/values/large-values', title);
-const unit = (title: string): Tests => of('unit/values/value-stream', title);
-const decisions = 'src/domain/values/decide-values.ts';
-const keeper = 'src/runtime/leader/values/stream-keeper.ts';
-const endpoints = 'src/runtime/leader/values/leader-values.ts';
-const places = 'src/runtime/leader/values/places.ts';
-const workflows = (title: string): Tests => of('simulation/values/large-workflows', title);
-const unreadable = of(
-  'simulation/values/unreadable-records',
-  'that %s holds only its own task, until it can be read',
-);
-const survey = 'src/runtime/leader/values/loss-survey.ts';
-const uploads = 'src/runtime/leader/values/uploads.ts';
-const writes = 'src/runtime/leader/values/stream-writes.ts';
-const leases = (title: string): Tests => of('unit/values/stream-writes', title);
-const writers = (title: string): Tests => of('simulation/values/stream-writers', title);
-
-const rows: readonly Omit<Mutant, 'rule'>[] = [
+export const values: readonly Mutant[] = [
   {
     breaks: 'an upload below the seal is accepted',
-    file: decisions,
+    file: 'src/domain/values/decide-values.ts',
     find: 'sequence > valueStream.sealed',
     replace: 'sequence > 0',
-    tests: unit('an upload at or below the seal, or to another stream, is refused'),
-  },
-  {
-    breaks: 'an upload to another stream is accepted',
-    file: decisions,
-    find: 'valueStream?.id === stored.stream',
-    replace: 'valueStream !== null',
-    tests: unit('an upload at or below the seal, or to another stream, is refused'),
+    tests: of('unit/values/value-stream', 'an upload at or below the seal, or to another stream, is refused'),
   },
   {
     breaks: 'a copy replaces a reference that has changed meanwhile',
-    file: decisions,
+    file: 'src/domain/values/decide-values.ts',
     find: 'records[index]?.sequence === from',
     replace: 'records[index] !== undefined',
-    tests: unit('a copy is recorded only if its record is still where it was'),
+    tests: of('unit/values/value-stream', 'a copy is recorded only if its record is still where it was'),
   },
   {
     breaks: 'messages that are still live are released',
-    file: decisions,
+    file: 'src/domain/values/decide-values.ts',
     find: 'lowestLive(state) - 1',
     replace: 'Infinity',
-    tests: unit('a release stops below the first live message and at the seal'),
-  },
-  {
-    breaks: 'a release is purged before its grace has passed',
-    file: decisions,
-    find: 'each.at + settings.valueGraceMs <= at',
-    replace: 'each.at <= at',
-    tests: stream('purges the values of dropped tasks, but not before the grace has passed'),
+    tests: of('unit/values/value-stream', 'a release stops below the first live message and at the seal'),
   },
   {
     breaks: 'a leader purges without the proof that its releases are in the ledger',
-    file: keeper,
-    find: 'yield* this.#usable();\n    yield* this.#proveLeadership();',
+    file: 'src/runtime/leader/values/stream-keeper.ts',
+    find: `yield* this.#usable();
+    yield* this.#proveLeadership();`,
     replace: 'yield* this.#usable();',
-    tests: stream('a leader that cannot append leaves a restored stream alone'),
+    tests: of('simulation/values/value-stream', 'a leader that cannot append leaves a restored stream alone'),
   },
   {
     breaks: 'a value leaves the state with its first holder',
     file: 'src/domain/values/apply-values.ts',
     find: ' || value.holders.size > 0',
     replace: '',
-    tests: large('is stored once for all tasks that hold it, until the last is dropped'),
-  },
-  {
-    breaks: 'an earlier release covers sequences that are used again after a loss',
-    file: 'src/domain/values/apply-values.ts',
-    find: 'upTo: Math.min(upTo, last), at',
-    replace: 'upTo, at',
-    tests: stream(
-      'accepting the loss of its end keeps the other values, and no earlier release purges new ones',
+    tests: of(
+      'simulation/values/large-values',
+      'is stored once for all tasks that hold it, until the last is dropped',
     ),
   },
   {
     breaks: 'a stream that does not match the ledger is written',
-    file: keeper,
+    file: 'src/runtime/leader/values/stream-keeper.ts',
     find: 'found !== null && this.#mismatch === null',
     replace: 'found !== null',
-    tests: stream('while the stream %s, tasks wait and nothing is written'),
-  },
-  {
-    breaks: "another ledger's stream is adopted",
-    file: keeper,
-    find: ' || created.last > 0',
-    replace: '',
-    tests: stream("another ledger's stream is neither written nor purged"),
+    tests: of('simulation/values/value-stream', 'while the stream %s, tasks wait and nothing is written'),
   },
   {
     breaks: 'a purge reaches a stream with another id',
@@ -100,122 +56,11 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
     tests: of('conformance/nats', 'ignores requests that name the id of another stream'),
   },
   {
-    breaks: 'payloads take the room of results',
-    file: uploads,
-    find: "if (role === 'client') return 'payload';",
-    replace: '',
-    tests: stream(
-      'a full stream refuses payloads and degrades the fleet, while tasks still end or are cancelled',
-    ),
-  },
-  {
-    breaks: "a client uses another's upload",
-    file: uploads,
-    find: '`${role} ${id} ${name}`',
-    replace: '`${role} ${id}`',
-    tests: large('only its uploader can use an upload'),
-  },
-  {
-    breaks: 'an agent reads the payload of any task',
-    file: places,
-    find: 'read.attempt.id === read.task && ',
-    replace: '',
-    tests: large('an agent reads and uploads only for its current attempts'),
-  },
-  {
-    breaks: 'a hash lets a reader of one task read the values of another',
-    file: places,
-    find: 'value.holders.has(id)',
-    replace: 'true',
-    tests: workflows(
-      'is read only by task and hash on the subject of workflows, and a plain read gets its preview',
-    ),
-  },
-  {
-    breaks: 'a value that is overwritten is never released',
-    file: 'src/domain/values/holders.ts',
-    find: '!own.some((each) => each.hash === hash)',
-    replace: 'own.length < 0',
-    tests: workflows('releases a value that it overwrites, and all when it is dropped'),
-  },
-  {
-    breaks: 'a delayed message loses its value on the way to its recipient',
-    file: 'src/domain/messages/messages-feature.ts',
-    find: 'if (recipient !== undefined) for',
-    replace: "if (recipient === '') for",
-    tests: workflows('waits in a backlog until a task has its name, or is released when none comes'),
-  },
-  {
-    breaks: 'an agent that cannot read large values gets a task with a large message',
-    file: 'src/domain/placement/eligibility/requirement.ts',
-    find: "features.push('largeValues')",
-    replace: 'features.push()',
-    tests: workflows(
-      'keeps its task from an agent that has not announced the feature, also once the task is queued',
-    ),
-  },
-  {
-    breaks: 'a small message overtakes a large one',
-    file: 'src/sdk/requests/send-queue.ts',
-    find: 'line.isBusy = true;',
-    replace: '',
-    tests: workflows('is not overtaken by later ones, starts its task, and is stored once under a key'),
-  },
-  {
-    breaks: 'one interrupted round of compaction uses up the room for all others',
-    file: 'src/domain/values/compaction.ts',
-    find: 'capacity / 4',
-    replace: 'capacity',
-    tests: of('unit/values/compaction', 'rounds of compaction whose leaders die leave room for another'),
-  },
-  {
     breaks: 'bytes that do not match their digest are served and copied',
     file: 'src/runtime/values/records.ts',
     find: 'digestOf(data) === hash',
     replace: 'data.length > 0',
     tests: of('simulation/values/compaction-reads', 'keeps its original while reads give a flipped bit'),
-  },
-  {
-    breaks: 'an unreadable segment fails its task',
-    file: 'src/runtime/values/segment-reader.ts',
-    find: "problem('LIMIT_REACHED', ",
-    replace: "problem('LEDGER_BROKEN', ",
-    tests: unreadable,
-  },
-  {
-    breaks: 'a task with an unreadable record is assigned again and again',
-    file: 'src/domain/placement/order/task-order.ts',
-    find: 'this.#options.isUnreadable?.(task) === true) this.#unreadable',
-    replace: 'task.ordinal < 0) this.#unreadable',
-    tests: unreadable,
-  },
-  {
-    breaks: 'an attempt with an unreadable record keeps its slot',
-    file: endpoints,
-    find: ' || !this.recalls.isUnreadable(task)',
-    replace: ' || attempt > 0',
-    tests: unreadable,
-  },
-  {
-    breaks: "a deposed leader advises deleting its successor's stream",
-    file: keeper,
-    find: 'created.last > 0) yield* this.#proveLeadership();',
-    replace: 'created.last > 0) void 0;',
-    tests: of('simulation/values/deposed-uploads'),
-  },
-  {
-    breaks: 'a new stream is written to before the ledger has its id',
-    file: keeper,
-    find: 'this.#isIdUncommitted = true;',
-    replace: '',
-    tests: of('simulation/values/deposed-uploads'),
-  },
-  {
-    breaks: 'an upload is refused for good without the proof of leadership',
-    file: uploads,
-    find: 'refuseAsLeader(message, refusal ?? busy)',
-    replace: 'refuse(message, refusal ?? busy)',
-    tests: of('simulation/values/deposed-uploads'),
   },
   {
     breaks: 'a dry run of accept-loss gives up data',
@@ -226,81 +71,181 @@ const rows: readonly Omit<Mutant, 'rule'>[] = [
   },
   {
     breaks: 'accept-loss believes a server that reads nothing',
-    file: survey,
+    file: 'src/runtime/leader/values/loss-survey.ts',
     find: "throw cannotRead('it returns no other message of the stream');",
     replace: '',
     tests: of('simulation/values/accept-loss', 'while the server returns none of %i messages'),
-  },
-  {
-    breaks: 'accept-loss believes a short failure',
-    file: survey,
-    find: 'SECOND_OPINION_MS = 11_000',
-    replace: 'SECOND_OPINION_MS = 0',
-    tests: of('simulation/values/accept-loss', 'for a record that is missing for six seconds'),
-  },
-  {
-    breaks: 'accept-loss believes one description of the stream',
-    file: survey,
-    find: 'const LOOKS = 3',
-    replace: 'const LOOKS = 1',
-    tests: of('simulation/values/accept-loss', 'if the stream is gone for a moment'),
   },
   {
     breaks: 'an agent that cannot fetch a large payload gets null',
     file: 'src/domain/formats/agent-features.ts',
     find: "? ['largeValues'] : []",
     replace: '? [] : []',
-    tests: large('an agent that has not announced the feature gets no large payload'),
-  },
-  {
-    breaks: 'a lease covers a message only after its acknowledgement',
-    file: writes,
-    find: 'this.#access.lastNamed() + 1',
-    replace: 'Infinity',
-    tests: writers('no seal overtakes %s whose acknowledgement is late'),
-  },
-  {
-    breaks: 'a lease expects its acknowledgements in order',
-    file: writes,
-    find: 'if (this.#inFlight === 0) ',
-    replace: '',
-    tests: leases('no order of writes, answers and ends exposes a message of a held lease'),
+    tests: of(
+      'simulation/values/large-values',
+      'an agent that has not announced the feature gets no large payload',
+    ),
   },
   {
     breaks: 'the ledger refers to the messages of a revoked lease',
-    file: writes,
+    file: 'src/runtime/leader/values/stream-writes.ts',
     find: ' || lease.isRevoked',
     replace: '',
-    tests: writers('a copy that the stream has lost does not replace its original'),
+    tests: of(
+      'simulation/values/stream-writers',
+      'a copy that the stream has lost does not replace its original',
+    ),
   },
   {
-    breaks: 'a lease outlasts its failed writer, and stops compaction',
-    file: writes,
-    find: 'lease.end();',
+    breaks: 'a task that changed while its core was written goes cold',
+    file: 'src/domain/cold/departures.ts',
+    find: ' && areSame(piecesOf(task), plan.pieces)',
     replace: '',
-    tests: leases('a writer that %s leaves only garbage'),
+    tests: of('simulation/cold/cold-tasks', 'that gets a message while it is being written stays in memory'),
   },
   {
-    breaks: 'a lease survives records that are given up',
-    file: keeper,
-    find: 'this.writes.revokeAll();',
-    replace: "if (type === 'values.lost') this.writes.revokeAll();",
-    tests: writers('an upload is repeated after the accepted loss of %s'),
+    breaks: 'a saved value that was replaced while it was written becomes a stub',
+    file: 'src/domain/cold/departures.ts',
+    find: 'task.durable?.saved.get(each.name) === each',
+    replace: 'task.durable?.saved.has(each.name) === true',
+    tests: of('unit/cold/cold-tasks', 'a saved value that was replaced while it was written stays in memory'),
   },
   {
-    breaks: 'an upload with a revoked lease is used',
-    file: uploads,
-    find: ' && !upload.lease.isRevoked',
+    breaks: 'a pack with live parts is released',
+    file: 'src/domain/values/apply-values.ts',
+    find: 'for (const sequence of packs.keys()) lowest = Math.min(lowest, sequence);',
     replace: '',
-    tests: writers('an upload is repeated after the accepted loss of %s'),
+    tests: of('unit/cold/cold-tasks', 'a pack is released only when its live parts have been copied'),
   },
   {
-    breaks: 'an expired upload keeps a lease',
-    file: uploads,
-    find: 'upload.lease.end();\n    this.#uploads.delete',
-    replace: 'this.#uploads.delete',
-    tests: stream('collects an upload that no submit uses, which must then be repeated'),
+    breaks: 'an incomplete directory takes a name for free',
+    file: 'src/runtime/archive/directory.ts',
+    find: "this.covers(address) ? { kind: 'absent' } : { kind: 'unknown' }",
+    replace: "{ kind: 'absent' }",
+    tests: of('archive/directory', 'follows a state that has discarded uncommitted entries'),
+  },
+  {
+    breaks: 'an equal hash is taken for the address',
+    file: 'src/runtime/archive/reader.ts',
+    find: 'if (addressesOf(row).includes(address)) ',
+    replace: '',
+    tests: of('archive/directory', 'compares a hit with the full address'),
+  },
+  {
+    breaks: 'the copy of an earlier form replaces a rewritten block',
+    file: 'src/domain/archive/moves.ts',
+    find: '?.record.sequence === from',
+    replace: ' !== undefined',
+    tests: of('archive/directory', 'the copy of a block that has been rewritten meanwhile is garbage'),
+  },
+  {
+    breaks: 'a block that compaction could not copy is purged',
+    file: 'src/domain/values/apply-values.ts',
+    find: '[blocks, indexRecords]',
+    replace: '[indexRecords]',
+    tests: of('archive/storage', 'holds its own requests and the purge, and is named in the health'),
+  },
+  {
+    breaks: 'a key is evicted within its window',
+    file: 'src/domain/retention/archive-capacity.ts',
+    find: "if (block.kind === 'run') (block.isReduced",
+    replace: '(block.isReduced',
+    tests: of('archive/storage', 'the archive keeps a quarter, and evicts its oldest runs but no key'),
+  },
+  {
+    breaks: 'an edit of a base forgets the earlier ones',
+    file: 'src/domain/values/base-edits.ts',
+    find: 'earlier === undefined ? next : composed(earlier, next)',
+    replace: 'next',
+    tests: of('simulation/cold/stored-bases', 'looks the same to every reader, awake or cold'),
+  },
+  {
+    breaks: 'an edit is applied to another text than the one that it was made from',
+    file: 'src/runtime/leader/requests/read-edits.ts',
+    find: ' || before.length !== edit.length',
+    replace: '',
+    tests: of('simulation/workflows/cached-values', 'a value is sent whole if its edit does not apply'),
+  },
+  {
+    breaks: 'a merge is recorded for a state that has changed since it was read',
+    file: 'src/domain/cold/merged-edits.ts',
+    find: '?.hash !== written.hash',
+    replace: ' === undefined',
+    tests: of('simulation/values/large-edits', 'are not merged into a state that has changed meanwhile'),
+  },
+  {
+    breaks: 'an archived key ends while its actor lives',
+    file: 'src/domain/archive/archived-keys.ts',
+    find: ' && !isOpen(state, row.remembered)',
+    replace: '',
+    tests: of(
+      'archive/keys',
+      'keeps its answer while its actor lives, and for one window after that was dropped',
+    ),
+  },
+  {
+    breaks: 'a rewritten block brings back a deleted run',
+    file: 'src/runtime/leader/values/block-rewriter.ts',
+    find: 'isLiveRow(old, index)',
+    replace: 'true',
+    tests: of('archive/deletion', 'without bringing back a run that is deleted during the write'),
+  },
+  {
+    breaks: 'the recall of a key writes a deleted answer to the ledger',
+    file: 'src/domain/archive/archived-keys.ts',
+    find: 'keptKey(state, row, state.at) ?? withoutAnswer',
+    replace: 'row',
+    tests: of('archive/erasure', 'an archived answer, although its key lives on and is repeated'),
+  },
+  {
+    breaks: 'a limit drops a run with once whole',
+    file: 'src/domain/retention/kept-names.ts',
+    find: '    return !isKept;',
+    replace: '    return true;',
+    tests: of('archive/reduced-runs', 'a failed run keeps its name and error, and cannot be retried'),
+  },
+  {
+    breaks: 'a submit does not declare its name',
+    file: 'src/domain/tasks/request-lookups.ts',
+    find: 'lookups.push({ type, name: options.name });',
+    replace: ';',
+    tests: of('archive/gate', 'a request that names an archived run gets the answer that memory would give'),
+  },
+  {
+    breaks: 'a row that has not been read counts as absent',
+    file: 'src/runtime/leader/gate/recalls.ts',
+    find: "values.archive.reader.peek(addressOf(lookup)) !== 'absent'",
+    replace: "typeof values.archive.reader.peek(addressOf(lookup)) === 'object'",
+    tests: of('archive/gate', 'a request that names an archived run gets the answer that memory would give'),
+  },
+  {
+    breaks: 'a request passes when its block cannot be read',
+    file: 'src/runtime/leader/gate/gate.ts',
+    find: 'request.refuse(failure);',
+    replace: 'request.pass(request.addresses());',
+    tests: of(
+      'archive/gate',
+      'an unreadable block holds up only the work that names its runs, and fails none',
+    ),
+  },
+  {
+    breaks: 'a late copy of a refused commit is stored',
+    file: 'src/runtime/leader/gate/gate.ts',
+    find: 'this.#refusedCommits.add(report, answer);',
+    replace: ';',
+    tests: of(
+      'archive/gate',
+      'a slow recall refuses only its own report, and a late copy of that commit too',
+    ),
+  },
+  {
+    breaks: 'half a decision is stored',
+    file: 'src/runtime/leader/gate/lookup-check.ts',
+    find: ' || decision.hasEmitted) throw',
+    replace: ') throw',
+    tests: of(
+      'archive/gate',
+      'an undeclared lookup after an event ends the term, and stores nothing of its decision',
+    ),
   },
 ];
-
-export const values: readonly Mutant[] = rows.map((row) => ({ rule: 'value stream', ...row }));
