@@ -6,7 +6,7 @@ import type { WorkflowAttempt } from '../runtime/agent/workflows/workflow-attemp
 import { Cancelled } from '../values/errors/cancelled.ts';
 import type { CleanupSettings } from './chart.ts';
 import { isReserved } from './events.ts';
-import type { Input } from './inputs.ts';
+import { takeEvent, type Input } from './inputs.ts';
 import type { MachineTables } from './sources.ts';
 import { cancelOf, isCancellable, update } from './stand-ins.ts';
 import { MACHINE, type StoredMachine } from './stored.ts';
@@ -58,6 +58,11 @@ export function takeCancellation({ event }: CleanupSettings, isExpiry: boolean, 
           if (isRunning(node.actor)) endActor(tree, node, new Cancelled(isExpiry));
       }),
   };
+}
+
+/** For a machine that has ignored the event. Actors that it has started since then are left to its transitions. */
+export function repeatCancellation({ event }: CleanupSettings): Input {
+  return { ...takeEvent({ ...event }), kind: 'cancel', event };
 }
 
 /** The actors whose tasks the leader has cancelled. Other code may have started them, with other options. */

@@ -131,6 +131,8 @@ export interface StoredMachine extends ReadableState {
   readonly removed?: Readonly<Record<string, readonly string[]>>;
   /** The machine has been given its `cancelEvent`. */
   readonly isCleaningUp?: true;
+  /** No transition has taken that event yet. It is `due` again after each step that ends in a state with a transition for it. */
+  readonly ignoredCancel?: 'waiting' | 'due' | undefined;
   /** Time of the start, while events that were stored before it are unread. */
   readonly startedAt?: number;
   readonly catchUp?: CatchUp;

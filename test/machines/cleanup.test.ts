@@ -1,9 +1,8 @@
 /** Machines with `cleanupMs` and `cancelEvent`. */
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { assign, createMachine, fromCallback, fromPromise, sendTo, setup } from 'xstate';
 import { Cancelled, defineWorkflow, type TaskHandler } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { lenient } from '../support/lenient.ts';
 
@@ -56,20 +55,24 @@ test('a cancellation reaches the machine once, after earlier events, and the tas
   expect(log).toEqual(['used', 'cancelled', 'released', 'done']);
 });
 
-test.each([
-  ['handles', {}, 0],
-  ['ignores', { on: {} }, 1],
-])('the agent warns only of an ignored cancelEvent: a state that %s it', async (_, using, warnings) => {
-  const { type } = rental(graceful, using);
-  const log = { ...silentLog, warn: vi.fn() };
-  const { joinFleet, connectFleet, pass } = simulateFleet({ seed: 1 });
-  await joinFleet({ id: 'ada', tasks: [type.handle()], log });
-  const fleet = await connectFleet();
+test('an ignored cancelEvent comes again in each state that has a transition for it, until one takes it', async () => {
+  const log: string[] = [];
+  const refund = { target: 'done', actions: () => void log.push('refunded') };
+  const machine = createMachine({
+    initial: 'charging',
+    states: {
+      charging: { after: { 5_000: 'checking' } },
+      checking: { after: { 5_000: 'paid' }, on: { cancel: { guard: () => false } } },
+      paid: { after: { 5_000: { actions: () => void log.push('shipped') } }, on: { cancel: refund } },
+      done: { type: 'final' },
+    },
+  });
+  const type = defineMachine('order', machine, graceful);
+  const { fleet, pass } = await fleetWith(type.handle());
   const task = await fleet.submit(type);
   await pass(1_000);
   await task.cancel();
-  await task.outcome();
-  expect(log.warn.mock.calls.filter(([, text]) => text.includes('cancelEvent'))).toHaveLength(warnings);
+  expect([(await task.outcome()).status, log]).toEqual(['cancelled', ['refunded']]);
 });
 
 test('an expiry does the same, and the task fails with EXPIRED', async () => {
