@@ -2,18 +2,16 @@
  * Inputs and events on their way to an instance. They travel as the JSON that every reader gets. The marks of `serialize.ts` go beside
  * that JSON as one text, which the leader stores unread.
  */
-import { MARKS_LENGTH_MAX } from '../domain/base/actor-tasks.ts';
 import { ConclaveError, invalidField, invalidFields } from '../domain/base/errors.ts';
 import type { ErrorClass } from './errors/error-class.ts';
 import { asSent, received, type StandardSchema } from './standard-schema.ts';
 import { withoutStarts } from './addresses.ts';
-import { type Mark, marksWhere } from './marks.ts';
+import type { Mark } from './marks.ts';
 import { serialize } from './serialize.ts';
 import { deserialize } from './deserialize.ts';
 import { ADDRESS_KEY } from '../wire/messages/send.ts';
 import type { WriteSite } from './contract.ts';
 import type { UseRules } from './uses.ts';
-import { kindOfMark } from './kinds.ts';
 import { receivedJson } from './json-mismatch.ts';
 
 export interface SentValue {
@@ -27,7 +25,10 @@ export const withAddresses: WriteSite = {
   referenceIn: (value) => ('getSnapshot' in value && 'send' in value ? { json: null } : undefined),
 };
 
-/** Undefined for plain data. Throws `INVALID` for a function, and leaves all else that cannot be sent to the code that sends the JSON. */
+/**
+ * Undefined for plain data. Throws `INVALID` for a function, and leaves all else that cannot be sent to the code that sends the JSON.
+ * That includes marks that are too long, so a replay never fails at a message which is already stored.
+ */
 export function marksOf(value: unknown, field: string, rules: UseRules): string | undefined {
   let marks: readonly Mark[];
   try {
@@ -36,23 +37,7 @@ export function marksOf(value: unknown, field: string, rules: UseRules): string 
     refuseFunctions(value, field);
     return undefined;
   }
-  if (Buffer.byteLength(JSON.stringify(marks)) > MARKS_LENGTH_MAX) marks = withoutDispensable(marks, field);
-  if (marks.every(([, kind]) => kind === 'same')) return undefined;
-  const text = JSON.stringify(marks);
-  if (Buffer.byteLength(text) <= MARKS_LENGTH_MAX) return text;
-  process.emitWarning(
-    `the ${field} has ${marks.length} values that JSON lacks, such as dates, and so many reach the machine as JSON: send fewer at a time, or convert them with a schema`,
-  );
-  return undefined;
-}
-
-function withoutDispensable(marks: readonly Mark[], field: string): Mark[] {
-  const needed = marksWhere(marks, ([, kind, data]) => kindOfMark(kind, data)?.isDispensable !== true);
-  if (needed.length < marks.length)
-    process.emitWarning(
-      `the ${field} has so many arrays with fields that they arrive as plain arrays: send fewer at a time`,
-    );
-  return needed;
+  return marks.every(([, kind]) => kind === 'same') ? undefined : JSON.stringify(marks);
 }
 
 function refuseFunctions(value: unknown, field: string): void {

@@ -78,6 +78,20 @@ describe('an input or event', () => {
     expect(seen.map((each) => each.at)).toEqual(Array(7).fill(at));
   });
 
+  test('with more dates than can be kept is refused, whoever sends it', async () => {
+    const event = { type: 'set', all: Array.from({ length: 4_000 }, (_, i) => new Date(i)) };
+    const { fleet, thing, instance, seen, play } = await recording({}, {}, (to) => [
+      typeOf('other', { entry: sendTo(named(to, 'one'), event) }),
+      { type: 'flow', handler: (_: any, { send }: any) => send('tell', { type: to, name: 'one' }, event) },
+    ]);
+    await expect(fleet.submit(thing, event)).rejects.toMatchObject({ fields: [{ field: 'inputMarks' }] });
+    await play('start');
+    await expect(instance.send(event)).rejects.toMatchObject({ fields: [{ field: 'eventMarks' }] });
+    for (const sender of await fleet.submitMany([{ type: 'other' }, { type: 'flow' }]))
+      expect(await sender.outcome()).toMatchObject({ status: 'failed', error: { code: 'INVALID' } });
+    expect(seen).toHaveLength(1);
+  });
+
   test('with a function is refused with a remedy', async () => {
     const { fleet, thing } = await recording();
     await expect(fleet.submit(thing, { notify() {} })).rejects.toThrow(

@@ -73,15 +73,6 @@ test('a value with too many such arrays is stored with the last ones plain, and 
   expect(onConverted.mock.lastCall[0]).toBe(matches.at(-1));
 });
 
-test("they do not displace the dates of a machine's event", () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  const events = codecFor('machine', 'message');
-  const sent = events.write({ at: new Date(0), all: [...'7'.repeat(300).matchAll(/7/g)] }, 'event');
-  expect(warn).toHaveBeenCalledOnce();
-  warn.mockRestore();
-  expect(events.read(sent, 'event').at).toEqual(new Date(0));
-});
-
 test('they do not become items when an address in the array loses its start', () => {
   const array = again(Object.assign(Rows.of({ conclave$$to: {}, orStart: {} }), { page: 2 }));
   const safe = withoutStarts(array);

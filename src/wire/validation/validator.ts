@@ -28,6 +28,8 @@ export interface MessageValidator<T> {
 
 /** An error lists the fields of an object only if it has at most this many. */
 const FIELDS_NAMED_MAX = 3;
+const TOO_MANY_MARKS =
+  'lists too many values that JSON lacks, such as dates: send fewer at a time, or send them as plain data';
 
 // By default typebox stops after 8 errors, several of which may concern the same field.
 Settings.Set({ maxErrors: 8 * PROBLEMS_MAX });
@@ -125,6 +127,13 @@ function spread(error: SchemaError, errors: readonly SchemaError[], schema: TSch
       return [{ field: path, message: `must be ${GROUP_RULE}` }];
     case 'pattern':
       return [{ field: path, message: patternWords(error) }];
+    case 'maxLength':
+      return [
+        {
+          field: path || 'message',
+          message: /(?:input|event)Marks$/.test(path) ? TOO_MANY_MARKS : error.message,
+        },
+      ];
     default:
       return [{ field: path === '' ? 'message' : path, message: error.message }];
   }
