@@ -1,4 +1,4 @@
-/** Abbreviations that people type for time zones. `Intl` accepts some of them with a surprising meaning: `BST` is Bangladesh. */
+/** Abbreviations that people type for time zones. `Intl` accepts some of them with a surprising meaning: `BST` is Bangladesh, and `EST` has no summer time. */
 
 /** The zones that each may mean, the most likely first. Abbreviations that `Intl` reads as people expect are not listed. */
 const meanings: ReadonlyMap<string, readonly string[]> = new Map(
@@ -9,8 +9,10 @@ const meanings: ReadonlyMap<string, readonly string[]> = new Map(
     BST: ['Europe/London', 'Asia/Dhaka'],
     CST: ['America/Chicago', 'Asia/Shanghai', 'America/Havana'],
     ECT: ['America/Guayaquil', 'Europe/Paris'],
+    EST: ['America/New_York', 'America/Panama'],
     IST: ['Asia/Kolkata', 'Europe/Dublin', 'Asia/Jerusalem'],
     MIT: ['Pacific/Marquesas', 'Pacific/Apia'],
+    MST: ['America/Denver', 'America/Phoenix'],
     NST: ['America/St_Johns', 'Pacific/Auckland'],
     PST: ['America/Los_Angeles', 'Asia/Manila'],
     SST: ['Pacific/Pago_Pago', 'Asia/Singapore', 'Pacific/Guadalcanal'],
@@ -25,12 +27,6 @@ const meanings: ReadonlyMap<string, readonly string[]> = new Map(
   }),
 );
 
-/** IANA names of fixed offsets, with the zone of the people who usually type them. */
-const withoutDaylightSaving: ReadonlyMap<string, string> = new Map([
-  ['EST', 'America/New_York'],
-  ['MST', 'America/Denver'],
-]);
-
 /** Completes a sentence that starts with the name of the field. Null if the text is not such an abbreviation. */
 export function abbreviationProblem(zone: string): string | null {
   const likely = meanings.get(zone.toUpperCase());
@@ -38,10 +34,8 @@ export function abbreviationProblem(zone: string): string | null {
   return `must be an IANA name, not the abbreviation ${zone}: use ${likely.join(' or ')}`;
 }
 
-/** Why a zone that is in use may not be the intended one, or null. */
+/** Why the zone of a stored schedule may not be the intended one, or null. */
 export function zoneWarning(zone: string): string | null {
-  const usual = withoutDaylightSaving.get(zone.toUpperCase());
-  if (usual !== undefined) return `the time zone ${zone} has no daylight saving time: for that, use ${usual}`;
   const likely = meanings.get(zone.toUpperCase());
   if (likely === undefined) return null;
   return `the time zone ${zone} is ambiguous and is read as ${readingOf(zone)}: set ${likely.join(' or ')} instead`;
