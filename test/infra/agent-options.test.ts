@@ -45,20 +45,18 @@ const probe = (port, path = '/readyz') =>
     () => null,
   );
 
-test("a module's hooks run, and its other options are ignored with a warning", async () => {
-  const { agent, fleet } = await withModule(
+test("a module's hooks run", async () => {
+  const { fleet } = await withModule(
     'hooks',
     `import { AsyncLocalStorage } from 'node:async_hooks';
     const tenant = new AsyncLocalStorage();
-    export const agentOptions = { around: [(_, run) => tenant.run('acme', run)], id: 'other' };
-    export const onLog = () => {};
+    export const agentOptions = { around: [(_, run) => tenant.run('acme', run)] };
     export const tasks = { bill: () => tenant.getStore() };`,
   );
   expect(await (await fleet.submit({ type: 'bill' })).outcome()).toMatchObject({
     result: 'acme',
     agent: 'ada',
   });
-  await expect.poll(() => agent.said()).toMatch(/agentOptions\.id is ignored.*export onLog is ignored/s);
 });
 
 test('a module may export only vote', async () => {

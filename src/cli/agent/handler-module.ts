@@ -13,12 +13,9 @@ export interface HandlerSet extends ModuleOptions {
   readonly tasks: Readonly<Record<string, Handler>> | readonly TaskHandler[];
 }
 
-/** Throws `INVALID` if the module cannot be loaded or its exports are not valid handlers. `warn` is told of exports that are ignored. */
-export async function handlersOfModule(
-  path: string,
-  warn: (text: string) => void = () => undefined,
-): Promise<HandlerSet> {
-  const options = optionsOfModule(exportsOf(await load(path)), warn);
+/** Throws `INVALID` if the module cannot be loaded or its exports are not valid handlers. */
+export async function handlersOfModule(path: string): Promise<HandlerSet> {
+  const options = optionsOfModule(exportsOf(await load(path)));
   const { tasks, vote, whileLeading } = options;
   // An agent may vote or do leader-only work, and nothing else.
   const which = tasks === undefined && (vote ?? whileLeading) !== undefined ? null : wrongIn(tasks);

@@ -17,42 +17,30 @@ const code = {
 };
 
 test.each([
-  ['options that are code', { agentOptions: code }, code, []],
-  [
-    'other keys',
-    { agentOptions: { slots: 4, arround: [a], id: undefined, onLog: a } },
-    { onLog: a },
-    ['agentOptions.slots', 'agentOptions.arround'],
-  ],
-  ['hooks beside agentOptions', { around: [a], onLog: a, log: {} }, {}, ['export around', 'export onLog']],
+  ['options that are code', { agentOptions: { ...code, id: undefined } }, code],
   [
     'exports that agentOptions repeats',
     { onLog: a, vote: a, agentOptions: { onLog: a, vote: a } },
     { onLog: a, vote: a },
-    [],
   ],
-  ['two vote functions', { vote: a, agentOptions: { vote: b } }, { vote: a }, ['agentOptions.vote']],
+])('takes %s', (_, module, options) => {
+  expect(optionsOfModule((name) => module[name])).toEqual(options);
+});
+
+test.each([
+  ['other keys', { agentOptions: { slots: 4, arround: [a], onLog: a } }, ['.slots', '.arround']],
+  ['hooks beside agentOptions', { around: [a], onLog: a, log: {} }, ['.around', '.onLog']],
+  ['two vote functions', { vote: a, agentOptions: { vote: b } }, ['.vote']],
   [
-    'the handlers of another program',
+    'handlers in both places',
     { tasks: [], agentOptions: { vote: a, whileLeading: b } },
-    { tasks: [] },
-    ['agentOptions.vote', 'agentOptions.whileLeading'],
+    ['.vote', '.whileLeading'],
   ],
-  [
-    "the options of another library's agent",
-    { agentOptions: { connect: { timeout: 5_000 }, log: true, connection: {}, authenticator: 'oauth' } },
-    {},
-    ['agentOptions.connect', 'agentOptions.log', 'agentOptions.connection', 'agentOptions.authenticator'],
-  ],
-  ['a function', { agentOptions: a }, {}, ['agentOptions']],
-  ['a promise', { agentOptions: Promise.resolve(code) }, {}, ['agentOptions']],
-])('%s', (_, module, options, ignored) => {
-  const warnings = [];
-  expect(
-    optionsOfModule(
-      (name) => module[name],
-      (text) => warnings.push(text),
-    ),
-  ).toEqual(options);
-  expect(warnings).toEqual(ignored.map((name) => expect.stringContaining(`${name} is ignored`)));
+  ['a function', { agentOptions: a }, ['']],
+  ['a promise', { agentOptions: Promise.resolve(code) }, ['']],
+])('refuses %s', (_, module, paths) => {
+  const fields = paths.map((path) => expect.objectContaining({ field: `agentOptions${path}` }));
+  expect(() => optionsOfModule((name) => module[name])).toThrow(
+    expect.objectContaining({ code: 'INVALID', fields }),
+  );
 });
