@@ -40,6 +40,8 @@ test('joinFleet', async () => {
     vote: () => 'approve',
   });
   expect(bob.state).toContain('active');
+  const task = await fleet.submit(scan, { path: '/etc' }, { requiredCapabilities: ['gpu'] });
+  expect(await task.result()).toEqual({ found: 4 });
   await bob.leave();
 });
 
