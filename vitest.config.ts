@@ -42,7 +42,8 @@ export default defineConfig({
     // Node loads these directly: the runner would turn every use of an import into a call.
     server: { deps: { external: [new RegExp(`^${root}/(src|actors|test/simulation/support)/.*\\.ts$`)] } },
     // Many tests wait for other processes, so this is more than two cores. With further workers, those processes starve past their timeouts.
-    maxWorkers: 3,
+    // The waiting set runs beside the release set, and adds about a fifth of a core.
+    maxWorkers: set === 'waiting' ? 2 : 3,
     // Tests that are marked as concurrent mostly wait.
     maxConcurrency: 10,
     // Only catches hangs: a slow machine must not fail a test.

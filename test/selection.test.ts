@@ -13,6 +13,7 @@ const cpuSecondsMax = { quick: 125, long: 2_050 };
 const times = recordedTimes();
 const files = Object.fromEntries(testSets.map((set) => [set, filesOf(set)]));
 const inCi = [...files.quick, ...files.long];
+const forRelease = [...files.release, ...files.waiting];
 
 test('every file that vitest finds is in exactly one set', async () => {
   const { stdout } = await execa(join(root, 'node_modules/.bin/vitest'), ['list', '--filesOnly', '--json'], {
@@ -51,13 +52,18 @@ test('a file is long if it computes much or waits long', () => {
   expect(rows.map((time) => setOf('test/new.test.ts', time))).toEqual(['quick', 'quick', 'long', 'long']);
 });
 
+test('a file of a release group is in the waiting set if it mostly waits', () => {
+  const rows = [undefined, { cpu: 30, wall: 90 }, { cpu: 10, wall: 90 }];
+  expect(rows.map((time) => setOf('test/e2e/new.test.ts', time))).toEqual(['release', 'release', 'waiting']);
+});
+
 describe.each(Object.entries(releaseGroups))('the release group of %s', (_, group) => {
   test('keeps a file in CI', () => {
     expect(inCi).toContain(group.inCi);
   });
 
   test('lists only files that exist', () => {
-    expect(group.files.filter((path) => !files.release.some((file) => covers(path, file)))).toEqual([]);
+    expect(group.files.filter((path) => !forRelease.some((file) => covers(path, file)))).toEqual([]);
   });
 });
 

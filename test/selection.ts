@@ -1,12 +1,12 @@
 /**
- * Every test file is in one of three sets. `make test` runs the quick set, `make test-long` the long one, and `.ci/run` both.
- * `make test-release` runs the release set, which is listed here. The other files are quick or long according to `times.tsv`, which
- * `make test-times` records. A file that has no row yet counts as quick.
+ * Every test file is in one of four sets. `make test` runs the quick set, `make test-long` the long one, and `.ci/run` both.
+ * `make test-release` runs the files that are listed here: the waiting set, which mostly waits, beside the release set. The other files
+ * are quick or long. `times.tsv` decides both choices, and `make test-times` records it. An unlisted file without a row counts as quick.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-export const testSets = ['quick', 'long', 'release'] as const;
+export const testSets = ['quick', 'long', 'release', 'waiting'] as const;
 export type TestSet = (typeof testSets)[number];
 
 interface ReleaseGroup {
@@ -163,6 +163,9 @@ export const TIMES_FILE = join(import.meta.dirname, 'times.tsv');
 /** The most that a quick file takes. */
 const QUICK: FileTime = { cpu: 0.7, wall: 4 };
 
+/** A file mostly waits if it takes this many times its CPU time. Sharing the cores alone gives a factor of up to three. */
+const WAITING_FACTOR = 5;
+
 /** A file that tests each main feature on a real nats-server. `make test` runs these whatever they take. */
 export const onRealServer: Readonly<Record<string, string>> = {
   'elections, votes and tasks by capability': 'test/integration/fleet.test.ts',
@@ -207,7 +210,8 @@ export function covers(path: string, file: string): boolean {
 export function setOf(file: string, time: FileTime | undefined): TestSet {
   const isForRelease = ({ inCi, files }: ReleaseGroup): boolean =>
     file !== inCi && files.some((path) => covers(path, file));
-  if (Object.values(releaseGroups).some(isForRelease)) return 'release';
+  if (Object.values(releaseGroups).some(isForRelease))
+    return time !== undefined && time.wall > WAITING_FACTOR * time.cpu ? 'waiting' : 'release';
   const alwaysQuick = [...Object.values(onRealServer), ...overviews, ...samples, SCHEDULER];
   if (time === undefined || alwaysQuick.some((path) => covers(path, file))) return 'quick';
   return time.cpu > QUICK.cpu || time.wall > QUICK.wall ? 'long' : 'quick';
