@@ -1,24 +1,23 @@
 /** The entry point `conclave/eslint`: a plugin for ESLint and oxlint that finds mistakes in workflows and in the methods of actors. */
 import { noAttemptComparison } from './rules/no-attempt-comparison.ts';
+import { noConstantNameInLoop } from './rules/no-constant-name-in-loop.ts';
+import { noIdOutsideStep } from './rules/no-id-outside-step.ts';
 import { noImpossibleTest } from './rules/no-impossible-test.ts';
 import { noLateRead } from './rules/no-late-read.ts';
 import { noLostAssignment } from './rules/no-lost-assignment.ts';
 import { noPlainTimer } from './rules/no-plain-timer.ts';
 import { noPositionalStepName } from './rules/no-positional-step-name.ts';
-import { noReleaseAfterWait } from './rules/no-release-after-wait.ts';
 import { noReplacedSignal } from './rules/no-replaced-signal.ts';
+import { noResourceAcrossWait } from './rules/no-resource-across-wait.ts';
 import { noSharedStepName } from './rules/no-shared-step-name.ts';
 import { noStepInForEach } from './rules/no-step-in-for-each.ts';
 import { noStepInTransaction } from './rules/no-step-in-transaction.ts';
-import { noUnstableValue } from './rules/no-unstable-value.ts';
-import { noClockInSchema } from './rules/no-clock-in-schema.ts';
-import { noConstantNameInLoop } from './rules/no-constant-name-in-loop.ts';
-import { noIdOutsideStep } from './rules/no-id-outside-step.ts';
-import { noResourceAcrossWait } from './rules/no-resource-across-wait.ts';
-import { noTimerOutsideStep } from './rules/no-timer-outside-step.ts';
-import { noUnstableTemporal } from './rules/no-unstable-temporal.ts';
-import { noWaitInStep } from './rules/no-wait-in-step.ts';
 import { noSwallowedCancellation } from './rules/no-swallowed-cancellation.ts';
+import { noTimerOutsideStep } from './rules/no-timer-outside-step.ts';
+import { noUnstableSchema } from './rules/no-unstable-schema.ts';
+import { noUnstableValue } from './rules/no-unstable-value.ts';
+import { noUnusedContinuation } from './rules/no-unused-continuation.ts';
+import { noWaitInStep } from './rules/no-wait-in-step.ts';
 
 /** The plugin's types are its own, so that a project with only oxlint needs none of ESLint. */
 interface LintRule {
@@ -34,44 +33,35 @@ interface LintPlugin {
 interface LintConfig {
   readonly name: string;
   readonly plugins: Record<string, Omit<LintPlugin, 'configs'>>;
-  readonly rules: Record<string, 'error' | 'warn'>;
+  readonly rules: Record<string, 'error'>;
 }
 
-const errors = {
+const rules = {
   'no-attempt-comparison': noAttemptComparison,
+  'no-constant-name-in-loop': noConstantNameInLoop,
+  'no-id-outside-step': noIdOutsideStep,
   'no-impossible-test': noImpossibleTest,
   'no-late-read': noLateRead,
   'no-lost-assignment': noLostAssignment,
   'no-plain-timer': noPlainTimer,
   'no-positional-step-name': noPositionalStepName,
-  'no-release-after-wait': noReleaseAfterWait,
   'no-replaced-signal': noReplacedSignal,
+  'no-resource-across-wait': noResourceAcrossWait,
   'no-shared-step-name': noSharedStepName,
   'no-step-in-for-each': noStepInForEach,
   'no-step-in-transaction': noStepInTransaction,
-  'no-unstable-value': noUnstableValue,
-};
-
-/** They only warn, so that a project whose lint run passes without them still passes. */
-const warnings = {
-  'no-clock-in-schema': noClockInSchema,
-  'no-constant-name-in-loop': noConstantNameInLoop,
-  'no-id-outside-step': noIdOutsideStep,
-  'no-resource-across-wait': noResourceAcrossWait,
   'no-swallowed-cancellation': noSwallowedCancellation,
   'no-timer-outside-step': noTimerOutsideStep,
-  'no-unstable-temporal': noUnstableTemporal,
+  'no-unstable-schema': noUnstableSchema,
+  'no-unstable-value': noUnstableValue,
+  'no-unused-continuation': noUnusedContinuation,
   'no-wait-in-step': noWaitInStep,
 };
-
-const rules = { ...errors, ...warnings };
 
 const recommended: LintConfig = {
   name: 'conclave/recommended',
   plugins: {},
-  rules: Object.fromEntries(
-    Object.keys(rules).map((name) => [`conclave/${name}`, name in warnings ? 'warn' : 'error']),
-  ),
+  rules: Object.fromEntries(Object.keys(rules).map((name) => [`conclave/${name}`, 'error'])),
 };
 
 const plugin: LintPlugin = { meta: { name: 'conclave' }, rules, configs: { recommended } };

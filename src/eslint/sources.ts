@@ -7,6 +7,8 @@ const clock =
   /^(?:Date|Date\.now|performance\.now|DateTime\.(?:now|utc|local)|dayjs|moment|Temporal\.Now\.\w+)$/;
 /** Their argument is a time zone, so they read the clock with or without one. */
 const temporalClock = /(?:^|\.)Temporal\.Now\.\w+$/;
+export const chance =
+  /^(?:Math\.random|(?:\w+\.)?random(?:UUID|Bytes|Int)|uuid(?:v[47]|\.v[47])?|nanoid|ulid)$/;
 const logging = /(?:^|\.)(?:console|log|logger)(?:\.|$)/;
 
 export function readsClock(node: Node): boolean {

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import conclave from '../../src/eslint/index.ts';
-import { root, textOf } from '../support/docs.ts';
+import { root } from '../support/docs.ts';
 import { page, samples } from './samples.ts';
 
 const linter = new Linter();
@@ -75,12 +75,6 @@ test('the reference has an example of each rule', () => {
   );
 });
 
-test('the rules that the reference lists as warnings do not fail a run', () => {
-  const listed = textOf('docs/reference/eslint.md')
-    .split('## Warnings')[1]
-    .match(/(?<=^### ).+/gm);
-  const warnings = Object.keys(conclave.rules).filter(
-    (rule) => recommended.rules[`conclave/${rule}`] === 'warn',
-  );
-  expect(warnings).toEqual(listed.sort());
+test('every recommended rule fails a run', () => {
+  expect(new Set(Object.values(recommended.rules))).toEqual(new Set(['error']));
 });

@@ -10,7 +10,7 @@ export interface Sample {
 
 const inHandler = (body) =>
   `import { MAILS, BY_ID } from './lists.js';
-  defineWorkflow('work', { ...options, values: 'json' }).handle(async (task, { step, sleep, call, receive, signal, now, uuid }) => { const { payload, attempt } = task; ${body}\n});`;
+  defineWorkflow('work', { ...options, values: 'json' }).handle(async (task, { step, sleep, call, receive, signal, now, uuid, continueAsNew }) => { const { payload, attempt } = task; ${body}\n});`;
 
 const modules = (rules, codes, isTypeScript = false): Sample[] =>
   codes.map((code) => ({ title: code, code, rules, isTypeScript }));
@@ -167,17 +167,22 @@ export const samples: readonly Sample[] = [
     ],
   ),
   ...bodies(
-    'no-clock-in-schema',
-    ['await receive("a", { schema: z.number().default(Date.now) })'],
+    'no-unstable-schema',
     [
+      'await receive("a", { schema: z.number().default(Date.now) })',
+      'await receive("a", { schema: z.string().default(crypto.randomUUID) })',
+    ],
+    [
+      'await receive("a", { schema: z.string().uuid().default(NIL) })',
       'const at = await step("a", () => Date.now()); await receive("b", { schema: z.number().min(at) })',
       'defineTask("plain", { payload: z.date().min(new Date()) })',
       'defineWorkflow("fixed", { payload: z.date().min(new Date(0)) })',
     ],
   ),
   ...modules(
-    ['no-clock-in-schema'],
+    ['no-unstable-schema'],
     [
+      `defineWorkflow('a', { payload: z.object({ id: z.string().default(() => nanoid()) }) })`,
       `const isLater = (at) => at > Date.now(); const payload = z.number().refine(isLater); defineWorkflow('a', { payload })`,
     ],
   ),
@@ -337,7 +342,11 @@ export const samples: readonly Sample[] = [
       `const c = await pool.connect(); await c.query('begin'); await c.query('commit'); ${debit}`,
     ],
   ),
-  ...bodies('no-release-after-wait', ['try { await call("a", child) } finally { await lock?.unlock() }'], []),
+  ...bodies(
+    'no-resource-across-wait',
+    ['try { await call("a", child) } finally { await lock?.unlock() }'],
+    [],
+  ),
   ...bodies(
     'no-resource-across-wait',
     [
@@ -360,7 +369,7 @@ export const samples: readonly Sample[] = [
   ),
   ...bodies('no-unstable-value', ['await step(`day-${Temporal.Now.plainDateISO()}`, work)'], []),
   ...bodies(
-    'no-unstable-temporal',
+    'no-unstable-value',
     [
       'await step(`day-${Temporal.Now.plainDateISO("UTC")}`, work)',
       'if (Temporal.Instant.compare(Temporal.Now.instant(), payload.ends) < 0) await step("a", work)',
@@ -372,7 +381,7 @@ export const samples: readonly Sample[] = [
     ],
   ),
   ...bodies(
-    'no-clock-in-schema',
+    'no-unstable-schema',
     ['await receive("a", { schema: z.any().default(Temporal.Now.instant) })'],
     [],
   ),
@@ -391,6 +400,11 @@ export const samples: readonly Sample[] = [
       'payload.forEach((id) => all.push(step(id, a)))',
       'await stream.forEach(async (id) => { await step(id, a) })',
     ],
+  ),
+  ...bodies(
+    'no-unused-continuation',
+    ['await step("a", a); continueAsNew(1); return "done"'],
+    ['const next = continueAsNew(1); await step("a", a); return payload ? next : "done"'],
   ),
   ...bodies(
     'no-impossible-test',

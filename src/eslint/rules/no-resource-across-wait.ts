@@ -6,24 +6,24 @@ import {
   functionAround,
   isFunction,
   listFor,
+  nameOf,
   parentOf,
+  receiverOf,
   startOf,
 } from '../nodes.ts';
 import { ruleOf } from '../rule.ts';
 import { isWait, type Workflows } from '../workflows.ts';
-import { ignoresAbort, SKIPPED_RELEASE, skippedReleases } from './no-release-after-wait.ts';
 
 export const noResourceAcrossWait = ruleOf(
-  'A resource should not stay open while the task may wait',
+  'A resource must not stay open while the task may wait',
   {
-    held: SKIPPED_RELEASE,
+    held: 'A suspension runs no `finally`, so `{{release}}` is skipped when the task waits. Take and release connections and locks inside one step.',
     using:
       'A suspension disposes of nothing, so `{{resource}}` stays open when the task waits. Declare it inside one step, or in a block that ends before the wait.',
   },
   (workflows) => {
     const waits = waitingCallsOf(workflows);
-    const errors = skippedReleases(workflows);
-    const releases = skippedReleases(workflows, waits).filter((node) => !errors.includes(node));
+    const releases = skippedReleases(workflows, waits);
     const resources = undisposed(workflows, waits).filter((node) => ignoresAbort(node, workflows));
     return [
       ...releases.map((node) => ({ node, messageId: 'held', shown: { release: node } }) as const),
@@ -58,4 +58,27 @@ function undisposed({ file }: Workflows, waits: readonly Node[]): Node[] {
       .filter((each) => waits.some((wait) => startOf(wait) >= endOf(each) && runsInScope(wait)))
       .map(({ id }) => id);
   });
+}
+
+function skippedReleases(workflows: Workflows, waits: readonly Node[]): Node[] {
+  return workflows.file.calls
+    .filter(
+      (call) =>
+        /^(?:release|unlock)$/.test(nameOf(call.callee)) && receiverOf(call) && call.arguments.length === 0,
+    )
+    .filter((release) => ignoresAbort(release, workflows))
+    .filter((release) =>
+      ancestorsOf(release, functionAround(release)).some(
+        (each) =>
+          each.type === 'TryStatement' &&
+          contains(each.finalizer, release) &&
+          waits.some((wait) => contains(each.block, wait)),
+      ),
+    );
+}
+
+/** Code that listens to its signal may release the resource when that is aborted, which a suspension does. */
+function ignoresAbort(node: Node, { file }: Workflows): boolean {
+  const fn = functionAround(node);
+  return fn !== undefined && !/['"`]abort['"`]|\bonabort\b/.test(file.textOf(fn));
 }

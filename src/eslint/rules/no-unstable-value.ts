@@ -17,10 +17,11 @@ import {
   startOf,
 } from '../nodes.ts';
 import { ruleOf } from '../rule.ts';
-import { isLogged, readsClock } from '../sources.ts';
+import { chance, isLogged, readsClock, readsTemporalClock } from '../sources.ts';
 import type { RecordedCall, Workflows } from '../workflows.ts';
 
-const chance = /^(?:Math\.random|(?:\w+\.)?random(?:UUID|Bytes|Int)|uuid(?:v[47]|\.v[47])?|nanoid|ulid)$/;
+/** Temporal has no operators, so times are compared by its static functions and by these methods. */
+const ofTemporal = /(?:^|\.)Temporal\.|\.(?:since|until|equals)$/;
 
 export const noUnstableValue = ruleOf(
   'The time and random values must come from a step if steps depend on them',
@@ -40,20 +41,18 @@ export const noUnstableValue = ruleOf(
 export function isUnstableValue(node: Node, workflows: Workflows): boolean {
   if (node.type !== 'CallExpression' && node.type !== 'NewExpression') return false;
   const isRandom = chance.test(dottedNameOf(node.callee)) && !workflows.holds(node.callee, 'context.uuid');
-  return (isRandom || readsClock(node)) && workflows.isInHandler(node) && matters(node, isRandom, workflows);
+  return (
+    (isRandom || readsClock(node) || readsTemporalClock(node)) &&
+    workflows.isInHandler(node) &&
+    matters(node, isRandom, workflows)
+  );
 }
 
 /**
  * Follows a value through expressions and variables, to a name, a decision or a step's function. Other arguments may differ in a replay:
- * the end of a wait is fixed when it begins, and a child or message is sent once. `followedCalls` matches further functions whose results
- * depend on their arguments.
+ * the end of a wait is fixed when it begins, and a child or message is sent once.
  */
-export function matters(
-  source: Node,
-  isRandom: boolean,
-  workflows: Workflows,
-  followedCalls?: RegExp,
-): boolean {
+function matters(source: Node, isRandom: boolean, workflows: Workflows): boolean {
   const home = workflows.stepAround(source);
   const calls = workflows.calls.filter(({ call }) => workflows.stepAround(call) === home);
   // The iteration visits the additions.
@@ -75,7 +74,7 @@ export function matters(
       (home === undefined && decides(node, calls, workflows.file))
     )
       return true;
-    for (const next of derivedFrom(node, workflows.file, followedCalls)) places.add(next);
+    for (const next of derivedFrom(node, workflows.file)) places.add(next);
   }
   return false;
 }
@@ -111,7 +110,7 @@ function conditionOf(node: Node): Node | null | undefined {
 }
 
 /** The expressions that this value goes into. What a function of the program or of a library makes of an argument is unknown. */
-function derivedFrom(node: Node, file: LintedFile, followedCalls: RegExp | undefined): readonly Node[] {
+function derivedFrom(node: Node, file: LintedFile): readonly Node[] {
   const parent = parentOf(node);
   if (parent === undefined || parent.type.endsWith('Statement')) return [];
   if (parent.type === 'VariableDeclarator')
@@ -120,6 +119,5 @@ function derivedFrom(node: Node, file: LintedFile, followedCalls: RegExp | undef
   if (isFunction(parent)) return listFor(parent) === undefined ? [] : ancestorsOf(parent).slice(0, 1);
   if (parent.type !== 'CallExpression' && parent.type !== 'NewExpression') return [parent];
   const isBuiltIn = /^(?:Math|String|Number|Date)$/.test(nameOf(rootOf(parent.callee)));
-  const isFollowed = followedCalls?.test(dottedNameOf(parent.callee)) === true;
-  return is(parent.callee, node) || isBuiltIn || isFollowed ? [parent] : [];
+  return is(parent.callee, node) || isBuiltIn || ofTemporal.test(dottedNameOf(parent.callee)) ? [parent] : [];
 }

@@ -1,14 +1,14 @@
 import type { Node } from 'estree';
-import { contains, is, parentOf, propertyOf } from '../nodes.ts';
+import { ancestorsOf, contains, dottedNameOf, is, nameOf, parentOf, propertyOf } from '../nodes.ts';
 import { ruleOf } from '../rule.ts';
-import { isClockFunction, readsClock, readsTemporalClock } from '../sources.ts';
+import { chance, isClockFunction, readsClock, readsTemporalClock } from '../sources.ts';
 import type { Workflows } from '../workflows.ts';
 
-export const noClockInSchema = ruleOf(
-  "A workflow's schema must not read the clock",
+export const noUnstableSchema = ruleOf(
+  "A workflow's schema must not use the clock or a random default",
   {
-    clock:
-      'This schema reads `{{clock}}`, and runs again in each replay, where it may refuse or change a value that it had accepted. Let the sender give the time, or compare with `now()` in the handler.',
+    unstable:
+      'This schema uses `{{value}}`, and runs again in each replay, where it may refuse or change a value that it had accepted. Let the sender give the value, or use `now()` or `uuid(name)` in the handler.',
   },
   (workflows) => {
     const { file } = workflows;
@@ -21,9 +21,12 @@ export const noClockInSchema = ruleOf(
         if (!workflows.calls.some(({ call }) => contains(value, call))) parts.add(value);
       }
     return file.nodes
-      .filter((node) => readsClock(node) || readsTemporalClock(node) || isPassedClock(node))
+      .filter(
+        (node) =>
+          readsClock(node) || readsTemporalClock(node) || isPassedClock(node) || isRandomDefault(node),
+      )
       .filter((node) => [...parts].some((part) => contains(part, node)))
-      .map((node) => ({ node, messageId: 'clock', shown: { clock: node } }));
+      .map((node) => ({ node, messageId: 'unstable', shown: { value: node } }));
   },
 );
 
@@ -44,4 +47,13 @@ function isPassedClock(node: Node): boolean {
   if (!isClockFunction(node)) return false;
   const parent = parentOf(node);
   return parent?.type === 'CallExpression' && !is(parent.callee, node);
+}
+
+/** Elsewhere in a schema, `uuid` and the like name a format. */
+function isRandomDefault(node: Node): boolean {
+  if (parentOf(node)?.type !== 'CallExpression' || !chance.test(dottedNameOf(node))) return false;
+  return ancestorsOf(node).some(
+    (each) =>
+      each.type === 'CallExpression' && nameOf(each.callee) === 'default' && !contains(each.callee, node),
+  );
 }
