@@ -87,6 +87,28 @@ def test_changed_code_has_no_effect_and_the_old_code_goes_on(cluster, fleet, cal
     assert calls == ["charge"] * 4 + ["ship"] * 4
 
 
+def test_another_subject_and_a_timestamp_wait_for_corrected_code(cluster, fleet, calls):
+    def paying(cents, pause):
+        async def handler(ctx):
+            vote = asyncio.ensure_future(ctx.ask("ok", "expense", cents, people=["alice"]))
+            await ctx.receive("go")
+            await ctx.sleep("due", pause)
+            await ctx.step("pay", calls.append, cents)
+            vote.cancel()
+
+        return app_with("corrected", handler)
+
+    run = begun(cluster, fleet, paying(100, 0))
+    with cluster.worker(paying(119, 0)):
+        run.send({"type": "go"})
+        assert "other data" in str(divergence_of(run))
+    with cluster.worker(paying(100, time.time())):
+        until(lambda: "datetime" in str(run.info().get("diverged")))
+    with cluster.worker(paying(100, 0)):
+        result(run)
+    assert calls == [100]
+
+
 def test_changed_lists_added_and_removed_work(cluster, fleet, calls, steps):
     run = begun(cluster, fleet, app_with("listed", steps(["reserve", "metric-1", "charge"])))
     with cluster.worker(app_with("listed", steps(["audit", "reserve", "charge"]), changed=["audit", "metric-*"])):

@@ -1,16 +1,19 @@
 /** A deployment changes or renames an `ask` whose vote is open or decided. */
 import { reasonOfDivergence } from '../simulation/support/divergence.ts';
 import { describe, expect, test } from 'vitest';
-import { HOUR, lenientStage } from '../simulation/support/workflow-stage.ts';
+import { defineWorkflow } from '../../src/index.ts';
+import { HOUR, stage } from '../simulation/support/workflow-stage.ts';
+import { lenient } from '../support/lenient.ts';
 import { logOf } from './support/log.ts';
 
 /** `work` gets the current `code.version`. `vote` answers the newest open vote. */
-async function expense(work) {
+async function expense(work, options: object = lenient) {
   const [effects, code] = [[], { version: 1 }];
-  const { fleet, pass } = await lenientStage({
-    expense: (_, context) =>
+  const { fleet, pass } = await stage([
+    defineWorkflow('expense', options).handle((_, context) =>
       work({ ...context, ...code, act: (name) => context.step(name, () => void effects.push(name)) }),
-  });
+    ),
+  ]);
   const task = await fleet.submit({ type: 'expense', maxRetries: 0 });
   await pass(HOUR);
   const open = async () => (await fleet.proposals({ status: 'open' })).proposals;
@@ -91,6 +94,36 @@ test.each([
   code.version = 2;
   expect(await task.result()).toEqual(['approved', 'ballots', 'id', 'status']);
   expect((await logOf(task)).includes('the vote of ask ok was opened with another')).toBe(isReported);
+});
+
+describe('in the strict mode, an approval', () => {
+  const paying =
+    (change) =>
+    async ({ ask, act, version }) => {
+      const proposal = { type: 'expense', data: { cents: 100 }, people: ['alice'] };
+      if ((await ask('ok', version === 1 ? proposal : { ...proposal, ...change })).approved) await act('pay');
+    };
+
+  test.each([{ data: { cents: 119 } }, { type: 'refund' }])('does not count for %o', async (change) => {
+    const { task, effects, code, vote, refusal } = await expense(paying(change), {});
+    code.version = 2;
+    await vote('alice', 'approve');
+    await refusal();
+    expect(effects).toEqual([]);
+    code.version = 1;
+    await task.result();
+    expect(effects).toEqual(['pay']);
+  });
+
+  test.each([
+    [{ people: ['bob'] }, {}],
+    [{ data: { cents: 119 } }, { changed: ['ok'] }],
+  ])('counts for %o with the options %o', async (change, options) => {
+    const { effects, code, vote } = await expense(paying(change), options);
+    code.version = 2;
+    await vote('alice', 'approve');
+    expect(effects).toEqual(['pay']);
+  });
 });
 
 test('unchanged code may ask the same again, and get another answer', async () => {

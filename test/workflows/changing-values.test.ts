@@ -1,9 +1,10 @@
-/** A value that a step or a replay would see otherwise than plain code does is reported, in the first run if possible. */
+/** A value that a step or a replay would see otherwise than plain code does is refused or reported, in the first run if possible. */
 import { randomUUID } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { defineTask, defineWorkflow } from '../../src/index.ts';
 import { HOUR, stage } from '../simulation/support/workflow-stage.ts';
+import { reasonOfDivergence } from '../simulation/support/divergence.ts';
 import { logOf } from './support/log.ts';
 import { lenient } from '../support/lenient.ts';
 
@@ -42,7 +43,6 @@ describe('a default of a schema', () => {
 });
 
 test.each([
-  ['converts payload.price again', z.object({ price: z.number().transform((each) => each * 100) }), {}],
   ['does not get payload.isGreeted', z.object({ price: z.number() }), { isGreeted: true }],
   ['holds a value of the class Date', undefined, { until: new Date(0) }],
   [null, z.object({ price: z.number(), until: z.coerce.date().optional() }), { until: new Date(0) }],
@@ -67,11 +67,33 @@ test.each([
   expect(await warningsOf({}, (_, { start }) => start('dun', child.task(new Date(0))))).toEqual(expected);
 });
 
-test('a sleep for a timestamp is reported', async () => {
-  const warnings = await warningsOf({}, (_, { sleep, receive }) =>
-    Promise.race([sleep('due', Date.UTC(2030, 0)), receive('stop')]),
-  );
-  expect(warnings).toEqual([expect.stringContaining('sleep due lasts')]);
+test.each([{}, { since: new Date(0) }])(
+  'a payload that would be converted twice waits for corrected code: %o',
+  async (more) => {
+    const [charged, code] = [[], { isCorrected: false }];
+    const price = z.number().transform((each) => each * 100);
+    const type = defineWorkflow('bill', { payload: z.object({ price, since: z.date().optional() }) });
+    const staged = await stage([
+      type.handle(async ({ payload }, { step, continueAsNew }) => {
+        if ((await step('charge', () => charged.push(payload.price))) === 2) return null;
+        return continueAsNew(code.isCorrected ? { price: payload.price / 100 } : payload);
+      }),
+    ]);
+    const task = await staged.fleet.submit(type, { price: 5, ...more });
+    await reasonOfDivergence(staged, task);
+    code.isCorrected = true;
+    expect([await task.result(), charged]).toEqual([null, [500, 500]]);
+  },
+);
+
+test('a schema may tidy a payload that the handler has changed in place', async () => {
+  const type = defineWorkflow('note', { payload: z.object({ text: z.string().trim() }) });
+  const { fleet } = await stage([
+    type.handle(({ payload }, { continueAsNew }) =>
+      payload.text === 'a' ? continueAsNew(Object.assign(payload, { text: ' b ' })) : payload.text,
+    ),
+  ]);
+  expect(await (await fleet.submit(type, { text: 'a' })).result()).toBe('b');
 });
 
 test('work that follows a caught failure gets its arguments as they were when it began', async () => {

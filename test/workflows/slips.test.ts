@@ -1,6 +1,7 @@
 /** Mistakes that must be loud, and waits that must not last for ever. */
 import { expect, test } from 'vitest';
-import { stage } from '../simulation/support/workflow-stage.ts';
+import { reasonOfDivergence } from '../simulation/support/divergence.ts';
+import { DAY, stage } from '../simulation/support/workflow-stage.ts';
 import { logOf } from './support/log.ts';
 import { z } from 'zod';
 import { defineWorkflow } from '../../src/index.ts';
@@ -64,6 +65,42 @@ test.each([members[0], z.union(members), z.discriminatedUnion('type', members)])
     expect(JSON.stringify(pieces).match(/waits for the type \w+/g)).toEqual(['waits for the type payed']);
   },
 );
+
+test.each([
+  ['a sleep for a timestamp', ({ sleep }, isCorrected) => sleep('due', isCorrected ? 1 : Date.UTC(2030, 0))],
+  [
+    'a receive that no message can end',
+    ({ receive }, isCorrected) => receive('payment', { type: isCorrected ? 'paid' : 'payed', timeoutMs: 1 }),
+  ],
+])('%s waits for corrected code, and can be cancelled', async (_name, wait) => {
+  const [effects, code] = [[], { isCorrected: false }];
+  const staged = await stage([
+    defineWorkflow('order', { messages: members[0] }).handle(async (_, context) => {
+      const act = (name) => context.step(name, () => void effects.push(name));
+      await act('reserve');
+      await wait(context, code.isCorrected).then(
+        () => act('go on'),
+        () => act('release'),
+      );
+    }),
+  ]);
+  const [task, other] = await staged.fleet.submitMany([{ type: 'order' }, { type: 'order' }]);
+  await reasonOfDivergence(staged, task);
+  await other.cancel();
+  await other.outcome();
+  expect(effects).toEqual(['reserve', 'reserve', 'release']);
+  code.isCorrected = true;
+  await task.result();
+  expect(effects.slice(3)).toEqual(['go on']);
+});
+
+test.each([50, 100])('a sleep of %d years is no timestamp', async (years) => {
+  const { fleet, pass } = await stage({ work: (_, { sleep }) => sleep('ever', years * 365 * DAY) });
+  const { id } = await fleet.submit({ type: 'work' });
+  await pass(1_000);
+  const { status, diverged } = await fleet.task(id);
+  expect([status, diverged]).toEqual(['suspended', undefined]);
+});
 
 test('explain shows an attempt that waits for a limiter outside its steps', async () => {
   let turn = Promise.resolve();

@@ -144,6 +144,13 @@ class History:
         former = None if operation.recipient is None else (record["value"] or {}).get("to")
         if former not in (None, operation.recipient):
             return f"{what} went to {former}, and now goes to {operation.recipient}"
+        subject = operation.subject
+        if (
+            subject
+            and (record["value"] or {}).get("subject", subject) != subject
+            and not self._is_changed(operation.name)
+        ):
+            return f"{what} has opened its vote with another type or other data"
         operation.after, operation.started_at = recorded.after, record["journal"]["startedAt"]
         operation.is_unprompted = recorded.is_unprompted
         operation.is_added = "isAdded" in record["journal"]

@@ -135,6 +135,12 @@ class Journal:
         """Fails the task for a mistake that every attempt would repeat, and that no `except` should hide."""
         self.fail(final(ConclaveError("INVALID", mistake)))
 
+    def await_correction(self, mistake: str) -> None:
+        """The task waits for other code, since a failure would have its earlier work undone."""
+        if not self.is_ending:
+            self.outbox.discard_undue()
+            self.end(self.attempt.divergence(mistake))
+
     def on_checkpoint_found(self) -> None:
         """A handler that has found a value in `saved` may skip the work that led to it."""
         self.history.require_nothing()
@@ -258,7 +264,7 @@ class Journal:
         if self.is_ending or self.turns.is_scheduled:
             return None
         if self.handler_end is None and self.cancellation.is_due_outside_operations(missing):
-            return self._begin(Sleep(OUTSIDE_OPERATIONS, lambda start: start))
+            return self._begin(Sleep(OUTSIDE_OPERATIONS))
         if self.cancellation.is_pending and missing is None and (due := self.cancellation.due_operation()):
             return self._order(due, End(due.given_up_value, self.attempt.now(), {"mark": "cancelled"}, due.stop(self)))
         return _idle.rest(self, missing)

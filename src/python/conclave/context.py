@@ -308,11 +308,11 @@ class Context:
         """Waits for a duration, or until a time, without a slot."""
         if not isinstance(time, datetime):
             length = milliseconds(time, "time")
-            await self._perform(Sleep(_checked_name(name), lambda start: start + length))
+            await self._perform(Sleep(_checked_name(name), length=length))
         elif time.tzinfo is None:
             raise invalid("time", "must have a time zone")
         else:
-            await self._perform(Sleep(_checked_name(name), lambda _: max(0, round(time.timestamp() * 1000))))
+            await self._perform(Sleep(_checked_name(name), until=max(0, round(time.timestamp() * 1000))))
 
     @overload
     async def receive(self, name: str, schema: type[T], /, *, type: str | Sequence[str] | None = None) -> T: ...

@@ -12,7 +12,12 @@ import type { Binding } from './binding.ts';
 
 export interface TypeWarnings {
   ofPayload(context: object, schema: StandardSchema, values: Record<'input' | 'output', unknown>): void;
-  ofSuccessor(context: object, payloads: Record<'current' | 'given' | 'next', unknown>): void;
+  /** Never settles if the task must wait for corrected code. */
+  ofSuccessor(
+    context: object,
+    schema: StandardSchema,
+    payloads: Record<'current' | 'given' | 'next', unknown>,
+  ): Promise<never> | undefined;
   /** Returns whether it has warned. */
   ofChildResult(context: object, type: string, result: unknown): boolean;
 }

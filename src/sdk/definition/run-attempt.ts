@@ -163,8 +163,8 @@ export function taskDriver(definition: Definition, run: Handler): Handler {
     if (returned instanceof Continuation) {
       const successor = arriving(returned.payload);
       const next = await codecFor(definition, 'payload').receive(schema, successor, 'payload');
-      if (schema !== null && successor.marks === undefined)
-        warnings?.ofSuccessor(context, { current: payload, given: returned.payload, next });
+      if (schema !== null)
+        await warnings?.ofSuccessor(context, schema, { current: payload, given: successor.json, next });
     } else if (definition.result !== null) await checkResult(definition, returned);
     else if (definition.values === undefined && task.parent !== undefined && resultsToExamine > 0)
       resultsToExamine = warnings?.ofChildResult(context, type, returned) === true ? 0 : resultsToExamine - 1;

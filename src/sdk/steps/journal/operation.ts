@@ -97,6 +97,8 @@ export interface Behaviour {
   readonly checkInput?: (() => unknown) | undefined;
   /** The address of a `send` or `request` as a text, or undefined if it is bad input. */
   readonly recipient?: string | undefined;
+  /** The digest of the type and data of an `ask`. */
+  readonly subject?: string | undefined;
   /** The types of message that a `receive` takes. */
   readonly messageTypes?: 'any' | readonly string[];
   /** Whether this record of another name could be that of the same `receive`, `ask` or `call`. */

@@ -49,14 +49,14 @@ export function questionIn(saved: SavedValue | undefined): string | undefined {
   return saved?.kind === 'ask' && isRecord(saved.value) ? (saved.value as AskRecord).digest : undefined;
 }
 
-/** Call when the handler begins an `ask`. A deployment may mean new voters only for new votes, so a difference is not refused. */
+/** Call when the handler begins an `ask`. A deployment may mean new voters only for new votes, so the strict rule refuses only another type or other data. */
 export function checkRecordedQuestion(journal: Journal, name: string, question: string | undefined): void {
   const recorded = questionIn(journal.records.get(name));
   if (recorded === undefined || recorded === question) return;
   const replaced = getOrMake(replacedQuestions, journal, () => new Map<string, string>());
   if (replaced.size === 0)
     journal.attempt.warn(
-      `the vote of ask ${name} was opened with another type, other data or other voters than the handler now gives it, and its decision still counts; guard such a change with startVersion`,
+      `the vote of ask ${name} was opened with another type, other data or other voters than the handler now gives it; guard such a change with startVersion`,
       { isAboutReplay: true },
     );
   replaced.set(recorded, name);

@@ -31,12 +31,9 @@ export class Notes {
       const value: FailureNote = { name, use, order };
       notes.push({ name: `${FAILURE_PREFIX}${order})`, value, journal: { after: order } });
     }
-    if (order === undefined && saved === undefined && behaviour.recipient !== undefined)
-      notes.push({
-        name: recipientName(operation),
-        value: behaviour.recipient,
-        journal: { after, of: name },
-      });
+    const target = behaviour.recipient ?? behaviour.subject;
+    if (order === undefined && saved === undefined && target !== undefined)
+      notes.push({ name: targetName(operation), value: target, journal: { after, of: name } });
     return notes
       .filter((note) => parts.names.reserveSpare(note.name))
       .map((note) => ({ ...note, kind: recordKinds.part }));
@@ -60,12 +57,16 @@ export function plainWaitMsOf(records: StepRecords): number {
   return UNPROMPTED_GRACE_MS + ((records.get(PLAIN_WAIT_NAME)?.value as number | undefined) ?? 0);
 }
 
-/** The recipient that this `send` or `request` had, if it now has another. */
-export function formerRecipientOf(operation: Operation, records: StepRecords): string | undefined {
-  const recipient = operation.behaviour.recipient;
-  if (recipient === undefined) return undefined;
-  const noted = records.get(recipientName(operation))?.value as string | undefined;
-  return noted === recipient ? undefined : noted;
+/** How a `send` or `request` differs from its record in its recipient, or an `ask` in its subject. Null if it does not. */
+export function changeOfTarget(operation: Operation, records: StepRecords): string | null {
+  const { recipient, subject } = operation.behaviour;
+  const target = recipient ?? subject;
+  if (target === undefined) return null;
+  const noted = (records.get(targetName(operation))?.value as string | undefined) ?? target;
+  if (noted === target) return null;
+  return recipient === undefined
+    ? 'has opened its vote with another type or other data'
+    : `went to ${noted}, and now goes to ${recipient}`;
 }
 
 /** The work that began after a failure which a repair has forgotten, and before that step had its new outcome. The code may now go another way. */
@@ -91,6 +92,6 @@ export function redirectedIn(
   return redirected;
 }
 
-function recipientName({ name, use }: Operation): string {
-  return `${name} (recipient${use === 1 ? '' : ` ${use}`})`;
+function targetName({ kind, name, use }: Operation): string {
+  return `${name} (${kind === 'ask' ? 'subject' : 'recipient'}${use === 1 ? '' : ` ${use}`})`;
 }

@@ -29,7 +29,7 @@ import {
   type ReplayRule,
   type Stall,
 } from '../journal/replay-rule.ts';
-import { formerRecipientOf, plainWaitMsOf, redirectedIn } from './notes.ts';
+import { changeOfTarget, plainWaitMsOf, redirectedIn } from './notes.ts';
 
 export const REMEDY =
   "deploy code that follows the task's records, guard the change with startVersion, or list added and removed work in changed (a renamed step would run again)";
@@ -109,13 +109,8 @@ export class StrictRule implements ReplayRule {
     const { kind, name, behaviour } = operation;
     const { records } = this.#scope.parts;
     const isChecked = records.get(record) !== undefined && !this.#exemptions.isChanged(name);
-    const former = isChecked ? formerRecipientOf(operation, records) : undefined;
-    if (former !== undefined)
-      return diverged(
-        `${kind} ${name} went to ${former}, and now goes to ${behaviour.recipient}`,
-        { kind, name },
-        { kind, name },
-      );
+    const change = isChecked ? changeOfTarget(operation, records) : null;
+    if (change !== null) return diverged(`${kind} ${name} ${change}`, { kind, name }, { kind, name });
     if (behaviour.isBackground !== true) this.#open.set(operation, cause === null);
     this.#hasNewWork ||= operation.isAdded;
     return null;

@@ -1,4 +1,4 @@
-/** Warns of schemas that do more than check. Only their input is stored, and they run again in every attempt and in every successor. */
+/** Finds schemas that do more than check. Only their input is stored, and they run again in every attempt and in every successor. */
 import { isRecord } from '../../../domain/base/fields.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { StandardSchema } from '../../../values/standard-schema.ts';
@@ -40,16 +40,30 @@ export function warnOfUnstableDefaults(
     );
 }
 
-/** `current` is the handler's payload, `given` what it has passed to `continueAsNew`, and `next` what the schema makes of that. */
-export function warningOfSuccessor(current: unknown, given: unknown, next: unknown): string | null {
+/** `current` is the handler's payload, `given` the JSON that it has passed to `continueAsNew`, and `next` what the schema makes of that. */
+export type SuccessorPayloads = Readonly<Record<'current' | 'given' | 'next', unknown>>;
+
+/** The field that the handler passes on as it got it, and that the schema changes each time. One that only trims a text does not. */
+export function convertedAgain(
+  schema: StandardSchema,
+  { current, given, next }: SuccessorPayloads,
+): string | undefined {
   const [before, passed, after] = [fieldsOf(current), fieldsOf(given), fieldsOf(next)];
-  for (const [field, json] of passed) {
-    if (!after.has(field) && isRecord(next))
-      return `the successor does not get ${field}, which the payload's schema removes; add that field to the schema`;
-    if (json === before.get(field) && json !== after.get(field))
-      return `the payload's schema converts ${field} again for the successor; give continueAsNew the schema's input, not its output`;
-  }
-  return null;
+  return [...after].find(
+    ([field, json]) =>
+      passed.has(field) &&
+      passed.get(field) === before.get(field) &&
+      passed.get(field) !== json &&
+      fieldsOf(outputOf(schema, next)).get(field) !== json,
+  )?.[0];
+}
+
+export function warningOfRemovedField({ given, next }: SuccessorPayloads): string | null {
+  const field =
+    isRecord(given) && isRecord(next) ? Object.keys(given).find((each) => !(each in next)) : undefined;
+  return field === undefined
+    ? null
+    : `the successor does not get payload.${field}, which the payload's schema removes; add that field to the schema`;
 }
 
 function fieldsOf(payload: unknown): Map<string, string | undefined> {

@@ -1,14 +1,19 @@
 /** The warnings that need the schemas of a task's type. The context carries them, so that a client which defines a type does not load them. */
 import { workflowOf, type WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { lossInTaskResult } from './result-losses.ts';
-import { warningOfSuccessor, warnOfUnstableDefaults } from './schema-effects.ts';
+import { needsCorrection } from '../journal/names.ts';
+import { convertedAgain, warningOfRemovedField, warnOfUnstableDefaults } from './schema-effects.ts';
 import type { TypeWarnings } from '../../definition/context.ts';
 
 export const typeWarnings: TypeWarnings = {
   ofPayload: (context, schema, values) => warnOfUnstableDefaults(schema, values, warnerFor(context)),
-  ofSuccessor: (context, { current, given, next }) => {
-    const warning = warningOfSuccessor(current, given, next);
+  ofSuccessor: (context, schema, payloads) => {
+    const warning = warningOfRemovedField(payloads);
     if (warning !== null) warnerFor(context).warn(warning);
+    const field = convertedAgain(schema, payloads);
+    if (field === undefined) return undefined;
+    const mistake = `the payload's schema would convert ${field} again for the successor; give continueAsNew the schema's input, not its output`;
+    return workflowOf(context).fail(needsCorrection(mistake));
   },
   ofChildResult: (context, type, result) => {
     const loss = lossInTaskResult(result);

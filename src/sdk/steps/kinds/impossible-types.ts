@@ -1,29 +1,33 @@
-/** Warns of a `receive` for a type that its schema rules out, which is most likely misspelt and would wait for ever. */
+/** Finds the types of a `receive` that its schema rules out, which are most likely misspelt. */
 import { isRecord } from '../../../domain/base/fields.ts';
-import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { StandardSchema } from '../../../values/standard-schema.ts';
+import type { Journal } from '../journal/journal.ts';
+import { needsCorrection } from '../journal/names.ts';
+import type { Operation } from '../journal/operation.ts';
 
 /** Types may be computed, so only this many answers are kept for one schema. */
 const KNOWN_MAX = 1_000;
 const known = new WeakMap<StandardSchema, Map<string, Promise<boolean>>>();
 
-/** Never rejects. */
-export async function warnOfImpossibleTypes(
-  attempt: WorkflowAttempt,
-  name: string,
+/** Refuses a wait that no message could end. Never rejects. */
+export async function checkTypes(
+  journal: Journal,
+  operation: Operation,
   types: readonly string[],
   schema: StandardSchema,
 ): Promise<void> {
   const answers = known.get(schema) ?? new Map<string, Promise<boolean>>();
   known.set(schema, answers);
+  const ruledOut: string[] = [];
   for (const type of types) {
     const answer = answers.get(type) ?? isRuledOut(schema, type);
     if (answers.size < KNOWN_MAX) answers.set(type, answer);
-    if (await answer)
-      attempt.warn(
-        `receive ${name} waits for the type ${type}, which its schema does not allow; check the spelling`,
-      );
+    if (await answer) ruledOut.push(type);
   }
+  if (ruledOut.length === 0) return;
+  const mistake = `receive ${operation.name} waits for the type ${ruledOut.join(' or ')}, which its schema does not allow; check the spelling`;
+  if (ruledOut.length < types.length) journal.attempt.warn(mistake);
+  else void journal.fail(needsCorrection(mistake), operation);
 }
 
 /** A schema cannot list its types. So it is given a message that has only this one, and must object to that very field. */
