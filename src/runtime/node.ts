@@ -4,7 +4,7 @@ import { problem as problemWith, problemOf, type Problem } from '../domain/base/
 import type { Profile } from '../domain/base/events.ts';
 import type { AgentId, Incarnation } from '../domain/base/ids.ts';
 import { scoreOf } from '../domain/leadership/score.ts';
-import { goodbyeMs } from '../domain/settings/settings.ts';
+import { goodbyeMs, type Settings } from '../domain/settings/settings.ts';
 import type { Ports, Subscription, TimerHandle } from '../ports.ts';
 import { Elector } from './election/elector.ts';
 import { agentPorts, type AgentHooks } from './ledger/agent-ports.ts';
@@ -139,6 +139,11 @@ export class FleetNode {
   /** Whether the agent has ever joined. */
   get hasJoined(): boolean {
     return this.#hasJoined;
+  }
+
+  /** Those in force, which follow the fleet's. */
+  get settings(): Settings {
+    return this.#options.settings;
   }
 
   get profile(): Profile {

@@ -31,6 +31,8 @@ export interface SnapshotProtocolOptions {
   /** Largest snapshot. */
   readonly bytesMax: number;
   readonly chunkBytes: () => number;
+  /** The largest chunk that can be loaded. Default: any. */
+  readonly readableBytes?: () => number;
 }
 
 type NewSnapshot = Parameters<Snapshots['saveSnapshot']>[0];
@@ -138,7 +140,12 @@ export class SnapshotProtocol implements Snapshots {
     const read = yield* readManifest(this.#store, name);
     if (read.kind !== 'manifest') return read;
     const { manifest } = read;
-    const { clock } = this.#options;
+    const { clock, log, readableBytes = () => Infinity } = this.#options;
+    if (Math.min(manifest.bytes, manifest.chunkBytes) > readableBytes()) {
+      const reason = "a snapshot's parts exceed the max_payload of this leaf node; raise it";
+      log.warn({ snapshot: name }, reason);
+      throw new Abandoned(reason);
+    }
     const data = new Uint8Array(manifest.bytes);
     const transfer = { name, data, manifest, startedAt: null };
     try {

@@ -57,7 +57,7 @@ async function optionsBehind(before: (subject: string) => Promise<void>): Promis
   const desired = () => ({ stream: subjects.stream, subject: subjects.all, bytesMax: world.ledgerBytesMax });
   const log = { warn: () => undefined, error: () => undefined };
   const payloadBytesMax = () => bus.payloadBytesMax;
-  return { request, subjects, desired, mayCreate: true, payloadBytesMax, log };
+  return { request, subjects, desired, mayCreate: true, payloadBytesMax, linkBytesMax: () => Infinity, log };
 }
 
 const saveWith = (store: Snapshots, data: Uint8Array): Promise<SaveOutcome> =>

@@ -166,7 +166,7 @@ test.concurrent('a large request that is lost on an unmeasured path is retried b
   t.expect(tries.getReceived()).toBe(2);
 });
 
-test.concurrent("nothing larger than a leaf node's max_payload is sent to it", async (t) => {
+async function smallLeaf(t: TestContext) {
   const hub = await server(
     t,
     'jetstream { store_dir: "$FOLDER", domain: hub }\nleafnodes { listen: "127.0.0.1:-1", no_advertise: true }',
@@ -174,26 +174,31 @@ test.concurrent("nothing larger than a leaf node's max_payload is sent to it", a
   const link = await startTcpProxy({ port: hub.leafPort }, { isRaw: true });
   t.onTestFinished(() => link.stop());
   const leaf = await server(t, `max_payload: 128KB\nleafnodes { remotes: [{ url: "${link.url}" }] }`);
-  const { fleet } = await start(t, { servers: hub.url, id: 'hub' });
-  const onLeaf = await client(t, leaf.url);
-  await onLeaf.status();
-  const settings = { entryBytesMax: 65_536, payloadBytesMax: 60_000 };
-  const errors: string[] = [];
-  const log = { ...silentLog, error: (_: object, message: string) => void errors.push(message) };
-  await start(t, { servers: leaf.url, id: 'edge', jetstreamDomain: 'hub', slots: 8, settings, tasks, log });
-  const dials = link.dials;
-  // Once the fleet's entries may be larger, they would not fit.
-  await start(t, {
-    servers: hub.url,
-    id: 'standby',
-    settings: { entryBytesMax: 400_000, payloadBytesMax: 300_000 },
-  });
-  await until(async () => !(await fleet.agent('edge')).electable);
-  t.expect(errors).toContainEqual(t.expect.stringMatching(/no longer electable.*restart this agent/));
+  return { hub, link, leaf };
+}
 
+const small = { entryBytesMax: 65_536, payloadBytesMax: 60_000 };
+
+test.concurrent("nothing larger than a leaf node's max_payload is sent to it", async (t) => {
+  const { hub, link, leaf } = await smallLeaf(t);
+  const { fleet } = await start(t, { servers: hub.url, id: 'hub' });
   const tooLarge = await fleet.submit({ type: 'echo', payload: large });
   const medium = { type: 'echo', payload: large.slice(0, 50_000) };
   const fitting = await fleet.submitMany([medium, medium, medium, medium]);
+  const onLeaf = await client(t, leaf.url);
+  await onLeaf.status();
+  const errors: string[] = [];
+  const log = { ...silentLog, error: (_: object, message: string) => void errors.push(message) };
+  await start(t, {
+    servers: leaf.url,
+    id: 'edge',
+    jetstreamDomain: 'hub',
+    slots: 8,
+    settings: small,
+    tasks,
+    log,
+  });
+  const dials = link.dials;
   await Promise.all(fitting.map((task) => task.result()));
 
   const { text, agents } = await fleet.explain(tooLarge.id);
@@ -204,9 +209,56 @@ test.concurrent("nothing larger than a leaf node's max_payload is sent to it", a
   t.expect((await fleet.status()).reasons).toContainEqual(
     t.expect.stringContaining('needs a max_payload of'),
   );
+  // The leader's entries would not fit either.
+  await until(async () => !(await fleet.agent('edge')).electable);
+  t.expect(errors).toContainEqual(t.expect.stringMatching(/no longer electable.*restart this agent/));
+  t.expect((await fleet.settings()).settings.filter(({ by }) => by === 'edge')).toEqual([]);
 
   await start(t, { servers: hub.url, id: 'roomy', electable: false, tasks });
   t.expect((await tooLarge.result()) === large).toBe(true);
   await t.expect(onLeaf.task(tooLarge.id)).rejects.toMatchObject({ code: 'TOO_LARGE' });
   t.expect(link.dials).toBe(dials);
+});
+
+test.concurrent.for([
+  ['an entry', { snapshotEntries: 10_000 }, 1],
+  ['a snapshot', { snapshotEntries: 5, snapshotLookMs: 100, ledgerKeptMs: 0 }, 0],
+] as const)(
+  'without a leader, an agent on a leaf node waits at %s that is too large',
+  async ([, settings, breaksMax], t) => {
+    const { hub, link, leaf } = await smallLeaf(t);
+    const first = await start(t, { servers: hub.url, id: 'hub', settings });
+    await first.fleet.submit({ type: 'later', payload: large });
+    await (await client(t, leaf.url)).status();
+    const nc = await connect({ servers: hub.url });
+    t.onTestFinished(() => nc.close());
+    const { streams } = await nc.jetstreamManager();
+    const bounds = async () => (await streams.info('CONCLAVE_default')).state;
+    const { last_seq: submitted } = await bounds();
+    await until(async () => {
+      await first.fleet.submit({ type: 'later' });
+      return breaksMax > 0 || (await bounds()).first_seq > submitted;
+    });
+    await first.leave();
+
+    const dials = link.dials;
+    let refusals = 0;
+    const note = (fields: object, message: string): void => {
+      if (`${JSON.stringify(fields)} ${message}`.includes('max_payload of this leaf node')) refusals += 1;
+    };
+    const log = { ...silentLog, warn: note, error: note };
+    const joining = start(t, { servers: leaf.url, id: 'edge', jetstreamDomain: 'hub', settings: small, log });
+    await until(() => refusals > 0 || link.dials > dials + breaksMax);
+    const { fleet } = await start(t, { servers: hub.url, id: 'hub' });
+    await joining;
+    await until(async () => !(await fleet.agent('edge')).electable);
+    t.expect(link.dials).toBeLessThanOrEqual(dials + breaksMax);
+  },
+);
+
+test.concurrent('an agent on a leaf node uploads a result that only the fleet would take inline', async (t) => {
+  const { hub, leaf } = await smallLeaf(t);
+  const { fleet } = await start(t, { servers: hub.url, id: 'hub', settings: { payloadBytesMax: 300_000 } });
+  await start(t, { servers: leaf.url, id: 'edge', electable: false, tasks: { make: () => large } });
+  t.expect((await (await fleet.submit({ type: 'make', maxRetries: 0 })).result()) === large).toBe(true);
 });

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
+import { conclave } from '../support/command.ts';
 import { agentWords, expectAnswer } from '../support/command-errors.ts';
 import { freePort } from '../support/free-port.ts';
 import { withServer } from '../support/nats-server.ts';
@@ -123,6 +124,7 @@ authorization { users: [{ user: few, password: few, permissions: {
     const { url } = closedAfter(
       await startRawServer('max_payload: 65536\njetstream { store_dir: "$FOLDER/js" }'),
     );
+    await conclave(['init', '--servers', url]);
     await expectAnswer({
       words: [...agentWords, '--servers', url],
       says: ['entryBytesMax must be at most 32768', 'raise max_payload of the NATS server to 900000'],

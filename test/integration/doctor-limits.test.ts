@@ -85,6 +85,8 @@ test.concurrent('following its advice on message size clears the finding', async
   );
   const settings = { entryBytesMax: 32_768, payloadBytesMax: 32_768 };
   expect((await doctor(access, { settings }))['message size']).toMatch(/^ok /);
+  await join(access, { settings });
+  expect((await doctor(access))['message size']).toMatch(/^ok /);
 });
 
 test.concurrent('on a leaf node it asks in the given domain, and advises the domain first', async () => {

@@ -251,6 +251,7 @@ authorization { users: [
     expect(refused.map(({ verdict, found }) => `${verdict} ${found}`).sort()).toEqual([
       `error may not publish to conclave.${fleet}.api.agents: requests cannot be sent`,
       `error may not publish to conclave.${fleet}.api.barrier: requests cannot be sent`,
+      `error may not publish to conclave.${fleet}.api.limits: requests cannot be sent`,
       `error may not publish to conclave.${fleet}.api.status: requests cannot be sent`,
       `warning may not subscribe to conclave.${fleet}.event.>: events cannot be received`,
     ]);

@@ -103,6 +103,8 @@ test.concurrent("an account's max_payload is noticed even if the server announce
     'lower it and settings.payloadBytesMax',
   );
   await works(await join(access, { settings: { entryBytesMax: 32_768, payloadBytesMax: 32_768 } }));
+  // The fleet has stored them.
+  await works(await join(access, { id: 'bob' }));
 });
 
 /** A server sends the account's limit in a second INFO, after the PONG that completes the handshake. */

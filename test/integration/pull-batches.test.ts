@@ -59,6 +59,7 @@ async function following({
       random: realRandom,
       log: silentLog,
       stream,
+      linkBytesMax: () => Infinity,
       onFault: () => undefined,
       newConsumer: () => {
         const name = realRandom.id();

@@ -21,6 +21,7 @@ import { ask, describeStream, type StreamDescription } from '../../nats/backup/s
 import { formatOf } from '../../nats/backup/stream-dump.ts';
 import type { ServerInfo } from '../../nats/connection/client.ts';
 import { isAtLeast } from '../../nats/server/server-version.ts';
+import { hasStreams } from '../../nats/streams/stream-plan.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
 import { objectAt, whyNot, type Json } from '../../nats/streams/jetstream-api.ts';
 import type { StreamPlacement } from '../../nats/streams/stream-config.ts';
@@ -65,14 +66,13 @@ export async function checkTarget(
   const elsewhere = await ports.checkLedgerDomain();
   if (elsewhere !== null) throw elsewhere;
   const info = ports.serverInfo;
-  const isLocal = info?.jetstream === true && (access.jetstreamDomain ?? info.domain) === info.domain;
   const formats = await Promise.all(Object.values(copies).map(({ path }) => formatOf(path)));
   const found = await Promise.all(
     streamNamesOf(subjectsOf(fleet)).map((name) => describeStream(access, name)),
   );
   const target: Target = {
     job,
-    server: isLocal ? info : null,
+    server: info !== undefined && hasStreams(info, access.jetstreamDomain) ? info : null,
     floor: formats.includes('messages') ? firstReaders.messages : firstReaders.tar,
     wanted: Object.values(copies).map(({ description }) => description),
     existing: found.filter((description) => description !== null),

@@ -2,7 +2,8 @@
  * Gathers the input for the checks of `conclave doctor` over one connection: replies from the broker and the fleet, and the
  * heartbeats received meanwhile. No request is retried, and each has a timeout.
  */
-import type { Settings } from '../../domain/settings/settings.ts';
+import { readSettings, type GivenSettings, type Settings } from '../../domain/settings/settings.ts';
+import { fleetPartOf } from '../../domain/settings/stored-settings.ts';
 import type { PermissionViolation } from '../../nats/connection/server-errors.ts';
 import { callApi, inDomain, readOutcome, type ApiOutcome } from '../../nats/streams/jetstream-api.ts';
 import type { NatsPorts } from '../../nats/ports.ts';
@@ -28,6 +29,7 @@ export type ValueOrFailure<T> = { readonly value: T } | Failure;
 export interface Diagnostics {
   readonly ports: Pick<NatsPorts, 'bus' | 'clock' | 'random' | 'serverInfo'>;
   readonly subjects: Subjects;
+  /** The given ones, over those that the fleet stores. */
   readonly settings: Settings;
   readonly jetstreamDomain: string | undefined;
   /** The stream configuration that an agent with the same options would require. */
@@ -60,9 +62,10 @@ export async function diagnose(
   of: Pick<Diagnostics, 'refusals' | 'settings' | 'jetstreamDomain' | 'desired'> & {
     readonly fleet: string;
     readonly listenMs: number;
+    readonly givenSettings: GivenSettings | undefined;
   },
 ): Promise<Diagnostics> {
-  const { fleet, listenMs, ...given } = of;
+  const { fleet, listenMs, givenSettings, ...given } = of;
   const subjects = subjectsOf(fleet);
   const parts = { ports, subjects, ...given };
   const listening = listen(parts);
@@ -76,12 +79,13 @@ export async function diagnose(
   const wallAtLedger = ports.clock.wallNow();
   const user = await ask(ports, '$SYS.REQ.USER.INFO');
   const wallAt = { ledgerStream: wallAtLedger, user: ports.clock.wallNow() };
-  const [snapshots, values, account, status, agents, servers] = await Promise.all([
+  const [snapshots, values, account, status, agents, listed, servers] = await Promise.all([
     describe('snapshots'),
     describe('values'),
     api('INFO'),
     askStatus(parts),
     asked(client.agents()),
+    asked(client.settings()),
     ledger.kind === 'answer' ? surveyAround(ports.bus, ledger.body, connectionsSubject) : [],
   ]);
   const heartbeats = await listening.end(listenMs);
@@ -95,8 +99,12 @@ export async function diagnose(
     }),
   );
   await client.close();
+  const stored = 'value' in listed ? listed.value.settings.filter(({ by }) => by !== null) : [];
+  const ofFleet = fleetPartOf(Object.fromEntries(stored.map(({ name, value }) => [name, value])));
+  const merged = readSettings({ ...ofFleet, ...givenSettings });
   return {
     ...parts,
+    ...(merged.problems.length === 0 && { settings: merged.settings }),
     streams,
     streamsLater,
     account,

@@ -57,7 +57,8 @@ export async function examine(options: ExamineOptions): Promise<Finding[]> {
     ledgerBytesMax: true,
   });
   const { fleet = DEFAULT_FLEET, listenMs, clock = realClock, jetstreamDomain } = options;
-  const settings = settingsOf(options.settings);
+  const { settings: givenSettings } = options;
+  const settings = settingsOf(givenSettings);
   const { stream, ledger: subject } = subjectsOf(fleet);
   const desired = {
     stream,
@@ -79,7 +80,7 @@ export async function examine(options: ExamineOptions): Promise<Finding[]> {
     const { bus, random, serverInfo } = ports;
     const parts = { bus, clock, random, serverInfo };
     const [diagnostics, ledgers] = await Promise.all([
-      diagnose(parts, { fleet, refusals, listenMs, settings, jetstreamDomain, desired }),
+      diagnose(parts, { fleet, refusals, listenMs, settings, givenSettings, jetstreamDomain, desired }),
       surveyLedgers(parts, subjectsOf(fleet), listenMs),
     ]);
     return [...(await checksOf(diagnostics, options)), checkOneLedger(diagnostics, ledgers)];

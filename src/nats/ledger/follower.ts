@@ -8,6 +8,8 @@
  * - Entries are delivered in order and at most once: a sequence at or below the last delivered one is dropped.
  * - Any anomaly (a gap in consumer sequences, silence, a reconnect) starts a new push consumer at the next entry. The
  *   broker removes the old consumer once it has no subscriber.
+ * - An entry that is too large for a leaf node breaks its link. So there a restart first asks for the next entry's size, and waits
+ *   while that does not fit.
  * - A gap in *stream* sequences is passed on for the reader to detect (ledger rule 6 in docs/internals/design.md).
  */
 import { backoffMs } from '../../lib/backoff.ts';
@@ -56,6 +58,10 @@ const retryWaitMsMax = 2_000;
 const attemptsMax = 20;
 const abandonedAfterMs = 5_000;
 const nanoseconds = 1_000_000;
+/** Delivers the size of one entry, without its data. */
+const sizeOnly = { headers_only: true, ack_policy: 'explicit', max_ack_pending: 1 };
+/** Allowance for the headers of an entry. */
+const headerBytes = 256;
 
 export interface FollowerHost {
   readonly bus: Bus;
@@ -67,6 +73,8 @@ export interface FollowerHost {
   readonly random: Pick<Random, 'next'>;
   readonly log: NatsLog;
   readonly stream: string;
+  /** The largest entry that may be delivered. */
+  readonly linkBytesMax: () => number;
   /** Called with a reason when the broker is silent or rejects the consumer, and with null when messages arrive. */
   readonly onFault: (reason: string | null) => void;
   /** Returns a new consumer name and its delivery subject. */
@@ -81,6 +89,7 @@ interface Consumer {
   /** Number of entries received. The broker numbers deliveries from 1. */
   heard: number;
   isProbing?: boolean;
+  isSizing?: boolean;
   /** Only for a pull consumer: the reader awaits an entry, so no pause follows the next batch. */
   isHurried?: boolean;
   /** Only for a pull consumer: `heard` at the latest request, and the number of empty answers in a row. */
@@ -119,7 +128,7 @@ export class Follower {
       else if (status === 'offline') this.#abandon();
     });
     this.#watch = host.clock.setTimeout(() => this.#watchSilence(), watchMs);
-    if (host.bus.isOnline) this.#start();
+    if (host.bus.isOnline) this.#start(false);
   }
 
   close(): void {
@@ -140,7 +149,7 @@ export class Follower {
     this.#pull(consumer, 0);
   }
 
-  #start(): void {
+  #start(isSizing = this.#host.linkBytesMax() < Infinity): void {
     this.#abandon();
     this.#attempts += 1;
     if (this.#attempts > attemptsMax) {
@@ -149,7 +158,8 @@ export class Follower {
     }
     const { name, inbox } = this.#host.newConsumer();
     const consumer = this.#listen(name, inbox);
-    this.#create(name, pushConfig(inbox), (outcome) => {
+    consumer.isSizing = isSizing;
+    this.#create(name, { ...pushConfig(inbox), ...(isSizing && sizeOnly) }, (outcome) => {
       if (this.#consumer === consumer) this.#created(consumer, outcome);
     });
   }
@@ -159,12 +169,22 @@ export class Follower {
       if (this.#consumer !== consumer) return;
       const entry = positionOf(message.replyTo);
       const isBacklog = this.#reader.mayLag === true && entry !== null && entry.backlog > 0;
-      this.#pacer.add(() => this.#heard(consumer, message, entry), isBacklog);
+      if (entry !== null && consumer.isSizing === true) this.#sized(Number(message.headers['Nats-Msg-Size']));
+      else this.#pacer.add(() => this.#heard(consumer, message, entry), isBacklog);
     });
     const consumer: Consumer = { name, inbox, delivery, heard: 0 };
     this.#consumer = consumer;
     this.#heardAt = this.#host.clock.now();
     return consumer;
+  }
+
+  #sized(bytes: number): void {
+    const { linkBytesMax, onFault } = this.#host;
+    if (bytes + headerBytes <= linkBytesMax()) return this.#start(false);
+    onFault(`its next entry has ${bytes} bytes, which exceeds the max_payload of this leaf node; raise it`);
+    // Asks again at the slowest pace, and never gives up: a new follower would break the link again.
+    this.#attempts = attemptsMax / 2;
+    this.#startLater();
   }
 
   #create(name: string, push: object, done: (outcome: ApiOutcome) => void): void {

@@ -77,6 +77,7 @@ export interface NatsLedgerConnectionOptions {
   readonly onConfig: (config: StreamConfig) => void;
   /** Called for permission violations that are not handled here. */
   readonly refused: RefusalHandler;
+  readonly linkBytesMax: () => number;
   readonly duplicates: DuplicateWatch;
   readonly inspector: StreamInspector;
 }
@@ -275,11 +276,10 @@ export class NatsLedgerConnection implements LedgerConnection {
     return { replicas: this.replicas, ...given({ placement }) };
   }
 
-  #snapshotsOf({ snapshots: subjects, desired, mayCreate, log }: NatsLedgerConnectionOptions): Snapshots {
+  #snapshotsOf({ snapshots: subjects, desired, ...options }: NatsLedgerConnectionOptions): Snapshots {
     return natsSnapshots({
-      mayCreate,
+      ...options,
       subjects,
-      log,
       request: this.request,
       // Match the ledger's replicas: after a purge, snapshots are the only copy of the purged history.
       desired: () => ({

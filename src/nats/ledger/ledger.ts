@@ -41,7 +41,7 @@ import { subjectsOf } from '../../wire/subjects.ts';
 import { supersede } from '../topology/superseded.ts';
 import { UP_SERVER_NAME } from '../../wire/up-names.ts';
 import { isTrialServer } from './trial-server.ts';
-import { isStandalone } from '../streams/stream-plan.ts';
+import { hasStreams, isStandalone } from '../streams/stream-plan.ts';
 
 /** After an objection to a new ledger, silence must last this long: the holder may be busy, or slower to reconnect than this process. */
 const unopposedMs = 10_000;
@@ -142,6 +142,12 @@ export class NatsLedger implements Ledger {
       this.#followers.size + this.#connections.size > 0 ||
       this.#options.clock.now() - this.#wantedAt < wantedMs
     );
+  }
+
+  /** A leaf node drops its whole link when a stream sends it a larger message. */
+  get #linkBytesMax(): number {
+    const { bus, address } = this.#options;
+    return hasStreams(bus.serverInfo, address.jetstreamDomain) ? Infinity : bus.payloadBytesMax;
   }
 
   expect(): void {
@@ -249,7 +255,7 @@ export class NatsLedger implements Ledger {
     const requestTo: FollowerHost['requestTo'] = (inbox, { subject, data }) =>
       void bus.publish({ subject: subjectInDomain(subject, address.jetstreamDomain), data }, inbox);
     const host = { bus, request, requestTo, clock, random, log, stream, newConsumer, onFault };
-    const following = new Follower(host, from, reader);
+    const following = new Follower({ ...host, linkBytesMax: () => this.#linkBytesMax }, from, reader);
     this.#followers.add(following);
     return {
       hurry: () => following.hurry(),
@@ -281,6 +287,7 @@ export class NatsLedger implements Ledger {
       ...this.#options,
       onConfig: (config) => this.#saw(nc.info?.version, config),
       refused: refusal.heard,
+      linkBytesMax: () => this.#linkBytesMax,
       duplicates: this.#duplicates,
       inspector: this.#inspector,
       ...given({ inboxPrefix, jetstreamDomain }),

@@ -35,6 +35,8 @@ export interface NatsSnapshotsOptions {
   readonly desired: () => DesiredStream;
   readonly mayCreate: boolean;
   readonly payloadBytesMax: () => number;
+  /** The largest message that may be requested from the stream. */
+  readonly linkBytesMax: () => number;
   readonly log: NatsLog;
 }
 
@@ -46,6 +48,7 @@ export function natsSnapshots(options: NatsSnapshotsOptions): Snapshots {
     bytesMax: snapshotBytesMax,
     // Chunks are read back in base64, which is a third larger and must also fit the maximum payload.
     chunkBytes: () => Math.min(chunkBytesMax, Math.max(1, Math.floor(options.payloadBytesMax() / 2))),
+    readableBytes: () => 0.7 * options.linkBytesMax(),
   });
 }
 

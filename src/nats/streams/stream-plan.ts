@@ -26,13 +26,14 @@ export function refusesReplicas(outcome: ApiOutcome): outcome is ApiFault {
   return outcome.kind === 'fault' && refusalsOfReplicas.has(outcome.fault);
 }
 
+/** Whether the streams go to this server or its cluster, rather than across a leaf node's link. */
+export function hasStreams(server: ServerInfo | undefined, jetstreamDomain: string | undefined): boolean {
+  return server?.jetstream === true && (jetstreamDomain ?? server.domain) === server.domain;
+}
+
 /** Whether the streams go to this very server, and it is in no cluster. */
 export function isStandalone(server: ServerInfo | undefined, jetstreamDomain: string | undefined): boolean {
-  return (
-    server?.jetstream === true &&
-    server.cluster === undefined &&
-    (jetstreamDomain ?? server.domain) === server.domain
-  );
+  return hasStreams(server, jetstreamDomain) && server?.cluster === undefined;
 }
 
 export interface StreamPlan {

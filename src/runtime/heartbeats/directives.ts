@@ -22,6 +22,7 @@ import { chooseStandbys, isCrowd, placesFor, type Eligible } from '../../domain/
 import { isPresent, type FleetState, type Member } from '../../domain/base/state.ts';
 import { contentTypes, encode } from '../../wire/encoding/codec.ts';
 import type { DirectivesMessage } from '../../wire/messages/heartbeats.ts';
+import { payloadToFollow } from './max-payload.ts';
 import type { ReceivedHeartbeat, Roster } from './roster.ts';
 import type { Dependencies } from '../messaging/dependencies.ts';
 import { Timeout } from '../messaging/timeout.ts';
@@ -210,7 +211,7 @@ export class Directives {
       repeatMs: settings.heartbeatIntervalMs,
       standbys: standbys.map(({ id }) => id),
       hasRoom: standbys.length < this.#places,
-      entryBytesMax: settings.entryBytesMax,
+      entryBytesMax: Math.floor(payloadToFollow(settings, bus.payloadBytesMax) / 2),
       format: state.format,
       ...(state.settings.length > 0 && { settings: storedValuesOf(state) }),
       ledgerAt: ledgerNow(),

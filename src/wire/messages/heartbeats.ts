@@ -223,7 +223,7 @@ export const DirectivesSchema = Type.Object({
   standbys: Type.Array(Id, { maxItems: 10_000 }),
   /** There are free standby places, so any electable agent may follow the ledger. */
   hasRoom: Type.Boolean(),
-  /** The leader's setting. Following its ledger needs a `max_payload` of twice this size. */
+  /** Following the leader's ledger needs a `max_payload` of twice this size. */
   entryBytesMax: Count,
   /** With `leadNearLedger`: the setbacks in a row (`src/domain/leadership/preemption.ts`), for the next leader. Default 0. */
   setbacks: Type.Optional(Count),

@@ -6,6 +6,7 @@ import { accepted } from '../../../domain/base/decision.ts';
 import type { FailureHook } from '../../../domain/base/failure-hook.ts';
 import {
   FAILURE_HOOKS_HEADER,
+  MAX_PAYLOAD_HEADER,
   MAX_SILENCE_HEADER,
   SETTINGS_HEADER,
   SLOTS_BY_KIND,
@@ -56,6 +57,7 @@ import { given } from '../../../domain/base/fields.ts';
 import { isStreamName, type AnnouncedSource } from '../../../domain/base/source.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { sumOf } from '../../../lib/sum.ts';
+import { payloadToFollow } from '../../heartbeats/max-payload.ts';
 import { ballot } from './ballot-endpoint.ts';
 import { defaultPools } from '../../../domain/types/default-pools.ts';
 import type { SettingValues } from '../../../domain/settings/settings-model.ts';
@@ -190,7 +192,7 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
         incarnation,
         profile: normal({ ...body.profile, ...given({ failureHooks, sources, types, pools }) }),
         announcements,
-        settings: settingsIn(message),
+        settings: settingsIn(leader, message),
         maxSilenceMs: isAllowedSilence(silenceMs) ? silenceMs : undefined,
       };
       if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);
@@ -236,7 +238,10 @@ function announcedIn(
   return null;
 }
 
-function settingsIn({ headers }: Incoming): SettingValues | undefined {
+/** An agent that cannot follow the ledger is about to become unelectable, and so gives the fleet none. */
+function settingsIn({ options }: Leader, { headers }: Incoming): SettingValues | undefined {
+  const needed = payloadToFollow(options.settings, options.bus.payloadBytesMax);
+  if (Number(headers[MAX_PAYLOAD_HEADER]) < needed) return undefined;
   const header = headers[SETTINGS_HEADER];
   return header === undefined ? undefined : fleetPartOf(Object.fromEntries(new URLSearchParams(header)));
 }
