@@ -78,6 +78,16 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     }
   });
 
+  test('starts each view at its top on a phone', async () => {
+    const page = await open('#/fleet', { viewport: { width: 390, height: 300 } });
+    await saysThat(page, /agent_\d leads/);
+    const main = page.getByRole('main');
+    await expect.poll(() => main.evaluate((box) => (box.scrollTop = 50) && box.scrollTop)).toBe(50);
+    await page.getByRole('link', { name: 'Overview' }).click();
+    await page.locator('.verdict').waitFor();
+    expect(await main.evaluate((box) => box.scrollTop)).toBe(0);
+  });
+
   test('draws an identifier as it is written', async () => {
     await submit({ task_type: 'echo', target: 'ch_1900x9->a' });
     const page = await open('#/tasks?status=all');

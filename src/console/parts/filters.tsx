@@ -68,8 +68,16 @@ export function Chips({
   readonly choices: readonly Choice[];
 }) {
   const { view, filter } = route.value;
+  const row = useRef<HTMLElement>(null);
+  // In a narrow list, the chosen chip may be beyond the edge.
+  useEffect(() => {
+    const [box, chip] = [row.current, row.current?.querySelector('[aria-current]')];
+    if (box && chip)
+      box.scrollLeft +=
+        chip.getBoundingClientRect().right - box.getBoundingClientRect().right + box.clientWidth / 4;
+  }, [filter[field]]);
   return (
-    <nav class="chips" aria-label={name}>
+    <nav ref={row} class="chips" aria-label={name}>
       {choices.map(({ value, name: text, number = null }) => (
         <a
           key={value}

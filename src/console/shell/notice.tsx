@@ -28,7 +28,7 @@ function Warning({ title, children }: { readonly title: string; readonly childre
     <div class="notice stale" role="status">
       <Icon of="attention" tone="warn" />
       <p>
-        <strong>{title}</strong> {children}
+        <strong>{title}.</strong> {children}
       </p>
     </div>
   );
@@ -94,7 +94,7 @@ function Stale() {
     <div class="notice stale" role="status">
       <Icon of="attention" tone="warn" />
       <p>
-        <strong>No connection for {duration(Math.max(1_000, now.value - lost.since), true)}</strong>{' '}
+        <strong>No connection for {duration(Math.max(1_000, now.value - lost.since), true)}.</strong>{' '}
         {shown !== null &&
           time.value === 'stale' &&
           `Showing data from ${clock(refreshedAt.value, ledgerNow.value)}. `}{' '}

@@ -1,6 +1,6 @@
 /** The page layout: top bar, notice, current view, time rail and dialogs. */
 import type { FunctionComponent } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useLayoutEffect } from 'preact/hooks';
 import { isVoterOnly, mustLogIn } from '../api/request.ts';
 import { healthText } from '../parts/health-text.ts';
 import { AskedQuestion } from '../parts/question.tsx';
@@ -50,9 +50,12 @@ export function Page() {
   // A fleet that nobody has joined has nothing to list, so every view except the charts shows how to start.
   const Shown = pages[isFresh.value && view !== 'machines' ? 'overview' : view];
   const status = overview.value?.status;
+  useLayoutEffect(() => document.querySelector('main')?.scrollTo({ top: 0 }), [view]);
+  // The login shows no data, and its button would look disabled in the colours of a stale page.
+  const shownTime = mustLogIn.value === true ? 'live' : time.value;
   useEffect(() => {
-    document.documentElement.dataset['time'] = time.value;
-  }, [time.value]);
+    document.documentElement.dataset['time'] = shownTime;
+  }, [shownTime]);
   useEffect(() => {
     document.documentElement.toggleAttribute('data-moving', isMoving.value);
   }, [isMoving.value]);

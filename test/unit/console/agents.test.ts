@@ -58,7 +58,7 @@ it('selected agents are summarised by what they share', () => {
 it('the removal dialog explains what happens to tasks, leadership and processes', () => {
   const wordsOf = (...of: Parameters<typeof consequencesOf>) => consequencesOf(...of).map(({ text }) => text);
   expect(wordsOf('remove', { agents: [{ ...agent, is_leader: true }], number: 1 })).toEqual([
-    'Running tasks restart on other agents',
+    'Running tasks restart on other agents:',
     'edge_1 is the leader, so an election follows',
     'Its process stops and cannot rejoin',
   ]);
@@ -67,7 +67,7 @@ it('the removal dialog explains what happens to tasks, leadership and processes'
     'They are removed from the list of agents',
   ]);
   expect(wordsOf('drain', { agents: [agent, agent], number: 2 })).toEqual([
-    'Running tasks are allowed to finish',
+    'Running tasks are allowed to finish:',
     'They accept no new tasks',
   ]);
 });
@@ -85,7 +85,7 @@ it('the question before a drain names the daemons that stop, and counts those th
     '2 daemons stop at once: gate, watch',
     expect.stringMatching(/^1 of them will find no slot/),
     expect.stringMatching(/^1 of them will not start again/),
-    'Other tasks are allowed to finish 1 task',
+    'Other tasks are allowed to finish: 1 task',
   ]);
   expect(lines({ total: 2, without_slot: 0, paused: 0, daemons })[1]).toContain('a free slot for each');
   expect(lines(null)[0]).toContain('Any daemons stop');

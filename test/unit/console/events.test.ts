@@ -65,6 +65,15 @@ describe('ledger entries', () => {
     return { sequence, at: sequence, term: 1, leader: 'a', lines, lines_left_out: 0 };
   };
 
+  it('give a lower bound of repeated votes if the server left out some lines', () => {
+    const votes = ['a', 'b', 'c'].map((id) =>
+      line(1, 'proposal.opened', 'pay', { tone: 'good', about: { kind: 'proposal', id } }),
+    );
+    const repeatsWith = (leftOut: number) =>
+      withoutRepeats(rowsOf([{ ...entry(1, votes), lines_left_out: leftOut }]), true)[0]?.repeats;
+    expect([repeatsWith(0), repeatsWith(38)]).toMatchObject([{ isPartial: false }, { isPartial: true }]);
+  });
+
   it('become rows without housekeeping, and a long run of routine lines becomes a count', () => {
     const many = Array.from({ length: 30 }, (_, index) => line(2, 'task.started', String(index)));
     const rows = rowsOf([

@@ -1,9 +1,10 @@
 /** The logic of the console's task view: filters, confirmations, the time axis and forms. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Task, Term } from '../../../src/console/api/shapes.ts';
 import { piecesOf } from '../../../src/console/parts/json-text.ts';
 import { commandOf, impactOf, questionOf } from '../../../src/console/views/tasks/bulk.ts';
 import { draftLike, emptyDraft, requestOf } from '../../../src/console/views/tasks/draft.ts';
+import { dryRun } from '../../../src/console/views/tasks/dry-run.ts';
 import { canChange, chipsOf, queryOf, selectionOf } from '../../../src/console/views/tasks/filter.ts';
 import { chanceOf, markOf, isStuck, reasonOf } from '../../../src/console/views/tasks/standing.ts';
 import { timelineOf } from '../../../src/console/views/tasks/timeline.ts';
@@ -89,7 +90,7 @@ describe('the confirmation of a bulk change', () => {
     expect(points.map(({ text, more }) => `${text} ${more}`)).toEqual([
       '1 waiting task will be cancelled immediately',
       '1 running task will be aborted: 1 min of work will be lost',
-      'This cannot be undone cancelled tasks stay in the list',
+      'This cannot be undone: cancelled tasks stay in the list',
     ]);
   });
 
@@ -238,6 +239,31 @@ describe('the form of a task', () => {
   it('shows an error beside a field with invalid JSON or an invalid number', () => {
     const { problems } = requestOf({ ...emptyDraft, payload: '{"a":', options: { priority: 'high' } });
     expect(Object.keys(problems)).toEqual(['payload', 'priority']);
+  });
+});
+
+describe('the dry run of a bulk change', () => {
+  it.each([
+    { how: 'cancel', actors: 2, others: 0, force: true, count: 2 },
+    { how: 'cancel', actors: 2, others: 1, force: undefined, count: 1 },
+    { how: 'cancel', actors: 0, others: 1, force: undefined, count: 1 },
+    // A deletion skips no cleanup.
+    { how: 'delete', actors: 2, others: 1, force: true, count: 3 },
+  ] as const)('$how of $actors actors and $others others has force: $force', async (row) => {
+    const { how, actors, others, force, count } = row;
+    onTestFinished(() => void vi.unstubAllGlobals());
+    vi.stubGlobal('document', { baseURI: 'http://127.0.0.1/' });
+    vi.stubGlobal('fetch', (_: string, { body }: { body: string }) => {
+      const found = (JSON.parse(body) as { force?: true }).force
+        ? { count: actors + others }
+        : { count: others, skipped_actors: actors || undefined };
+      return Promise.resolve(Response.json(found));
+    });
+    expect(await dryRun(how, { tag: 'old' })).toEqual({
+      parts: [{ tag: 'old', force }],
+      found: expect.objectContaining({ count }) as unknown,
+      tasks: null,
+    });
   });
 });
 

@@ -21,6 +21,7 @@ const columns: readonly Column<Agent>[] = [
   {
     head: 'Agent',
     width: 152,
+    wanted: 320,
     cell: (agent) => (
       <>
         <Icon of={glyphOf(agent)} tone={toneOf(agent)} />

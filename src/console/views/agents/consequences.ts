@@ -95,7 +95,7 @@ function daemonPoints(forecast: Drained | null | undefined): Consequence[] {
 
 function taskPoints(running: number, daemons: number): Consequence[] {
   if (running <= daemons) return daemons === 0 ? [{ glyph: 'running', text: 'No tasks are running' }] : [];
-  const text = `${daemons === 0 ? 'Running' : 'Other'} tasks are allowed to finish`;
+  const text = `${daemons === 0 ? 'Running' : 'Other'} tasks are allowed to finish:`;
   return [{ glyph: 'running', text, more: plural(running - daemons, 'task') }];
 }
 
@@ -107,7 +107,7 @@ function lossesOf(agents: readonly Agent[], tasks: string): readonly Consequence
       ? ([
           {
             glyph: 'pending',
-            text: 'Running tasks restart on other agents',
+            text: 'Running tasks restart on other agents:',
             more: `${tasks}; this does not use up their retries`,
           },
         ] as const)

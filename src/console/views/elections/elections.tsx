@@ -106,8 +106,8 @@ function Trigger({ of }: { readonly of: Leadership }) {
           glyph: 'leader',
           text:
             winner === of.leader_id
-              ? `${winner} is likely to be re-elected`
-              : `${winner} is likely to be elected`,
+              ? `${winner} is likely to be re-elected:`
+              : `${winner} is likely to be elected:`,
           more: 'it has the highest score',
         },
         {
@@ -115,7 +115,7 @@ function Trigger({ of }: { readonly of: Leadership }) {
           text: 'The fleet briefly has no leader',
           more: of.last_duration_ms === null ? '' : `the last election took ${duration(of.last_duration_ms)}`,
         },
-        { glyph: 'running', text: 'Running tasks continue', more: 'new tasks wait for the new leader' },
+        { glyph: 'running', text: 'Running tasks continue;', more: 'new tasks wait for the new leader' },
       ],
       yes: 'Start an election',
       no: 'Go back',

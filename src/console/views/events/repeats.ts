@@ -37,9 +37,9 @@ export function withoutRepeats(rows: readonly Row[], isComplete: boolean): reado
     if (series[0] !== row.line) return [];
     const tasks = new Set(series.map(({ about }) => about?.id)).size;
     const since = series.at(-1)?.at ?? 0;
-    return {
-      ...row,
-      repeats: { count: series.length, tasks, since, isPartial: since - loadedSince <= REPEAT_PAUSE_MS },
-    };
+    const isPartial =
+      since - loadedSince <= REPEAT_PAUSE_MS ||
+      rows.some(({ isCut }, at) => isCut && seriesOfRows[at] === series);
+    return { ...row, repeats: { count: series.length, tasks, since, isPartial } };
   });
 }

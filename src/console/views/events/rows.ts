@@ -6,14 +6,19 @@ import { count } from '../../parts/wording.ts';
 type SentRow = Recent['rows'][number];
 /** `isPartial`: the server left out some lines of its entries, so its counts are lower bounds. */
 export type Folded = NonNullable<SentRow['folded']> & { readonly isPartial?: true };
-export type Row = Omit<SentRow, 'folded'> & { readonly folded: Folded | null; readonly repeats?: Repeats };
+export type Row = Omit<SentRow, 'folded'> & {
+  readonly folded: Folded | null;
+  readonly repeats?: Repeats;
+  /** The server left out some lines of its entry. */
+  readonly isCut?: boolean;
+};
 
 /** What a row stands for if its error was repeated. The count includes the row's own line. */
 export interface Repeats {
   readonly count: number;
   readonly tasks: number;
   readonly since: number;
-  /** The error may also be among earlier events, which are not loaded. */
+  /** The error may also be among events that are not loaded. */
   readonly isPartial: boolean;
 }
 
@@ -51,21 +56,12 @@ export function withRecent(known: readonly Row[], rows: readonly Row[]): readonl
 
 /** Converts entries to rows, oldest first, omitting housekeeping events. */
 export function rowsOf(entries: readonly Entry[]): readonly Row[] {
-  const rows: Row[] = entries.flatMap(({ sequence, lines }) =>
+  const rows: Row[] = entries.flatMap(({ sequence, lines, lines_left_out: leftOut }) =>
     lines.flatMap((line, index) =>
-      isHousekeeping(line) ? [] : [{ id: `${sequence}.${index}`, line, folded: null }],
+      isHousekeeping(line) ? [] : [{ id: `${sequence}.${index}`, line, folded: null, isCut: leftOut > 0 }],
     ),
   );
-  const truncated = entries.filter((entry) => entry.lines_left_out > 0);
-  return foldRuns(rows).map((row) => {
-    const { folded } = row;
-    if (
-      folded === null ||
-      !truncated.some(({ sequence }) => sequence >= sequenceOf(row) && sequence <= folded.sequence)
-    )
-      return row;
-    return { ...row, folded: { ...folded, isPartial: true } };
-  });
+  return foldRuns(rows);
 }
 
 function foldRuns(rows: readonly Row[]): readonly Row[] {
@@ -100,6 +96,7 @@ function foldOf(run: readonly Row[]): Row {
       sequence: lines.at(-1)?.sequence ?? 0,
       total: lines.length,
       kinds: kinds.sort((a, b) => b.number - a.number),
+      ...(run.some(({ isCut }) => isCut) && { isPartial: true }),
     },
   };
 }

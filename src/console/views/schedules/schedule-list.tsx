@@ -114,13 +114,17 @@ function Axis({ span }: { readonly span: Span }) {
       ? new Date(at).toLocaleDateString('en-GB', { day: 'numeric', month: 'short' })
       : minute(at);
   };
+  // A narrow list shows every other mark, and keeps those that name a day.
+  const day = marks.find((at) => minute(at) === '00:00') ?? first;
+  const classOf = (at: number): string =>
+    ((at - day) / (second - first)) % 2 === 0 ? 'small' : 'small minor';
   return (
     <div class="axis" aria-hidden="true">
       <svg class="drawing">
         {marks
           .filter((at) => Math.abs(at - now) > (to - from) / 12 && at - from > (to - from) / 25)
           .map((at) => (
-            <text key={at} class="small" x={percentIn(span, at)} y="14" text-anchor="middle">
+            <text key={at} class={classOf(at)} x={percentIn(span, at)} y="14" text-anchor="middle">
               {label(at)}
             </text>
           ))}

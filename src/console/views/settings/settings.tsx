@@ -28,7 +28,7 @@ export function Settings() {
       {data !== null && (
         <ReportTable<Setting>
           title="In force"
-          note="A value holds until an electable agent gives another, or until conclave settings reset."
+          note="A value holds until an electable agent gives another, or until the command “conclave settings reset” removes it."
           empty="Only the leader knows them until the ledger's format is raised."
           columns={columns}
           rows={data.settings}

@@ -122,7 +122,7 @@ export function questionOf(change: Change, { impact, selected, command, found = 
         ...messageLoss(found),
         {
           glyph: 'attention',
-          text: 'This cannot be undone',
+          text: 'This cannot be undone:',
           more: 'payloads, results, steps, output and history are removed',
         },
       ],
@@ -150,7 +150,7 @@ export function questionOfRetryNow(total: number, command: string | null): Quest
   return {
     title: `${title}?`,
     points: [
-      { glyph: 'pending', text: 'The pause between two tries ends', more: 'the next try is an extra one' },
+      { glyph: 'pending', text: 'The pause between two tries ends:', more: 'the next try is an extra one' },
     ],
     squares: { total, bad: 0 },
     yes: title,
@@ -188,7 +188,7 @@ export const past: Readonly<Record<Change, string>> = {
 
 function stateLoss(actors: number): readonly Point[] {
   if (actors === 0) return [];
-  const text = `The state of ${plural(actors, 'actor')} will be discarded`;
+  const text = `The state of ${plural(actors, 'actor')} will be discarded:`;
   return [{ glyph: 'attention', tone: 'bad', text, more: 'a later call starts from the initial state' }];
 }
 
@@ -197,13 +197,13 @@ function messageLoss({ with_unread: total, types = [] }: NonNullable<Asked['foun
   const byType = types.flatMap(({ task_type: type, with_unread: tasks }) =>
     tasks === undefined ? [] : { type, count: tasks },
   );
-  const text = `Unread calls or messages of ${plural(total, 'task')} will be discarded`;
+  const text = `Unread calls or messages of ${plural(total, 'task')} will be discarded:`;
   return [{ glyph: 'attention', tone: 'bad', text, more: countsByType(byType, total) }];
 }
 
 const irreversible: Point = {
   glyph: 'attention',
-  text: 'This cannot be undone',
+  text: 'This cannot be undone:',
   more: 'cancelled tasks stay in the list',
 };
 
