@@ -82,7 +82,11 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     const page = await open('#/fleet', { viewport: { width: 390, height: 300 } });
     await saysThat(page, /agent_\d leads/);
     const main = page.getByRole('main');
-    await expect.poll(() => main.evaluate((box) => (box.scrollTop = 50) && box.scrollTop)).toBe(50);
+    const scroll = (box: Element): number => {
+      box.scrollTo({ top: 50 });
+      return box.scrollTop;
+    };
+    await expect.poll(() => main.evaluate(scroll)).toBe(50);
     await page.getByRole('link', { name: 'Overview' }).click();
     await page.locator('.verdict').waitFor();
     expect(await main.evaluate((box) => box.scrollTop)).toBe(0);
@@ -210,7 +214,8 @@ describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
     await fetch(`${fleet().http}/coordination/pauses/type:echo`, { ...pause, headers });
     await submit({ task_type: 'echo', target: 'held back' });
     const page = await open('#/tasks');
-    await page.getByRole('row', { name: /held back .*type:echo is paused/ }).waitFor();
+    await page.getByRole('row', { name: /held back .*type:echo is paused/ }).click();
+    await page.getByRole('complementary').getByRole('button', { name: 'Resume type:echo' }).waitFor();
     await page.getByRole('link', { name: 'Overview' }).click();
     await page.getByRole('listitem').filter({ hasText: 'a new rule set' }).getByRole('button').click();
     await page.getByRole('alertdialog', { name: 'Resume type:echo?' }).getByText('Confirm resume').click();

@@ -30,7 +30,7 @@ import { snakeCase } from '../../../lib/snake-case.ts';
 import { AttentionAbout } from '../overview/attention.tsx';
 import { isActor } from '../actor/calls.ts';
 import { instanceHref } from '../machines/route-id.ts';
-import { scopeText } from '../../parts/pausing.tsx';
+import { PausesOfType, scopeText } from '../../parts/pausing.tsx';
 import { RecipientLink } from './recipient-link.tsx';
 import { Tags, tagsIn } from './tags.tsx';
 import { askingAgain, isPlainRetryLeading, retryTask } from '../run/retrying.tsx';
@@ -61,6 +61,7 @@ export function TaskPanel({ id, onRun }: { readonly id: string; readonly onRun: 
       footer={source && <SourceFacts source={source} />}
     >
       {source === undefined ? <AttentionAbout name={task.task_id} /> : <SourceProblems source={source} />}
+      {task.ended_at === null && <PausesOfType type={task.task_type} />}
       <Holds limits={why?.limits} />
       <Attempts task={task} />
       <Failure error={task.error} task={task} />
