@@ -1,4 +1,4 @@
-/** The tables of docs/reference/values.md, row by row: what is given arrives, or is refused with the field and the reason. */
+/** The tables of test/support/value-rows.md, row by row: what is given arrives, or is refused with the field and the reason. */
 import { runInThisContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
 import { ConclaveError } from '../../../src/domain/base/errors.ts';
