@@ -40,7 +40,7 @@ export interface NatsAuth {
   readonly token?: string | undefined;
   /** The path or the contents of a credentials file, as created by `nsc`. */
   readonly creds?: string | undefined;
-  /** The seed of a user's nkey (`SU…`), or the path of a file that holds it. */
+  /** The seed of a user's nkey (`SU…`), or the path of a file that contains it. */
   readonly nkey?: string | undefined;
   /** A user JWT. Requires the matching `nkey`. */
   readonly jwt?: string | undefined;

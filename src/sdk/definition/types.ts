@@ -48,9 +48,9 @@ export interface TaskTypeOptions<
    */
   readonly migrate?: PayloadFunctions['migrate'] | undefined;
   /**
-   * With `'exact'`, the values between typed ends, and the results of steps, keep their dates, maps, sets, bytes, big integers and
-   * `undefined`. A run keeps the `values` with which it has begun. Default `'exact'`; but unless that is given, a plain task also goes to an
-   * agent that reads only the JSON.
+   * With `'exact'`, the values that are sent and received with this type, and the results of steps, keep their dates, maps, sets, bytes,
+   * big integers and `undefined`. A run keeps the `values` with which it has begun. Default `'exact'`; but unless that is given, a plain
+   * task also goes to an agent that reads only the JSON.
    */
   readonly values?: ValuesOption;
   /** `Temporal`, of the platform or a polyfill. Exact values then keep its classes. Default: they become strings. */

@@ -7,13 +7,13 @@ import type { definitionKey } from '../definition/keys.ts';
 
 export interface NamedSendOptions<Input = unknown> extends SendOptions {
   /**
-   * The payload of a task to start if no task has the name. If the holder ends without reading the message, it goes to such a new
+   * The payload of a task to start if no task has the name. If the recipient ends without reading the message, it goes to such a new
    * task too. Default: `send` throws `NOT_FOUND` instead.
    */
   readonly orStart?: Input | undefined;
   /**
    * With `orStart`: starts no second task. If the name's task has ended and is still kept, `send` throws `ALREADY_ENDED`, and a message
-   * that the holder leaves unread starts nothing. Default false.
+   * that its recipient leaves unread starts nothing. Default false.
    */
   readonly once?: boolean | undefined;
   /** Options of the task that `orStart` starts. Default: those of the task type. */
@@ -34,7 +34,7 @@ export interface NamedHandle<Input = unknown, Result = unknown, Message = unknow
   readonly type: string;
   /** The name that each call looks up. */
   readonly name: string;
-  /** Like `send` of a task's handle. Also throws `NOT_FOUND` if no task holds the name and there is no `orStart`. */
+  /** Like `send` of a task's handle. Also throws `NOT_FOUND` if no task has the name and there is no `orStart`. */
   send(message: Message, options?: NamedSendOptions<Input>): Promise<Receipt>;
   /** Returns a handle for the task that the name finds now. */
   current(): Promise<TaskHandle<Result, Message>>;
