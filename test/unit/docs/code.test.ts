@@ -10,9 +10,7 @@ const examples = readdirSync(join(root, 'examples'), { recursive: true, encoding
   .map((name) => withoutIndent(textOf(`examples/${name}`)));
 /** What people copy. The rest of the reference comes from docstrings, and test/package/start-pages.test.ts runs the first pages and the web service, as test/e2e/order-page.test.ts runs the browser's guide and test/package/frameworks.test.ts the recipes for NestJS and Hono. */
 const toCopy = documents.filter(
-  (path) =>
-    !/^(README|docs\/(start\/|reference\/|guides\/(browser|web-service|nest-and-hono)))/.test(path) ||
-    path === 'docs/reference/sdk.md',
+  (path) => !/^(README|docs\/(start\/|reference\/|guides\/(browser|web-service|nest-and-hono)))/.test(path),
 );
 const program = programOf(false);
 
