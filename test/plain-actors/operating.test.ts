@@ -19,7 +19,7 @@ describe('an actor that has a state', () => {
     await pass(SECOND);
     await expect(fleet.cancel(id)).rejects.toMatchObject({
       code: 'CONFLICT',
-      message: expect.stringContaining(`retry ${id} --skip --call ${number}`),
+      message: expect.stringContaining(`retry ${id} --skip --call ${number} --dry-run`),
     });
     await fleet.retry(id, { skip: true, call: number });
     expect(await one.call('add')).toBe(6);

@@ -80,7 +80,7 @@ function blockedText({ blocked }: TypeSummary, fleet: string): Printable[] {
     call.waiting,
   ]);
   const drop = withFleetOption(
-    '`conclave retry TASK --skip --call N` drops a call and keeps the state',
+    '`conclave retry TASK --skip --call N` drops a call and its changes to the state; the effects of its steps stay',
     fleet,
   );
   return [

@@ -16,10 +16,10 @@ export function refusalToDiscard(task: Task, change: 'cancel' | 'delete'): Refus
   if (!holdsActorState(kindOf(task), task.status) || (task.status !== 'failed' && isStopping(task)))
     return null;
   const { id } = task.spec;
-  const drop = `conclave retry ${id} --skip --call ${firstCallOf(task)?.number ?? 'N'}`;
+  const drop = `conclave retry ${id} --skip --call ${firstCallOf(task)?.number ?? 'N'} --dry-run`;
   return refused(
     'CONFLICT',
-    `task ${id} is an actor, whose state would be discarded: to drop a call and keep the state, run \`${drop}\`; to ${change} the actor, give force`,
+    `task ${id} is an actor, whose state would be discarded: to drop only a call, see what \`${drop}\` would lose; to ${change} the actor, give force`,
   );
 }
 

@@ -136,7 +136,7 @@ function callText({ task, run, now }: Facts): string {
     task.status === 'running' && run !== null
       ? `if it hangs, first restart agent ${run.agent}, and the call goes on after its saved steps; if it can never end, `
       : '';
-  return `; it has been in ${callLabel(call)} for ${span(now - since)}${behind}; ${restart}${drop} drops that call and keeps the state`;
+  return `; it has been in ${callLabel(call)} for ${span(now - since)}${behind}; ${restart}${drop} drops that call and its changes to the state, although the effects of its steps stay`;
 }
 
 function divergedText(facts: Facts): string {
