@@ -87,7 +87,7 @@ export interface TaskRequest<Payload = RequestValue> extends Omit<
    * The options that its submitter gave, which win over its type's defaults; `all` if those have been applied. Default: the options in
    * which it differs from the fleet's defaults. It is not part of a digest.
    */
-  readonly own?: readonly string[] | 'all' | undefined;
+  readonly own?: readonly string[] | 'all';
   /** The `expiresMs` in its options, if nobody has given that. */
   readonly defaultExpiresMs?: number;
 }
