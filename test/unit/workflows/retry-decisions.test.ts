@@ -234,6 +234,15 @@ describe('skip', () => {
     ]);
   });
 
+  test('keeps the result that a retried child has given since the failure', () => {
+    const { fleet, id, pay } = withFailedChild();
+    fail(fleet, id);
+    retry(fleet, pay);
+    fleet.runs(pay, 'paid');
+    retry(fleet, id, { skip: true });
+    expect(fleet.mailOf(id)).toMatchObject([{ id: pay, result: 'paid' }]);
+  });
+
   test('is refused if it would repeat the steps of a child that has a stored failure', () => {
     const { fleet, id } = waitingTask();
     fleet.suspend(id, { children: [child('saga')] });
