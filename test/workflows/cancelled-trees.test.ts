@@ -22,7 +22,9 @@ async function tree(types, { afterwards = (_context) => Promise.resolve(), ...op
         await context.step('clean', () => seen.push(error instanceof Cancelled ? 'top' : error));
         await afterwards(context);
       }),
-      defineWorkflow('plain', lenient).handle(({ payload }, { call }) => call('below', below(payload))),
+      defineWorkflow('plain', { ...lenient, cleanup: false }).handle(({ payload }, { call }) =>
+        call('below', below(payload)),
+      ),
       defineWorkflow('hasty', { ...lenient, cleanupMs: MINUTE }).handle(({ payload }, { call, sleep }) =>
         Promise.race([call('below', below(payload)), sleep('limit', DAY)]),
       ),
@@ -126,7 +128,7 @@ test.each([{}, { coldAfterMs: 1, warmBytes: 1 }])(
     const settings = { ...cold, snapshotEntries: 50, ledgerKeptMs: 0 };
     const { fleet, pass, report, joinFleet, hostOf } = await stage(
       [
-        defineWorkflow('plain', lenient).handle(({ payload }, context) =>
+        defineWorkflow('plain', { ...lenient, cleanup: false }).handle(({ payload }, context) =>
           payload.continues ? context.continueAsNew({ ...payload, continues: false }) : use(payload, context),
         ),
         defineWorkflow('tidy', { ...lenient, cleanupMs: 8 * MINUTE }).handle(async ({ payload }, context) => {

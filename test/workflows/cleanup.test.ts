@@ -173,8 +173,8 @@ test.each([
   [
     'the branch of a step that has outlasted the wait for it',
     ({ act, wait }) =>
-      Promise.all([wait(), Promise.all([act('pack', 90_000)]).then(() => act('ship'))]).catch(() =>
-        act('refund', 60_000),
+      Promise.all([wait(), Promise.all([act('pack', 0.6 * HOUR)]).then(() => act('ship'))]).catch(() =>
+        act('refund', HOUR / 4),
       ),
     ['pack', 'refund'],
   ],
