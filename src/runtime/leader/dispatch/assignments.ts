@@ -91,7 +91,7 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (options?.values !== undefined) assignment.isExact = true;
   // A run that has begun keeps the options that it has.
   if (task.ownOptions !== undefined && !hasRecordedWork(task))
-    assignment.needsDefaults = task.ownOptions.slice();
+    assignment.needsDefaults = task.ownOptions as string[];
   // A daemon's stored output would grow for ever.
   if (task.daemon !== undefined) Object.assign(assignment, { isDaemon: true, keepOutput: false });
   if (task.daemon !== undefined && progressTimeoutOf(spec) !== undefined) assignment.needsProgress = true;
