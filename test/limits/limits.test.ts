@@ -15,7 +15,7 @@ const unmeasured = {
     'time spent on all clients',
     'requests waiting for the ledger',
     'task ids that clients wait for',
-    'requests and subscriptions held',
+    'requests and subscriptions that wait',
     'messages from tasks that are [delayed]',
     'events of a callback that wait',
   ],
