@@ -30,10 +30,10 @@ export async function workflowDefaultsOf(ours: DurableConclave, pace: DurablePac
   );
   return [
     findingOf({
-      measure: 'a step with plain data in defineWorkflow, CPU time of the agent',
+      measure: 'a step with plain data and default options, CPU time of the agent',
       unit: 'µs',
       ours: costs.get('workflow') ?? [],
-      rival: { name: 'defineTask', values: costs.get('task') ?? [] },
+      rival: { name: 'lenient replay and JSON values', values: costs.get('task') ?? [] },
       target: atMost(1.05),
     }),
   ];
