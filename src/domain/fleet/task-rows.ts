@@ -5,6 +5,7 @@ import { introducedIn } from '../../migrations/old-formats.ts';
 import { Fields } from '../base/fields.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../base/ids.ts';
 import type { StoredOptions } from '../tasks/stored-options.ts';
+import { sharedOwnOptions } from '../base/own-options.ts';
 import type { Attempt, Task } from '../base/state.ts';
 import { taskStatuses } from '../base/statuses.ts';
 import { column, rowOf, storedValueField } from '../base/rows.ts';
@@ -198,6 +199,7 @@ export function taskIn(row: unknown, format: number): Task {
     logs: undefined,
     segments: undefined,
     cold: undefined,
+    ownOptions: undefined,
   };
   const traceparent = fields.textOrNull();
   if (traceparent !== null) task.spec.traceparent = traceparent;
@@ -225,6 +227,7 @@ export function taskIn(row: unknown, format: number): Task {
       const owner: object = name in specLayout ? task.spec : task;
       (owner as Record<string, unknown>)[name] = added[name];
     }
+    task.ownOptions = sharedOwnOptions(task.ownOptions);
   }
   task.valueBytes = valuesIn(task);
   return task;
