@@ -227,7 +227,10 @@ export function taskIn(row: unknown, format: number): Task {
       const owner: object = name in specLayout ? task.spec : task;
       (owner as Record<string, unknown>)[name] = added[name];
     }
-    task.ownOptions = sharedOwnOptions(task.ownOptions);
+    if (task.ownOptions !== undefined)
+      task.ownOptions = sharedOwnOptions(
+        Fields.row([task.ownOptions], 1, 'the own options of a task').texts(),
+      );
   }
   task.valueBytes = valuesIn(task);
   return task;
