@@ -30,21 +30,21 @@ export interface StepsAccess {
   /** The binding under which the agent runs the task. */
   readonly listed: Binding;
   /** `context` is the one that the handler gets, which a wrapper may have copied. */
-  readonly follow: (rules: StepRules, context: object) => void;
+  follow(rules: StepRules, context: object): void;
   /** Like `follow`, for a plain task. Returns the context for its function, in which steps and waits are refused. */
-  readonly followPlain: <Context extends object>(definition: Definition, context: Context) => Context;
+  followPlain<Context extends object>(definition: Definition, context: Context): Context;
   /** Returns the attempt's `Journal`. The first call creates it. */
-  readonly journal: () => unknown;
+  journal(): unknown;
   /** Whether a step or wait of this name has begun in this attempt. */
-  readonly hasBegun: (name: string) => boolean;
+  hasBegun(name: string): boolean;
   /** Undefined if the task gets the `values` of these rules. */
-  readonly keptValues: (rules: StepRules) => KeptValues | undefined;
+  keptValues(rules: StepRules): KeptValues | undefined;
   /** Ends the attempt, and lets the task wait for other code. Never settles. */
-  readonly diverge: (error: Error) => Promise<never>;
+  diverge(error: Error): Promise<never>;
   /** Ends the attempt, and fails the task with `INVALID` for this field, whatever retries it has. Never settles. */
-  readonly refuse: (field: string, message: string) => Promise<never>;
+  refuse(field: string, message: string): Promise<never>;
   /** Calls the function of a workflow. `task` must be its own copy. */
-  readonly runWorkflow: (run: Handler, ...args: Parameters<Handler>) => unknown;
+  runWorkflow(run: Handler, ...args: Parameters<Handler>): unknown;
   readonly warnings: TypeWarnings;
   /** For a source, or a message that it has refused: runs the task with this `SourceDefinition`. */
   readonly runSource?: ((source: never) => Promise<void>) | undefined;

@@ -152,9 +152,11 @@ export function taskDriver(definition: Definition, run: Handler): Handler {
       warnings?.ofPayload(context, schema, { input: task.payload, output: payload });
     let returned: unknown;
     try {
-      const runWorkflow = definition.kind === 'workflow' ? access.steps?.runWorkflow : undefined;
+      const steps = definition.kind === 'workflow' ? access.steps : undefined;
       const own = { ...task, payload };
-      returned = await (runWorkflow === undefined ? run(own, handed) : runWorkflow(run, own, handed));
+      returned = await (steps?.runWorkflow === undefined
+        ? run(own, handed)
+        : steps.runWorkflow(run, own, handed));
     } catch (error) {
       throw markIfListed(error, definition.errors);
     } finally {
@@ -193,14 +195,14 @@ function takePayload(definition: Definition, sent: PackedValue, access: ContextA
 
 /** A task that has begun may have had effects, which its parent would take for undone if it failed. */
 function refusePayload(access: ContextAccess, cause: unknown): Promise<never> {
-  const diverge = access.steps?.diverge;
-  if (diverge === undefined || deferralOf(cause) !== null || !hasRecordedWork(access)) throw cause;
+  const { steps } = access;
+  if (steps?.diverge === undefined || deferralOf(cause) !== null || !hasRecordedWork(access)) throw cause;
   const advice =
     cause instanceof ConclaveError && cause.code === 'CONFLICT'
       ? ''
       : '; let the schema accept it, or convert it with migrate; if the code is unchanged, the schema may read the clock, so move that test into a step';
   const message = `the stored payload is refused: ${errorMessage(cause)}${advice}`;
-  return diverge(new ConclaveError('CONFLICT', message, { cause }));
+  return steps.diverge(new ConclaveError('CONFLICT', message, { cause }));
 }
 
 function hasRecordedWork(access: ContextAccess): boolean {

@@ -7,14 +7,17 @@ import { errorMessage } from '../../lib/error-message.ts';
 import { workflowOf } from '../../runtime/agent/workflows/workflow-attempt.ts';
 import { refusalOfDaemon } from '../tasks/no-daemon.ts';
 import { misuse } from './journal/names.ts';
-import type { StepsAccess } from '../definition/context.ts';
+import type { StepRules } from '../definition/definition.ts';
+import { AttemptSteps } from './attempt-steps.ts';
 
 /** The members that replace those of `steps` in a daemon's context. */
 export function daemonSteps(context: object, steps: object): object {
   const refused = Object.keys(steps).filter((name) => name !== 'uuid');
   return {
     ...Object.fromEntries(refused.map((name) => [name, () => failFor(context, name)])),
-    now: throwing('use `now`'),
+    now: () => {
+      throw refusalOfDaemon('use `now`');
+    },
     save: (name: string, value: unknown) => {
       const promise = save(context, name, value);
       // It need not be awaited, and its rejection must not end the process.
@@ -27,22 +30,16 @@ export function daemonSteps(context: object, steps: object): object {
   };
 }
 
-/** The members that replace those of a daemon's `StepsAccess`. */
-export function daemonAccess({ follow }: StepsAccess): Pick<StepsAccess, 'journal' | 'follow'> {
-  return {
-    journal: throwing('use steps'),
-    follow: (rules, handed) => {
-      if (rules.replay === 'strict') throw refusalOfDaemon('be a workflow');
-      if (rules.cleanupMs !== undefined) throw refusalOfDaemon('have cleanupMs');
-      follow(rules, handed);
-    },
-  };
-}
+export class DaemonAttemptSteps extends AttemptSteps {
+  override journal(): never {
+    throw refusalOfDaemon('use steps');
+  }
 
-function throwing(what: string): () => never {
-  return () => {
-    throw refusalOfDaemon(what);
-  };
+  override follow(rules: StepRules, handed: object): void {
+    if (rules.replay === 'strict') throw refusalOfDaemon('be a workflow');
+    if (rules.cleanupMs !== undefined) throw refusalOfDaemon('have cleanupMs');
+    super.follow(rules, handed);
+  }
 }
 
 /** Never settles. A daemon's loop often catches every error, and would then call the step again at once. */

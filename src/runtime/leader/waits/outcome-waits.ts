@@ -24,12 +24,25 @@ import { KeptTasks } from '../../values/kept-tasks.ts';
 const WAITS_MAX = 500_000;
 export const tooManyWait = problem('LIMIT_REACHED', 'too many clients are waiting for outcomes; retry later');
 
-interface OutcomeWait extends Subscription {
+/** A class, so that V8 never allocates it in the old generation, where it would keep its waiter and result long after it has closed. */
+class OutcomeWait implements Subscription {
   readonly asked: TaskId;
   /** The task that it is filed under: the asked one, or its latest successor. */
   id: TaskId;
   /** Null once it has its result. */
   waiter: Waiter | null;
+  readonly #onClose: (wait: OutcomeWait) => void;
+
+  constructor(asked: TaskId, id: TaskId, waiter: Waiter, onClose: (wait: OutcomeWait) => void) {
+    this.asked = asked;
+    this.id = id;
+    this.waiter = waiter;
+    this.#onClose = onClose;
+  }
+
+  close(): void {
+    this.#onClose(this);
+  }
 }
 
 export class OutcomeWaits {
@@ -62,7 +75,7 @@ export class OutcomeWaits {
     const task = this.#kept.latest(asked);
     if (task === undefined) throw new ConclaveError('NOT_FOUND', noTask(asked, this.#state));
     if (!isEnded(task) && !this.hasCapacityFor(1)) throw errorOf(tooManyWait);
-    const wait: OutcomeWait = { asked, id: task.spec.id, waiter, close: () => this.#close(wait) };
+    const wait = new OutcomeWait(asked, task.spec.id, waiter, this.#close);
     this.#count += 1;
     this.#file(wait);
     if (isEnded(task)) this.#settleFromState(wait, waiter, task);
@@ -127,13 +140,13 @@ export class OutcomeWaits {
     else this.#byTask.set(wait.id, (others instanceof Set ? others : new Set([others])).add(wait));
   }
 
-  #close(wait: OutcomeWait): void {
+  readonly #close = (wait: OutcomeWait): void => {
     const filed = this.#byTask.get(wait.id);
     this.#count -= 1;
     if (filed instanceof Set && filed.size > 1) filed.delete(wait);
     else this.#byTask.delete(wait.id);
     if (this.#previewed.size > 0 && this.#previewed.delete(wait)) this.#onLargeResult(wait.id);
-  }
+  };
 }
 
 function storedOutcome(task: Task, format: Format): Readonly<Record<string, unknown>> {
