@@ -1,4 +1,4 @@
-"""An agent in Python 3.11 or newer. docs/guides/other-languages.md explains it, part by part."""
+"""An agent in Python 3.15 or newer. docs/guides/other-languages.md explains it, part by part."""
 
 import asyncio, collections, contextlib, itertools, json, os, signal, sys, uuid
 import nats

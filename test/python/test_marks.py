@@ -10,6 +10,7 @@ from uuid import UUID
 
 import numpy
 import pytest
+import typing_extensions
 from marked_values import BERLIN, PDF, Approved, Charge, Invoice, Loan, Login, Patch, Rejected, loan, state_of, stored
 from pydantic import (
     AfterValidator,
@@ -42,6 +43,15 @@ class Row(TypedDict):
 
 class Page(TypedDict, Generic[T], total=False):
     items: list[T]
+
+
+class Counts(TypedDict):
+    total: numpy.int64
+
+
+class Extended(typing_extensions.TypedDict):
+    total: numpy.int64
+    verdict: Verdict
 
 
 class Inner(TypedDict):
@@ -135,6 +145,8 @@ def again(annotation, value, reader=None):
         (list[Row], [{"at": date.min, "rows": [{"at": date.max}]}]),
         (list[Page[Verdict]], [{"items": [NO]}, {}]),
         (tuple[numpy.int64, numpy.float32 | None, numpy.bool_], (numpy.int64(3), numpy.float32(0.1), numpy.True_)),
+        (Counts, {"total": numpy.int64(3)}),
+        (Extended, {"total": numpy.int64(3), "verdict": NO}),
     ],
 )
 def test_a_value_comes_back_whole_also_from_a_sender_without_its_type(annotation, value, warned):

@@ -3,7 +3,6 @@
 import ast
 import graphlib
 import pickle
-import sys
 import tomllib
 from importlib.util import resolve_name
 from pathlib import Path
@@ -36,11 +35,6 @@ def test_no_modules_import_each_other_even_for_types():
 def test_the_version_and_the_readme_are_those_of_the_distribution():
     project = tomllib.loads((SOURCE / "pyproject.toml").read_text())["project"]
     assert conclave.__version__ == project["version"] and (SOURCE / project["readme"]).exists()
-
-
-def test_no_module_needs_type_form_which_typing_extensions_4_12_lacks():
-    modules = [module for name, module in sys.modules.items() if name.startswith("conclave.")]
-    assert conclave.context in modules and not any(hasattr(each, "TypeForm") for each in modules)
 
 
 class Declined(conclave.DoNotRetry):

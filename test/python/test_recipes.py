@@ -13,17 +13,17 @@ import urllib.request
 from urllib.parse import urlsplit
 
 import pytest
-from support import COMMAND, HERE, NODE, PATIENCE, ROOT, result, until
+from support import COMMAND, HERE, PATIENCE, ROOT, result, until
 
 pytestmark = pytest.mark.release
 
 PACKAGES = [
-    "django==5.2.20",
-    "fastapi==0.170.4",
+    "django==6.1.4",
+    "fastapi==0.171.0",
     "gunicorn==27.0.1",
     "psycopg[binary,pool]==3.3.11",
-    "sqlalchemy[asyncio]==2.1.10",
-    "uvicorn==0.58.0",
+    "sqlalchemy[asyncio]==2.1.11",
+    "uvicorn==0.59.1",
 ]
 #: Each shipment blocks in its commit while the test holds the lock.
 GATE = """
@@ -40,7 +40,7 @@ def samples(language):
 
 @pytest.fixture(scope="module")
 def postgres():
-    with subprocess.Popen([*NODE, HERE / "postgres.mjs"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as server:
+    with subprocess.Popen(["node", HERE / "postgres.mjs"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as server:
         yield server.stdout.readline().decode().strip()
 
 

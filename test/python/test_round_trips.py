@@ -106,8 +106,6 @@ class Generator:
     def typed_dict(self, depth):
         annotations, make = self._fields(depth)
         cls = TypedDict(next(self._names), annotations)
-        # Pydantic itself would refuse it in a model, before Python 3.12.
-        codec_for(cls, "")
         return cls, make
 
     def lossy(self, depth):

@@ -6,7 +6,6 @@ import json
 import math
 import random
 import subprocess
-import sys
 from enum import StrEnum
 from typing import Annotated, Any, Literal
 
@@ -109,7 +108,6 @@ def test_the_type_of_a_result_is_found_through_wrappers():
     assert [annotation_of(each, "return") for each in functions] == [*[list[Paid]] * 3, int, Paid, Any, Any]
 
 
-@pytest.mark.skipif(sys.version_info < (3, 14), reason="annotations are evaluated late only from Python 3.14")
 def test_only_the_needed_annotation_is_evaluated(app):
     def handler(ctx: Missing, paid: Paid) -> list[Paid]: ...  # noqa: F821
     def unknown() -> list[Missing]: ...  # noqa: F821

@@ -5,6 +5,7 @@ from typing import Any, assert_type
 import conclave
 from conclave import typed
 from conclave.context import StepOptions
+from conclave.testing import FakeContext
 
 
 def text(number: int) -> str:
@@ -38,6 +39,18 @@ async def without_typed(ctx: conclave.Context, actor: conclave.blocking.Actor, f
     assert_type(await ctx.request("a", "id", 1, returns=int), Any)
     assert_type(actor.call("get", returns=form), Any)
     assert_type(actor.state(returns=int | None), Any)
+
+
+@conclave.App().task()
+def count(ctx: conclave.Context, number: int) -> str:
+    return str(number)
+
+
+async def payloads(fleet: conclave.Fleet, ctx: conclave.Context) -> None:
+    assert_type(await fleet.submit(count, 1), conclave.Run[str])
+    await fleet.submit(count, "1")  # type: ignore[misc]
+    await ctx.call("a", count, "1")  # type: ignore[misc]
+    await FakeContext(count).run("1")  # type: ignore[arg-type]
 
 
 def decision_in(vote: conclave.Vote) -> str:

@@ -1,4 +1,4 @@
-"""Finds the annotations of users' functions, and lets pydantic take two kinds of type that it refuses."""
+"""Finds the annotations of users' functions, and lets pydantic take numpy's scalars."""
 
 import dataclasses
 import functools
@@ -7,6 +7,7 @@ import re
 import sys
 import types
 import typing
+from annotationlib import Format, get_annotations
 from collections.abc import Callable
 from typing import Annotated, Any
 
@@ -16,23 +17,9 @@ from pydantic_core import CoreSchema, core_schema
 
 from .errors import invalid
 
-if sys.version_info >= (3, 14):
-    import annotationlib
 
-    # Reading `__annotations__` would evaluate all of them, also those whose names are imported only for type checkers.
-    def _annotations_of(function: Any) -> dict[str, Any]:
-        return annotationlib.get_annotations(function, format=annotationlib.Format.FORWARDREF)
-
-    def signature_of(function: Callable[..., Any]) -> inspect.Signature:
-        return inspect.signature(function, annotation_format=annotationlib.Format.FORWARDREF)
-
-else:
-
-    def _annotations_of(function: Any) -> dict[str, Any]:
-        return getattr(function, "__annotations__", {})
-
-    def signature_of(function: Callable[..., Any]) -> inspect.Signature:
-        return inspect.signature(function)
+def signature_of(function: Callable[..., Any]) -> inspect.Signature:
+    return inspect.signature(function, annotation_format=Format.FORWARDREF)
 
 
 def _unwrapped(function: Callable[..., Any]) -> Any:
@@ -60,7 +47,8 @@ def annotation_of(function: Callable[..., Any], name: str) -> Any:
         if not inspect.isroutine(target):
             target = type(target).__call__
     try:
-        annotation = _annotations_of(target).get(name, Any)
+        # Reading `__annotations__` would evaluate all of them, also those that are imported only for type checkers.
+        annotation = get_annotations(target, format=Format.FORWARDREF).get(name, Any)
         if annotation is None or inspect.isclass(annotation):
             return annotation
         return _evaluated(annotation, target, has_metadata=True)
@@ -136,8 +124,8 @@ def _numpy_schema(cls: Any, handler: GetCoreSchemaHandler) -> CoreSchema:
 
 def _support_typed_dict(cls: Any, hints: dict[str, Any]) -> None:
     """
-    Before Python 3.12, pydantic takes only the `TypedDict` of typing_extensions. So the class gets pydantic's hook,
-    which gives the schema of such a twin. Unlike a replaced annotation, that also works inside a dataclass.
+    Gives the class pydantic's hook, which returns the schema of a twin with these annotations. Unlike a replaced
+    annotation, that also works inside a dataclass.
     """
     if hasattr(cls, "__get_pydantic_core_schema__") or len(hints) < len(cls.__required_keys__ | cls.__optional_keys__):
         return
@@ -148,7 +136,7 @@ def _support_typed_dict(cls: Any, hints: dict[str, Any]) -> None:
         is_stated = typing.get_origin(hint) in (typing.Required, typing.NotRequired)
         fields[name] = hint if is_stated or name in cls.__required_keys__ else optional[hint]
     parameters = getattr(cls, "__parameters__", ())
-    bases = (typing_extensions.TypedDict, *([generic[parameters]] if parameters else []))
+    bases = (typing.TypedDict, *([generic[parameters]] if parameters else []))
     members = {"__annotations__": fields, "__module__": cls.__module__}
     twin: Any = types.new_class(cls.__name__, bases, exec_body=lambda namespace: namespace.update(members))
     if hasattr(cls, "__pydantic_config__"):

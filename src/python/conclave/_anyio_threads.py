@@ -29,7 +29,7 @@ def _wrap(current: Callable[[], _Owner | None]) -> None:
         # A handler may import anyio only when it runs, which would be too late.
         backend = importlib.import_module("anyio._backends._asyncio").AsyncIOBackend
         original = backend.run_sync_in_worker_thread
-    except (ImportError, AttributeError):
+    except ImportError, AttributeError:
         return
 
     @functools.wraps(original)

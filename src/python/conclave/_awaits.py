@@ -2,9 +2,7 @@
 
 import functools
 from collections.abc import Callable, Coroutine, Generator
-from typing import Any, TypeVar, cast
-
-Method = TypeVar("Method", bound=Callable[..., Coroutine[Any, Any, Any]])
+from typing import Any, cast
 
 
 class Awaits:
@@ -57,7 +55,7 @@ class _Watched(Coroutine[Any, Any, Any]):
             self._awaits.mistake = self._awaits.mistake or f"{self._what} is never awaited; {advice}"
 
 
-def must_be_awaited(method: Method) -> Method:
+def must_be_awaited[Method: Callable[..., Coroutine[Any, Any, Any]]](method: Method) -> Method:
     """For an `async def` of a class that has `_awaits`."""
 
     @functools.wraps(method)

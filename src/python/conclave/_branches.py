@@ -19,9 +19,9 @@ _FRAMES_MAX = 200
 
 @dataclass(eq=False, slots=True)
 class Branch:
-    task: "weakref.ref[asyncio.Future[Any]]"
+    task: weakref.ref[asyncio.Future[Any]]
     rank: int
-    parent: "Branch | None"
+    parent: Branch | None
     #: Where it was created.
     place: Place
     #: It does the handler's ordinary work, or did until the cancellation. Any other was created after that.

@@ -61,7 +61,7 @@ class Trimming:
 def _is_json_document(value: bytes | bytearray) -> bool:
     try:
         return value.lstrip().startswith((b"{", b"[")) and json.loads(value) is not None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return False
 
 

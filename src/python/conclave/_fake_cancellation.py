@@ -11,7 +11,7 @@ from typing import Any
 from ._branches import Branches
 from ._compensations import Compensations
 from ._fake_order import Order
-from ._handler_tasks import create_branch, patch_task_groups
+from ._handler_tasks import create_branch
 from ._operations import Operation
 from ._output import current_try
 from .errors import Cancelled
@@ -54,7 +54,6 @@ class Cancellation:
             loop = asyncio.get_running_loop()
             if not isinstance(loop.get_task_factory(), _TaskFactory):
                 loop.set_task_factory(_TaskFactory(loop.get_task_factory()))
-            patch_task_groups()
             context.run(_branches.set, self.branches)
         self._handler = asyncio.create_task(call, context=context)
         return self._handler

@@ -9,12 +9,10 @@ import signal
 import threading
 import weakref
 from collections.abc import Callable, Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 _SIGNALS = (signal.SIGTERM, signal.SIGINT)
 
-
-T = TypeVar("T")
 
 _renewals: weakref.WeakKeyDictionary[Any, Callable[[Any], None]] = weakref.WeakKeyDictionary()
 #: The parent's tasks and loops. Collecting them would run their cleanups, on a selector that the parent still uses.
@@ -24,7 +22,7 @@ _handlers: dict[signal.Signals, tuple[object, Any]] = {}
 _forking = threading.local()
 
 
-def renew_after_fork(owner: T, renew: Callable[[T], None]) -> None:
+def renew_after_fork[T](owner: T, renew: Callable[[T], None]) -> None:
     """Has `renew(owner)` called in each child process, before the child's own code."""
     _renewals[owner] = renew
 

@@ -2,7 +2,7 @@
 
 import inspect
 from collections.abc import Callable, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from ._annotations import annotation_of, signature_of
 from ._around import Hook
@@ -12,14 +12,11 @@ from ._tries import Tries
 from .errors import invalid
 from .tasks import Defaults, TaskType, checked_defaults
 
-P = TypeVar("P")
-R = TypeVar("R")
-
 #: Gets a payload as plain JSON, and the version that wrote it, if that is known. It may be an `async def`.
 Migrate = Callable[[Any, int | None], object]
 
 
-class Handler(TaskType[P, R]):
+class Handler[P, R](TaskType[P, R]):
     """A task type with its function. Submit it, or call it with a fake context in a test."""
 
     def __init__(

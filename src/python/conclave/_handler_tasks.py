@@ -4,12 +4,10 @@ catches, so the coroutine of each of a handler's tasks is wrapped, and gets `Can
 """
 
 import asyncio
-import functools
 from collections.abc import Callable, Coroutine, Generator
 from typing import Any
 
 from ._branches import Branches
-from .errors import Cancelled
 
 
 class _Wrapped(Coroutine[Any, Any, Any]):
@@ -66,15 +64,3 @@ def create_branch(
     task = create(_Wrapped(coroutine, branches), **options)
     branches.of(task)
     return task
-
-
-@functools.cache
-def patch_task_groups() -> None:
-    """In Python 3.11, a `TaskGroup` takes a subclass of `CancelledError` for an error, and puts it into a group."""
-    leave = asyncio.TaskGroup.__aexit__
-
-    @functools.wraps(leave)
-    def leave_cancelled(group: Any, kind: Any, error: Any, traceback: Any) -> Any:
-        return leave(group, asyncio.CancelledError if kind is Cancelled else kind, error, traceback)
-
-    asyncio.TaskGroup.__aexit__ = leave_cancelled  # type: ignore[method-assign, assignment]

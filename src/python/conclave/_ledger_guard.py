@@ -22,7 +22,7 @@ class _LedgerId(NamedTuple):
     domain: str
     genesis: str
 
-    def differs_from(self, other: "_LedgerId") -> bool:
+    def differs_from(self, other: _LedgerId) -> bool:
         """One property is not enough: a domain can be renamed, and a restore changes the time of creation."""
         if self.genesis and other.genesis and self.genesis != other.genesis:
             return True

@@ -12,7 +12,7 @@ from typing import Any
 
 from . import _anyio_threads, _ordering
 from ._branches import Branches
-from ._handler_tasks import create_branch, patch_task_groups
+from ._handler_tasks import create_branch
 from ._threads import in_thread
 
 
@@ -71,7 +71,6 @@ class HandlerLoop(asyncio.SelectorEventLoop):
     def __init__(self) -> None:
         super().__init__()
         _ordering.install(_ordered_branches)
-        patch_task_groups()
         _anyio_threads.install(activity.get)
 
     def create_task(self, coro: Any, **options: Any) -> asyncio.Task[Any]:

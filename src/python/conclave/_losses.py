@@ -31,7 +31,7 @@ class Place(NamedTuple):
     #: The innermost around it. Outside any, the value is raw input, which validation is meant to convert.
     field: ValidatedField | None = None
 
-    def below(self, name: object, key: str) -> "Place":
+    def below(self, name: object, key: str) -> Place:
         return Place(f"{self.text}.{name}", (*self.keys, key), self.field)
 
 

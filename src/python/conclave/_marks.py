@@ -33,7 +33,7 @@ class Marks(TypedDict, total=False):
     #: With `parts`, the names of the fields that the JSON may lack. With `value`, the value if it is not plain JSON.
     absent: list[str]
     tagged: Any
-    parts: dict[str, "Marks"]
+    parts: dict[str, Marks]
 
 
 #: Gives the marks of a model or dataclass under its own class, for its JSON and its place.

@@ -177,12 +177,7 @@ class NatsClient(Client):
         if self._is_withdrawn(s):
             # A dead address costs a whole timeout, so all listed ones are dialled again before the next withdrawn one.
             self._server_pool.sort(key=self._is_withdrawn)
-        try:
-            await super()._connect_to_server(s)
-        finally:
-            # In Python 3.11, `wait_for` loses a cancellation that comes as a dial ends. Dials would outlive `close`.
-            if (task := asyncio.current_task()) is not None and task.cancelling():
-                raise asyncio.CancelledError
+        await super()._connect_to_server(s)
 
     async def _release_writers(self) -> None:
         """With 2 MB unsent, each writer waits for a flush, and its request's timeout has not begun."""

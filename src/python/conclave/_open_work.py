@@ -22,7 +22,7 @@ class Ordered:
     is_stored: bool = False
 
     @classmethod
-    def of(cls, operation: Operation, record: Record) -> "Ordered":
+    def of(cls, operation: Operation, record: Record) -> Ordered:
         if record["journal"].get("mark") == "cancelled":
             return cls(operation, record)
         try:

@@ -142,7 +142,7 @@ class Outbox:
         return commits if has_result else []
 
     @staticmethod
-    def _is_large(changes: "collections.deque[Change] | list[Change]") -> bool:
+    def _is_large(changes: collections.deque[Change] | list[Change]) -> bool:
         return sum(each.size for each in changes) > _COMMIT_BYTES_MAX
 
     def _first_commit_length(self, count: int) -> int:

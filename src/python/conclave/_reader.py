@@ -46,7 +46,7 @@ class Piece:
     #: The reader has had this piece before a `restart`, which withdrew it together with those of another step.
     is_repeat: bool = False
 
-    def withdraws(self, earlier: "Piece") -> bool:
+    def withdraws(self, earlier: Piece) -> bool:
         return self.kind == "restart" and (earlier.attempt, earlier.number) > (self.attempt, self.number)
 
 
@@ -73,7 +73,7 @@ class OutputReader:
         #: The pieces of this attempt that count so far, each with its try.
         self._shown: list[tuple[Piece, int | None]] = []
 
-    async def pieces(self) -> AsyncGenerator[Piece, None]:
+    async def pieces(self) -> AsyncGenerator[Piece]:
         subject = f"conclave.{self._connection.fleet}.output.{self._id}.*"
         await self._connection.reopen_if_inherited()
         subscription = await self._connection.nats.subscribe(subject, cb=self._on_published)
@@ -92,7 +92,7 @@ class OutputReader:
             if not self._connection.nats.is_closed:
                 await subscription.unsubscribe()
 
-    async def _read_attempts(self) -> AsyncGenerator[Piece, None]:
+    async def _read_attempts(self) -> AsyncGenerator[Piece]:
         while True:
             if self._attempt <= (discarded := self._last_discarded()):
                 if self._has_shown:
@@ -159,7 +159,7 @@ class OutputReader:
     def _attempt_view(self) -> Json:
         return next((each for each in self._task["attempts"] if each["attempt"] == self._attempt), {})
 
-    async def _read_attempt(self) -> AsyncGenerator[Piece, None]:
+    async def _read_attempt(self) -> AsyncGenerator[Piece]:
         pause, is_quiet, silent_since = _POLL_MIN, True, math.inf
         clock = asyncio.get_running_loop().time
         while True:

@@ -40,7 +40,7 @@ async def _reaches_leader(client: NatsClient, subject: str) -> bool:
         reply = await client.request(subject, b"probe", _PROBE_TIMEOUT, headers=headers)
         # Standbys answer `status` while there is no leader.
         return _is_served(reply) and json.loads(reply.data).get("hasLeader") is not False
-    except (nats.errors.Error, OSError, ValueError):
+    except nats.errors.Error, OSError, ValueError:
         return False
 
 

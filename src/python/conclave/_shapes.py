@@ -20,7 +20,7 @@ SEQUENCES = (list, tuple, collections.deque)
 SETS = (set, frozenset)
 #: The key of the only field of a `RootModel`, whose JSON is that of the model.
 ROOT = "(root)"
-_WRAPPERS = (Annotated, typing.Required, typing.NotRequired, typing.Final, typing_extensions.ReadOnly)
+_WRAPPERS = (Annotated, typing.Required, typing.NotRequired, typing.Final, typing.ReadOnly)
 
 
 class Field(NamedTuple):
@@ -81,7 +81,7 @@ def json_key(key: Any) -> str:
     entry = {key.item() if is_numpy_scalar(type(key)) else key: None}
     try:
         return str(next(iter(to_jsonable_python(entry))))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return str(key)
 
 
@@ -101,8 +101,8 @@ def is_same_json(value: Any, data: Any) -> bool:
     if cls is not type(data):
         return cls is float and type(data) is int
     if cls is dict:
-        return list(value) == list(data) and all(map(is_same_json, value.values(), data.values()))
-    return cls is not list or (len(value) == len(data) and all(map(is_same_json, value, data)))
+        return list(value) == list(data) and all(map(is_same_json, value.values(), data.values(), strict=True))
+    return cls is not list or (len(value) == len(data) and all(map(is_same_json, value, data, strict=True)))
 
 
 class Shape:
@@ -136,14 +136,14 @@ class Shape:
                 return named[0]
         return None
 
-    def narrowed(self, member: Any) -> "Shape":
+    def narrowed(self, member: Any) -> Shape:
         if member is None or not self.is_union:
             return self
         if member not in self._narrowed:
             self._narrowed[member] = Shape(*self.members[member])
         return self._narrowed[member]
 
-    def part(self, key: str) -> "Shape":
+    def part(self, key: str) -> Shape:
         """The shape under this key or index of the JSON."""
         named = key if key in self._keys else None
         if named not in self._parts:
@@ -181,7 +181,7 @@ def _members_of(annotation: Any) -> Iterator[tuple[type, Any]]:
             yield from _members_of(each)
     elif origin is Literal:
         yield from ((type(each), type(each)) for each in arguments if each is not None)
-    elif type(cls).__name__ == "TypeAliasType":
+    elif isinstance(cls, typing.TypeAliasType):
         yield from _members_of(_substituted(cls.__value__, dict(zip(cls.__type_params__, arguments, strict=False))))
     elif isinstance(annotation, typing.NewType):
         yield from _members_of(annotation.__supertype__)

@@ -51,7 +51,7 @@ def _is_written(holder: Any, name: str) -> bool:
         return False
     try:
         holder.__pydantic_serializer__.to_python(holder, mode="json", include={name}, warnings=False)
-    except (AttributeError, TypeError, ValueError):
+    except AttributeError, TypeError, ValueError:
         return False
     return True
 

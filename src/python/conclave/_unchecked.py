@@ -46,7 +46,7 @@ class Node(NamedTuple):
     #: That of the field at this place, with the field's constraints and validators.
     validator: Validator | None = None
 
-    def below(self, cls: Any, name: object, key: str, data: Any) -> "Node":
+    def below(self, cls: Any, name: object, key: str, data: Any) -> Node:
         fields = fields_of(cls)
         is_extra = fields is not None and all(each.name != name for each in fields)
         shape = _ANY if is_extra else self.shape.narrowed(cls).part(key)

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Coroutine, Sequence
 from contextlib import AbstractAsyncContextManager
-from typing import Any, Literal, Protocol, TypeVar, overload
+from typing import Any, Literal, Protocol, overload
 
 from ._around import Around, Hook
 from ._failure import OnFailure, as_workflow, hook_type_of
@@ -14,23 +14,19 @@ from .errors import invalid, milliseconds
 from .tasks import Defaults, Duration
 from .votes import Voter
 
-P = TypeVar("P")
-R = TypeVar("R")
-V = TypeVar("V", bound=Voter)
-
 _VERSIONS_MAX = 16
 _CLEANUP_MS_MAX = 365 * 86_400_000
 
 
 class _Decorator(Protocol):
     @overload
-    def __call__(self, function: Callable[[Context, P], Coroutine[Any, Any, R]], /) -> Handler[P, R]: ...
+    def __call__[P, R](self, function: Callable[[Context, P], Coroutine[Any, Any, R]], /) -> Handler[P, R]: ...
     @overload
-    def __call__(self, function: Callable[[Context], Coroutine[Any, Any, R]], /) -> Handler[None, R]: ...
+    def __call__[R](self, function: Callable[[Context], Coroutine[Any, Any, R]], /) -> Handler[None, R]: ...
     @overload
-    def __call__(self, function: Callable[[Context, P], R], /) -> Handler[P, R]: ...
+    def __call__[P, R](self, function: Callable[[Context, P], R], /) -> Handler[P, R]: ...
     @overload
-    def __call__(self, function: Callable[[Context], R], /) -> Handler[None, R]: ...
+    def __call__[R](self, function: Callable[[Context], R], /) -> Handler[None, R]: ...
 
 
 class App:
@@ -137,7 +133,7 @@ class App:
 
         return decorate
 
-    def vote(self) -> Callable[[V], V]:
+    def vote[V: Voter](self) -> Callable[[V], V]:
         """The function that decides each worker's vote on a proposal. Without one, a worker is no voter."""
 
         def decorate(function: V) -> V:

@@ -4,21 +4,17 @@ import asyncio
 import contextvars
 import threading
 from collections.abc import Callable, Coroutine, Iterator, Sequence
-from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, Unpack, overload
+from typing import Any, Concatenate, Self, Unpack, overload
 
 from . import client
 from ._carried import Carried, CarriedSource, checked_source
 from ._connection import ConnectOptions
 from ._forks import renew_after_fork
 from ._reader import Piece
-from ._typed import Returned, Typed
+from ._typed import Typed
 from .client import _RequestOptions
 from .errors import ConclaveError
 from .tasks import _NO_START, Duration, TaskOptions, TaskType
-
-P = TypeVar("P")
-R = TypeVar("R")
-Arguments = ParamSpec("Arguments")
 
 #: Takes what `carried` has returned in the caller's thread, whose thread-local data it may read, to the client's.
 _carried: contextvars.ContextVar[Carried | None] = contextvars.ContextVar("conclave.carried", default=None)
@@ -30,7 +26,7 @@ def connect(
     timeout: Duration = 30,
     carried: CarriedSource | None = None,
     **options: Unpack[ConnectOptions],
-) -> "Fleet":
+) -> Fleet:
     """Starts a thread for the connection. After a `fork`, the child connects by itself at its first call."""
     thread = _LoopThread(checked_source(carried))
     try:
@@ -64,7 +60,7 @@ class _LoopThread:
         with asyncio.Runner(loop_factory=lambda: self._loop) as runner:
             runner.run(asyncio.wait([self._stopped]))
 
-    def wait(self, work: Coroutine[Any, Any, R]) -> R:
+    def wait[R](self, work: Coroutine[Any, Any, R]) -> R:
         with self._lock:
             if not self.is_running:
                 work.close()
@@ -101,7 +97,7 @@ class _Twin:
         self._twin = twin
 
 
-def _blocking(
+def _blocking[R, **Arguments](
     method: Callable[Concatenate[Any, Arguments], Coroutine[Any, Any, R]], *, carries: bool = False, warns: bool = False
 ) -> Callable[Concatenate[_Twin, Arguments], R]:
     def call(self: _Twin, /, *arguments: Arguments.args, **options: Arguments.kwargs) -> R:
@@ -120,14 +116,16 @@ class Recipient(_Twin):
     send = _blocking(client.Recipient.send, carries=True)
 
     @overload
-    def request(self, message: object, *, returns: Typed[Returned], **options: Unpack[_RequestOptions]) -> Returned: ...
+    def request[Returned](
+        self, message: object, *, returns: Typed[Returned], **options: Unpack[_RequestOptions]
+    ) -> Returned: ...
     @overload
     def request(self, message: object, *, returns: Any = Any, **options: Unpack[_RequestOptions]) -> Any: ...
     def request(self, message: object, *, returns: Any = Any, **options: Unpack[_RequestOptions]) -> Any:
         return self._thread.carrying().run(self._thread.wait, self._twin.request(message, returns=returns, **options))
 
     @overload
-    def saved(self, name: str, *, returns: Typed[Returned]) -> Returned | None: ...
+    def saved[Returned](self, name: str, *, returns: Typed[Returned]) -> Returned | None: ...
     @overload
     def saved(self, name: str, *, returns: Any = Any) -> Any: ...
     def saved(self, name: str, *, returns: Any = Any) -> Any:
@@ -139,7 +137,7 @@ class Actor(_Twin):
     send = _blocking(client.Actor.send, carries=True)
 
     @overload
-    def call(
+    def call[Returned](
         self, method: str, argument: object = None, *, returns: Typed[Returned], **options: Unpack[_RequestOptions]
     ) -> Returned: ...
     @overload
@@ -154,14 +152,14 @@ class Actor(_Twin):
         )
 
     @overload
-    def state(self, *, returns: Typed[Returned]) -> Returned | None: ...
+    def state[Returned](self, *, returns: Typed[Returned]) -> Returned | None: ...
     @overload
     def state(self, *, returns: Any = Any) -> Any: ...
     def state(self, *, returns: Any = Any) -> Any:
         return self._thread.wait(self._twin.state(returns=returns))
 
 
-class Run(Recipient, Generic[R]):
+class Run[R](Recipient):
     _twin: client.Run[R]
     cancel = _blocking(client.Run.cancel)
     retry = _blocking(client.Run.retry)
@@ -196,22 +194,22 @@ class Fleet(_Twin):
     decision = _blocking(client.Fleet.decision)
 
     @overload
-    def submit(self, type: TaskType[P, R], payload: P, /, **options: Unpack[TaskOptions]) -> Run[R]: ...
+    def submit[P, R](self, type: TaskType[P, R], payload: P, /, **options: Unpack[TaskOptions]) -> Run[R]: ...
     @overload
-    def submit(self, type: TaskType[None, R], /, **options: Unpack[TaskOptions]) -> Run[R]: ...
+    def submit[R](self, type: TaskType[None, R], /, **options: Unpack[TaskOptions]) -> Run[R]: ...
     @overload
     def submit(self, type: str, payload: object = None, /, **options: Unpack[TaskOptions]) -> Run[Any]: ...
     def submit(self, type: Any, payload: object = None, /, **options: Unpack[TaskOptions]) -> Run[Any]:
         run = self._thread.carrying().run(self._thread.wait, self._twin.submit(type, payload, **options))
         return Run(self._thread, run)
 
-    def run(self, id: str, type: TaskType[Any, R] | None = None) -> Run[R]:
+    def run[R](self, id: str, type: TaskType[Any, R] | None = None) -> Run[R]:
         return Run(self._thread, self._twin.run(id, type))
 
-    def find(self, type: TaskType[Any, R] | str, name: str) -> Run[R]:
+    def find[R](self, type: TaskType[Any, R] | str, name: str) -> Run[R]:
         return Run(self._thread, self._thread.wait(self._twin.find(type, name)))
 
-    def run_schedule(self, name: str, type: TaskType[Any, R] | None = None) -> Run[R]:
+    def run_schedule[R](self, name: str, type: TaskType[Any, R] | None = None) -> Run[R]:
         return Run(self._thread, self._thread.wait(self._twin.run_schedule(name, type)))
 
     def named(self, type: TaskType[Any, Any] | str, name: str, *, or_start: object = _NO_START) -> Recipient:

@@ -9,7 +9,7 @@ import uuid
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from typing import Any, Generic, Protocol, TypedDict, TypeVar, TypeVarTuple, Unpack, overload
+from typing import Any, Protocol, TypedDict, Unpack, overload
 
 from ._annotations import annotation_of, name_of
 from ._ask import Ask
@@ -25,17 +25,13 @@ from ._step import Step
 from ._stored_errors import cut
 from ._submitter import Submitter, submitter_in
 from ._tries import Tries
-from ._typed import Returned, Typed
+from ._typed import Typed
 from ._values import Json, codec_for, encode, plain
 from ._wire import Assignment, Completed
 from .errors import ConclaveError, DoNotRetry, invalid, milliseconds
 from .proposals import ProposalOptions, ProposalResult, proposal_fields
 from .schedules import Tick, tick_in
 from .tasks import Address, Duration, TaskOptions, TaskType, actor_address, call_message, task_fields, type_of
-
-P = TypeVar("P")
-T = TypeVar("T")
-Arguments = TypeVarTuple("Arguments")
 
 #: Leaves capacity for the suffixes in the names of a failure and of an answer.
 _NAME_LENGTH_MAX = 200
@@ -137,10 +133,10 @@ class Successor:
     payload: Any
 
 
-class Accepted(Generic[T]):
+class Accepted[T]:
     """A request that `accept` has taken. Steps and waits may come before its answer, and the first answer counts."""
 
-    def __init__(self, context: "Context", name: str, message: T, number: int) -> None:
+    def __init__(self, context: Context, name: str, message: T, number: int) -> None:
         self.message = message
         self._context = context
         self._awaits = context._awaits
@@ -259,7 +255,7 @@ class Context:
             self._awaits.events += 1
 
     @overload
-    async def step(
+    async def step[Returned, *Arguments](
         self,
         name: str,
         function: Callable[[*Arguments], object],
@@ -269,7 +265,7 @@ class Context:
         **options: Unpack[_UntypedStepOptions],
     ) -> Returned: ...
     @overload
-    async def step(
+    async def step[T, *Arguments](
         self,
         name: str,
         function: Callable[[*Arguments], Awaitable[T]],
@@ -278,7 +274,7 @@ class Context:
         **options: Unpack[StepOptions],
     ) -> T: ...
     @overload
-    async def step(
+    async def step[T, *Arguments](
         self, name: str, function: Callable[[*Arguments], T], /, *arguments: *Arguments, **options: Unpack[StepOptions]
     ) -> T: ...
     @must_be_awaited
@@ -315,9 +311,9 @@ class Context:
             await self._perform(Sleep(_checked_name(name), until=max(0, round(time.timestamp() * 1000))))
 
     @overload
-    async def receive(self, name: str, schema: type[T], /, *, type: str | Sequence[str] | None = None) -> T: ...
+    async def receive[T](self, name: str, schema: type[T], /, *, type: str | Sequence[str] | None = None) -> T: ...
     @overload
-    async def receive(
+    async def receive[T](
         self, name: str, schema: type[T], /, *, type: str | Sequence[str] | None = None, timeout: Duration | None
     ) -> T | None: ...
     @overload
@@ -348,11 +344,11 @@ class Context:
         return await self._perform(_receive(_checked_name(name), schema, type, timeout, accepts=False))
 
     @overload
-    async def accept(
+    async def accept[T](
         self, name: str, schema: type[T], /, *, type: str | Sequence[str] | None = None
     ) -> Accepted[T]: ...
     @overload
-    async def accept(
+    async def accept[T](
         self, name: str, schema: type[T], /, *, type: str | Sequence[str] | None = None, timeout: Duration | None
     ) -> Accepted[T] | None: ...
     @overload
@@ -380,9 +376,11 @@ class Context:
         return None if taken is None else Accepted(self, name, *taken)
 
     @overload
-    async def call(self, name: str, type: TaskType[P, T], payload: P, /, **options: Unpack[ChildOptions]) -> T: ...
+    async def call[P, T](
+        self, name: str, type: TaskType[P, T], payload: P, /, **options: Unpack[ChildOptions]
+    ) -> T: ...
     @overload
-    async def call(self, name: str, type: TaskType[None, T], /, **options: Unpack[ChildOptions]) -> T: ...
+    async def call[T](self, name: str, type: TaskType[None, T], /, **options: Unpack[ChildOptions]) -> T: ...
     @overload
     async def call(self, name: str, type: str, payload: object = None, /, **options: Unpack[ChildOptions]) -> Any: ...
     @must_be_awaited
@@ -395,7 +393,9 @@ class Context:
         return await self._perform(call, cancellable)
 
     @overload
-    async def start(self, name: str, type: TaskType[P, Any], payload: P, /, **options: Unpack[ChildOptions]) -> str: ...
+    async def start[P](
+        self, name: str, type: TaskType[P, Any], payload: P, /, **options: Unpack[ChildOptions]
+    ) -> str: ...
     @overload
     async def start(self, name: str, type: TaskType[None, Any], /, **options: Unpack[ChildOptions]) -> str: ...
     @overload
@@ -421,7 +421,7 @@ class Context:
         await self._perform(Send(_checked_name(name), _outgoing(to, message)), cancellable)
 
     @overload
-    async def request(
+    async def request[Returned](
         self,
         name: str,
         to: Address | str,
@@ -481,7 +481,7 @@ class Context:
         result: ProposalResult = await self._perform(ask, cancellable)
         return result
 
-    def actor(self, type: str, name: str) -> "ActorCalls":
+    def actor(self, type: str, name: str) -> ActorCalls:
         return ActorCalls(self, actor_address(type, name))
 
     def continue_as_new(self, payload: object = None) -> Any:
@@ -502,7 +502,7 @@ class ActorCalls:
         self._address = address
 
     @overload
-    async def call(
+    async def call[Returned](
         self,
         name: str,
         method: str,

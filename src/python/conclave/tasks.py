@@ -4,15 +4,12 @@ import inspect
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import Any, Generic, TypedDict, TypeVar
+from typing import Any, TypedDict
 
 from ._carried import Carried, carried_field
 from ._defaults_mark import APPLIED
 from ._values import Json, codec_for, plain
 from .errors import ConclaveError, field_of, invalid, milliseconds
-
-P = TypeVar("P")
-R = TypeVar("R")
 
 #: A `timedelta`, or a number of seconds.
 Duration = timedelta | float
@@ -20,12 +17,14 @@ Duration = timedelta | float
 _NO_START: Any = object()
 
 
-class TaskType(Generic[P, R]):
+class TaskType[P, R]:
     """A type's name, payload and result. `App` makes these; make one yourself for a type that is handled elsewhere."""
 
     is_workflow = False
     #: Options in their wire form, or a function of the payload. Only a decorator sets them.
-    defaults: "Json | Callable[[Any], TaskOptions] | None" = None
+    defaults: Json | Callable[[Any], TaskOptions] | None = None
+    #: Never set. It makes `P` invariant; otherwise a checker would widen it to fit any payload.
+    _invariant: Callable[[P], P]
 
     def __init__(self, name: str, *, payload: type[P] | Any = Any, result: type[R] | Any = Any, version: int = 1):
         if not isinstance(name, str) or not name:
@@ -111,7 +110,7 @@ _WIRE_NAMES = {
 }
 
 
-def type_of(given: "TaskType[P, R] | str") -> TaskType[P, R]:
+def type_of[P, R](given: TaskType[P, R] | str) -> TaskType[P, R]:
     return given if isinstance(given, TaskType) else TaskType(given)
 
 

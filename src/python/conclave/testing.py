@@ -7,7 +7,7 @@ import itertools
 import math
 from collections.abc import Coroutine, Iterable, Mapping
 from datetime import UTC, datetime
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from . import _loop
 from ._ask import Ask
@@ -30,15 +30,12 @@ from .errors import RetryLater, TaskFailed, invalid
 from .proposals import ProposalResult
 from .schedules import Tick
 
-P = TypeVar("P")
-R = TypeVar("R")
-
 
 class WouldWait(BaseException):
     """The handler waits for something that the test has not given. No `except Exception` hides this."""
 
 
-class FakeContext(Generic[P, R]):
+class FakeContext[P, R]:
     """
     Runs a handler once, on any event loop. Steps run, and get twenty tries by default, without a pause. Their results
     and errors pass through their stored form. Operations end in this order: given messages, then running steps for at
