@@ -9,11 +9,9 @@ const set = testSets.find((name) => name === choice);
 const times = recordedTimes();
 const root = import.meta.dirname.replaceAll(/\W/g, '\\$&');
 const execArgv = [
-  ...['--import', new URL('test/support/typescript.mjs', import.meta.url).href],
+  ...['--import', new URL('test/support/built-threads.mjs', import.meta.url).href],
   // Simulations make much garbage that dies young.
   ...['--min-semi-space-size=64', '--max-semi-space-size=64'],
-  // Node 20 would spend a fifth of the time on optimising code that a test is soon done with.
-  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=1000000'] : []),
   // `test/ai/other-versions.test.ts` sets this.
   ...(process.env['AI_PACKAGE'] === undefined ? [] : ['--import=./test/ai/support/other-sdk.mjs']),
 ];
@@ -55,9 +53,8 @@ export default defineConfig({
     sequence: { sequencer: LongestFirst },
     // Files share processes, so that what they import is loaded once; each file ends what it started.
     isolate: false,
-    env: {
-      NODE_OPTIONS: `--require ${JSON.stringify(`${import.meta.dirname}/test/support/code-cache.cjs`)}`,
-    },
+    // Tests start the command many hundred times, and compiling is a third of each start.
+    env: { NODE_COMPILE_CACHE: `${import.meta.dirname}/dist/code-cache` },
     include: set === undefined ? ['{test,examples}/**/*.test.ts'] : filesOf(set),
   },
 });

@@ -1,5 +1,5 @@
 /** The AI SDK's own loop as a workflow: the agent of docs/guides/ai-sdk.md, with a mock model. */
-import { generateText, stepCountIs, tool, type ModelMessage } from 'ai';
+import { generateText, isStepCount, tool, type ModelMessage } from 'ai';
 import { MockLanguageModelV3 } from 'ai/test';
 import { defineWorkflow } from 'conclave';
 import { durable, messagesOf } from 'conclave/ai';
@@ -34,7 +34,6 @@ const tools = {
   refund: tool({
     description: 'Refunds an order',
     inputSchema: z.object({ order: z.string() }),
-    needsApproval: true,
     execute: ({ order }) => shop.refund(order, `refund-${order}`),
   }),
 };
@@ -46,7 +45,8 @@ const support = chat.handle(async (_, context) => {
     const said = await context.receive(`question-${turn}`, { type: 'say', timeoutMs: DAY });
     if (said === null) return messages.length;
     messages.push({ role: 'user', content: said.text });
-    const result = await generate({ model, tools, messages, stopWhen: stepCountIs(30) });
+    const toolApproval = { refund: 'user-approval' } as const;
+    const result = await generate({ model, tools, toolApproval, messages, stopWhen: isStepCount(30) });
     messages.push(...messagesOf(result));
     context.write(result.text);
   }

@@ -40,12 +40,16 @@ const guarded = guardedChat.handle(async ({ payload }, context) => {
   for (let turn = 0; turn < 10; turn += 1) {
     const question = await chat.question();
     await chat.answer(async () => {
-      const verdict = await classify({ model: judge, system: 'Say OK or BLOCK.', messages: [question] });
+      const verdict = await classify({
+        model: judge,
+        instructions: 'Say OK or BLOCK.',
+        messages: [question],
+      });
       if (verdict.text === 'BLOCK') return 'I cannot help with that.';
       return stream({
         model,
         messages: [...recentTurns(chat.messages.slice(0, -1), 100_000), question],
-        onStepFinish: async ({ stepNumber, usage }) => {
+        onStepEnd: async ({ stepNumber, usage }) => {
           await context.step(`bill-${turn}-${stepNumber}`, ({ key }) => bill(usage.totalTokens, key));
         },
       });

@@ -2,7 +2,6 @@
  * The lower bound for a fail-over through this broker. One process answers, and another polls it every few milliseconds. On a
  * no-responders reply, the poller writes an entry to disk and leads. This file has both the measuring process and the candidate.
  */
-import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { connect, NatsError } from 'nats';
@@ -31,7 +30,7 @@ async function stand(servers: string): Promise<void> {
   const nc = await connect({ servers });
   process.on('disconnect', () => process.exit(0));
   process.send?.('ready');
-  await once(process, 'message');
+  await new Promise((resolve) => process.once('message', resolve));
   const isLed = (): Promise<boolean> =>
     nc.request(subjects.alive, '', { timeout: ASK_EVERY_MS }).then(
       () => true,

@@ -1,5 +1,4 @@
 /** Etcd's own election at its shortest lease, a second. This file has both the measuring process and the candidate. */
-import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { electionOf, type Election } from './election.ts';
 import { startEtcd } from './programs.ts';
@@ -29,7 +28,7 @@ async function stand(port: number): Promise<void> {
   };
   process.on('disconnect', () => process.exit(0));
   process.send?.('ready');
-  await once(process, 'message');
+  await new Promise((resolve) => process.once('message', resolve));
   const [name, value] = ['bench', String(process.pid)].map((text) => Buffer.from(text).toString('base64'));
   for (let tries = 1; ; tries += 1) {
     const { ID } = await call<{ readonly ID: string }>('lease/grant', { TTL: LEASE_S });

@@ -171,14 +171,6 @@ function counterOf(size: ActorSize): Definition {
 }
 
 async function serve(port: number): Promise<void> {
-  // The SDK needs it, and Node 20 lacks it.
-  (Promise as { withResolvers?: unknown }).withResolvers ??= () => {
-    const resolvers = {};
-    const promise = new Promise((resolve, reject) => {
-      Object.assign(resolvers, { resolve, reject });
-    });
-    return { ...resolvers, promise };
-  };
   const library = packageOf(SDK).exports as Library;
   const services = [
     library.service({

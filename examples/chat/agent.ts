@@ -1,6 +1,6 @@
 /** The agent of a support chat, for any OpenAI-compatible endpoint. docs/guides/chat.md says how to run it with `server.ts`. */
 import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
-import { stepCountIs, streamText, tool, type ModelMessage } from 'ai';
+import { isStepCount, streamText, tool, type ModelMessage } from 'ai';
 import { defineWorkflow, joinFleet } from 'conclave';
 import { chatSession, durable, recentTurns } from 'conclave/ai';
 import { z } from 'zod';
@@ -12,7 +12,7 @@ const {
   NATS_URL,
 } = process.env;
 const model = createOpenAICompatible({ name: 'model', baseURL: MODEL_URL, apiKey: MODEL_KEY })(MODEL_NAME);
-const system = 'You are the support agent of a shop. Be brief.';
+const instructions = 'You are the support agent of a shop. Be brief.';
 
 const tools = {
   findOrder: tool({
@@ -26,7 +26,6 @@ const tools = {
   refund: tool({
     description: 'Refunds an order',
     inputSchema: z.object({ order: z.number() }),
-    needsApproval: true,
     execute: ({ order }) => {
       // A regenerated answer calls the tool again, so the key comes from the order.
       console.log(`refunding order ${order} with the idempotency key refund-${order}`);
@@ -51,7 +50,10 @@ const support = conversation.handle(async ({ payload }, context) => {
   for (let turn = 0; turn < 10; turn += 1) {
     const question = await chat.question();
     const messages = [...recentTurns(chat.messages.slice(0, -1), 100_000), question];
-    await chat.answer(stream({ model, system, tools, messages, stopWhen: stepCountIs(50) }));
+    const toolApproval = { refund: 'user-approval' } as const;
+    await chat.answer(
+      stream({ model, instructions, tools, toolApproval, messages, stopWhen: isStepCount(50) }),
+    );
   }
   return context.continueAsNew(recentTurns(chat.history, 100_000));
 });

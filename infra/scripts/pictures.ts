@@ -93,7 +93,7 @@ async function takeHunters(): Promise<void> {
   const cwd = saveProgram('hunters.mts');
   const nats = await startPrivateServer({ binary, syncAlways: false });
   const options = { cwd, env: { NATS_URL: nats.url }, preferLocal: true, detached: true, reject: false };
-  const hunters = execa('tsx', ['hunters.mts'], options);
+  const hunters = execa('node', ['hunters.mts'], options);
   try {
     for await (const line of hunters) {
       const [, url, address] = /^console: (.+)\/(#.+)$/.exec(line) ?? [];
@@ -126,8 +126,8 @@ async function takeCheckout(): Promise<void> {
   const http = await startHttpServer({ ...options, port: 0, tokens: [visitor.entry] });
   try {
     const run = execa({ cwd, env: { NATS_URL: nats.url }, preferLocal: true });
-    await run('tsx', ['checkout.mts', '--crash'], { reject: false });
-    await run('tsx', ['checkout.mts']);
+    await run('node', ['checkout.mts', '--crash'], { reject: false });
+    await run('node', ['checkout.mts']);
     const listed = await agents[0]?.fleet.tasks();
     const address = `#/tasks/${listed?.tasks[0]?.id}`;
     const act = (page: Page) => page.getByText('cooling-off').first().waitFor();

@@ -22,7 +22,7 @@ const program = ts.createProgram([...entryFiles.values()], {
   module: ts.ModuleKind.NodeNext,
   strict: true,
   types: [],
-  lib: ['lib.es2023.d.ts'],
+  lib: ['lib.es2026.d.ts'],
 });
 export const checker: ts.TypeChecker = program.getTypeChecker();
 export const entryPoints: readonly string[] = [...entryFiles.keys()];

@@ -2,7 +2,7 @@
  * What a chat's pages and `onText` get while a call runs. It is written inside the steps, so that readers have it exactly once. The SDK
  * sees an answer only later, when it is saved, so the parts pass through a second instance of the call's transforms here.
  */
-import { truncated, wellFormed } from '../lib/cut-text.ts';
+import { truncated } from '../lib/cut-text.ts';
 import type { Chat } from './chat.ts';
 import type { CallWork } from './history/call-work.ts';
 import type { ApprovalRequest, DurableOptions } from './options.ts';
@@ -144,7 +144,7 @@ export class LiveOutput {
     // A hosted call that has the id of an approved one was not shown.
     await this.#showInput(call, this.#isInherited || call.hosted !== undefined);
     const reason = typeof call.reason === 'string' && {
-      reason: truncated(wellFormed(call.reason), TEXT_LENGTH_MAX),
+      reason: truncated(call.reason.toWellFormed(), TEXT_LENGTH_MAX),
     };
     this.pages?.write({ type: 'tool-approval-request', approvalId, toolCallId: this.#idOf(call), ...reason });
   }
@@ -213,7 +213,7 @@ export class LiveOutput {
       if (this.hasTransforms) this.#transformed.at(-1)?.push(part);
       if (aborted.aborted || this.#isRepeated(part)) return;
       if (isStreamed && part.type === 'text-delta' && part.text !== '')
-        options.onText?.(wellFormed(part.text ?? ''));
+        options.onText?.((part.text ?? '').toWellFormed());
       if (!this.#isInherited) this.#write(part);
     });
   }

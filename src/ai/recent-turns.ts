@@ -2,7 +2,7 @@
 import type { ModelMessage } from 'ai';
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
-import { truncated, wellFormed } from '../lib/cut-text.ts';
+import { truncated } from '../lib/cut-text.ts';
 
 type Part = Exclude<ModelMessage['content'], string>[number];
 
@@ -44,9 +44,9 @@ export function turnsIn<Message extends ModelMessage>(messages: readonly Message
 /** A copy as JSON gives it, which both a payload and a prompt accept. Neither takes half an emoji, and a prompt takes no `Date`. */
 export function asJson<Value extends object>(value: Value): Value {
   const replace = (_: string, each: unknown): unknown => {
-    if (typeof each === 'string' || typeof each === 'bigint') return wellFormed(String(each));
+    if (typeof each === 'string' || typeof each === 'bigint') return String(each).toWellFormed();
     if (!isRecord(each)) return each;
-    return Object.fromEntries(Object.entries(each).map(([key, field]) => [wellFormed(key), field]));
+    return Object.fromEntries(Object.entries(each).map(([key, field]) => [key.toWellFormed(), field]));
   };
   return JSON.parse(JSON.stringify(value, replace)) as Value;
 }

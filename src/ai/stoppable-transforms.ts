@@ -1,6 +1,6 @@
 /**
  * Gives the transforms in the SDK's loop a `stopStream` of our own. That of the SDK cancels the model's stream and ignores the promise. If
- * the stream has just ended, Node 24 rejects that promise, which ends the process. A saved answer always ends where it was stopped.
+ * the stream has just ended, Node rejects that promise, which ends the process. A saved answer always ends where it was stopped.
  */
 import type { Part, SdkOptions, Transform } from './sdk.ts';
 

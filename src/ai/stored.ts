@@ -1,5 +1,4 @@
 /** What a model or a tool has returned, as a step's result: dates, bytes and errors come back as they were. */
-import { wellFormed } from '../lib/cut-text.ts';
 import { isPlainObject } from '../wire/encoding/plain.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 import { codecFor, type Serialized } from '../values/codec.ts';
@@ -24,7 +23,7 @@ export function storedLeniently(value: unknown, field: string): Serialized {
 }
 
 function dataIn(value: unknown, copies: Map<object, object>): unknown {
-  if (typeof value === 'string') return wellFormed(value);
+  if (typeof value === 'string') return value.toWellFormed();
   if (typeof value === 'function' || typeof value === 'symbol') return undefined;
   if (typeof value !== 'object' || value === null) return value;
   if (copies.has(value)) return copies.get(value);
@@ -35,7 +34,7 @@ function dataIn(value: unknown, copies: Map<object, object>): unknown {
   copies.set(value, copy);
   for (const [key, each] of Object.entries(value)) {
     const data = dataIn(each, copies);
-    if (data !== undefined || Array.isArray(value)) put(copy, wellFormed(key), data);
+    if (data !== undefined || Array.isArray(value)) put(copy, key.toWellFormed(), data);
   }
   return copy;
 }

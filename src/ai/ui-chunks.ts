@@ -1,5 +1,5 @@
 /** What a model says, as chunks of the AI SDK's UI message stream that fit into a task's output. */
-import { truncated, wellFormed } from '../lib/cut-text.ts';
+import { truncated } from '../lib/cut-text.ts';
 import { plain } from '../wire/encoding/plain.ts';
 import { PIECE_BYTES_MAX } from '../wire/messages/output.ts';
 import { asJson } from './recent-turns.ts';
@@ -95,5 +95,5 @@ export function chunksOf(part: Part, errorText: (error: unknown) => string): Par
 const slice = new RegExp(`[^]{1,${TEXT_LENGTH_MAX}}`, 'gu');
 
 function slicesOf(text = ''): string[] {
-  return wellFormed(text).match(slice) ?? [];
+  return text.toWellFormed().match(slice) ?? [];
 }

@@ -8,18 +8,12 @@ export function detached(text: string): string {
 
 /** A copy of the first `max` code points. A lone surrogate already in the string becomes U+FFFD. */
 export function firstCharacters(text: string, max: number): string {
-  return detached(wellFormed(text.slice(0, endOf(text, max))));
+  return detached(text.slice(0, endOf(text, max)).toWellFormed());
 }
 
 /** A lone surrogate survives in JSON text but is lost in UTF-8, so readers would disagree. */
 export function hasLoneSurrogate(text: string): boolean {
-  // Node 20 has this method of ES2024. It is several times faster than a regular expression.
-  return !(text as string & { isWellFormed(): boolean }).isWellFormed();
-}
-
-/** Replaces each lone surrogate with U+FFFD. */
-export function wellFormed(text: string): string {
-  return text.replaceAll(/\p{Surrogate}/gu, '\ufffd');
+  return !text.isWellFormed();
 }
 
 /** Like `firstCharacters`, but ends with "…" if the string was truncated. */
@@ -38,7 +32,7 @@ function endOf(text: string, count: number): number {
 
 /** The longest suffix of at most `max` bytes in UTF-8. A lone surrogate becomes U+FFFD. */
 export function lastBytes(text: string, max: number): string {
-  const characters = Array.from(wellFormed(text.slice(-max - 1)));
+  const characters = Array.from(text.slice(-max - 1).toWellFormed());
   let start = characters.length;
   for (let bytes = 0; start > 0; start -= 1) {
     bytes += utf8Length(characters[start - 1] ?? '');

@@ -1,4 +1,4 @@
-/** Returns the map's value for a key, creating and inserting it if absent. Node 20 has no `getOrInsertComputed`. */
+/** Returns the map's value for a key, creating and inserting it if absent. Our own maps, and older browsers, lack `getOrInsertComputed`. */
 export function getOrMake<Key, Value>(
   map: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
   key: Key,

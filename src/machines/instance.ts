@@ -206,8 +206,7 @@ export function instanceOf(
       });
     },
   };
-  // On Node 20, a spread with added fields takes several times as long.
-  return Object.assign({}, handle, members);
+  return { ...handle, ...members };
 }
 
 /** Waits for the snapshot that includes the event, and for its answer if one was asked for. */

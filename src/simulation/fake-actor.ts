@@ -188,6 +188,6 @@ function guardedSteps(code: ActorCode, state: object, members: FakeContextOption
       new Promise((resolve, fail) => {
         rejectCall = fail;
         Promise.resolve(method()).finally(nextTurn).then(resolve, fail);
-      }).finally(() => scopes.release()),
+      }),
   };
 }

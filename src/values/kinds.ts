@@ -3,7 +3,7 @@
  * table. The first row that recognises a value applies. The name of a row is stored in its marks, and never changes.
  */
 import { fieldNameOf } from '../wire/encoding/instances.ts';
-import { hasLoneSurrogate, wellFormed } from '../lib/cut-text.ts';
+import { hasLoneSurrogate } from '../lib/cut-text.ts';
 import type { ClassNames, KindGroup, KindRules } from './kind.ts';
 import { membersOf, tagOf } from './objects.ts';
 import { flattened, withoutMembers } from './placeholders.ts';
@@ -58,7 +58,7 @@ const wholeKinds = {
   string: kind<string>({
     group: 'cutText',
     is: isCutText,
-    write: (text) => [wellFormed(text), text],
+    write: (text) => [text.toWellFormed(), text],
     revive: ({ data }) => String(data),
     isBeyondJson: () => true,
   }),
@@ -67,7 +67,7 @@ const wholeKinds = {
     isOptional: true,
     group: 'escapedText',
     is: isCutText,
-    write: (text) => [wellFormed(text), JSON.stringify(text)],
+    write: (text) => [text.toWellFormed(), JSON.stringify(text)],
     revive: ({ data }) => String(JSON.parse(data as string)),
   }),
   Date: kind<Date>({

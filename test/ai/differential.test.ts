@@ -1,6 +1,6 @@
 /**
  * Runs each program with the plain AI SDK, and durably with a replay before every step and after the end. Both must give the same result,
- * requests, effects, state and page. `other-versions.test.ts` runs this file with version 7.
+ * requests, effects, state and page. `other-versions.test.ts` runs this file with version 6.
  */
 import { describe, expect, test } from 'vitest';
 import { chatSession, durable } from '../../src/ai/index.ts';

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { root } from '../support/docs.ts';
 import { withServer } from '../support/nats-server.ts';
-import { otherNode } from '../support/other-runtimes.ts';
 import { folderWith } from './support/packages.ts';
 
 const server = withServer();
@@ -55,11 +54,10 @@ test.for(recipes)(
   async ({ name, packages, model }, { skip, signal }) => {
     const [, framework, version] = /^(.+)@(.+)$/.exec(packages[0]);
     const [, code] = /```js\n(.*?)```/s.exec(guide.split(`with \`${framework}\` ${version}.`)[1]);
-    const node = (await otherNode(22)) ?? skip();
     const file = join((await folderWith(...packages)) ?? skip(), 'recipe.js');
     writeFileSync(file, code + shop + model);
     const script = join(import.meta.dirname, 'support/run-recipe.mjs');
-    const { stdout } = await execa(node, [script, server().url, name, file], {
+    const { stdout } = await execa(process.execPath, [script, server().url, name, file], {
       cancelSignal: signal,
       extendEnv: false,
     });

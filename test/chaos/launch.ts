@@ -24,7 +24,7 @@ export async function launch(options: LaunchOptions): Promise<Report> {
   const given: RunOptions = { ...options, folder, loopbackBecause: isIsolated ? null : isolation.why };
   const child = fork(program, [JSON.stringify(given)], {
     execPath,
-    execArgv: [...words, '--import', new URL('../support/typescript.mjs', import.meta.url).href],
+    execArgv: words,
     env: { CONCLAVE_TEST_LOG: 'info', ...process.env, NODE_EXTRA_CA_CERTS: undefined },
     stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
   });

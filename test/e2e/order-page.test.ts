@@ -26,7 +26,7 @@ function project(): string {
   writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(root, join(folder, 'node_modules/conclave'));
-  for (const name of ['xstate', '@xstate', 'react', 'react-dom', 'tsx', '@types'])
+  for (const name of ['xstate', '@xstate', 'react', 'react-dom', '@types'])
     symlinkSync(join(root, 'node_modules', name), join(folder, 'node_modules', name));
   return folder;
 }
@@ -74,7 +74,7 @@ describe.skipIf(hasNoBrowser)('the page of the guide', () => {
       writeFileSync(join(folder, step.file), text);
     }
     writeFileSync(join(folder, 'page.js'), await checkedPage(folder));
-    const backend = execa(process.execPath, ['--import', 'tsx', 'backend.ts'], {
+    const backend = execa(process.execPath, ['backend.ts'], {
       cwd: folder,
       reject: false,
       stderr: 'inherit',

@@ -37,13 +37,7 @@ test('oxlint reports the same', async () => {
     JSON.stringify({ jsPlugins, rules: recommended.rules, categories: { correctness: 'off' } }),
   );
 
-  const words = [
-    '--import',
-    join(root, 'test/support/typescript.mjs'),
-    join(root, 'node_modules/oxlint/bin/oxlint'),
-    '--format',
-    'json',
-  ];
+  const words = [join(root, 'node_modules/oxlint/bin/oxlint'), '--format', 'json'];
   const { stdout } = await execa(process.execPath, words, { cwd, reject: false });
   const { diagnostics } = JSON.parse(stdout);
   const foundIn = (file) =>

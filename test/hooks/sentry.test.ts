@@ -13,7 +13,7 @@ test.skipIf(folder === null)(
   async ({ signal }) => {
     const { stdout } = await execaNode('test/hooks/support/sentry-shop.ts', [folder, nats().url], {
       cwd: root,
-      nodeOptions: ['--import', './test/support/typescript.mjs'],
+      nodeOptions: [],
       cancelSignal: signal,
     });
     const { runs, events, statuses } = JSON.parse(stdout);

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, vi } from 'vitest';
 
 /**
- * Makes the servers of this file run that thread from `dist`, through `test/support/typescript.mjs`. Each server starts its own, and
+ * Makes the servers of this file run that thread from `dist`, through `test/support/built-threads.mjs`. Each server starts its own, and
  * loading the sources again would cost seconds every time. `past-prefetch.test.ts` runs it from the sources.
  */
 export function useBuiltPast(): void {

@@ -1,5 +1,5 @@
 /** Field renaming between the wire and HTTP follows the schema, is reversible, and never touches user data. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import Type from 'typebox';
 import { describe, expect, test } from 'vitest';
 import { snakeCase } from '../../src/lib/snake-case.ts';
@@ -33,16 +33,16 @@ const anyOuter = fc.record(
   { requiredKeys: ['id', 'labels', 'lastAttempt', 'allAttempts'] },
 );
 
-test('any value survives a round trip', () => {
-  fc.assert(
+test('any value survives a round trip', async () => {
+  await fc.assert(
     fc.property(anyOuter, (value) => {
       expect(shape.inward(shape.outward(value))).toEqual(value);
     }),
   );
 });
 
-test('user data keeps its keys unchanged', () => {
-  fc.assert(
+test('user data keeps its keys unchanged', async () => {
+  await fc.assert(
     fc.property(anyOuter, (value) => {
       const shown = shape.outward(value) as Record<string, unknown>;
       expect(shown['payload']).toBe(value.payload);

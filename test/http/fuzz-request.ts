@@ -2,7 +2,7 @@
  * Generates seeded requests from the document: valid, invalid and unspecified ones. A request is plain data, and its references
  * to existing resources are resolved when it is sent.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Operation, Parameter } from './fuzz-document.ts';
 import type { JsonSchema } from '../../src/wire/validation/naming.ts';
 import { valueOf, worse, wrong } from './fuzz-values.ts';

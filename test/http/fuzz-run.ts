@@ -3,7 +3,7 @@
  * drained agents are resumed.
  */
 import { ANSWER_WAIT_MS_MAX } from '../../src/http/requests/limits.ts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { clientOf, type FuzzClient } from './fuzz-client.ts';
 import type { ApiDocument, Operation } from './fuzz-document.ts';
 import { Judge } from './fuzz-checks.ts';
@@ -52,7 +52,7 @@ export async function fuzz(options: FuzzOptions): Promise<Judge> {
   const elections = { running: 0, answersUntil: 0 };
   let answers = 0;
   const work = async (): Promise<void> => {
-    for (let next = queue.next(); next.done !== true; next = queue.next()) {
+    for (let next = await queue.next(); next.done !== true; next = await queue.next()) {
       const request = next.value;
       const isElection = request.operation.id === 'triggerElection';
       if (isElection) elections.running += 1;
@@ -88,7 +88,7 @@ async function undo(
   await client.send({ operation, ...empty }, segments);
 }
 
-function* streamOf({ document, seed, requests }: FuzzOptions): Generator<FuzzRequest, undefined> {
+async function* streamOf({ document, seed, requests }: FuzzOptions): AsyncGenerator<FuzzRequest, undefined> {
   const election = document.operations.find(({ id }) => id === 'triggerElection');
   const others = document.operations.filter((each) => each !== election);
   const weighted = (operation: Operation) => ({
@@ -100,9 +100,9 @@ function* streamOf({ document, seed, requests }: FuzzOptions): Generator<FuzzReq
   for (let made = 0; made < requests; made += BATCH) {
     const isDue = (i: number): boolean => (made + i + 1) % REQUESTS_PER_ELECTION === 0;
     const size = Math.min(BATCH, requests - made);
-    const [ordinary, elections] = [stream, trigger].map((each) =>
-      fc.sample(each, { seed: seed + made, numRuns: size }),
-    ) as [FuzzRequest[], FuzzRequest[]];
+    const [ordinary, elections] = (await Promise.all(
+      [stream, trigger].map((each) => fc.sample(each, { seed: seed + made, numRuns: size })),
+    )) as [FuzzRequest[], FuzzRequest[]];
     for (const [i, each] of ordinary.entries()) yield isDue(i) ? (elections[i] ?? each) : patient(each);
   }
   return undefined;

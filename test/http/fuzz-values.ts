@@ -2,7 +2,7 @@
  * Generates values from schemas: valid ones, including boundary cases, and invalid ones. The document, not this file, decides
  * whether a value is valid.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { JsonSchema } from '../../src/wire/validation/naming.ts';
 
 type Value = fc.Arbitrary<unknown>;

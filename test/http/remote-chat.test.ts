@@ -224,7 +224,7 @@ test.each([fewGrants, { send: ['*'] }, {}])(
     const queued = async (headers = {}) =>
       (await (await fetch(`${url}/coordination/tasks/turns?task_type=chat&name=one`, { headers })).json())
         .queued;
-    await expect.poll(queued).toHaveLength(1);
+    await expect.poll(() => queued()).toHaveLength(1);
     const { token } = await mintTaskToken({ url, type: 'chat', name: 'one', ...grants });
     expect(await queued({ authorization: `Bearer ${token}` })).toEqual([]);
   },

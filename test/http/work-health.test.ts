@@ -135,7 +135,7 @@ test("a schedule's failure, a type's expiring approvals and a failing voter each
   await fleet.openProposal({ type: 'plan', panel: ['judge'], timeoutMs: 86_400_000 });
   const attention = async (query = '') => (await site.call(`${root}/overview${query}`)).body.attention;
   await expect
-    .poll(attention)
+    .poll(() => attention())
     .toMatchObject([
       { text: 'schedule `nightly` failed', detail: 'no table' },
       { text: 'voter `ada` failed in 1 vote on `plan`, and the last 3 expired' },

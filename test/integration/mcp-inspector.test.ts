@@ -9,7 +9,6 @@ import { program } from '../support/command.ts';
 import { root } from '../support/docs.ts';
 import { withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
-import { otherNode } from '../support/other-runtimes.ts';
 
 const nats = withServer();
 const { join: joinFleet } = withFleets(nats);
@@ -21,15 +20,7 @@ async function installed(tool: string): Promise<string | null> {
   mkdirSync(dirname(home), { recursive: true });
   const cwd = mkdtempSync(`${home}-`);
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
-  // They ask for a newer Node.
-  const words = [
-    'install',
-    '--prefix',
-    cwd,
-    '--no-engine-strict',
-    '--no-audit',
-    `@modelcontextprotocol/${tool}`,
-  ];
+  const words = ['install', '--prefix', cwd, '--no-audit', `@modelcontextprotocol/${tool}`];
   const got = await execa('npm', words, { cwd, reject: false });
   if (got.failed) {
     process.stdout.write(`SKIPPED: ${tool} cannot be installed: ${got.stderr.split('\n')[0]}\n`);
@@ -40,9 +31,8 @@ async function installed(tool: string): Promise<string | null> {
 }
 
 test('the conformance suite passes the scenarios that need no tools of its own', async () => {
-  const node = await otherNode(22);
   const modules = await installed('conformance@0.2.0-alpha.12');
-  if (node === null || modules === null) return;
+  if (modules === null) return;
   await joinFleet({ id: 'bob', fleet: 'served' });
   const server = await startHttpServer({ servers: nats().url, fleet: 'served', port: 0, log: silentLog });
   onTestFinished(() => server.close());
@@ -54,7 +44,7 @@ test('the conformance suite passes the scenarios that need no tools of its own',
     'http-header-validation',
   ]) {
     const options = { cwd: modules, reject: false };
-    const { stdout } = await execa(node, [...words, '--scenario', scenario], options);
+    const { stdout } = await execa(process.execPath, [...words, '--scenario', scenario], options);
     expect.soft(stdout, scenario).toMatch(/Passed: ([1-9]\d*)\/\1, 0 failed/);
   }
 });

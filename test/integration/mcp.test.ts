@@ -255,7 +255,7 @@ function startAssistant(
   person: boolean | null,
 ): Promise<Assistant> {
   const args = [program, 'mcp', '--servers', nats().url, ...words];
-  const env = { NODE_OPTIONS: process.env['NODE_OPTIONS'] ?? '' };
+  const env = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] };
   return assistantOn(new StdioClientTransport({ command: process.execPath, args, env }), {
     revision,
     person,

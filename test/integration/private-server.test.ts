@@ -134,8 +134,7 @@ describe('a private server', () => {
       const { url, pid, storeDir } = await startPrivateServer(${JSON.stringify({ binary })});
       console.log(JSON.stringify({ url, pid, storeDir }));
       setInterval(() => {}, 60_000);`;
-    const tsx = join(import.meta.dirname, '../../node_modules/tsx/dist/loader.mjs');
-    const parent = spawn(process.execPath, ['--import', tsx, '--input-type=module', '-e', script], {
+    const parent = spawn(process.execPath, ['--input-type=module', '-e', script], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     cleanups.push(() => void parent.kill('SIGKILL'));

@@ -47,7 +47,7 @@ test('the command submits a task, lists it, and verifies the ledger', async () =
 
 test('an AI assistant submits a task over MCP, and waits for its result', async () => {
   const args = [program, ...here('mcp', '--allow', 'submit=double')];
-  const env = { NODE_OPTIONS: process.env['NODE_OPTIONS'] ?? '' };
+  const env = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] };
   const transport = new StdioClientTransport({ command: process.execPath, args, env });
   const { call } = await assistantOn(transport, { revision: '2025-11-25' });
   const task = (await call('submit_task', { key: 'once', type: 'double', payload: 21 })) as object;

@@ -20,7 +20,9 @@ test('a standby warms up unnoticed, and then leads with functions that it has al
   const fleet = await connectFleet({ ...address, timeoutMs: PATIENCE_MS, log: silentLog });
   onTestFinished(() => fleet.close());
   const standby = fork(join(support, 'counting-standby.mjs'), [JSON.stringify({ ...options, id: 'bob' })], {
-    execArgv: ['--import', join(support, 'typescript.mjs')],
+    execArgv: [],
+    // Cached code has no counters.
+    env: { ...process.env, NODE_COMPILE_CACHE: undefined },
   });
   onTestFinished(() => void standby.kill('SIGKILL'));
   const exited = once(standby, 'exit');

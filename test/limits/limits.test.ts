@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { root, tableRows, textOf } from '../support/docs.ts';
+import { tableRows, textOf } from '../support/docs.ts';
 import { excesses, FAR_TIMES, titleOf } from './over-limit-cases.ts';
 import type { Measured } from './measure.ts';
 
@@ -103,15 +103,9 @@ describe(`${FAR_TIMES} times the limit is refused`, () => {
   const measured = new Map<string, Measured>();
 
   beforeAll(async () => {
-    const loader = join(root, 'test/support/typescript.mjs');
-    const args = [
-      `--max-old-space-size=${HEAP_MIB}`,
-      '--import',
-      loader,
-      join(import.meta.dirname, 'measure.ts'),
-    ];
+    const args = [`--max-old-space-size=${HEAP_MIB}`, join(import.meta.dirname, 'measure.ts')];
     // Cached code has no counters.
-    const env = { ...process.env, NODE_OPTIONS: '' };
+    const env = { ...process.env, NODE_COMPILE_CACHE: undefined };
     const { stdout } = await promisify(execFile)(process.execPath, args, { env });
     for (const line of stdout.trim().split('\n')) {
       const each = JSON.parse(line) as Measured;

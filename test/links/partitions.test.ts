@@ -32,12 +32,7 @@ test.runIf(obstacle === null).each([
   ["the leader's host cannot send to one other", 'ab', false, 'a b c'],
 ])('work resumes when %s', async (name, dropped, isRoutesOnly, hosts) => {
   const [drops, working, folder] = [dropped.split(' '), hosts.split(' '), newFolder()];
-  const [program, ...words] = [
-    ...isolation.within,
-    process.execPath,
-    '--import',
-    './test/support/typescript.mjs',
-  ];
+  const [program, ...words] = [...isolation.within, process.execPath];
   const options = JSON.stringify({ drops, isRoutesOnly, working, folder });
   // It ends before the test's own timeout, so that the error has its log.
   const run = execa(program, [...words, 'test/links/partition-run.ts', options], {

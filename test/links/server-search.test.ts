@@ -207,7 +207,7 @@ test.concurrent('closing a client ends a dial that is under way, and leaves no t
     await fleet.close();
     for (let turn = 0; turn < 5; turn += 1) await new Promise(setImmediate);
     console.log(process.getActiveResourcesInfo().filter((name) => /TCP|Timeout/.test(name)));`;
-  const words = ['--import', './test/support/typescript.mjs', '--input-type=module', '-e', program];
+  const words = ['--input-type=module', '-e', program];
   const child = execa(process.execPath, words, { cwd: root });
   cleanUp(() => void child.kill());
   await until(() => near.connections === 1);

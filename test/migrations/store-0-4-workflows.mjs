@@ -221,6 +221,8 @@ function chatFor(ran) {
         ran(`tool ${name} ${order}`);
         return { era: OPENED, at: new Date(0) };
       },
+      // Otherwise the AI SDK gives the model the result's JSON, which would not show that the Date was restored.
+      toModelOutput: ({ output }) => ({ type: 'json', value: output }),
       ...options,
     });
   const tools = { find: toolOf('find'), refund: toolOf('refund', { needsApproval: true }) };

@@ -71,7 +71,7 @@ describe.each(Object.entries(projects))('installed from %s', (_, cwd) => {
     const page = await fetch(http, { headers: { accept: 'text/html' } });
     expect(await page.text()).toContain('<script type="module"');
     writeFileSync(join(cwd, 'hello.mts'), example);
-    const hello = await execa(join(root, 'node_modules/.bin/tsx'), ['hello.mts'], client);
+    const hello = await execa(process.execPath, ['hello.mts'], client);
     expect(hello.stdout).toMatch(exampleOutput);
   });
 

@@ -29,7 +29,6 @@ const offline = {
   npm_config_registry: `http://127.0.0.1:${closedPort}`,
   NATS_URL: `nats://127.0.0.1:${closedPort}`,
   NODE_ENV: undefined,
-  NODE_OPTIONS: '',
   NO_COLOR: '1',
 };
 

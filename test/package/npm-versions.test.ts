@@ -8,20 +8,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { blocksByHeading, textOf } from '../support/docs.ts';
-import { otherNode, otherNpm } from '../support/other-runtimes.ts';
+import { otherNpm } from '../support/other-runtimes.ts';
 
 const [printed] = blocksByHeading(textOf('docs/start/install.md'), 'sh').get('In a project');
 
-test.for([10, 11, 12])(
+test.for([11, 12])(
   'npm %d installs and builds the clone, and so does the next npm ci',
   async (version, { skip }) => {
-    const node = (await otherNode(24)) ?? skip();
     const npm = (await otherNpm(version)) ?? skip();
     const home = mkdtempSync(join(tmpdir(), 'conclave-npm-'));
     onTestFinished(() => rmSync(home, { recursive: true }));
     const [bin, clone, project] = ['bin', 'clone', 'project'].map((name) => join(home, name));
     for (const folder of [bin, clone, project]) mkdirSync(folder);
-    symlinkSync(node, join(bin, 'node'));
+    symlinkSync(process.execPath, join(bin, 'node'));
     symlinkSync(join(npm, 'bin/npm-cli.js'), join(bin, 'npm'));
     const env = {
       PATH: `${bin}:${process.env.PATH}`,

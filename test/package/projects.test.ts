@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { fileSchema } from '../../src/cli/commands/config.ts';
-import { otherNode, otherXState } from '../support/other-runtimes.ts';
+import { otherXState } from '../support/other-runtimes.ts';
 import { installPackage, packedArchive } from '../support/packed-package.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -167,12 +167,6 @@ describe.each(kinds)('a project of %s', (kind) => {
     expect(await run(process.execPath, project)).toBe(printed);
     expect((await execa(process.execPath, ['dist/machine.js'], { cwd: project })).stdout).toBe('42 true');
   });
-});
-
-test.for([22, 24])('the same programs run on Node %i', async (version, { skip }) => {
-  const node = (await otherNode(version)) ?? skip();
-  expect((await execa(node, ['--version'])).stdout).toMatch(new RegExp(`^v${version}\\.`));
-  for (const kind of kinds) expect(await run(node, await compiledProject(kind))).toBe(printed);
 });
 
 // The other projects name no XState, and so have the newest.

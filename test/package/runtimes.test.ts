@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { hasOpenssl, makeCertificates } from '../support/certificates.ts';
 import { root } from '../support/docs.ts';
-import { deno, otherNode, otherXState } from '../support/other-runtimes.ts';
+import { deno, otherXState } from '../support/other-runtimes.ts';
 import { installPackage } from '../support/packed-package.ts';
 import { startRawServer } from '../support/raw-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
@@ -64,19 +64,19 @@ await bob.leave();
 
 const denoFlags = /\| Deno +\| Run with `([^`]+)`/.exec(manual('reference/sdk.md'))?.[1]?.split(' ') ?? [];
 
-test.for([
-  { name: 'Node 22', find: () => otherNode(22), flags: [] },
-  { name: 'Node 24', find: () => otherNode(24), flags: [] },
-  { name: 'Deno', find: () => deno('2.9'), flags: ['run', ...denoFlags] },
-])('a fleet runs on $name, with and without TLS', async ({ find, flags }, { skip, signal }) => {
-  const runtime = (await find()) ?? skip();
+test('a fleet runs on Deno, with and without TLS', async ({ skip, signal }) => {
+  const runtime = (await deno('2.9')) ?? skip();
   const cwd = folderWith(fleetProgram);
   const run = async (config: string, options: object): Promise<void> => {
     const server = await startRawServer(`jetstream { store_dir: "$FOLDER/js" }\n${config}`);
     onTestFinished(() => server.stop());
     const LOGIN = JSON.stringify({ servers: server.url, timeoutMs: PATIENCE_MS, ...options });
-    const env = { LOGIN, NODE_OPTIONS: '', DENO_DIR: join(cwd, 'deno'), DENO_NO_UPDATE_CHECK: '1' };
-    const { stdout } = await execa(runtime, [...flags, 'main.js'], { cwd, env, cancelSignal: signal });
+    const env = { LOGIN, DENO_DIR: join(cwd, 'deno'), DENO_NO_UPDATE_CHECK: '1' };
+    const { stdout } = await execa(runtime, ['run', ...denoFlags, 'main.js'], {
+      cwd,
+      env,
+      cancelSignal: signal,
+    });
     expect(stdout).toBe('20 42');
   };
   await run('', {});

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { blocksByHeading, root, textOf } from '../support/docs.ts';
 import { natsCommandFolder } from '../support/nats-command.ts';
-import { otherNode } from '../support/other-runtimes.ts';
 import {
   checkTypes,
   follow,
@@ -44,14 +43,6 @@ test('the README and the start pages work as printed, in order', { timeout: 8 * 
   await watchElection(reader);
 });
 
-test("they also work with Node's own type stripping", { timeout: 8 * PATIENCE_MS }, async ({ skip }) => {
-  const node = (await otherNode(24)) ?? skip();
-  const text = (await startPages())
-    .replaceAll('npx tsx watch', 'npx tsx --watch')
-    .replaceAll('npx tsx', node);
-  await follow(readersSteps(text), await newReader());
-});
-
 test(
   'the start page for Python works as printed, in a folder of its own',
   { timeout: 8 * PATIENCE_MS },
@@ -71,7 +62,7 @@ async function watchElection(reader: Reader): Promise<void> {
   onTestFinished(() => terminal.interrupt());
   // The command does not say when it has subscribed, so the program runs until an election has been seen.
   do {
-    const hunters = openTerminal('npx tsx hunters.mts', reader);
+    const hunters = openTerminal('node hunters.mts', reader);
     await hunters.read('…\nconsole: …\n').finally(() => hunters.interrupt());
   } while (!terminal.hasPrintedOrEnded('candidacy'));
   await terminal.read(`…\n${output}…\n`);

@@ -1,5 +1,5 @@
 /** A page is sent only what has changed, and can follow a name from one actor to the next. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { StreamContexts } from '../../src/browser/contexts.ts';
 import { SentContexts, ShownSnapshot } from '../../src/http/live/snapshot-changes.ts';
@@ -49,7 +49,7 @@ function parsed(buffer) {
   return { event, data: JSON.parse(data) };
 }
 
-test('any series of contexts is rebuilt, even if the page changes what it was given', () => {
+test('any series of contexts is rebuilt, even if the page changes what it was given', async () => {
   const splices = fc.array(
     fc.tuple(
       fc.nat(20),
@@ -66,7 +66,7 @@ test('any series of contexts is rebuilt, even if the page changes what it was gi
       context.cards.reverse();
     }
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.each([

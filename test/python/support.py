@@ -17,7 +17,6 @@ import conclave
 HERE = Path(__file__).parent
 ROOT = HERE.parent.parent
 COMMAND = ["node", str(ROOT / "dist/lib/command.cjs")]
-NODE = ["node", "--import", ROOT / "test/support/typescript.mjs"]
 #: In seconds. Only a test that fails waits this long.
 PATIENCE = 120
 
@@ -105,7 +104,7 @@ class Cluster(contextlib.ExitStack):
         return process
 
     def agent(self, id, *mode, program="agent.mjs"):
-        process = self.start([*NODE, HERE / program, self.url, id, *mode], stdout=subprocess.PIPE)
+        process = self.start(["node", HERE / program, self.url, id, *mode], stdout=subprocess.PIPE)
         assert process.stdout.readline() == "joined\n"
         return process
 

@@ -9,7 +9,7 @@ import subprocess
 from urllib.parse import quote, urlsplit
 
 import pytest
-from support import NODE, PATIENCE, ROOT, Cluster, eventually
+from support import PATIENCE, ROOT, Cluster, eventually
 
 import conclave
 from conclave import _nats_client
@@ -43,7 +43,7 @@ def test_addresses_are_read_as_in_node():
         except conclave.ConclaveError as error:
             return error.code
 
-    expected = json.loads(subprocess.check_output([*NODE, "--input-type=module", "-e", IN_NODE, *texts], cwd=ROOT))
+    expected = json.loads(subprocess.check_output(["node", "--input-type=module", "-e", IN_NODE, *texts], cwd=ROOT))
     assert {each: read(each) for each in texts} == dict(zip(texts, expected, strict=True))
 
 

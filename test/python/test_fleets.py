@@ -7,7 +7,7 @@ import subprocess
 
 import nats
 import pytest
-from support import HERE, NODE, PATIENCE, Cluster, eventually, result, serving, shown, until, until_status
+from support import HERE, PATIENCE, Cluster, eventually, result, serving, shown, until, until_status
 
 import conclave
 
@@ -129,7 +129,7 @@ def test_the_shipped_roles_suffice_with_credentials_files(app, caplog):
         await request.reply("answered")
         return await ctx.call("echo", "ts-echo", await ctx.step("double", lambda: text * 2))
 
-    command = [*NODE, HERE / "secured.mjs"]
+    command = ["node", HERE / "secured.mjs"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as server:
         logins = json.loads(server.stdout.readline())
         url = logins["shop"]["servers"]

@@ -2,7 +2,7 @@
 
 import subprocess
 
-from support import HERE, NODE, PATIENCE, Cluster, result, until_status
+from support import HERE, PATIENCE, Cluster, result, until_status
 
 import conclave
 
@@ -25,7 +25,7 @@ def test_a_message_during_a_hold_beats_its_timeout(tmp_path_factory, app):
         cluster.command("backup", backup)
     with Cluster(second) as cluster, conclave.blocking.connect(cluster.url, timeout=PATIENCE) as fleet:
         cluster.command("restore", backup)
-        command = [*NODE, "--import", A_DAY_LATER, HERE / "agent.mjs", cluster.url, "leader"]
+        command = ["node", "--import", A_DAY_LATER, HERE / "agent.mjs", cluster.url, "leader"]
         assert cluster.start(command, stdout=subprocess.PIPE).stdout.readline() == "joined\n"
         paid, unpaid = (fleet.run(each.id) for each in started)
         with cluster.worker(app):

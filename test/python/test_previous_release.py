@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from mixed_releases import Price, app, order, quote
-from support import COMMAND, HERE, NODE, PATIENCE, ROOT, Cluster, result, until, until_status
+from support import COMMAND, HERE, PATIENCE, ROOT, Cluster, result, until, until_status
 
 import conclave
 
@@ -20,7 +20,7 @@ def old_command():
         const { oldRelease } = await import('./test/support/old-release.ts');
         console.log((await oldRelease())?.command ?? '');
     """
-    printed = subprocess.check_output([*NODE, "--input-type=module", "--eval", script], cwd=ROOT, text=True).strip()
+    printed = subprocess.check_output(["node", "--input-type=module", "--eval", script], cwd=ROOT, text=True).strip()
     if printed.startswith("SKIPPED"):
         print(printed)
         pytest.skip(printed)

@@ -2,7 +2,6 @@
  * An agent that sends a message when it has warmed up. On the next message it replies with the number of functions that it has called
  * since then, and of those that were new. Then it leaves.
  */
-import { once } from 'node:events';
 import { Session } from 'node:inspector/promises';
 import timers from 'node:timers';
 
@@ -47,7 +46,7 @@ calls.length = 0;
 await warmedUp;
 const known = new Set(await calledFunctions());
 process.send({ calls, holdsProcess: pauses.some(({ timer }) => timer.hasRef()) });
-await once(process, 'message');
+await new Promise((resolve) => process.once('message', resolve));
 const called = await calledFunctions();
 process.send({ called: called.length, firstCalled: called.filter((each) => !known.has(each)).length });
 await agent.leave();

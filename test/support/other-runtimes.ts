@@ -1,14 +1,10 @@
-/** Other versions of Node, npm and XState, and Deno, from npm. They are kept in `.local`. */
+/** Other versions of npm and XState, and Deno, from npm. They are kept in `.local`. */
 import { execa, ExecaError } from 'execa';
 import { join } from 'node:path';
 import { makeOnce } from './make-once.ts';
 
 const folder = join(import.meta.dirname, '../../.local/nodes');
 const platform = `${process.platform}-${process.arch}`;
-
-export function otherNode(version: number): Promise<string | null> {
-  return fetched(`node-${version}`, `node-${platform}@${version}`, 'package/bin/node');
-}
 
 /** The folder of the package, which bundles its dependencies. */
 export function otherNpm(version: number): Promise<string | null> {

@@ -120,7 +120,7 @@ export function openTerminal(script: string, { cwd, env }: Reader): Terminal {
   });
   const hasEnded = () => running.exitCode !== null || running.signalCode !== null;
   let unread = '';
-  // tsx clears the screen when it restarts.
+  // `node --watch` clears the screen when it restarts.
   running.stdout.on('data', (data: Buffer) => {
     unread = (unread + stripVTControlCharacters(data.toString())).replaceAll(NODE_WATCH_LINES, '');
   });
@@ -162,7 +162,7 @@ export async function newReader(): Promise<Reader> {
   return { cwd, env };
 }
 
-/** tsx runs a file without checking its types. */
+/** Node runs a file without checking its types. */
 export async function checkTypes(cwd: string): Promise<void> {
   const files = readdirSync(cwd).filter((name) => name.endsWith('.mts'));
   expect(await typeErrors(cwd, files)).toEqual([]);

@@ -7,7 +7,7 @@
  *   paragraph begins with "Press Ctrl-C".
  * - A block in `text` is the standard output of the last block in `sh`. `…` stands for any text within a line, or alone on its line
  *   for any lines. `TASK`, `PROPOSAL` and `PID` stand for one word, which replaces them in later commands.
- * - After "The service prints:", such a block is what `tsx watch` has printed since the last one.
+ * - After "The service prints:", such a block is what `node --watch` has printed since the last one.
  */
 export type TutorialStep =
   | { readonly kind: 'save'; readonly file: string; readonly text: string }

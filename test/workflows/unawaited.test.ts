@@ -93,7 +93,7 @@ test('an error is still taken after execa has replaced process.emit', () => {
     const own = new Error('own');
     ownRejections(own, () => console.log('taken'));
     void Promise.reject(own).finally(() => void execa('true'));`;
-  const flags = ['--import', './test/support/typescript.mjs', '--input-type=module', '-e', program];
+  const flags = ['--input-type=module', '-e', program];
   expect(spawnSync(process.execPath, flags, { encoding: 'utf8' })).toMatchObject({
     status: 0,
     stdout: 'taken\n',
@@ -106,7 +106,7 @@ test('other unhandled rejections still end the process', () => {
     const own = new Error('own');
     ownRejections(own, () => (console.log('taken'), void Promise.reject(new Error('foreign'))));
     void Promise.reject(new Error('wrapped', { cause: own }));`;
-  const flags = ['--import', './test/support/typescript.mjs', '--input-type=module', '-e', program];
+  const flags = ['--input-type=module', '-e', program];
   const { status, stdout, stderr } = spawnSync(process.execPath, flags, { encoding: 'utf8' });
   expect([status, stdout, /^Error: \w+/m.exec(stderr)[0]]).toEqual([1, 'taken\n', 'Error: foreign']);
 });

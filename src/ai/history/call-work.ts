@@ -48,8 +48,6 @@ const BUSY_MS_MAX = 60_000;
 
 const frames = new AsyncLocalStorage<CodeFrame>();
 const observed = new WeakSet<LibraryJournal>();
-/** The running attempts that have made a call. Before Node.js 24, an enabled storage slows down every promise in the process. */
-const users = new Set<LibraryJournal>();
 
 export class CallWork {
   readonly journal: LibraryJournal;
@@ -77,13 +75,8 @@ export class CallWork {
     this.#hold = journal.suspensionHold(BUSY_MS_MAX);
     if (observed.has(journal)) return;
     observed.add(journal);
-    if (!journal.attempt.isEnding) users.add(journal);
     journal.observe({
       onBegin: (operation) => CallWork.#verdictOn(journal, operation),
-      onOver: () => {
-        users.delete(journal);
-        if (users.size === 0) frames.disable();
-      },
     });
   }
 
@@ -98,7 +91,6 @@ export class CallWork {
 
   async run<T>(frame: CodeFrame, code: () => T): Promise<Awaited<T>> {
     try {
-      if (!users.has(this.journal)) return await code();
       // Awaited inside, so that a thenable also runs in the frame.
       return await frames.run(frame, async () => await code());
     } finally {

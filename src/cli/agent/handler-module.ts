@@ -48,12 +48,14 @@ async function load(path: string): Promise<Exports> {
     return (await import(pathToFileURL(resolve(path)).href)) as Exports;
   } catch (error) {
     const reason = oneLine(errorMessage(error));
-    const advice = needsLoader(error) ? "; for TypeScript, set NODE_OPTIONS='--import tsx'" : '';
+    const advice = needsLoader(error)
+      ? "; for TypeScript that Node cannot run, set NODE_OPTIONS='--import tsx'"
+      : '';
     throw invalidField('module', `must be a JavaScript module that can be loaded: ${reason}${advice}`, error);
   }
 }
 
-/** Node 20 reads no TypeScript, and later versions only the syntax that they can strip. */
+/** Node reads no JSX, and only the TypeScript that it can strip. */
 function needsLoader(error: unknown): boolean {
   const { code } = Object(error) as Exports;
   return code === 'ERR_UNKNOWN_FILE_EXTENSION' || code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX';

@@ -163,8 +163,7 @@ export function taskIn(row: unknown, format: number): Task {
   const hasExtras = format >= introducedIn.storedOptions && Array.isArray(row) && row.length > length;
   const hasAdded = hasExtras && format >= introducedIn.addedTaskFields && row.length > length + 6;
   const fields = Fields.row(row, hasExtras ? length + 6 + Number(hasAdded) : length, 'a task');
-  // One literal, in the field order of a submitted task: on Node 20, a spread with added fields gives each task a hidden
-  // class of its own, which doubles its memory.
+  // One literal, in the field order of a submitted task, so that all tasks share a hidden class.
   const task: Task & {
     spec: { traceparent?: string; options?: StoredOptions; tick?: Tick; parent?: Parent };
   } = {

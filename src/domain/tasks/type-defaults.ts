@@ -73,7 +73,6 @@ export function withDefaults<Request extends AnyRequest>(
 ): Request {
   if (defaults === null) return request;
   const own = ownOptionsOf(request);
-  // The field comes first, because V8 makes a new hidden class for each copy that adds a field after a spread.
   if (defaults === 'computed') return request.own === own ? request : { own, ...request };
   const added = addedDefaults(defaults, own, request.options);
   if (identityIn(added) !== undefined && !(mayIdentify && canIdentify(request, added)))

@@ -106,11 +106,9 @@ export function applySaved(state: FleetState, task: Task, event: EventOf<'task.s
         durable.hasExtendedMarks = true;
       if (onceStateOf(value) !== null && state.format >= introducedIn.atMostOnce) durable.hasOnceStep = true;
       if (value.journal?.mark === 'held' && state.format >= formatFor.heldSends) durable.hasHeldSends = true;
-      // On Node 20, a spread with an added field gives each value a hidden class of its own.
       setValue(
         durable,
-        plainStep ??
-          Object.assign({ at: state.at }, storedValueOf(durable, value), withEarlierErrors(durable, value)),
+        plainStep ?? { at: state.at, ...storedValueOf(durable, value), ...withEarlierErrors(durable, value) },
       );
     }
     if (event.shown !== undefined && durable.seeded > 0) durable.assignedUpTo ??= durable.shown;

@@ -33,12 +33,10 @@ export function ballotsWithin({ peopleBallots, ballots }: Proposal, capacity: nu
 
 /** The order of a map survives a snapshot. */
 function listed(ballots: Proposal['ballots'], isPerson: boolean): StoredBallot[] {
-  // Every replica runs this, and on Node 20 a literal that begins with a spread is many times slower.
-  return Array.from(ballots, ([key, ballot]) =>
-    Object.assign(originOf(key, ballot), {
-      decision: ballot.decision,
-      reason: ballot.reason,
-      isPerson,
-    }),
-  );
+  return Array.from(ballots, ([key, ballot]) => ({
+    ...originOf(key, ballot),
+    decision: ballot.decision,
+    reason: ballot.reason,
+    isPerson,
+  }));
 }

@@ -2,7 +2,7 @@
  * Collects the values for `/metrics` from the fleet state, from individual ledger entries, from the status view, and from this
  * process.
  */
-import type { IntervalHistogram } from 'node:perf_hooks';
+import type { ELDHistogram } from 'node:perf_hooks';
 import type { Entry, LedgerEvent } from '../../domain/base/events.ts';
 import { leaderCauses, problemWith } from '../../domain/health/reasons.ts';
 import { attemptOf, oldestIn, scheduleStreaks, type ReadReplica } from '../../runtime/reads/index.ts';
@@ -314,7 +314,7 @@ function bounded(types: readonly (readonly [string, number])[]): (readonly [stri
   return [...kept, [OTHER, others.reduce((sum, [, tasks]) => sum + tasks, 0)]];
 }
 
-export function fillServer(server: Meter, options: FigureSources, lag: IntervalHistogram): void {
+export function fillServer(server: Meter, options: FigureSources, lag: ELDHistogram): void {
   const { readReplica, log, counts } = options;
   server.setOne('conclave_connected', readReplica.cutOffBy === null ? 1 : 0);
   server.setOne('conclave_ledger_caught_up', readReplica.isCaughtUp ? 1 : 0);

@@ -1,6 +1,7 @@
 /** A worker thread that starts with its first call, and ends when it has been idle. One that has failed is started again by the next call. */
 import { Worker } from 'node:worker_threads';
 import { ConclaveError } from '../../domain/base/errors.ts';
+import { errorMessage } from '../../lib/error-message.ts';
 import type { Clock } from '../../ports.ts';
 import { Timeout } from '../../runtime/reads/index.ts';
 import { PortCalls } from './port-calls.ts';
@@ -86,7 +87,7 @@ export class OnDemandThread<Remote> {
       calls.end(error);
     };
     worker.on('error', (cause) =>
-      end(new ConclaveError('INTERNAL', `cannot ${job}: ${cause.message}`, { cause })),
+      end(new ConclaveError('INTERNAL', `cannot ${job}: ${errorMessage(cause)}`, { cause })),
     );
     worker.on('exit', () => end(new ConclaveError('CLOSED', 'the server is closing')));
     return { worker, calls };

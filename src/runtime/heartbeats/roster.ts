@@ -191,10 +191,7 @@ export class Roster {
     if (this.#heartbeats.size >= HEARTBEATS_MAX) this.#freeCapacity();
     if (this.#heartbeats.size >= HEARTBEATS_MAX) return;
     this.#heardAt = this.#options.clock.now();
-    // `assign` would treat an unknown field `__proto__` as the prototype.
-    if (Object.hasOwn(received, '__proto__')) Reflect.deleteProperty(received, '__proto__');
-    // On Node 20, a literal that begins with a spread takes ten times as long for each property that it adds.
-    const heartbeat = Object.assign({}, heartbeatDefaults, received, { id, heardAt: this.#heardAt });
+    const heartbeat = { ...heartbeatDefaults, ...received, id, heardAt: this.#heardAt };
     this.#heartbeats.set(id, heartbeat);
     for (const listen of this.#listeners) listen(heartbeat);
   }

@@ -60,10 +60,7 @@ export class LedgerGuard {
   stamp(headers: Headers | undefined): Headers {
     this.#ownLedger();
     if (this.#header === null) return headers ?? {};
-    // On Node 20, a spread that is followed by a new field creates a hidden class for each object.
-    const stamped: Record<string, string> = Object.assign({}, headers);
-    stamped[LEDGER_HEADER] = this.#header;
-    return stamped;
+    return { ...headers, [LEDGER_HEADER]: this.#header };
   }
 
   /** False for a message of another ledger. */

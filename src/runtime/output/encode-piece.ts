@@ -2,7 +2,7 @@
 import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { LOG_TAIL_BYTES } from '../../domain/output/records.ts';
-import { detached, truncated, wellFormed } from '../../lib/cut-text.ts';
+import { detached, truncated } from '../../lib/cut-text.ts';
 import { PIECE_BYTES_MAX, type Withdrawal } from '../../wire/messages/output.ts';
 import { plain } from '../../wire/encoding/plain.ts';
 
@@ -38,7 +38,7 @@ export function encodeValue(value: unknown): EncodedPiece {
 
 /** Never throws: a log line must not fail its task. */
 export function encodeLog(given: unknown, fields: unknown): EncodedPiece {
-  const text = wellFormed(textOf(given));
+  const text = textOf(given).toWellFormed();
   const json = fields === undefined || fields === null ? null : fieldsJson(fields);
   const line = detached((json === null ? text : `${text} ${json}`).slice(-LOG_TAIL_BYTES - 1));
   const whole = logPiece(text, json);

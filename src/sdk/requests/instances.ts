@@ -176,8 +176,7 @@ function isSame(last: InstanceRecord | undefined, next: InstanceRecord): boolean
 /** Parses the values of a snapshot that has them in their stored form. */
 export function decoded(snapshot: InstanceRecord): InstanceRecord {
   const values = { state: receivedValue(snapshot.state), result: receivedValue(snapshot.result) };
-  // On Node 20, a spread with added fields takes several times as long.
-  return Object.assign({}, snapshot, values);
+  return { ...snapshot, ...values };
 }
 
 /** One page of an instance's history. */

@@ -85,7 +85,7 @@ class Copy {
   #text(text: string, lengthMax: number): string {
     const kept = firstCharacters(text, lengthMax);
     this.#capacity.left -= kept.length;
-    return wellFormed(kept);
+    return kept.toWellFormed();
   }
 
   #ofKind(kind: NamedKind | undefined, value: unknown, path: FieldPath): unknown {
@@ -193,7 +193,7 @@ class Copy {
       const copy = this.#extra(() =>
         isZod && zodMethods.includes(key) ? this.#resultOf(value as () => unknown, at) : this.of(value, at),
       );
-      if (copy !== undefined) fields.push([wellFormed(key), copy]);
+      if (copy !== undefined) fields.push([key.toWellFormed(), copy]);
       // A getter that gave undefined must not run on the restored error either, which has no private fields.
       if (copy !== undefined || value === undefined) this.#mark('hidden', at);
     }
@@ -239,7 +239,7 @@ class Copy {
   #mark(kind: FieldMark[0], path: FieldPath): void {
     this.#extraCapacity.left -= VALUE_LENGTH + path.join().length;
     if (this.#extraCapacity.left > -TEXT_LENGTH_MAX)
-      this.marks.push([kind, ...path.map((key) => (typeof key === 'string' ? wellFormed(key) : key))]);
+      this.marks.push([kind, ...path.map((key) => (typeof key === 'string' ? key.toWellFormed() : key))]);
   }
 }
 
@@ -285,8 +285,4 @@ function primitiveOf(value: { valueOf(): unknown }): unknown {
   } catch {
     return null;
   }
-}
-
-function wellFormed(text: string): string {
-  return text.replace(/\p{Surrogate}/gu, '\uFFFD');
 }

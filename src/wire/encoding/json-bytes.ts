@@ -1,6 +1,6 @@
 /**
  * Writes the JSON of a value that has long strings, such as prompts, straight into UTF-8. The bytes equal those of `JSON.stringify`,
- * which in Node 20 takes several times as long for each character, and builds a string that is only encoded again.
+ * which takes twice as long for text beyond Latin-1 (half as long for ASCII), and builds a string that is only encoded again.
  */
 import { ESCAPED_BYTES_MAX, isPlainWord, wordsOf } from './json-growth.ts';
 

@@ -4,7 +4,7 @@
  * `docs/reference/values.md` lists the conversions.
  */
 import { convertInstance, fieldNameOf } from './instances.ts';
-import { hasLoneSurrogate, truncated, wellFormed } from '../../lib/cut-text.ts';
+import { hasLoneSurrogate, truncated } from '../../lib/cut-text.ts';
 import { ConclaveError, invalidFields, PROBLEMS_MAX, type FieldProblem } from '../../domain/base/errors.ts';
 import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { reservedKeys } from '../../lib/reserved-keys.ts';
@@ -115,7 +115,7 @@ class Copy {
   #text(text: string): string {
     this.#take(text.length);
     if (!hasLoneSurrogate(text)) return text;
-    if ((this.#mendsText ??= this.#options.mendsText?.() === true)) return wellFormed(text);
+    if ((this.#mendsText ??= this.#options.mendsText?.() === true)) return text.toWellFormed();
     this.#refuse('contains a lone surrogate, which is not valid Unicode');
     return text;
   }

@@ -1,4 +1,4 @@
-/** Packages that need Node 22, and so cannot be among the locked ones. They are kept in `.local`. */
+/** Packages that only a few slow tests need, and so are not among the locked ones. They are kept in `.local`. */
 import { execa, ExecaError } from 'execa';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ const TRY_MS = 120_000;
 
 /** npm can hang after its downloads, and would then hold the folder's lock for ever. A second try finds the downloads in npm's cache. */
 async function install(packages: string[], cwd: string): Promise<void> {
-  const flags = ['--prefer-offline', '--ignore-scripts', '--engine-strict=false', '--no-audit'];
+  const flags = ['--prefer-offline', '--ignore-scripts', '--no-audit'];
   const tryOnce = () => execa('npm', ['install', ...flags, ...packages], { cwd, timeout: TRY_MS });
   try {
     await tryOnce();

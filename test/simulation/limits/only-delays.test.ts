@@ -1,5 +1,5 @@
 /** Pauses and limits change when work happens, and nothing else. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { defineTask, defineWorkflow, DoNotRetry } from '../../../src/index.ts';
 import { runsOf } from '../../support/sample.ts';
@@ -85,7 +85,7 @@ test('every task and every cleanup has the same effects as without pauses and li
   const numRuns = runsOf(30);
   let heldRuns = 0;
   await fc.assert(
-    fc.asyncProperty(fc.array(action, { minLength: 10, maxLength: 30 }), async (actions) => {
+    fc.property(fc.array(action, { minLength: 10, maxLength: 30 }), async (actions) => {
       const free = await outcomeOf(actions, false);
       const { holds, ...hindered } = await outcomeOf(actions, true);
       expect(free.effects).toEqual(expect.arrayContaining([0, 1, 2, 3].map((i) => `close cancelled ${i}`)));

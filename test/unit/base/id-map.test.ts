@@ -1,5 +1,5 @@
 /** The tables and the runs of ids, held to the built-in `Map` and to plain lists. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { IdMap, IdSet } from '../../../src/domain/base/id-map.ts';
 import { idsIn, runsOf, type IdRuns } from '../../../src/domain/base/id-runs.ts';
@@ -17,8 +17,8 @@ const anyId = fc.oneof(
   fc.constantFrom('', 'x', 'é'.repeat(26), `${idOf(0).slice(0, -3)}u01`),
 );
 
-it('an id map behaves like a Map, including order', () => {
-  fc.assert(
+it('an id map behaves like a Map, including order', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(anyId, fc.option(fc.nat(), { freq: 2 })), { maxLength: 300, size: 'max' }),
       (steps) => {
@@ -48,8 +48,8 @@ it('an id map behaves like a Map, including order', () => {
   );
 });
 
-it('every list of strings survives run encoding', () => {
-  fc.assert(
+it('every list of strings survives run encoding', async () => {
+  await fc.assert(
     fc.property(fc.array(anyId, { maxLength: 80, size: 'max' }), (ids) => {
       for (const list of [ids, ids.toSorted()]) expect(idsIn(runsOf(list))).toEqual(list);
     }),

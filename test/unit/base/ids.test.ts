@@ -1,5 +1,5 @@
 /** Names, and ids that sort by time and then by order of creation. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { timeOrderedId } from '../../../src/domain/base/ids.ts';
 import { isIdName } from '../../../src/lib/parse/name.ts';
@@ -24,8 +24,8 @@ describe('a name', () => {
 });
 
 describe('an id', () => {
-  it('is 26 characters of Crockford base 32, and a valid name', () => {
-    fc.assert(
+  it('is 26 characters of Crockford base 32, and a valid name', async () => {
+    await fc.assert(
       fc.property(moment, fc.string(), ({ at, ordinal }, genesis) => {
         const id = timeOrderedId({ kind, at, ordinal, genesis });
         expect(id).toMatch(/^[0-9A-HJKMNP-TV-Z]{26}$/);
@@ -34,8 +34,8 @@ describe('an id', () => {
     );
   });
 
-  it('sorts by time, then by ordinal', () => {
-    fc.assert(
+  it('sorts by time, then by ordinal', async () => {
+    await fc.assert(
       fc.property(moment, moment, (a, b) => {
         const before = a.at === b.at ? a.ordinal - b.ordinal : a.at - b.at;
         const [one, other] = [a, b].map((of) => timeOrderedId({ kind, ...of, genesis: 'g' })) as [

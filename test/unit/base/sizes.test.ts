@@ -2,7 +2,7 @@
  * Compares every row of the size tables with the real encoder. A sample encodes a record from random inputs, and subtracts the parts
  * that the code counts separately. A row without a sample does not compile.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { problem } from '../../../src/domain/base/errors.ts';
 import type { LedgerEvent, TaskSpec } from '../../../src/domain/base/events.ts';
@@ -194,14 +194,17 @@ describe('a snapshot', () => {
     windowNumber: (input) => growth(input, limit(input, []), limit(input, [input.at, input.count])) / 2,
   };
 
-  it.each(rowsOf(bytesInSnapshot, samples))('takes about $bytes bytes for $row', ({ bytes, sample }) => {
-    check(sample, (real) => {
-      expect(real).toBeGreaterThan(0);
-      // `keptBytesMax` leaves a quarter of a snapshot's limit free for estimates that are too low.
-      expect(0.75 * real).toBeLessThanOrEqual(bytes);
-      expect(bytes).toBeLessThanOrEqual(3 * real + 8);
-    });
-  });
+  it.each(rowsOf(bytesInSnapshot, samples))(
+    'takes about $bytes bytes for $row',
+    async ({ bytes, sample }) => {
+      await check(sample, (real) => {
+        expect(real).toBeGreaterThan(0);
+        // `keptBytesMax` leaves a quarter of a snapshot's limit free for estimates that are too low.
+        expect(0.75 * real).toBeLessThanOrEqual(bytes);
+        expect(bytes).toBeLessThanOrEqual(3 * real + 8);
+      });
+    },
+  );
 });
 
 describe('an entry', () => {
@@ -349,8 +352,8 @@ describe('an entry', () => {
     unsavedTry: (input) => bytesOf(input, wrote(input, [input.count])) - bytesOf(input, wrote(input, [])),
   };
 
-  it.each(rowsOf(bytesInEntry, samples))('takes at most $bytes bytes for $row', ({ bytes, sample }) => {
-    check(sample, (real) => {
+  it.each(rowsOf(bytesInEntry, samples))('takes at most $bytes bytes for $row', async ({ bytes, sample }) => {
+    await check(sample, (real) => {
       expect(real).toBeLessThanOrEqual(bytes);
     });
   });
@@ -432,11 +435,14 @@ describe('a message', () => {
     toolPart: ({ count }) => jsonBytes({ text: { untrusted: '' }, bytes: count, next_offset: count }),
   };
 
-  it.each(rowsOf(bytesInMessage, samples))('takes at most $bytes bytes for $row', ({ bytes, sample }) => {
-    check(sample, (real) => {
-      expect(real).toBeLessThanOrEqual(bytes);
-    });
-  });
+  it.each(rowsOf(bytesInMessage, samples))(
+    'takes at most $bytes bytes for $row',
+    async ({ bytes, sample }) => {
+      await check(sample, (real) => {
+        expect(real).toBeLessThanOrEqual(bytes);
+      });
+    },
+  );
 });
 
 function rowsOf<Table extends Readonly<Record<string, number>>>(table: Table, samples: Samples<Table>) {
@@ -447,7 +453,7 @@ function rowsOf<Table extends Readonly<Record<string, number>>>(table: Table, sa
   }));
 }
 
-function check(sample: (input: Input) => number, holds: (real: number) => void): void {
+async function check(sample: (input: Input) => number, holds: (real: number) => void): Promise<void> {
   const property = fc.property(inputs, (input) => holds(sample(input)));
-  fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: 40 });
 }

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
 import { handlersOfModule } from '../../../src/cli/agent/handler-module.ts';
 import { submitLines } from '../../../src/cli/commands/submit-lines.ts';
@@ -135,7 +135,7 @@ describe('a delimiter in a password', () => {
     },
   );
 
-  test('never puts part of it in an address or an error', () => {
+  test('never puts part of it in an address or an error', async () => {
     const password = fc.string({
       unit: fc.constantFrom('Q', 'Q', '9', ',', '@', ':', '/', '?', '#', ' '),
       maxLength: 8,
@@ -151,7 +151,7 @@ describe('a delimiter in a password', () => {
       }
       expect(String(shown)).not.toMatch(/[Q9]/);
     };
-    fc.assert(fc.property(password, check), { numRuns: 1_000 });
+    await fc.assert(fc.property(password, check), { numRuns: 1_000 });
     expect(() => name('fleet')('nats://ada:se cret@host')).toThrow('not "nats://***@host"');
   });
 });
@@ -191,7 +191,7 @@ describe('flags and files', () => {
     );
   });
 
-  test('text is decoded alike with every line end, wherever the chunks end', () => {
+  test('text is decoded alike with every line end, wherever the chunks end', async () => {
     const text = fc
       .string({ unit: fc.constantFrom('a', 'é', '😀', '\ufffd', '\n') })
       .map((rest) => `{${rest}`);
@@ -206,7 +206,7 @@ describe('flags and files', () => {
       for (let at = 0; at < bytes.length; at += size) read += decode(bytes.subarray(at, at + size), false);
       expect(read + decode(new Uint8Array(0), true)).toBe(clean);
     };
-    fc.assert(fc.property(text, form, fc.integer({ min: 1, max: 9 }), check));
+    await fc.assert(fc.property(text, form, fc.integer({ min: 1, max: 9 }), check));
   });
 
   test.each([

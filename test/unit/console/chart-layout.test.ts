@@ -1,6 +1,6 @@
 /** The console's drawings of statecharts: every state and label has a place of its own, and every transition an arrow. */
 import elk from 'elkjs/lib/elk.bundled.js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { createMachine, type AnyStateNodeConfig } from 'xstate';
 import { charts, ownChartOf } from '../../../src/cli/charts/own-chart.ts';
@@ -105,7 +105,7 @@ const machines = fc
   });
 
 test('any nesting with any transitions is drawn without overlaps', async () => {
-  const property = fc.asyncProperty(machines, async (machine) => {
+  const property = fc.property(machines, async (machine) => {
     expect(await faultsOf(diagramOf({ chart: chartOf(machine), isCounted: true }))).toEqual([]);
   });
   await fc.assert(property, { numRuns: sample({ large: 10, small: 5 }) });

@@ -2,7 +2,7 @@
  * Any history: a second state that sees only the entries is equal, whatever the first one was asked; every change
  * of status goes along its chart (I3); the rest of the invariants hold after every step.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { charts } from '../../../actors/table.ts';
 import type { Entry, LedgerEvent } from '../../../src/domain/base/events.ts';
@@ -57,8 +57,8 @@ interface Seen {
 }
 
 describe('any history', () => {
-  it('replayed from the bytes of its entries, gives the same state', () => {
-    fc.assert(
+  it('replayed from the bytes of its entries, gives the same state', async () => {
+    await fc.assert(
       fc.property(histories(80), (steps) => {
         const fleet = live(steps);
         expect(canonical(fleet.replayed(throughBytes))).toBe(canonical(fleet.state));
@@ -67,8 +67,8 @@ describe('any history', () => {
     );
   });
 
-  it('gives the same state on the leader, on a standby and from a snapshot, at every sequence', () => {
-    fc.assert(
+  it('gives the same state on the leader, on a standby and from a snapshot, at every sequence', async () => {
+    await fc.assert(
       fc.property(histories(60), fc.nat(), (steps, n) => {
         const seen: Seen[] = [];
         const fleet = live(steps, ({ state, entries }) => {
@@ -97,14 +97,14 @@ describe('any history', () => {
     );
   });
 
-  it('can contain every event type, so these properties cover all of them', () => {
-    const sample = fc.sample(histories(80), { numRuns: 400 });
+  it('can contain every event type, so these properties cover all of them', async () => {
+    const sample = await fc.sample(histories(80), { numRuns: 400 });
     const seen = new Set(sample.flatMap((steps) => live(steps).events()).map((event) => event.type));
     expect([...seen].sort()).toEqual(everyEvent);
   });
 
-  it('breaks no invariant at any step', () => {
-    fc.assert(
+  it('breaks no invariant at any step', async () => {
+    await fc.assert(
       fc.property(histories(80), (steps) => {
         let told = 0;
         live(steps, (fleet, step) => {
@@ -118,8 +118,8 @@ describe('any history', () => {
     );
   });
 
-  it('moves members, tasks and proposals only along the edges of their charts (I3)', () => {
-    fc.assert(
+  it('moves members, tasks and proposals only along the edges of their charts (I3)', async () => {
+    await fc.assert(
       fc.property(histories(80), (steps) => {
         const state = emptyState();
         live(steps).entries.forEach((entry, i) => {
@@ -139,8 +139,8 @@ describe('any history', () => {
     );
   });
 
-  it('answers a repeated command without appending', () => {
-    fc.assert(
+  it('answers a repeated command without appending', async () => {
+    await fc.assert(
       fc.property(histories(60), (steps) => {
         const repeatable = steps.filter((step) => step.kind === 'submit' || step.kind === 'propose');
         const fleet = live(steps);

@@ -1,5 +1,5 @@
 /** The timer index, which is derived from the deadlines in the state. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideLeave } from '../../../src/domain/members/decide-members.ts';
 import { decideCancel } from '../../../src/domain/tasks/decide-tasks.ts';
@@ -111,8 +111,8 @@ it('timers never outnumber the records that wait for a time, even when records e
   expect(ofTasks).toEqual([{ kind: 'task.timeout', at: fleet.at + 3_600_000, id: running, attempt: 1 }]);
 });
 
-it('an incrementally updated index matches a fresh one', () => {
-  fc.assert(
+it('an incrementally updated index matches a fresh one', async () => {
+  await fc.assert(
     fc.property(histories(50), (steps) => {
       const firstFormat = firstFormatOf(steps);
       const fleet = new Harness({ forgetMembersMs: FORGET, firstFormat }, [0, 0.5]);

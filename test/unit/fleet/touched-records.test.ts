@@ -1,5 +1,5 @@
 /** A checker that looks only at what an entry touched misses nothing that the entry changed. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { charts } from '../../../actors/table.ts';
 import { applyEntry } from '../../../src/domain/fleet/apply.ts';
@@ -27,8 +27,8 @@ function live(steps: readonly Step[]): Harness {
   return fleet;
 }
 
-it('every record that an entry changes is marked as touched, and touched records are valid', () => {
-  fc.assert(
+it('every record that an entry changes is marked as touched, and touched records are valid', async () => {
+  await fc.assert(
     fc.property(histories(60), (steps) => {
       const state = emptyState();
       live(steps).entries.forEach((entry, i) => {

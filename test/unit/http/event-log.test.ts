@@ -1,5 +1,5 @@
 /** The event log: bounded, and from every position that it still keeps without a gap or a repeat. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Entry } from '../../../src/domain/base/events.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
@@ -87,8 +87,8 @@ describe('the event log', () => {
     expect(idsFrom(log, log.first)).toEqual(['51.0', '51.1']);
   });
 
-  it('returns everything after a retained position, and refuses other positions', () => {
-    fc.assert(
+  it('returns everything after a retained position, and refuses other positions', async () => {
+    await fc.assert(
       fc.property(
         sizes,
         fc.integer({ min: 1, max: 40 }),
@@ -117,8 +117,8 @@ describe('the event log', () => {
     );
   });
 
-  it("drops an entry's events only when they no longer fit", () => {
-    fc.assert(
+  it("drops an entry's events only when they no longer fit", async () => {
+    await fc.assert(
       fc.property(sizes, fc.integer({ min: 6, max: 40 }), (entries, eventsMax) => {
         const { source, log } = logOf({ eventsMax });
         for (const n of entries) source.add(n);
@@ -130,8 +130,8 @@ describe('the event log', () => {
     );
   });
 
-  it('delivers each event once to readers that join and leave at any time', () => {
-    fc.assert(
+  it('delivers each event once to readers that join and leave at any time', async () => {
+    await fc.assert(
       fc.property(sizes, fc.array(fc.nat(20), { maxLength: 60 }), (entries, pauses) => {
         const { source, log } = logOf();
         const seen: string[] = [];

@@ -1,5 +1,5 @@
 /** When a leader hands over to a better one. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   looked,
@@ -42,7 +42,7 @@ test('preemption is off by default', () => {
   expect(givenWay(looks, { ...policy, preemptMargin: 0 })).toEqual([]);
 });
 
-test('preemptions are at least one tenure apart, whatever the scores', () => {
+test('preemptions are at least one tenure apart, whatever the scores', async () => {
   const looks = fc.array(
     fc.record({
       step: fc.integer({ min: 100, max: 5_000 }),
@@ -50,7 +50,7 @@ test('preemptions are at least one tenure apart, whatever the scores', () => {
     }),
     { maxLength: 300 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(looks, fc.integer({ min: 1, max: 30_000 }), (steps, preemptTenureMs) => {
       let now = 0;
       const times = givenWay(

@@ -1,5 +1,5 @@
 /** The leadership score: priority + health − load; equal scores: the smallest id. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Candidate } from '../../../src/domain/base/events.ts';
 import type { AgentId } from '../../../src/domain/base/ids.ts';
@@ -39,8 +39,8 @@ describe('the ranking', () => {
     expect(order).toEqual(['B', 'b', 'a', 'c']);
   });
 
-  it('does not depend on the input order, and does not mutate the list', () => {
-    fc.assert(
+  it('does not depend on the input order, and does not mutate the list', async () => {
+    await fc.assert(
       fc.property(candidates, (list) => {
         const before = [...list];
         expect(ranked([...list].reverse())).toEqual(ranked(list));
@@ -49,8 +49,8 @@ describe('the ranking', () => {
     );
   });
 
-  it('agrees with `outranks`: each candidate outranks exactly those after it', () => {
-    fc.assert(
+  it('agrees with `outranks`: each candidate outranks exactly those after it', async () => {
+    await fc.assert(
       fc.property(candidates, (list) => {
         const order = ranked(list);
         order.forEach((a, i) => order.forEach((b, j) => expect(outranks(a, b)).toBe(i < j)));

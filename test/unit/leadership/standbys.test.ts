@@ -1,5 +1,5 @@
 /** The leader chooses the best agents as standbys, and avoids needless changes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { AgentId } from '../../../src/domain/base/ids.ts';
 import {
@@ -70,8 +70,8 @@ const fleet = fc
   .array(anybody, { maxLength: 12 })
   .map((all): Eligible[] => all.map((each, i) => ({ ...each, id: `n${i}` as AgentId })));
 
-test('fills every place, and choosing again changes nothing', () => {
-  fc.assert(
+test('fills every place, and choosing again changes nothing', async () => {
+  await fc.assert(
     fc.property(fleet, fc.integer({ min: 1, max: 6 }), (eligible, max) => {
       const chosen = chooseStandbys(eligible, max);
       expect(chosen).toHaveLength(Math.min(max, eligible.length));
@@ -81,8 +81,8 @@ test('fills every place, and choosing again changes nothing', () => {
   );
 });
 
-test('omits no agent that outscores a chosen one by more than 1', () => {
-  fc.assert(
+test('omits no agent that outscores a chosen one by more than 1', async () => {
+  await fc.assert(
     fc.property(fleet, fc.integer({ min: 1, max: 6 }), (eligible, max) => {
       const chosen = chooseStandbys(eligible, max).filter(({ isDraining }) => !isDraining);
       const out = eligible.filter((each) => !each.isDraining && !chosen.includes(each));

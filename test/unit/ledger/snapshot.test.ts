@@ -1,5 +1,5 @@
 /** A state that went through a snapshot, and its bytes, is the same state: now, and whatever comes after. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { InvariantBroken } from '../../../src/lib/assert.ts';
 import { charts } from '../../../actors/table.ts';
@@ -61,8 +61,8 @@ function ordersIn(state: FleetState): unknown {
 }
 
 describe('a restored state', () => {
-  it('equals the original state, including order, with or without encoding', () => {
-    fc.assert(
+  it('equals the original state, including order, with or without encoding', async () => {
+    await fc.assert(
       fc.property(histories(80), ways, (steps, way) => {
         const { state } = live(steps);
         const restored = restore(way(snapshotOf(state, { lastHash })));
@@ -75,8 +75,8 @@ describe('a restored state', () => {
     );
   });
 
-  it('evolves like the original at every entry, and shares nothing with it or the snapshot', () => {
-    fc.assert(
+  it('evolves like the original at every entry, and shares nothing with it or the snapshot', async () => {
+    await fc.assert(
       fc.property(histories(60), fc.nat(), ways, (steps, n, way) => {
         const { entries } = live(steps);
         const from = 1 + (n % entries.length);
@@ -99,8 +99,8 @@ describe('a restored state', () => {
     );
   });
 
-  it('gives a leader the same placements, timers, lists and statistics', () => {
-    fc.assert(
+  it('gives a leader the same placements, timers, lists and statistics', async () => {
+    await fc.assert(
       fc.property(histories(80), (steps) => {
         const fleet = live(steps);
         const restored = again(fleet.state, throughBytes);
@@ -110,8 +110,8 @@ describe('a restored state', () => {
     );
   });
 
-  it('publishes the same events for later entries', () => {
-    fc.assert(
+  it('publishes the same events for later entries', async () => {
+    await fc.assert(
       fc.property(histories(60), fc.nat(), (steps, n) => {
         const { entries } = live(steps);
         const from = 1 + (n % entries.length);
@@ -234,9 +234,9 @@ describe('an invalid snapshot is refused:', () => {
     expect(codeOf({ ...snapshot(), decided: ['nothing'] })).toBe('LEDGER_BROKEN');
   });
 
-  it('any replaced value causes no other kind of error', () => {
+  it('any replaced value causes no other kind of error', async () => {
     const odd = fc.oneof(fc.constantFrom(null, -1, 0.5, '', 'x', [], {}, [null], true), fc.jsonValue());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), odd, (n, value) => {
         const damaged = snapshot();
         const places = placesIn(damaged);

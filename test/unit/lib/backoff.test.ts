@@ -1,5 +1,5 @@
 /** Delays between tries: they grow, are bounded, and no two clients keep step. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { backoffMs, doubledMs, patienceMs } from '../../../src/lib/backoff.ts';
 
@@ -23,8 +23,8 @@ it.each([
   expect(backoffMs({ failures, baseMs: 500, maxMs: 60_000, randomness })).toBe(ms);
 });
 
-it('stays between half of the full delay and all of it', () => {
-  fc.assert(
+it('stays between half of the full delay and all of it', async () => {
+  await fc.assert(
     fc.property(given, (of) => {
       const full = Math.min(of.maxMs, of.baseMs * 2 ** (of.failures - 1));
       const ms = backoffMs(of);
@@ -35,8 +35,8 @@ it('stays between half of the full delay and all of it', () => {
   );
 });
 
-it('never decreases with more failures or a higher random value', () => {
-  fc.assert(
+it('never decreases with more failures or a higher random value', async () => {
+  await fc.assert(
     fc.property(given, (of) => {
       expect(backoffMs({ ...of, failures: of.failures + 1 })).toBeGreaterThanOrEqual(backoffMs(of));
       expect(backoffMs(of)).toBeGreaterThanOrEqual(backoffMs({ ...of, randomness: 0 }));

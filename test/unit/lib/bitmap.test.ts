@@ -1,5 +1,5 @@
 /** Sets of small numbers, compared with a plain Set. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Bitmap, countOf, select, type BitmapPage } from '../../../src/lib/bitmap.ts';
 import { runsOf } from '../../support/sample.ts';
@@ -46,8 +46,8 @@ function slowSelect(references: readonly Set<number>[], { skip, take, order, aft
 }
 
 describe('a bitmap', () => {
-  it('contains exactly the bits that are set, and counts them', () => {
-    fc.assert(
+  it('contains exactly the bits that are set, and counts them', async () => {
+    await fc.assert(
       fc.property(contents, fc.array(number), (given, asked) => {
         const { bitmap, reference } = made(given);
         expect(bitmap.count).toBe(reference.size);
@@ -57,7 +57,7 @@ describe('a bitmap', () => {
     );
   });
 
-  it('selects and counts an intersection, from either end, after a number or within a range', () => {
+  it('selects and counts an intersection, from either end, after a number or within a range', async () => {
     const after = fc.option(
       number.map((each) => each - 0.5),
       { nil: undefined },
@@ -68,7 +68,7 @@ describe('a bitmap', () => {
       order: fc.constantFrom('ascending' as const, 'descending' as const),
       after: fc.oneof(after, number),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(contents, { minLength: 1, maxLength: 3 }),
         selection,

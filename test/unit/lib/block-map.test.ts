@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { BlockMap } from '../../../src/lib/block-map.ts';
 
-test('a block map holds what a Map holds, across the edges of its blocks', () => {
+test('a block map holds what a Map holds, across the edges of its blocks', async () => {
   const key = fc.constantFrom(0, 1, 4_095, 4_096, 4_097, 8_192, 2 ** 32, 2 ** 32 + 1);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(key, fc.boolean()), { maxLength: 60 }), (changes) => {
       const [map, model] = [new BlockMap<number>(), new Map<number, number>()];
       for (const [value, [at, isSet]] of changes.entries()) {

@@ -1,14 +1,14 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { firstEntry } from '../../../src/lib/first-entry.ts';
 
-test('returns the first entry of the map after any changes', () => {
+test('returns the first entry of the map after any changes', async () => {
   const change = fc.tuple(
     fc.constantFrom('set', 'delete', 'move', 'shift', 'clear'),
     fc.nat(12),
     fc.boolean(),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { size: 'large' }), (changes) => {
       const map = new Map<number, object>();
       for (const [kind, key, isChecked] of changes) {

@@ -1,18 +1,18 @@
 /** Compares both heaps with a reference: an array that is sorted on every access. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Heap, KeyedHeap } from '../../../src/lib/heap.ts';
 
 const byNumber = (a: number, b: number): boolean => a < b;
 
-it('a heap behaves like a sorted list', () => {
+it('a heap behaves like a sorted list', async () => {
   const item = fc.integer({ min: -20, max: 20 });
   const step = fc.oneof(
     { weight: 6, arbitrary: item },
     { weight: 3, arbitrary: fc.constant('pop' as const) },
     { weight: 1, arbitrary: fc.record({ atMost: item }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const heap = new Heap<number>(byNumber);
       let list: number[] = [];
@@ -37,7 +37,7 @@ it('a heap behaves like a sorted list', () => {
   );
 });
 
-it('a keyed heap replaces and removes by key, and its top is always the least', () => {
+it('a keyed heap replaces and removes by key, and its top is always the least', async () => {
   const key = fc.nat(40).map(String);
   const value = fc.integer({ min: 0, max: 15 });
   const step = fc.oneof(
@@ -49,7 +49,7 @@ it('a keyed heap replaces and removes by key, and its top is always the least', 
     readonly value: number;
   }
   const before = (a: Item, b: Item): boolean => (a.value === b.value ? a.key < b.key : a.value < b.value);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const heap = new KeyedHeap<Item>(before);
       const reference = new Map<string, Item>();

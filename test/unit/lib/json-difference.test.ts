@@ -1,5 +1,5 @@
 /** JSON data comes back from its difference to any model, and a similar model makes the difference short. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { differenceOf, fromDifference, type Known } from '../../../src/lib/json-difference.ts';
 import { runsOf } from '../../support/sample.ts';
@@ -23,8 +23,8 @@ const sample = fc.record({
   known: fc.tuple(time, fc.option(time), fc.option(text)),
 });
 
-test('returns what a round trip through JSON returns, with any model', () => {
-  fc.assert(
+test('returns what a round trip through JSON returns, with any model', async () => {
+  await fc.assert(
     fc.property(sample, sample, fc.boolean(), (own, other, isSame) => {
       const model = asJson({ ...other, value: isSame ? own.value : other.value });
       const restored = fromDifference(differenceOf(own, model), own.known, model);

@@ -1,6 +1,6 @@
 /** The parsers of src/lib/parse: tables of real input, and seeded properties against independent references. */
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { timeOrderedId } from '../../../src/domain/base/ids.ts';
 import { parsedOrThrow } from '../../../src/domain/base/parsed.ts';
@@ -19,8 +19,8 @@ import { parseTimestamp } from '../../../src/lib/parse/timestamp.ts';
 const runs = { numRuns: 300 };
 const valueOf = <T>(parsed: Parsed<T>) => parsedOrThrow('field', parsed);
 
-function holds<T>(arbitrary: fc.Arbitrary<T>, check: (value: T) => void) {
-  fc.assert(fc.property(arbitrary, check), runs);
+async function holds<T>(arbitrary: fc.Arbitrary<T>, check: (value: T) => void) {
+  await fc.assert(fc.property(arbitrary, check), runs);
 }
 
 /** A regular expression is the expected message; anything else is the expected value. */
@@ -54,8 +54,8 @@ describe('integer', () => {
     '9007199254740993': /too large/,
   });
 
-  it('reads every integer, and refuses it with the separators of any country', () => {
-    holds(
+  it('reads every integer, and refuses it with the separators of any country', async () => {
+    await holds(
       fc.tuple(fc.oneof(fc.maxSafeInteger(), fc.nat(2e6)), fc.constantFrom('en', 'de', 'fr', 'de-CH')),
       ([value, locale]) => {
         const text = value.toLocaleString(locale);
@@ -88,8 +88,8 @@ describe('number', () => {
     expect(valueOf(parseNumber('1.000', { max: 10 }))).toBe(1);
   });
 
-  it('reads every finite number as JavaScript prints it', () => {
-    holds(fc.double({ noNaN: true, noDefaultInfinity: true }), (value) => {
+  it('reads every finite number as JavaScript prints it', async () => {
+    await holds(fc.double({ noNaN: true, noDefaultInfinity: true }), (value) => {
       expect(valueOf(parseNumber(String(value)))).toBe(value + 0);
     });
   });
@@ -132,8 +132,8 @@ describe('duration', () => {
     );
   });
 
-  it('adds up its parts, and reads what it prints', () => {
-    holds(
+  it('adds up its parts, and reads what it prints', async () => {
+    await holds(
       fc.tuple(fc.nat(999), fc.nat(99), fc.nat(99), fc.nat(999), fc.constantFrom('', ' ')),
       ([h, m, s, ms, gap]) => {
         const total = ((h * 60 + m) * 60 + s) * 1_000 + ms;
@@ -162,8 +162,8 @@ describe('byte size', () => {
     '-1': /0B or more/,
   });
 
-  it('reads what it prints', () => {
-    holds(fc.tuple(fc.nat(5_000), fc.nat(4)), ([count, power]) => {
+  it('reads what it prints', async () => {
+    await holds(fc.tuple(fc.nat(5_000), fc.nat(4)), ([count, power]) => {
       expect(valueOf(parseByteSize(exactByteSize(count * 1_024 ** power)))).toBe(count * 1_024 ** power);
     });
   });
@@ -172,9 +172,9 @@ describe('byte size', () => {
 describe('boolean', () => {
   table(parseBoolean, { 'False\r': false, '1': true, '': /true or false/, maybe: /not "maybe"/ });
 
-  it('ignores letter case', () => {
+  it('ignores letter case', async () => {
     const pairs = fc.constantFrom<[string, string]>(['true', 'false'], ['yes', 'no'], ['on', 'off']);
-    holds(
+    await holds(
       pairs.chain((pair) => fc.tuple(...pair.map((word) => fc.mixedCase(fc.constant(word))))),
       (words) => {
         expect(words.map((word) => valueOf(parseBoolean(word)))).toEqual([true, false]);
@@ -200,8 +200,8 @@ describe('fraction', () => {
     '%': /a fraction/,
   });
 
-  it('gives a percentage the value of the same decimal', () => {
-    holds(fc.integer({ min: 1, max: 100_000 }), (count) => {
+  it('gives a percentage the value of the same decimal', async () => {
+    await holds(fc.integer({ min: 1, max: 100_000 }), (count) => {
       expect(valueOf(parseFraction(`${count / 1_000}%`))).toBe(Number(`${count}e-5`));
     });
   });
@@ -219,8 +219,8 @@ describe('list', () => {
     '"a"b': /quote/,
   });
 
-  it('returns the items that were joined', () => {
-    holds(
+  it('returns the items that were joined', async () => {
+    await holds(
       fc.tuple(fc.array(fc.stringMatching(/^\w[\w ,.@]{0,8}\w$/)), fc.constantFrom(',', ', ', '\r\n')),
       ([items, gap]) => {
         expect(
@@ -232,8 +232,8 @@ describe('list', () => {
 });
 
 describe('id', () => {
-  it('restores an id from lower case, and leaves other text alone', () => {
-    holds(
+  it('restores an id from lower case, and leaves other text alone', async () => {
+    await holds(
       fc.record({
         kind: fc.constantFrom('task', 'proposal'),
         at: fc.nat(),
@@ -279,8 +279,8 @@ describe('timestamp', () => {
     yesterday: /not "yesterday"/,
   });
 
-  it('agrees with Date at every offset', () => {
-    holds(
+  it('agrees with Date at every offset', async () => {
+    await holds(
       fc.tuple(fc.integer({ min: -6e13, max: 2e14 }), fc.integer({ min: -14, max: 14 })),
       ([ms, hours]) => {
         const offset = `${hours < 0 ? '-' : '+'}${String(Math.abs(hours)).padStart(2, '0')}:00`;
@@ -304,16 +304,15 @@ describe('command line', () => {
     'a\\': /backslash/,
   });
 
-  it('splits as sh does', () => {
+  it('splits as sh does', async () => {
     const of = (...units: string[]) => fc.string({ unit: fc.constantFrom(...units), maxLength: 4 });
     const section = fc.oneof(
       of('a', '=', ',', '\\ ', '\\\\', '\\"', "\\'", '\\a', '\\$'),
       of('a', ' ', '\\', '"', '$', '|').map((text) => `'${text}'`),
       of('a', ' ', "'", '\\\\', '\\"', '\\$', '\\`', '\\a', '|').map((text) => `"${text}"`),
     );
-    const lines = fc
-      .sample(fc.array(fc.oneof(section, fc.constant(' '))), runs)
-      .map((parts) => `x ${parts.join('')}`);
+    const sections = await fc.sample(fc.array(fc.oneof(section, fc.constant(' '))), runs);
+    const lines = sections.map((parts) => `x ${parts.join('')}`);
     const script = lines.map((line) => `printf '<%s>' ${line}\necho`).join('\n');
     const ours = lines.map((line) =>
       valueOf(parseCommandLine(line))
@@ -380,14 +379,14 @@ describe('JSON', () => {
     expect(() => valueOf(parseJson('['.repeat(4e5)))).toThrow('the limit is 32 levels');
   });
 
-  it('reads what JSON.stringify writes', () => {
-    holds(fc.tuple(fc.jsonValue({ maxDepth: 5 }), fc.nat(2)), ([value, indent]) => {
+  it('reads what JSON.stringify writes', async () => {
+    await holds(fc.tuple(fc.jsonValue({ maxDepth: 5 }), fc.nat(2)), ([value, indent]) => {
       const text = JSON.stringify(value, null, indent);
       expect(valueOf(parseJson(text))).toEqual(JSON.parse(text));
     });
   });
 
-  it('reports a syntax error exactly where JSON.parse throws', () => {
+  it('reports a syntax error exactly where JSON.parse throws', async () => {
     const damage = fc.constantFrom(
       '',
       ',',
@@ -405,7 +404,7 @@ describe('JSON', () => {
       ' ',
       '\n',
     );
-    holds(
+    await holds(
       fc.tuple(fc.json({ maxDepth: 3 }), fc.nat(), fc.nat(1), damage),
       ([json, place, removed, added]) => {
         const at = place % json.length;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SortedList } from '../../../src/lib/sorted-list.ts';
 
@@ -8,8 +8,8 @@ const change = fc.oneof(
   fc.record({ read: fc.option(fc.nat(50), { nil: undefined }), step: fc.constantFrom(1, -1) }),
 );
 
-test('reads like a sorted array after any additions and removals, from any key in both directions', () => {
-  fc.assert(
+test('reads like a sorted array after any additions and removals, from any key in both directions', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 40, size: 'max' }), (changes) => {
       const live = new Set<{ key: number }>();
       const list = new SortedList<{ key: number }, { key: number }>(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { hasSameFields, valueKey } from '../../../src/lib/value-key.ts';
 
@@ -10,8 +10,8 @@ const fields = fc
   )
   .map(([type, list]) => ({ type, list }));
 
-test('two flat values have the same fields exactly if they have the same key', () => {
-  fc.assert(
+test('two flat values have the same fields exactly if they have the same key', async () => {
+  await fc.assert(
     fc.property(fields, fields, (a, b) => {
       expect(hasSameFields(a, b)).toBe(valueKey(a) === valueKey(b));
     }),

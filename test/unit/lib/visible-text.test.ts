@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { visibleBlock, visibleLine } from '../../../src/lib/visible-text.ts';
 
@@ -35,7 +35,7 @@ test('a block keeps line ends and tabs, but not a bare carriage return', () => {
   expect(visibleBlock('a\n\tb\r\nc\rd\u202e')).toBe('a\n\tb\r\nc\\rd\\u202e');
 });
 
-test('escaping removes all controls, is idempotent, and preserves the value of JSON', () => {
+test('escaping removes all controls, is idempotent, and preserves the value of JSON', async () => {
   const tricky = fc.constantFrom(...Array.from('\n\u001b\u202e\u200d\ufe0f\u0301\\"👩م\u{e0041}'));
   const unit = fc.oneof(
     tricky,
@@ -47,5 +47,5 @@ test('escaping removes all controls, is idempotent, and preserves the value of J
     expect(visibleLine(shown)).toBe(shown);
     expect(JSON.parse(visibleLine(JSON.stringify(text)))).toBe(text);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });

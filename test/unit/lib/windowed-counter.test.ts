@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sumOf } from '../../../src/lib/sum.ts';
 import { lastMinute, WindowedCounter } from '../../../src/lib/windowed-counter.ts';
@@ -6,7 +6,7 @@ import { lastMinute, WindowedCounter } from '../../../src/lib/windowed-counter.t
 const empty = () => ({ count: 0 });
 const total = (buckets: readonly { count: number }[]): number => sumOf(buckets, ({ count }) => count);
 
-test('sums equal those of a list of all events, in whatever order they were added', () => {
+test('sums equal those of a list of all events, in whatever order they were added', async () => {
   const time = fc.nat(300);
   const events = fc.array(fc.record({ at: time, key: fc.constantFrom('a', 'b', 'c') }), { maxLength: 60 });
   const shapes = fc
@@ -20,7 +20,7 @@ test('sums equal those of a list of all events, in whatever order they were adde
     for (const key of ['a', 'b', 'c'])
       expect(total(counter.buckets(from, key))).toBe(counted.filter((each) => each.key === key).length);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
 test('ignores keys beyond the limit until another has been idle for a whole window', () => {

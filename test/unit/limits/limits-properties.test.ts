@@ -1,5 +1,5 @@
 /** Seeded properties of rate windows, and of placement with groups and limits, against slow references. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { violations } from '../../../src/domain/checks/invariants.ts';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
@@ -15,12 +15,12 @@ import { LimitedFleet } from '../support/limited-fleet.ts';
 import { ReferenceScheduler } from '../support/placement-reference.ts';
 import { runsOf } from '../../support/sample.ts';
 
-test('a rate window never undercounts, and frees a start at most 1/64 of its period late', () => {
+test('a rate window never undercounts, and frees a start at most 1/64 of its period late', async () => {
   const starts = fc.array(fc.tuple(fc.nat(40), fc.integer({ min: 1, max: 5 })), {
     maxLength: 300,
     size: 'max',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 3_000 }), starts, (perMs, steps) => {
       let [window, now] = [EMPTY_WINDOW, 1_750_000_000_000];
       const log: [number, number][] = [];
@@ -118,10 +118,10 @@ function act(fleet: LimitedFleet, action: Exclude<Step, { kind: 'place' }>): voi
   }
 }
 
-test('placement with groups and limits matches the reference, and exceeds no limit', () => {
+test('placement with groups and limits matches the reference, and exceeds no limit', async () => {
   const numRuns = Number(process.env['RUNS'] ?? runsOf(250));
   const seen = { assigned: 0, held: 0, overpriced: 0, setAside: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {
       const fleet = new LimitedFleet();
       fleet.join('any', { slots: 3, capabilities: ['gpu'] });

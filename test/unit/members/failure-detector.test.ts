@@ -1,5 +1,5 @@
 /** Late and silent, in multiples of the interval that the member itself announced. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isUnresponsive, judge, type Hearing } from '../../../src/domain/members/failure-detector.ts';
 
@@ -23,8 +23,8 @@ describe('a member last heard from', () => {
     expect(judge(heard(), 10_000 + ms, settings)).toBe(verdict);
   });
 
-  it('with a longer heartbeat interval gets the same number of intervals', () => {
-    fc.assert(
+  it('with a longer heartbeat interval gets the same number of intervals', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 3_600_000 }),
         fc.integer({ min: 0, max: 8 }),
@@ -63,10 +63,10 @@ it.each([
   expect(isUnresponsive({ unansweredSince }, 10_000)).toBe(expected);
 });
 
-it("longer silence never improves a member's state", () => {
+it("longer silence never improves a member's state", async () => {
   const order = ['fresh', 'late', 'silent'];
   const since = fc.option(fc.integer({ min: 10_000, max: 20_000 }));
-  fc.assert(
+  await fc.assert(
     fc.property(since, fc.nat(12_000), fc.nat(5_000), (unreachableSince, ms, more) => {
       const now = Math.max(10_000 + ms, unreachableSince ?? 0);
       const hearing = heard({ unreachableSince });

@@ -1,5 +1,5 @@
 /** The interval that a leader orders. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bearable, intervalFor } from '../../../src/domain/settings/pace.ts';
 import { defaultSettings } from '../../../src/domain/settings/settings.ts';
@@ -21,8 +21,8 @@ test.each([
   expect(intervalFor({ agents: size, presentMs: 1_000 }, defaultSettings)).toBe(intervalMs);
 });
 
-test('heartbeats stay under the cap, however the fleet reached its size', () => {
-  fc.assert(
+test('heartbeats stay under the cap, however the fleet reached its size', async () => {
+  await fc.assert(
     fc.property(fc.array(agents, { minLength: 1 }), (sizes) => {
       const last = after(sizes).at(-1) ?? 0;
       expect(((sizes.at(-1) ?? 0) * 1_000) / last).toBeLessThanOrEqual(settings.heartbeatsPerSecondMax);
@@ -30,8 +30,8 @@ test('heartbeats stay under the cap, however the fleet reached its size', () => 
   );
 });
 
-test('the interval does not oscillate when one agent joins and leaves', () => {
-  fc.assert(
+test('the interval does not oscillate when one agent joins and leaves', async () => {
+  await fc.assert(
     fc.property(agents, (size) => {
       const seen = after([size, ...Array.from({ length: 20 }, (_, i) => size + (i % 2))]);
       expect(new Set(seen).size).toBeLessThanOrEqual(2);
@@ -40,8 +40,8 @@ test('the interval does not oscillate when one agent joins and leaves', () => {
   );
 });
 
-test('the interval is at most one step above what 20 % headroom requires', () => {
-  fc.assert(
+test('the interval is at most one step above what 20 % headroom requires', async () => {
+  await fc.assert(
     fc.property(fc.array(agents, { minLength: 1 }), (sizes) => {
       const last = after(sizes).at(-1) ?? 0;
       const neededMs = ((sizes.at(-1) ?? 0) * 1_000) / settings.heartbeatsPerSecondMax;

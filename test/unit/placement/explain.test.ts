@@ -1,5 +1,5 @@
 /** Why a task waits, and why an agent cannot take it. Placement is the judge of who can. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideDrain, decideLeave } from '../../../src/domain/members/decide-members.ts';
 import { explain, type LiveFacts } from '../../../src/domain/placement/explain/explain.ts';
@@ -264,9 +264,9 @@ function isGiven(
   return isPlaced;
 }
 
-it('explain says that an agent can take a task exactly if placement would assign it in isolation', () => {
+it('explain says that an agent can take a task exactly if placement would assign it in isolation', async () => {
   const verdicts = new Set<boolean>();
-  fc.assert(
+  await fc.assert(
     fc.property(histories(40), (history) => {
       const fleet = new Harness({ firstFormat: firstFormatOf(history) });
       const soft = new SoftState();

@@ -1,5 +1,5 @@
 /** The rules by which placement keeps tasks from agents that fail them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideDrain, decideLeave } from '../../../src/domain/members/decide-members.ts';
 import { TYPES_MAX } from '../../../src/domain/placement/choice/failing/streaks.ts';
@@ -545,13 +545,13 @@ it('the leader remembers a bounded number of types', () => {
 
 it.each([false, true])(
   'in any history of failures, every task is placed in the end, and none is remembered; lastRetryWaits: %s',
-  (lastRetryWaits) => {
+  async (lastRetryWaits) => {
     const action = fc.tuple(
       fc.constantFrom('submit', 'submit', 'fail', 'fail', 'finish', 'cancel', 'clean', 'wait', 'sicken'),
       fc.nat(29),
     );
     let [waits, exclusions] = [0, 0];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { minLength: 40, maxLength: 80 }), (actions) => {
         const fleet = new FailingFleet({ a: 3, b: 1, c: 1 }, { excludeAfterFailures: 2, lastRetryWaits });
         const { memory } = fleet.placement.avoidance;

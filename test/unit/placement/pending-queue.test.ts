@@ -1,5 +1,5 @@
 /** Pending tasks, queued by their requirements. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { TaskSpec } from '../../../src/domain/base/events.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
@@ -32,8 +32,8 @@ const tasks = fc.array(fc.record({ priority: fc.integer({ min: 1, max: 10 }), is
   maxLength: 30,
 });
 
-it('a queue yields tasks by priority, then age, and skips those no longer waiting', () => {
-  fc.assert(
+it('a queue yields tasks by priority, then age, and skips those no longer waiting', async () => {
+  await fc.assert(
     fc.property(tasks, (given) => {
       const all = given.map(({ priority }, i) => waiting(i, { priority }));
       const index = new Queues(emptyState());
@@ -57,8 +57,8 @@ it('a queue yields tasks by priority, then age, and skips those no longer waitin
   );
 });
 
-it('an unconsumed queue holds at most about twice as many entries as waiting tasks', () => {
-  fc.assert(
+it('an unconsumed queue holds at most about twice as many entries as waiting tasks', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(7), { minLength: 1, maxLength: 200, size: 'max' }), (fates) => {
       const index = new Queues(emptyState());
       // Never cancelled, and the first: the others are never at the top.
@@ -95,13 +95,13 @@ describe('a long queue', () => {
     expect([index.size, [...index.all()]]).toEqual([0, []]);
   });
 
-  it('knows its oldest and its longest-ready task', () => {
+  it('knows its oldest and its longest-ready task', async () => {
     const change = fc.record({
       kind: fc.constantFrom('submit', 'submit', 'take', 'cancel', 'retry', 'move', 'touch'),
       at: fc.nat(),
       count: fc.integer({ min: 1, max: 3 * BACKLOG_FROM }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 4, maxLength: 16 }), (changes) => {
         const [all, readyAt, lanes] = [[], new Map(), new Map()];
         const index = new Queues(emptyState(), { laneOf: (task) => ({ lane: lanes.get(task) ?? 0 }) });
@@ -161,13 +161,13 @@ describe('a requirement', () => {
     ]);
   });
 
-  it('has a unique signature', () => {
+  it('has a unique signature', async () => {
     const name = fc.stringMatching(/^[A-Za-z0-9_-]{1,3}$/);
     const requirement = fc.record({
       type: name,
       requiredCapabilities: fc.uniqueArray(name, { maxLength: 3 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(requirement, requirement, (a, b) => {
         expect(signatureOf(requirementOf({ spec: a })) === signatureOf(requirementOf({ spec: b }))).toBe(
           JSON.stringify(a) === JSON.stringify(b),
@@ -177,8 +177,8 @@ describe('a requirement', () => {
   });
 });
 
-it('tasks are totally ordered', () => {
-  fc.assert(
+it('tasks are totally ordered', async () => {
+  await fc.assert(
     fc.property(fc.nat(9), fc.nat(9), fc.nat(3), fc.nat(3), (p, q, i, j) => {
       fc.pre(i !== j);
       const [a, b] = [waiting(i, { priority: p }), waiting(j, { priority: q })];

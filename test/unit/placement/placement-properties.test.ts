@@ -2,7 +2,7 @@
  * The guarantees of placement, as properties of any sequence of submits, completions, drains and changes of slots and
  * capabilities. Each depends only on the choices and the state, not on the index.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDrain, decideResume } from '../../../src/domain/members/decide-members.ts';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
@@ -123,8 +123,8 @@ const requirementOf = ({ spec }: Task): string => `${spec.type} ${spec.requiredC
 const loadOf = (member: Member): number => usedSlots(member) / member.profile.slots;
 
 describe('in any history', () => {
-  it('an unplaceable task delays no other, whatever its priority and age', () => {
-    fc.assert(
+  it('an unplaceable task delays no other, whatever its priority and age', async () => {
+    await fc.assert(
       fc.property(sequences, (actions) => {
         const alone = new PlacementModel(withOneThatIsFull);
         const among = new PlacementModel(withOneThatIsFull);
@@ -144,9 +144,9 @@ describe('in any history', () => {
     );
   });
 
-  it('tasks go by priority and age to the least busy capable agent, until no placeable one is left', () => {
+  it('tasks go by priority and age to the least busy capable agent, until no placeable one is left', async () => {
     const choices = { amongTasks: 0, amongLoads: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(sequences, (actions) => {
         const model = new PlacementModel(four);
         model.onChoice = ({ id, agent: taker }) => {
@@ -180,8 +180,8 @@ describe('in any history', () => {
 describe('agents with equal capabilities', () => {
   const slots = fc.array(fc.integer({ min: 1, max: 6 }), { minLength: 2, maxLength: 6 });
 
-  it('differ by at most one task after placement, relative to their slots', () => {
-    fc.assert(
+  it('differ by at most one task after placement, relative to their slots', async () => {
+    await fc.assert(
       fc.property(slots, fc.nat(30), sequences, (sizes, tasks, actions) => {
         const ids = sizes.map((_, i) => `a${i}`);
         const model = new PlacementModel((fleet) => {
@@ -207,8 +207,8 @@ describe('agents with equal capabilities', () => {
     );
   });
 
-  it('get the same number of tasks, within one, when tasks arrive one at a time', () => {
-    fc.assert(
+  it('get the same number of tasks, within one, when tasks arrive one at a time', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 6 }),
         fc.nat(40),

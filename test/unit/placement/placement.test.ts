@@ -1,5 +1,5 @@
 /** Which agent gets which task: examples, and `placement-reference.ts` as the judge of everything else. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideDrain } from '../../../src/domain/members/decide-members.ts';
 import { decideCancel } from '../../../src/domain/tasks/decide-tasks.ts';
@@ -137,8 +137,8 @@ describe('tasks are placed', () => {
   });
 });
 
-it('equal agents share evenly: n agents and n × k tasks give each k', () => {
-  fc.assert(
+it('equal agents share evenly: n agents and n × k tasks give each k', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 7 }),
       fc.integer({ min: 1, max: 5 }),
@@ -197,25 +197,25 @@ it('a long-lived placement sees a slot that a handler frees late', () => {
 
 const RUNS = runsOf(300);
 
-it('after any history, long-lived and fresh placements match the reference', () => {
+it('after any history, long-lived and fresh placements match the reference', async () => {
   // A random history in which nothing is placed proves nothing.
-  expect(compareWithReference(histories(60)).placed).toBeGreaterThan((5 * RUNS) / 3);
+  expect((await compareWithReference(histories(60))).placed).toBeGreaterThan((5 * RUNS) / 3);
 });
 
-it('placements also match the reference when tasks must run alone', () => {
-  const { alone, moved } = compareWithReference(historiesAfterCrashes(60));
+it('placements also match the reference when tasks must run alone', async () => {
+  const { alone, moved } = await compareWithReference(historiesAfterCrashes(60));
   expect(alone).toBeGreaterThan(RUNS / 3);
   expect(moved).toBeGreaterThan(RUNS / 30);
 });
 
 /** How many tasks were placed, how many of them to run alone, and how many of these were handed back to go elsewhere. */
-function compareWithReference(sequences: fc.Arbitrary<Step[]>): {
+async function compareWithReference(sequences: fc.Arbitrary<Step[]>): Promise<{
   placed: number;
   alone: number;
   moved: number;
-} {
+}> {
   let [placed, alone, moved] = [0, 0, 0];
-  fc.assert(
+  await fc.assert(
     fc.property(sequences, (steps) => {
       const fleet = new Harness({ firstFormat: firstFormatOf(steps) }, [0, 0.3, 0.9]);
       const soft = new SoftState();

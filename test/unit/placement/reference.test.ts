@@ -1,5 +1,5 @@
 /** The scheduler and `explain`, compared with the reference scheduler on seeded fleets. `RUNS=n` and `SEED=n` try more of them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import type { EventOf } from '../../../src/domain/base/events.ts';
 import { isPresent, type Member, type Task } from '../../../src/domain/base/state.ts';
@@ -183,9 +183,9 @@ const situations = [
   'a retired agent continues a task',
 ];
 
-test('every assignment and every explanation agrees with the reference scheduler', () => {
+test('every assignment and every explanation agrees with the reference scheduler', async () => {
   const fleets = new Map(situations.map((name) => [name, 0]));
-  fc.assert(
+  await fc.assert(
     fc.property(mixedHistories, ([agents, steps, settings]) => {
       const seen = new Set<string>();
       const comparison = new Comparison(new MixedFleet(agents, settings), seen);

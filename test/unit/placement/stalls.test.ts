@@ -1,5 +1,5 @@
 /** Tasks that keep coming back do not shut out those that have been ready for longer. Every fleet here is full. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import { runsOf } from '../../support/sample.ts';
@@ -178,9 +178,9 @@ const loads = fc.record({
   ),
 });
 
-test('the longest-ready task starts within 10 s and eight starts, once the last task that was started for its wait has ended', () => {
+test('the longest-ready task starts within 10 s and eight starts, once the last task that was started for its wait has ended', async () => {
   let promotions = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(loads, ({ slots, old, limit, group, events }) => {
       const fleet = new BusyFleet(slots);
       if (limit !== null) fleet.limit('*', limit);

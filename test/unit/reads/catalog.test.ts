@@ -1,5 +1,5 @@
 /** Compares lists of tasks and proposals with a brute-force filter. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { TaskId } from '../../../src/domain/base/ids.ts';
 import type { FleetState, Task } from '../../../src/domain/base/state.ts';
@@ -71,14 +71,14 @@ const filters = fc
 const orders = fc.constantFrom('oldest' as const, 'newest' as const);
 
 describe('tasks', () => {
-  it('are listed in order and match the filter after any history', () => {
+  it('are listed in order and match the filter after any history', async () => {
     const asked = fc.record({
       filter: filters,
       order: orders,
       take: fc.integer({ min: 1, max: 5 }),
       skip: fc.nat(4),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(histories(80), fc.array(asked, { minLength: 5, maxLength: 10 }), (steps, queries) => {
         const { fleet, fed } = after(steps);
         for (const { filter, order, take, skip } of queries) {
@@ -164,8 +164,8 @@ describe('tasks with a text in their target', () => {
 });
 
 describe('proposals', () => {
-  it('are filtered by status and listed in order of opening', () => {
-    fc.assert(
+  it('are filtered by status and listed in order of opening', async () => {
+    await fc.assert(
       fc.property(
         histories(60),
         orders,

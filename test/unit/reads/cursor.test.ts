@@ -1,5 +1,5 @@
 /** Where a page begins, as text. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ConclaveError } from '../../../src/domain/base/errors.ts';
 import { cursorText, readCursor, type Cursor } from '../../../src/runtime/reads/paging/cursor.ts';
@@ -11,8 +11,8 @@ const cursors: fc.Arbitrary<Cursor> = fc.record({
   skip: fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 999_999_999 })),
 });
 
-it("a cursor survives a round trip, with or without its list's order", () => {
-  fc.assert(
+it("a cursor survives a round trip, with or without its list's order", async () => {
+  await fc.assert(
     fc.property(cursors, (cursor) => {
       const text = cursorText(cursor);
       expect(readCursor(text, undefined)).toEqual(cursor);

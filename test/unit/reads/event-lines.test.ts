@@ -1,5 +1,5 @@
 /** The ledger in short sentences: what each event says, with and without the names of what it is about. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   decideDeath,
@@ -161,8 +161,8 @@ describe('a line', () => {
     }
   });
 
-  it('exists for every event of any history, with no missing words', () => {
-    fc.assert(
+  it('exists for every event of any history, with no missing words', async () => {
+    await fc.assert(
       fc.property(histories(60), (steps) => {
         const fleet = new Harness(
           { tasksMax: 60, membersMax: 5, maxRetries: 2, firstFormat: firstFormatOf(steps) },

@@ -1,5 +1,5 @@
 /** Past states, rebuilt from an in-memory ledger. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath } from '../../../src/domain/members/decide-members.ts';
 import { decideRetry } from '../../../src/domain/tasks/decide-retry.ts';
@@ -69,7 +69,7 @@ describe('the state at a past entry', () => {
   it('equals a replay up to that entry, from any starting point and in any query order', async () => {
     const places = fc.array(fc.nat(1_000), { minLength: 1, maxLength: 6 });
     await fc.assert(
-      fc.asyncProperty(histories(60), places, places, async (steps, asked, taken) => {
+      fc.property(histories(60), places, places, async (steps, asked, taken) => {
         const { entries } = live(steps);
         const within = (place: number): number => 1 + (place % entries.length);
         const snapshots = [...new Set(taken.map(within))].sort((a, b) => a - b);

@@ -1,5 +1,5 @@
 /** Public events are the same for every reader of the ledger, wherever it starts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { charts } from '../../../actors/table.ts';
 import { applyEntry } from '../../../src/domain/fleet/apply.ts';
@@ -253,8 +253,8 @@ describe('any history', () => {
     return fleet;
   };
 
-  it('gives the same events on a leader whose state is ahead of the commit', () => {
-    fc.assert(
+  it('gives the same events on a leader whose state is ahead of the commit', async () => {
+    await fc.assert(
       fc.property(histories(60), fc.nat(3), (steps, ahead) => {
         const { entries } = live(steps);
         const expected = toldOf(entries);
@@ -276,8 +276,8 @@ describe('any history', () => {
     );
   });
 
-  it('gives the same events when starting from any entry', () => {
-    fc.assert(
+  it('gives the same events when starting from any entry', async () => {
+    await fc.assert(
       fc.property(histories(60), fc.nat(), (steps, n) => {
         const { entries } = live(steps);
         fc.pre(isDerivable(entries.flatMap(({ events }) => events)));
@@ -298,8 +298,8 @@ describe('any history', () => {
     );
   });
 
-  it('completes each started recovery exactly once', () => {
-    fc.assert(
+  it('completes each started recovery exactly once', async () => {
+    await fc.assert(
       fc.property(histories(60), (steps) => {
         const told = toldOf(live(steps).entries).flat();
         const deaths = kindsOf(told).filter((kind) => kind === 'agent.died').length;

@@ -1,5 +1,5 @@
 /** Figures that the state does not keep, fed event by event. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideCancel } from '../../../src/domain/tasks/decide-tasks.ts';
 import { decideDeath, decideDrain } from '../../../src/domain/members/decide-members.ts';
@@ -42,8 +42,8 @@ function unmetOf(statistics: Statistics): Map<string, number> {
   );
 }
 
-it('incremental statistics always equal those built from the state', () => {
-  fc.assert(
+it('incremental statistics always equal those built from the state', async () => {
+  await fc.assert(
     fc.property(histories(80), (steps) => {
       const { fleet, statistics } = fed();
       const soft = new SoftState();

@@ -1,5 +1,5 @@
 /** The estimate of retained bytes is close to the snapshot size, equal on every replica, and bounded. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { valueBytes } from '../../../src/domain/base/bytes.ts';
 import { decideProposalsDrop, decideTasksDrop } from '../../../src/domain/retention/decide-drops.ts';
@@ -32,8 +32,8 @@ describe('a value', () => {
     ),
   }));
 
-  it('is estimated close to its encoded length', () => {
-    fc.assert(
+  it('is estimated close to its encoded length', async () => {
+    await fc.assert(
       fc.property(value, (each) => {
         const { length } = encode([each], 'msgpack');
         expect(valueBytes(each)).toBeGreaterThanOrEqual(0.5 * length - 4);
@@ -42,8 +42,8 @@ describe('a value', () => {
     );
   });
 
-  it('has the same estimate before and after encoding', () => {
-    fc.assert(
+  it('has the same estimate before and after encoding', async () => {
+    await fc.assert(
       fc.property(value, (each) => {
         expect(valueBytes(decodeTrusted(encode(each, 'msgpack')))).toBe(valueBytes(each));
       }),
@@ -58,8 +58,8 @@ describe('a value', () => {
   });
 });
 
-it('in any history the totals equal the sum of the records, and are rebuilt from a snapshot without them', () => {
-  fc.assert(
+it('in any history the totals equal the sum of the records, and are rebuilt from a snapshot without them', async () => {
+  await fc.assert(
     fc.property(histories(80), (steps) => {
       const fleet = new Harness({ endedTasksMax: 3, firstFormat: firstFormatOf(steps) }, [0, 0.5]);
       const soft = new SoftState();

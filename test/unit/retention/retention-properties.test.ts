@@ -1,5 +1,5 @@
 /** Compares the drops in any history with a reference, and checks that lists and statistics follow whole entries. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decideProposalsDrop, decideTasksDrop } from '../../../src/domain/retention/decide-drops.ts';
 import { decideCancel } from '../../../src/domain/tasks/decide-tasks.ts';
@@ -51,8 +51,8 @@ const tiny = {
   maxRetries: 2,
 };
 
-it('in any history, exactly the expired or excess records are dropped, in order', () => {
-  fc.assert(
+it('in any history, exactly the expired or excess records are dropped, in order', async () => {
+  await fc.assert(
     fc.property(histories(80), (steps) => {
       const fleet = new Harness({ ...tiny, firstFormat: firstFormatOf(steps) }, [0, 0.5]);
       const ends = new Ends();
@@ -79,8 +79,8 @@ it('in any history, exactly the expired or excess records are dropped, in order'
   );
 });
 
-it('incrementally updated lists and statistics exclude dropped records', () => {
-  fc.assert(
+it('incrementally updated lists and statistics exclude dropped records', async () => {
+  await fc.assert(
     fc.property(histories(80), (steps) => {
       const fleet = new Harness({ ...tiny, firstFormat: firstFormatOf(steps) }, [0, 0.5]);
       const [followed, statistics] = [queriesOf(fleet), new Statistics(fleet.state)];

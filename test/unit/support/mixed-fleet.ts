@@ -1,5 +1,5 @@
 /** Random histories of a fleet whose agents and tasks differ in everything that the reference scheduler knows. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { AgentId } from '../../../src/domain/base/ids.ts';
 import { isPresent, partsOfKey, type Member, type Task } from '../../../src/domain/base/state.ts';
 import { decidePause, decideUnpause } from '../../../src/domain/fleet/decide-pauses.ts';

@@ -1,5 +1,5 @@
 /** Random fleet histories for fast-check: the steps, and how each is applied when it is applicable. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FORMAT_FLOOR, FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import {
   decideDeath,

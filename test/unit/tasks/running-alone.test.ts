@@ -1,5 +1,5 @@
 /** A task fails only for crashes that it caused: how losses are attributed, and what happens to a task that is lost repeatedly. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideJoin, decideRemove } from '../../../src/domain/members/decide-members.ts';
 import { decideRetry } from '../../../src/domain/tasks/decide-retry.ts';
@@ -426,15 +426,15 @@ describe('a thousand tasks that must run alone', () => {
   });
 });
 
-it('tasks that crash their agents eventually fail, and no others do', () => {
+it('tasks that crash their agents eventually fail, and no others do', async () => {
   const fleets = fc.record({
     slots: fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 4 }),
     /** True: it ends its agent. */
     tasks: fc.array(fc.boolean(), { minLength: 1, maxLength: 12 }),
     maxRetries: fc.integer({ min: 0, max: 3 }),
-    lots: fc.infiniteStream(fc.nat(99)),
+    lots: fc.iterator(fc.nat(99), { minLength: Infinity }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fleets, ({ slots, tasks, maxRetries, lots }) => {
       const fleet = new Harness();
       const agents = slots.map((each, i) => fleet.join(`a${i}`, { slots: each }).id);

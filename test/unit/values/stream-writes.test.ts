@@ -1,5 +1,5 @@
 /** Write first, refer second. The tests choose when each acknowledgement and each commit arrives. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Abandoned, answerTo, attempt, run } from '../../../src/coroutine.ts';
 import { StreamWrites } from '../../../src/runtime/leader/values/stream-writes.ts';
@@ -79,9 +79,9 @@ test('a lease also covers a stored message that it reuses', () => {
   expect(writes.sealableUpTo).toBe(6);
 });
 
-test('no order of writes, answers and ends exposes a message of a held lease', () => {
+test('no order of writes, answers and ends exposes a message of a held lease', async () => {
   const step = fc.tuple(fc.constantFrom('write', 'write', 'acknowledge', 'fail', 'end'), fc.nat(11));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 40 }), (steps) => {
       const { writes, sent, start } = stage();
       const leases = [writes.lease(), writes.lease()];

@@ -1,5 +1,5 @@
 /** Proposals that name people as approvers, and who may cast their ballots. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
 import { decideDeath } from '../../../src/domain/members/decide-members.ts';
 import { decideBallot, decidePropose } from '../../../src/domain/votes/decide-proposals.ts';
@@ -208,7 +208,7 @@ describe('nobody can vote for a person', () => {
   });
 });
 
-test("the people's vote is settled exactly when no further ballot can change it, or one has rejected", () => {
+test("the people's vote is settled exactly when no further ballot can change it, or one has rejected", async () => {
   const names = ['p0', 'p1', 'p2', 'p3'];
   const decisions = ['approve', 'reject', 'abstain'] as const;
   type Said = Map<string, { decision: Decision }>;
@@ -222,7 +222,7 @@ test("the people's vote is settled exactly when no further ballot can change it,
       new Map([...names.map((name) => [name, { decision: 'approve' }] as const), ...said]),
       approvals,
     );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.constantFrom(...decisions, null), { minLength: 4, maxLength: 4 }),
       fc.integer({ min: 1, max: 4 }),

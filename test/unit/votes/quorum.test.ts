@@ -1,5 +1,5 @@
 /** The arithmetic of votes; early closing is compared with every way in which a vote can go on. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Decision, ProposalOutcome, Voter } from '../../../src/domain/base/events.ts';
 import { outcomeOf, settledOutcome, tally, weightOf, type Tally } from '../../../src/domain/votes/quorum.ts';
@@ -112,11 +112,11 @@ describe('closing early', () => {
     expect(settledOutcome(count(votes, quorum))).toBe(outcome);
   });
 
-  it('happens exactly when there is a quorum and no further ballot can change the outcome', () => {
+  it('happens exactly when there is a quorum and no further ballot can change the outcome', async () => {
     const weights = fc.array(fc.integer({ min: 0, max: 4 }), { minLength: 1, maxLength: 5 });
     const votes = fc.array(fc.constantFrom('+', '-', 'o', '.', '.'), { minLength: 5, maxLength: 5 });
     const quorum = fc.constantFrom(0.01, 0.25, 0.5, 0.75, 1);
-    fc.assert(
+    await fc.assert(
       fc.property(weights, votes, quorum, (weights, letters, quorum) => {
         const now = letters.slice(0, weights.length).join('');
         const ends = new Set(completions(now).map((end) => outcomeOf(count(end, quorum, weights))));

@@ -1,5 +1,5 @@
 /** Bytes to values and back, and what is refused on the way in. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Packr } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
 import { ConclaveError } from '../../../src/domain/base/errors.ts';
@@ -33,8 +33,8 @@ const problemOf = (data: Uint8Array, headers = {}): string => {
 describe.each(formats)('%s', (format) => {
   const headers = { 'Content-Type': contentTypes[format] };
 
-  it('survives a round trip, with or without its content type', () => {
-    fc.assert(
+  it('survives a round trip, with or without its content type', async () => {
+    await fc.assert(
       fc.property(message, (value) => {
         fc.pre(!/"(__proto__|constructor|prototype)":/.test(JSON.stringify(value)));
         const data = encode(value, format);
@@ -45,8 +45,8 @@ describe.each(formats)('%s', (format) => {
     );
   });
 
-  it('keeps whole numbers up to 2^53 exactly', () => {
-    fc.assert(
+  it('keeps whole numbers up to 2^53 exactly', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), (n) => {
         expect(decode(encode({ n }, format))).toEqual({ n });
       }),
@@ -172,8 +172,8 @@ describe('garbage is INVALID:', () => {
     expect(problemOf(extended.pack({ payload: [value] }))).toMatch(/^payload\.0 is /);
   });
 
-  it('any bytes give a value or INVALID', () => {
-    fc.assert(
+  it('any bytes give a value or INVALID', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 60 }),
         fc.constantFrom(undefined, ...formats),
@@ -185,8 +185,8 @@ describe('garbage is INVALID:', () => {
     );
   });
 
-  it('a valid message with one change gives a value or INVALID', () => {
-    fc.assert(
+  it('a valid message with one change gives a value or INVALID', async () => {
+    await fc.assert(
       fc.property(
         message,
         fc.nat(),

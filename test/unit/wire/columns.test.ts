@@ -1,5 +1,5 @@
 /** Column encoding of similar objects: any rows survive a round trip, in fewer bytes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
 import { fromColumns, toColumns } from '../../../src/wire/encoding/columns.ts';
@@ -20,8 +20,8 @@ const row = fc.record(
 const there = (rows: readonly unknown[]): unknown[] =>
   fromColumns(decodeTrusted(encode(toColumns(rows), 'msgpack')) as unknown[]);
 
-it('every list survives a round trip', () => {
-  fc.assert(
+it('every list survives a round trip', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof({ weight: 9, arbitrary: row }, value), { maxLength: 30 }), (rows) => {
       // MessagePack writes −0 as 0.
       expect(there(rows)).toEqual(decodeTrusted(encode(rows, 'msgpack')));
@@ -30,7 +30,7 @@ it('every list survives a round trip', () => {
   );
 });
 
-it('alternating rows and lists of one item survive a round trip, in fewer bytes', () => {
+it('alternating rows and lists of one item survive a round trip, in fewer bytes', async () => {
   const pair = fc.tuple(row, value).map(([item, other]) => [
     { type: 'saved', values: [item], read: [[other]] },
     { type: 'suspended', other },
@@ -40,7 +40,7 @@ it('alternating rows and lists of one item survive a round trip, in fewer bytes'
     maxLength: 30,
   });
   const bytes = { dense: 0, plain: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(parts, (nested) => {
       const rows = nested.flat();
       const data = encode(toColumns(rows, { isDense: true }), 'msgpack');

@@ -1,5 +1,5 @@
 /** Ledger entries as bytes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Entry } from '../../../src/domain/base/events.ts';
 import { encode } from '../../../src/wire/encoding/codec.ts';
@@ -58,8 +58,8 @@ describe('invalid entries are reported without throwing:', () => {
     expect(decodeEntry(new Uint8Array())).toBeNull();
   });
 
-  it('any bytes', () => {
-    fc.assert(
+  it('any bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (data) => {
         expect(decodeEntry(data)).toBeNull();
       }),
@@ -67,9 +67,9 @@ describe('invalid entries are reported without throwing:', () => {
     );
   });
 
-  it('a changed or truncated entry decodes to an entry or to nothing', () => {
+  it('a changed or truncated entry decodes to an entry or to nothing', async () => {
     const data = encodeEntry(good);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(data.length - 1), fc.nat(255), fc.nat(data.length - 1), (place, byte, cut) => {
         const changed = Uint8Array.from(data);
         changed[place] = byte;

@@ -1,5 +1,5 @@
 /** Decoders skip the checked copy only where it would change and refuse nothing. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { messageOf } from '../../../src/sdk/requests/request-body.ts';
 import { decode } from '../../../src/wire/encoding/codec.ts';
@@ -14,10 +14,10 @@ const key = fc.oneof(
 );
 const anything = fc.anything({ key, maxDepth: 4, withMap: true, withDate: true, withTypedArray: true });
 
-test('MessagePack that passes the scan decodes as on the checked path, also after damage', () => {
+test('MessagePack that passes the scan decodes as on the checked path, also after damage', async () => {
   let accepted = 0;
   const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(anything, fc.jsonValue()), fc.boolean(), damage, (value, isMap, changes) => {
       const data = encodeMsgpack(isMap ? { first: undefined, value, last: undefined } : [value]);
       for (const [at, byte] of changes) data[at % data.length] = byte;

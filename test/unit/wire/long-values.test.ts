@@ -1,5 +1,5 @@
 /** The fast paths for long values give the same results as the plain ones. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Packr } from 'msgpackr';
 import { describe, expect, test } from 'vitest';
 import { hasReservedKey, reservedKeys } from '../../../src/lib/reserved-keys.ts';
@@ -52,8 +52,8 @@ const { value } = fc.letrec((tie) => ({
 const plainValue = value.map((each) => plain(each));
 
 describe('the JSON writer', () => {
-  test('writes what JSON.stringify writes', () => {
-    fc.assert(
+  test('writes what JSON.stringify writes', async () => {
+    await fc.assert(
       fc.property(plainValue, (each) => textOf(new JsonWriter().bytesOf(each)) === JSON.stringify(each)),
       { numRuns: 200 },
     );
@@ -87,7 +87,7 @@ test('a submit carries long payloads as MessagePack strings, which every leader 
   expect(tasks.map(({ payload }) => payload)).toEqual(payloads.map((each) => JSON.stringify(each)));
 });
 
-test('no text exceeds its bound when it is forwarded as JSON', () => {
+test('no text exceeds its bound when it is forwarded as JSON', async () => {
   const token = fc.constantFrom(
     '"',
     '\\',
@@ -107,7 +107,7 @@ test('no text exceeds its bound when it is forwarded as JSON', () => {
     fc.string({ unit: token, size: 'medium' }),
     fc.array(number, { size: 'medium' }).map((items) => `[${items.join(',')}]`),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(text, (json) => {
       const forwarded = Buffer.byteLength(JSON.stringify(fromJsonText(json)));
       return forwardedBytesMax(Buffer.from(json)) >= forwarded;
@@ -126,10 +126,10 @@ function holdsReservedKey(value: unknown): boolean {
   return Object.entries(value).some(([key, each]) => reservedKeys.has(key) || holdsReservedKey(each));
 }
 
-test('a reserved key is found in long text exactly if the value holds one', () => {
+test('a reserved key is found in long text exactly if the value holds one', async () => {
   const decoys = { text: `${'x'.repeat(2_000)},"constructor":`, 'a"prototype': 1 };
   expect(hasReservedKey(JSON.stringify(decoys))).toBe(false);
-  fc.assert(
+  await fc.assert(
     fc.property(
       plainValue,
       (each) => hasReservedKey(JSON.stringify([decoys, each])) === holdsReservedKey(each),

@@ -2,7 +2,7 @@
  * The short paths of a plain step against the general ones. A further field sends the same input down the general path, and JSON omits it
  * if it is undefined. Comparing JSON also compares the order of keys, which is stored.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { noChanges, savesOnlyPlainSteps } from '../../../src/domain/reports/changes.ts';
 import { changesBytesOf, storedChanges } from '../../../src/runtime/agent/reports/stored-changes.ts';
@@ -47,10 +47,10 @@ function stagesOf(commits, isShort) {
   return { reports, events: fleet.events(), task: fleet.task(id), saved, bytes: fleet.state.bytes };
 }
 
-test('a plain step is sent, measured, refused, logged and kept as on the general paths', () => {
+test('a plain step is sent, measured, refused, logged and kept as on the general paths', async () => {
   const answers = new Set();
   const commits = fc.array(fc.array(steps, { minLength: 1, maxLength: 2 }), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(commits, (given) => {
       const short = stagesOf(given, true);
       expect(JSON.stringify(short)).toBe(JSON.stringify(stagesOf(given, false)));

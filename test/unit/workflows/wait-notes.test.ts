@@ -1,5 +1,5 @@
 /** The names of a workflow's waits can be read back from its note, whatever text they have. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NOTE_LENGTH_MAX } from '../../../src/domain/base/workflow-bounds.ts';
 import { noteOf, waitNotes, waitsIn } from '../../../src/domain/workflows/wait-notes.ts';
@@ -23,8 +23,8 @@ const wait = fc.oneof(
   fc.constantFrom({ note: waitNotes.cancelled }, { note: waitNotes.replay }),
 );
 
-test('a note gives the names of its first five waits, and one that was cut gives no wrong name', () => {
-  fc.assert(
+test('a note gives the names of its first five waits, and one that was cut gives no wrong name', async () => {
+  await fc.assert(
     fc.property(fc.array(wait, { minLength: 1, maxLength: 7 }), (waits) => {
       const [note, names] = [noteOf(waits), waits.slice(0, 5).flatMap(({ name = [] }) => name)];
       const found = waitsIn(note);

@@ -1,5 +1,5 @@
 /** Random histories of tasks that wait: no decision breaks an invariant, and copies of the state stay as they were. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { violations } from '../../../src/domain/checks/invariants.ts';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
@@ -134,7 +134,7 @@ function step(fleet: WaitingHarness, draw: Draw): void {
   ])();
 }
 
-test('every history keeps the invariants, replays, and leaves earlier copies unchanged', () => {
+test('every history keeps the invariants, replays, and leaves earlier copies unchanged', async () => {
   const types = new Set<string>();
   const property = fc.property(
     fc.array(fc.nat(), { minLength: 1_000, maxLength: 1_000 }).map((each) => [...each]),
@@ -160,7 +160,7 @@ test('every history keeps the invariants, replays, and leaves earlier copies unc
       for (const each of copies) if (each !== null) expect(canonical(each.copy)).toBe(each.then);
     },
   );
-  fc.assert(property, {
+  await fc.assert(property, {
     plugins: [fc.unbiased()],
     numRuns: sample({ large: 40, small: 15 }),
     endOnFailure: true,

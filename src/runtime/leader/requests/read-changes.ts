@@ -288,8 +288,7 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
   if (orStart === undefined) return { type, data, ...optional, start: null };
   if (!('name' in to))
     throw invalidField(`${at}orStart`, 'requires type and name: only a name can be started');
-  // On Node 20, a spread with added fields gives each task a hidden class of its own.
-  const start = readTask(Object.assign({}, orStart, to) as TaskMessage, `${at}orStart`, '', source);
+  const start = readTask({ ...orStart, ...to } as TaskMessage, `${at}orStart`, '', source);
   return { type, data, ...optional, start, ...(once === true && { once }) };
 }
 

@@ -126,7 +126,6 @@ export function snapshotAfter(
     unread,
     ...given({ state, base: needsRead(state) ? base : undefined }),
   };
-  // The spread comes last: on Node 20, a field that is added behind a leading spread makes the object slow to build and to read.
   switch (event.type) {
     case 'task.saved':
       return stored === undefined && event.read === undefined ? null : { status: 'running', ...common };

@@ -7,7 +7,6 @@ import type { ParkedHandler } from '../../../runtime/agent/workflows/workflow-at
 import { PlainWork } from './plain-work.ts';
 import type { Scopes } from './scopes.ts';
 import type { JournalParts } from './sequencer.ts';
-import { releaseScopes, retainScopes } from './step-scope.ts';
 
 /** The fields of the handler's task that differ between attempts. */
 const ATTEMPT_FIELDS = ['attempt', 'attemptToken', 'fencingToken'] as const;
@@ -18,7 +17,6 @@ export class Parking implements ParkedHandler {
   readonly #isReplayed: (attempt: number) => boolean;
   readonly #plainWork = new PlainWork();
   #isRuledOut = false;
-  #hadRetained = false;
 
   /** `isReplayed` tells the attempts that replay even if the handler is parked. */
   constructor(parts: JournalParts, scopes: Scopes, isReplayed: (attempt: number) => boolean) {
@@ -66,7 +64,6 @@ export class Parking implements ParkedHandler {
     const { handler } = this.#scopes;
     if (!this.isPossible || handler.replay?.isBehind(this.#parts.attempt.now()) === true) return undefined;
     handler.stop();
-    this.#hadRetained = releaseScopes(this.#scopes);
     return this;
   }
 
@@ -78,7 +75,6 @@ export class Parking implements ParkedHandler {
   }
 
   resume(): void {
-    if (this.#hadRetained) retainScopes(this.#scopes);
     this.#parts.late.resumed();
     this.#scopes.handler.restart();
   }

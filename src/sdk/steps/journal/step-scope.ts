@@ -9,10 +9,6 @@ interface Step {
 }
 
 const storage = new AsyncLocalStorage<StepScope<Step>>();
-/** Functions that are running, and owners in `retaining`. */
-let open = 0;
-/** Owners with a try that has thrown. Its other branches may still be running, and must not pass for the handler's own. */
-const retaining = new WeakSet<object>();
 
 export class StepScope<Operation extends Step> {
   /** The scopes of its attempt. */
@@ -56,42 +52,16 @@ export class StepScope<Operation extends Step> {
     this.abort(reason);
   }
 
-  /** After a failure the state stays `running`, and the caller changes it. */
+  /** After a failure the state stays `running` until the caller changes it, so that the try's other branches do not pass for the handler's. */
   async run<T>(fn: () => T): Promise<Awaited<T>> {
-    open += 1;
-    try {
-      const result = await storage.run(this, fn);
-      if (this.state === 'running') this.state = 'ended';
-      return result;
-    } catch (error) {
-      if (this.state === 'running') retainScopes(this.owner);
-      throw error;
-    } finally {
-      leave();
-    }
+    const result = await storage.run(this, fn);
+    if (this.state === 'running') this.state = 'ended';
+    return result;
   }
-}
-
-export function retainScopes(owner: object): void {
-  if (!retaining.has(owner)) open += 1;
-  retaining.add(owner);
-}
-
-/** Call when the owner's attempt has ended. Returns whether its scopes were retained. */
-export function releaseScopes(owner: object): boolean {
-  const isRetained = retaining.delete(owner);
-  if (isRetained) leave();
-  return isRetained;
-}
-
-function leave(): void {
-  open -= 1;
-  // Before Node.js 24, an enabled storage slows down every promise in the process.
-  if (open === 0) storage.disable();
 }
 
 /** The try of the owner's step that the calling code belongs to, or null. */
 export function enclosingScope(owner: object): StepScope<Step> | null {
-  const found = open === 0 ? undefined : storage.getStore();
+  const found = storage.getStore();
   return found?.owner === owner && found.state !== 'ended' ? found : null;
 }
