@@ -127,7 +127,7 @@ function callAgent(
   return replayOrRun(generation, `${method}Text`, () =>
     own[method]({
       ...withoutCallbacks(given),
-      ...stoppableTransforms(given),
+      ...stoppableTransforms(generation, given),
       timeout: undefined,
       abortSignal: generation.signal,
     }),

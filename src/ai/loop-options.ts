@@ -43,7 +43,7 @@ export function loopOptions(generation: Generation, modelKind?: string): SdkOpti
     ...toolOptions(generation),
     ...roundOptions(generation),
     ...callbacks(generation),
-    ...stoppableTransforms(call),
+    ...stoppableTransforms(generation, call),
     ...(generation.hasNextRound && withoutRepeats(call, work)),
     model: durableModel(generation, call.model, modelKind),
     abortSignal: generation.signal,
@@ -130,7 +130,7 @@ function roundOptions(generation: Generation): SdkObject {
   const conditions = [stopWhen].flat().map((each, i) => recorded(generation, ['stopWhen', i], each));
   const isOver = async (event: unknown): Promise<boolean> => {
     const answers = await Promise.all(conditions.map((each) => each(event)));
-    return endedHere(generation) ?? answers.some(Boolean);
+    return generation.isStreamStopped || (endedHere(generation) ?? answers.some(Boolean));
   };
   const prepare = async (event: unknown): Promise<unknown> => {
     const prepared = (await recorded(generation, [prepareName], prepareStep)(event)) as

@@ -97,7 +97,9 @@ function callModel(
       );
     const { answer, said } = await (chat === undefined ? step() : answerOfRound(generation, chat, step));
     if (said === undefined) return answer;
-    return isStreamed ? { ...answer, stream: streamOf(said) } : { ...answer, content: said };
+    return isStreamed
+      ? { ...answer, stream: streamOf(said, () => generation.isStreamStopped) }
+      : { ...answer, content: said };
   });
 }
 
@@ -276,11 +278,13 @@ function withEncodedMedia(answer: Answer): Answer {
   };
 }
 
-function streamOf(parts: readonly Part[]): ReadableStream<Part> {
+function streamOf(parts: readonly Part[], isStopped?: () => boolean): ReadableStream<Part> {
+  const rest = parts.values();
   return new ReadableStream({
-    start(controller) {
-      for (const part of parts) controller.enqueue(part);
-      controller.close();
+    pull(controller) {
+      const { done, value } = rest.next();
+      if (done === true || isStopped?.() === true) controller.close();
+      else controller.enqueue(value);
     },
   });
 }

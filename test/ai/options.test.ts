@@ -2,6 +2,8 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { chatSession, durable, messagesOf } from '../../src/ai/index.ts';
 import { HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+import { defineWorkflow } from '../../src/index.ts';
+import { simulateFleet } from '../../src/simulation/index.ts';
 import { ai, apiError, isVersion7, scriptedModel, text, toolCall } from './support/scripted-model.ts';
 import { messageOf, question, toolOf, valuesOf, ways } from './support/ways.ts';
 
@@ -240,6 +242,44 @@ test('a transform that stops the stream keeps the tools of that answer from runn
   }));
   const chunks = await ask();
   expect([await messageOf(chunks), chunks.at(-1).type, paid]).toMatchObject([[{ text: 'a ' }], 'finish', 0]);
+});
+
+const stops = ['start-step', 'text-delta', 'tool-result', 'finish-step'].flatMap((at) =>
+  [true, false].flatMap((isSlow) => [true, false].map((endsRound) => ({ at, isSlow, endsRound }))),
+);
+
+test.for(stops)('a transform that stops the stream ends the loop: %j', async ({ at, isSlow, endsRound }) => {
+  const { model } = scriptedModel(() => [text('word '.repeat(200)), toolCall('pay')]);
+  let paid = 0;
+  const guard = ({ stopStream }) => {
+    let isStopped = false;
+    return new TransformStream({
+      async transform(part, out) {
+        if (isStopped) return;
+        if (part.type !== at) return out.enqueue(part);
+        for (let turn = 0; isSlow && turn < 200; turn += 1) await Promise.resolve();
+        isStopped = true;
+        stopStream();
+        if (!endsRound) return;
+        out.enqueue({ type: 'finish-step', finishReason: 'stop', usage: {}, response: {} });
+        out.enqueue({ type: 'finish', finishReason: 'stop', totalUsage: {} });
+      },
+    });
+  };
+  const guarded = defineWorkflow('guarded');
+  const handler = guarded.handle(async (_, context) => {
+    const tools = { pay: toolOf(() => (paid += 1)) };
+    const options = { model, tools, prompt: 'Pay', stopWhen: ai.stepCountIs(5) };
+    const result = durable(context, ai.streamText)({ ...options, experimental_transform: guard });
+    return result.finishReason.then(String, ({ name }) => name);
+  });
+  const simulation = simulateFleet({ seed: 1 });
+  await simulation.joinFleet({ id: 'ada', tasks: [handler] });
+  const ended = await (await (await simulation.connectFleet()).submit(guarded)).result();
+  expect([ended, paid]).toEqual([
+    endsRound ? 'stop' : 'AI_NoOutputGeneratedError',
+    ['tool-result', 'finish-step'].includes(at) ? 1 : 0,
+  ]);
 });
 
 test('a transform that fails only once still fails the turn', async () => {

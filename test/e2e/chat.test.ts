@@ -156,7 +156,7 @@ test.skipIf(hasNoBrowser)(
     texts.push(
       ...upTo(ROUNDS),
       'Round 30 of many.',
-      'Results: The call was not approved. and {"refunded":3}',
+      'Results: Error: The call was not approved. and {"refunded":3}',
     );
     await shows();
 
