@@ -7,11 +7,11 @@
 # have to install two database clients.
 set -uo pipefail
 
-packages=(bullmq@6.7.12 ioredis@6.1.0 graphile-worker@0.18.0 @nats-io/jetstream@3.4.0 @nats-io/transport-node@3.4.0 @dbos-inc/dbos-sdk@5.3.0)
+packages=(bullmq@6.9.14 ioredis@6.2.0 graphile-worker@0.18.1 @nats-io/jetstream@3.5.0 @nats-io/transport-node@3.5.0 @dbos-inc/dbos-sdk@5.3.0)
 # Restate and Temporal take hundreds of megabytes, so they come only with the argument `all`.
 readonly extent=${1:-}
 if [ "$extent" = all ]; then
-  packages+=(@restatedev/restate-server@1.8.1 @restatedev/restate-sdk@1.17.2 @temporalio/{client,worker,workflow}@1.28.0)
+  packages+=(@restatedev/restate-server@1.8.1 @restatedev/restate-sdk@1.18.4 @temporalio/{client,worker,workflow}@1.28.0)
 fi
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 readonly root rivals="$root/.local/rivals"

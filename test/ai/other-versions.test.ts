@@ -6,11 +6,11 @@ import { root } from '../support/docs.ts';
 import { folderWith } from './support/packages.ts';
 
 const groups = [
-  ['6.0.347', 'durable, chat'],
-  ['6.0.347', 'turns'],
-  ['6.0.347', 'differential'],
-  ['6.0.347', 'history, options'],
-  ['6.0.347', 'unfinished, providers'],
+  ['6.0.359', 'durable, chat'],
+  ['6.0.359', 'turns'],
+  ['6.0.359', 'differential'],
+  ['6.0.359', 'history, options'],
+  ['6.0.359', 'unfinished, providers'],
 ];
 
 test.for(groups)(

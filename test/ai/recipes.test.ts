@@ -34,7 +34,7 @@ const model = {
   },
   {
     name: 'langgraph',
-    packages: ['@langchain/langgraph@1.7.5', '@langchain/core@1.5.1', 'zod@4'],
+    packages: ['@langchain/langgraph@1.8.3', '@langchain/core@1.5.7', 'zod@4'],
     model: `
 import { AIMessage } from '@langchain/core/messages';
 const model = {

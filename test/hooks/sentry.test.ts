@@ -5,7 +5,7 @@ import { folderWith } from '../ai/support/packages.ts';
 import { root } from '../support/docs.ts';
 import { withServer } from '../support/nats-server.ts';
 
-const folder = await folderWith('@sentry/node@11.27.0');
+const folder = await folderWith('@sentry/node@11.31.0');
 const nats = withServer();
 
 test.skipIf(folder === null)(

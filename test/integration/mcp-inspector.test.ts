@@ -50,7 +50,7 @@ test('the conformance suite passes the scenarios that need no tools of its own',
 });
 
 test('the inspector lists the tools, and calls them', async () => {
-  const modules = await installed('inspector@2.12.0');
+  const modules = await installed('inspector@2.19.0');
   if (modules === null) return;
   await joinFleet({ id: 'ada', tasks: { scan: () => 'clean' } });
   const inspect = async (...asked: readonly string[]): Promise<unknown> => {

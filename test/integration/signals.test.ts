@@ -67,7 +67,7 @@ function start(options: object = {}, within: readonly string[] = []): Program {
   const lines: string[] = [];
   child.stdout.on('data', (data: Buffer) => {
     lines.push(...data.toString().trim().split('\n'));
-    child.emit('said');
+    child.nodeChildProcess.emit('said');
   });
   const ended = child.then(({ exitCode = null, signal = null, stderr }) => ({ exitCode, signal, stderr }));
   const started: Program = {
@@ -81,7 +81,7 @@ function start(options: object = {}, within: readonly string[] = []): Program {
           typeof wanted === 'string' ? line === wanted : wanted.test(line),
         );
         if (found !== undefined) return found;
-        const end = await Promise.race([once(child, 'said').then(() => null), ended]);
+        const end = await Promise.race([once(child.nodeChildProcess, 'said').then(() => null), ended]);
         if (end !== null)
           throw new Error(`it ended before it said ${String(wanted)}: ${JSON.stringify(end)}`);
       }

@@ -12,8 +12,8 @@ import { installPackage } from '../support/packed-package.ts';
 import { stepsOf } from '../support/tutorial.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
-const nest = ['common', 'core', 'platform-express'].map((name) => `@nestjs/${name}@11`);
-const others = ['reflect-metadata@0.2', 'rxjs@7', 'hono@4', '@hono/node-server@1', 'zod@4', '@types/node@26'];
+const nest = ['common', 'core', 'platform-express'].map((name) => `@nestjs/${name}@12`);
+const others = ['reflect-metadata@0.2', 'rxjs@7', 'hono@5', '@hono/node-server@2', 'zod@4', '@types/node@26'];
 
 const cwd = mkdtempSync(join(tmpdir(), 'conclave-frameworks-'));
 afterAll(() => rmSync(cwd, { recursive: true, force: true }));

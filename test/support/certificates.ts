@@ -42,6 +42,9 @@ export function makeCertificates(): Certificates {
       `${name}.pem`,
       '-subj',
       `/CN=${name}`,
+      // Python refuses an authority without it.
+      '-addext',
+      'keyUsage=critical,keyCertSign',
     );
     return join(folder, `${name}.pem`);
   };

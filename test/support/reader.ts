@@ -118,7 +118,8 @@ export function openTerminal(script: string, { cwd, env }: Reader): Terminal {
     detached: true,
     reject: false,
   });
-  const hasEnded = () => running.exitCode !== null || running.signalCode !== null;
+  const hasEnded = () =>
+    running.nodeChildProcess.exitCode !== null || running.nodeChildProcess.signalCode !== null;
   let unread = '';
   // `node --watch` clears the screen when it restarts.
   running.stdout.on('data', (data: Buffer) => {

@@ -19,11 +19,11 @@ const folder = await folderWith(
     'postgres@4.4.0',
     'pg@8.23.1',
     'knex@3.3.0',
-    'kysely@0.28.21',
+    'kysely@0.29.10',
     'drizzle-orm@0.45.4',
     'sequelize@6.37.8',
   ],
-  ...['axios@1.23.0', 'got@14.6.6', 'decimal.js@10.6.0', 'luxon@3.7.2', 'dayjs@1.11.23'],
+  ...['axios@1.23.0', 'got@16.4.0', 'decimal.js@10.6.0', 'luxon@3.7.2', 'dayjs@1.11.23'],
 );
 const load = (name) => createRequire(join(folder, 'package.json'))(name);
 /** The password of every connection, and the field in which postgres.js has the key that cancels queries. */
@@ -209,7 +209,7 @@ describe('HTTP clients', () => {
   });
 
   test('got', async () => {
-    const { got, HTTPError } = load('got');
+    const { default: got, HTTPError } = load('got');
     const get = (path) => got(url(path), { headers, retry: { limit: 0 } });
     await expectResult(get(200).json(), (body) => body, { id: 1 });
     // Its response is a stream, which is left out whole.

@@ -8,9 +8,7 @@ const require = createRequire(import.meta.url);
 export function sdkOptions(): string[] {
   const ts = require('typescript');
   const folder = dirname(process.env['AI_PACKAGE'] ?? require.resolve('ai'));
-  const files = readdirSync(folder).flatMap((name) =>
-    /^index.*\.d\.ts$/.test(name) ? join(folder, name) : [],
-  );
+  const files = readdirSync(folder).flatMap((name) => (name.endsWith('.d.ts') ? join(folder, name) : []));
   const program = ts.createProgram(files, { noResolve: true, lib: ['lib.es5.d.ts'], types: [] });
   const checker = program.getTypeChecker();
   const statements = files.flatMap((file) => program.getSourceFile(file).statements);
