@@ -256,7 +256,10 @@ test.for(stops)('a transform that stops the stream ends the loop: %j', async ({ 
     return new TransformStream({
       async transform(part, out) {
         if (isStopped) return;
-        if (part.type !== at) return out.enqueue(part);
+        if (part.type !== at) {
+          out.enqueue(part);
+          return;
+        }
         for (let turn = 0; isSlow && turn < 200; turn += 1) await Promise.resolve();
         isStopped = true;
         stopStream();

@@ -127,6 +127,8 @@ authorization { users: [{ user: few, password: few, permissions: {
     await conclave(['init', '--servers', url]);
     await expectAnswer({
       words: [...agentWords, '--servers', url],
+      // Both commands get far enough to compete for an id.
+      withJson: ['--id', 'bob'],
       says: ['entryBytesMax must be at most 32768', 'raise max_payload of the NATS server to 900000'],
       exitCode: 2,
     });

@@ -10,13 +10,15 @@ export interface Case {
   readonly env?: Readonly<Record<string, string>>;
   readonly says: readonly (string | RegExp)[];
   readonly exitCode: number;
+  /** Further words for the second command, which has `--json` and runs at the same time. */
+  readonly withJson?: readonly string[];
 }
 
-export async function expectAnswer({ words, env, says, exitCode }: Case): Promise<void> {
+export async function expectAnswer({ words, env, says, exitCode, withJson = [] }: Case): Promise<void> {
   const dependencies = env === undefined ? {} : { env };
   const [ended, asJson] = await Promise.all([
     conclave(words, dependencies),
-    conclave([...words, '--json'], dependencies),
+    conclave([...words, ...withJson, '--json'], dependencies),
   ]);
   // An agent reports after 5 s that it is waiting, and the library logs why.
   expect(ended.stderr).toMatch(
