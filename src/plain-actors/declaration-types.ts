@@ -1,14 +1,8 @@
 /** The public types of an actor that is declared apart from its methods. */
 import type { StandardSchema } from '../values/standard-schema.ts';
-import type {
-  ActorDefinition,
-  ActorHandleOptions,
-  ActorMethods,
-  ActorType,
-  AnyCaller,
-  ExactMethods,
-} from './types.ts';
-import type { TemporalOption, ValuesOption } from '../values/codec.ts';
+import type { ActorDefinition, ActorMethods, ActorType, AnyCaller, ExactMethods } from './types.ts';
+import type { ValuesOption } from '../values/codec.ts';
+import type { HandleOptions } from '../sdk/tasks/on-failure.ts';
 import type { TaskHandler } from '../sdk/definition/binding.ts';
 
 export interface MethodDeclaration {
@@ -26,8 +20,7 @@ export interface ActorDeclaration<
   Values extends ValuesOption = ValuesOption,
   Caller = AnyCaller,
   Event = unknown,
-  Temporal extends TemporalOption = undefined,
-> extends Omit<ActorDefinition<State, unknown, Values, Caller, Event, Temporal>, 'methods' | 'schemas'> {
+> extends Omit<ActorDefinition<State, unknown, Values, Caller, Event>, 'methods' | 'schemas'> {
   /** The schemas of each method, such as `{ add: { argument: z.string(), result: z.number() }, clear: {} }`. */
   readonly methods: Declared;
 }
@@ -45,14 +38,14 @@ type CalledMethods<Declared> = {
 };
 
 /** The methods as their callers see them. */
-export type DeclaredMethods<Declared, Values, KeepsTemporal = false> = [Values] extends ['exact']
-  ? ExactMethods<CalledMethods<Declared>, KeepsTemporal>
+export type DeclaredMethods<Declared, Values> = [Values] extends ['exact']
+  ? ExactMethods<CalledMethods<Declared>>
   : CalledMethods<Declared>;
 
 /** The methods as an agent gives them. */
-export type ImplementedMethods<State, Declared, Values, Caller, Event, KeepsTemporal = false> = {
+export type ImplementedMethods<State, Declared, Values, Caller, Event> = {
   readonly [Name in keyof Declared]: (
-    context: Parameters<ActorMethods<State, Values, Caller, Event, KeepsTemporal>[string]>[0],
+    context: Parameters<ActorMethods<State, Values, Caller, Event>[string]>[0],
     argument: SidesOf<Declared[Name], 'argument'>['output'],
   ) => SidesOf<Declared[Name], 'result'>['input'] | Promise<SidesOf<Declared[Name], 'result'>['input']>;
 };
@@ -68,7 +61,7 @@ export interface DeclaredActor<
    * Builds the handler that runs the actors, for the `tasks` option of `joinFleet` or for `fakeActor`. `methods` is an object, or an instance
    * of a class, with a function for each declared method. Its other members cannot be called. Throws `INVALID`.
    */
-  handle(methods: Implemented, options?: ActorHandleOptions<Methods>): ActorHandler<State, Methods, Event>;
+  handle(methods: Implemented, options?: HandleOptions): ActorHandler<State, Methods, Event>;
 }
 
 /** The handler of a declared actor. */

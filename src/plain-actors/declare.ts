@@ -16,7 +16,7 @@ import type {
 } from './declaration-types.ts';
 import { actorTypeOf, defineActor } from './define.ts';
 import type { ActorType, ActorValues, AnyCaller, HeardEvent } from './types.ts';
-import type { HasTemporal, TemporalOption, ValuesOption } from '../values/codec.ts';
+import type { ValuesOption } from '../values/codec.ts';
 
 // The built package loads this file when a program first needs either function.
 export { defineActor };
@@ -34,15 +34,14 @@ export function declareActor<
   Values extends ValuesOption = undefined,
   Caller = AnyCaller,
   Event = unknown,
-  Temporal extends TemporalOption = undefined,
 >(
   type: string,
-  declaration: ActorDeclaration<State, Declared, Values, Caller, Event, Temporal>,
+  declaration: ActorDeclaration<State, Declared, Values, Caller, Event>,
 ): DeclaredActor<
   State,
-  DeclaredMethods<Declared, ActorValues<Values>, HasTemporal<Temporal>>,
-  ImplementedMethods<State, Declared, ActorValues<Values>, Caller, Event, HasTemporal<Temporal>>,
-  HeardEvent<Event, ActorValues<Values>, HasTemporal<Temporal>>
+  DeclaredMethods<Declared, ActorValues<Values>>,
+  ImplementedMethods<State, Declared, ActorValues<Values>, Caller, Event>,
+  HeardEvent<Event, ActorValues<Values>>
 > {
   const declared = Object.entries(methodsIn(declaration));
   const schemas = given(Object.fromEntries(declared.map(([name, { argument }]) => [name, argument])));

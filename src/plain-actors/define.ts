@@ -25,22 +25,14 @@ import type {
   HeardEvent,
 } from './types.ts';
 import { classesIn } from '../values/errors/error-class.ts';
-import {
-  codecFor,
-  isExact,
-  type HasTemporal,
-  type TemporalOption,
-  type Marking,
-  type ValuesOption,
-  type WithOpenValues,
-} from '../values/codec.ts';
+import { codecFor, isExact, type Marking, type ValuesOption, type WithOpenValues } from '../values/codec.ts';
 import { listItem } from '../sdk/definition/binding.ts';
 import { newDefinition } from '../sdk/definition/definition.ts';
 import { optionsOf } from '../sdk/definition/options.ts';
 import { bind } from '../sdk/definition/run-attempt.ts';
 import { typeFrom } from '../sdk/definition/task.ts';
 
-type AnyDefinition = ActorDefinition<unknown, unknown, ValuesOption, unknown, unknown, TemporalOption>;
+type AnyDefinition = ActorDefinition<unknown, unknown, ValuesOption, unknown>;
 
 const marking: Marking = {
   eventMarks: (message) => codecFor('actor', 'message').marksOf(message, 'message'),
@@ -57,23 +49,16 @@ export function defineActor<
   Values extends ValuesOption = undefined,
   Caller = AnyCaller,
   Event = unknown,
-  Temporal extends TemporalOption = undefined,
 >(
   type: string,
   // As the constraint of `Methods`, this would give them their context before the compiler has inferred `State` from `(name) => …`.
-  definition: WithOpenValues<ActorDefinition<State, Methods, Values, Caller, Event, Temporal>, Values> & {
-    readonly methods: ActorMethods<
-      NoInfer<State>,
-      ActorValues<Values>,
-      NoInfer<Caller>,
-      NoInfer<Event>,
-      HasTemporal<Temporal>
-    >;
+  definition: WithOpenValues<ActorDefinition<State, Methods, Values, Caller, Event>, Values> & {
+    readonly methods: ActorMethods<NoInfer<State>, ActorValues<Values>, NoInfer<Caller>, NoInfer<Event>>;
   },
 ): ActorType<
   State,
-  [ActorValues<Values>] extends ['exact'] ? ExactMethods<Methods, HasTemporal<Temporal>> : Methods,
-  HeardEvent<Event, ActorValues<Values>, HasTemporal<Temporal>>
+  [ActorValues<Values>] extends ['exact'] ? ExactMethods<Methods> : Methods,
+  HeardEvent<Event, ActorValues<Values>>
 > {
   return actorTypeOf(type, definition) as never;
 }

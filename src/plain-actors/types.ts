@@ -2,7 +2,7 @@
 import type { ActorListener, ListenOptions, StopListening } from '../lib/listening.ts';
 import type { HandleOptions } from '../sdk/tasks/on-failure.ts';
 import type { HistoryOptions } from '../sdk/fleet/history.ts';
-import type { ExactFunctions, StepDefaults, StepFor } from '../sdk/steps/steps.ts';
+import type { StepDefaults, StepFor } from '../sdk/steps/steps.ts';
 import type { Exact } from '../values/exact-type.ts';
 import type { Stored } from '../values/stored.ts';
 import type { ErrorClasses } from '../values/errors/error-class.ts';
@@ -90,53 +90,23 @@ export interface RepeatingReminderOptions extends Omit<ActorReminderOptions, 'de
   readonly everyMs: number;
 }
 
-/** Like `MethodContext`. With `KeepsTemporal`, it is the first argument of a method in a type with `temporal`. */
-export type ExactMethodContext<
-  State = object,
-  Caller = AnyCaller,
-  Event = unknown,
-  KeepsTemporal = false,
-> = ExactFunctions<KeepsTemporal> & MethodContext<State, Caller, Event>;
-
-export type ActorMethods<
-  State,
-  Values = undefined,
-  Caller = AnyCaller,
-  Event = unknown,
-  KeepsTemporal = false,
-> = Readonly<
-  Record<
-    string,
-    (
-      context: StepFor<Values, KeepsTemporal> & MethodContext<State, Caller, Event>,
-      argument: never,
-    ) => unknown
-  >
+export type ActorMethods<State, Values = undefined, Caller = AnyCaller, Event = unknown> = Readonly<
+  Record<string, (context: StepFor<Values> & MethodContext<State, Caller, Event>, argument: never) => unknown>
 >;
 
 interface ReturnsExactly {
   readonly values: 'exact';
 }
 
-interface ReturnsTemporal extends ReturnsExactly {
-  readonly keepsTemporal: true;
-}
-
-/** The options of `handle` for an actor with these methods. */
-export type ActorHandleOptions<Methods> = HandleOptions<
-  Methods extends Readonly<Record<string, ReturnsTemporal>> ? ExactFunctions<true> : unknown
->;
-
 /** The methods of a type with exact values. The added field exists only in the type, where it selects the type of their results. */
-export type ExactMethods<Methods, KeepsTemporal = false> = {
-  readonly [Name in keyof Methods]: Methods[Name] &
-    (KeepsTemporal extends true ? ReturnsTemporal : ReturnsExactly);
+export type ExactMethods<Methods> = {
+  readonly [Name in keyof Methods]: Methods[Name] & ReturnsExactly;
 };
 
 type ArgumentOf<Method> = Method extends (context: never, ...rest: infer Rest) => unknown ? Rest[0] : never;
 type ResultOf<Method> = Method extends (...all: never[]) => infer Result
   ? Method extends ReturnsExactly
-    ? Exact<Awaited<Result>, Method extends ReturnsTemporal ? true : false>
+    ? Exact<Awaited<Result>>
     : Stored<Awaited<Result>>
   : never;
 /** The compiler checks `schemas` once before it has inferred the methods, when every argument is still `never`. */
@@ -154,9 +124,7 @@ export type CallMessage<Methods> = {
 }[keyof Methods];
 
 /** An event as its listeners get it. */
-export type HeardEvent<Event, Values, KeepsTemporal = false> = [Values] extends ['exact']
-  ? Exact<Event, KeepsTemporal>
-  : Stored<Event>;
+export type HeardEvent<Event, Values> = [Values] extends ['exact'] ? Exact<Event> : Stored<Event>;
 
 /** The `values` of an actor, which are exact unless they are given. */
 export type ActorValues<Values> = [Values] extends ['json'] ? 'json' : 'exact';
@@ -167,7 +135,6 @@ export interface ActorDefinition<
   Values extends ValuesOption = ValuesOption,
   Caller = AnyCaller,
   Event = unknown,
-  Temporal extends TemporalOption = undefined,
 > {
   /** Has no effect: every actor has the defaults of `defineWorkflow`. */
   readonly strict?: true | undefined;
@@ -208,8 +175,8 @@ export interface ActorDefinition<
   readonly changed?: readonly string[] | undefined;
   /** With `'exact'`, the results of its methods and of their steps keep what JSON lacks, as in `defineWorkflow`. Default `'exact'`. */
   readonly values?: Values | undefined;
-  /** With exact values, its state and its other values keep the classes of this `Temporal`, as in `defineTask`. Default: they become strings. */
-  readonly temporal?: Temporal | undefined;
+  /** The `Temporal` of a polyfill, for its state and its other exact values, as in `defineTask`. Default: the global `Temporal`. */
+  readonly temporal?: TemporalOption;
 }
 
 type Replies<Methods> = {
@@ -228,7 +195,7 @@ export interface ActorType<State = unknown, Methods = unknown, Event = unknown>
   handle(): TaskHandler;
   /** The same with options, such as `onFailure`. */
   // oxlint-disable-next-line typescript/unified-signatures -- Only the first signature lets this type pass for a `TaskType`.
-  handle(options: ActorHandleOptions<Methods> | undefined): TaskHandler;
+  handle(options: HandleOptions | undefined): TaskHandler;
 }
 
 /** What `fleet.actor` returns. Later releases may add members. */

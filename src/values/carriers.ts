@@ -41,11 +41,7 @@ export function markedCodec(
   rules: UseRules,
   temporal: TemporalOption,
 ): PackedCodec | ListedCodec {
-  const { keeps = [] } = rules;
-  return carriers[carrier](
-    temporal === undefined ? rules : { ...rules, keeps: [...keeps, 'temporal'] },
-    temporal,
-  );
+  return carriers[carrier](rules, temporal);
 }
 
 function withTemporal(site: ReadSite, temporal: TemporalOption): ReadSite {

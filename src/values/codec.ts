@@ -27,7 +27,7 @@ export {
   type ValuesOption,
 } from './modes.ts';
 import { receivedJson } from './json-mismatch.ts';
-export { isTemporalTag, lossOfTemporal, type HasTemporal, type TemporalOption } from './temporal-classes.ts';
+export type { TemporalOption } from './temporal-classes.ts';
 export { arriving, sendable } from './typed-values.ts';
 
 /** A task type, anything else with its option `values`, or the name of a mode. Null or undefined if the type is not known. */

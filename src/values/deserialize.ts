@@ -113,6 +113,7 @@ function revived(name: string, marked: Marked): unknown {
     where: marked.where,
     temporal: site.temporal,
     apart: (stored) => deserialize(stored as Serialized, '', site),
+    refuse: (problem) => refuse(marked, problem),
     refusal: (className) => refusal(marked, className, useInside(marked)),
     warnOfDropped: (field) =>
       (site.onDroppedField ?? warnProcessOnce)(
@@ -161,12 +162,14 @@ function useInside({ producer }: Marked): string {
   return `use it inside the ${producer}, and return plain data`;
 }
 
-function refusal({ where, site }: Marked, name: string, remedy: string): (member: string) => never {
-  return (member) => {
-    const error = unsupported(`${where()} was a ${name}, and ${member} is not stored with it: ${remedy}`);
-    site.refuse?.(error);
-    throw error;
-  };
+function refusal(marked: Marked, name: string, remedy: string): (member: string) => never {
+  return (member) => refuse(marked, `was a ${name}, and ${member} is not stored with it: ${remedy}`);
+}
+
+function refuse({ where, site }: Marked, problem: string): never {
+  const error = unsupported(`${where()} ${problem}`);
+  site.refuse?.(error);
+  throw error;
 }
 
 /** The name of the class that the value at this mark comes back without, or null. */

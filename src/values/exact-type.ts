@@ -4,55 +4,46 @@ import type { IsError, Method, MethodKey, Stored } from './stored.ts';
 
 /**
  * What `T` becomes with `values: 'exact'`. Data stays as it is, with its dates, maps, sets, bytes, big integers and `undefined`. An instance
- * of another class has only its fields, or is what its `toJSON` returns. `Exact<T, true>` is for a type with the option `temporal`.
+ * of another class has only its fields, or is what its `toJSON` returns.
  */
-export type Exact<T, KeepsTemporal = false> = unknown extends T
+export type Exact<T> = unknown extends T
   ? T
   : T extends Data
     ? T
     : T extends void
       ? undefined
-      : ExactObject<T, KeepsTemporal>;
-
-interface TemporalValue {
-  readonly [Symbol.toStringTag]: `Temporal.${string}`;
-}
+      : ExactObject<T>;
 
 type Data = boolean | null | KeptWhole | readonly Data[] | { readonly [key: string]: Data };
 
-type ExactObject<T, KeepsTemporal> =
+type ExactObject<T> =
   IsError<T> extends true
     ? T
     : T extends { toJSON(): infer Converted }
-      ? [T, KeepsTemporal] extends [TemporalValue, true]
-        ? T
-        : Stored<Converted>
+      ? Stored<Converted>
       : T extends readonly unknown[]
-        ? ExactList<T, KeepsTemporal>
+        ? ExactList<T>
         : T extends Map<infer Key, infer Value>
-          ? Map<Exact<Key, KeepsTemporal>, Exact<Value, KeepsTemporal>>
+          ? Map<Exact<Key>, Exact<Value>>
           : T extends ReadonlyMap<infer Key, infer Value>
-            ? ReadonlyMap<Exact<Key, KeepsTemporal>, Exact<Value, KeepsTemporal>>
+            ? ReadonlyMap<Exact<Key>, Exact<Value>>
             : T extends Set<infer Item>
-              ? Set<Exact<Item, KeepsTemporal>>
+              ? Set<Exact<Item>>
               : T extends ReadonlySet<infer Item>
-                ? ReadonlySet<Exact<Item, KeepsTemporal>>
-                : ExactFields<T, KeepsTemporal>;
+                ? ReadonlySet<Exact<Item>>
+                : ExactFields<T>;
 
-type ExactList<T extends readonly unknown[], KeepsTemporal> = T[number][] extends T
+type ExactList<T extends readonly unknown[]> = T[number][] extends T
   ? T extends unknown[]
-    ? Exact<T[number], KeepsTemporal>[]
-    : readonly Exact<T[number], KeepsTemporal>[]
+    ? Exact<T[number]>[]
+    : readonly Exact<T[number]>[]
   : [FieldKeys<T>] extends [never]
-    ? { [Index in keyof T]: Exact<T[Index], KeepsTemporal> }
-    : Exact<T[number], KeepsTemporal>[] & ExactFields<Pick<T, FieldKeys<T>>, KeepsTemporal>;
+    ? { [Index in keyof T]: Exact<T[Index]> }
+    : Exact<T[number]>[] & ExactFields<Pick<T, FieldKeys<T>>>;
 
 /** The names of the fields that an array has beside its items. */
 type FieldKeys<T> = Exclude<keyof T, keyof unknown[] | `${number}`>;
 
-type ExactFields<T, KeepsTemporal> = {
-  [Key in keyof T as T[Key] extends Method ? MethodKey<T[Key], Key> : Key]: Exact<
-    Required<T>[Key],
-    KeepsTemporal
-  >;
+type ExactFields<T> = {
+  [Key in keyof T as T[Key] extends Method ? MethodKey<T[Key], Key> : Key]: Exact<Required<T>[Key]>;
 };

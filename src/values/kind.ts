@@ -7,8 +7,8 @@ export interface ClassNames {
   readonly tag: string;
 }
 
-/** The kinds that only some uses keep. `uses.ts` says which, and a type's option adds `temporal`. */
-export type KindGroup = 'binary' | 'cutText' | 'escapedText' | 'temporal';
+/** The kinds that only some uses keep. `uses.ts` says which. */
+export type KindGroup = 'binary' | 'cutText' | 'escapedText';
 
 export interface KindWriter {
   /** Whether the use keeps text with a lone surrogate. */
@@ -35,6 +35,8 @@ export interface KindReader {
   readonly contents: () => unknown;
   /** Revives what `KindWriter.apart` has made. */
   readonly apart: (stored: unknown) => unknown;
+  /** Refuses the value. `problem` completes a sentence about its place. */
+  readonly refuse: (problem: string) => never;
   /** Makes the function that refuses a member of this class, because that was not stored. */
   readonly refusal: (name: string) => (member: string) => never;
   /** Call when the user's code reads a field of an array that was not stored. */

@@ -10,7 +10,7 @@ import { flattened, withoutMembers } from './placeholders.ts';
 import { storedFieldsOf, withFields } from './array-fields.ts';
 import { fieldNamesOf } from './array-names.ts';
 import { isTemporalTag } from './temporal-classes.ts';
-import { markDataOf, revivedTemporal } from './temporal.ts';
+import { markDataOf, revivedTemporal, type TemporalValue } from './temporal.ts';
 
 /** As base64, this is the longest string that a stored error has. */
 const BUFFER_IN_ERROR_BYTES_MAX = 6_144;
@@ -76,6 +76,12 @@ const wholeKinds = {
     revive: ({ json }) => new Date((json as string | null) ?? NaN),
     isBeyondJson: (json) => json === null,
     inError: { write: (date) => date.toISOString(), revive: (text: string) => new Date(text) },
+  }),
+  Temporal: kind<TemporalValue>({
+    isOptional: true,
+    is: (_, { tag }) => isTemporalTag(tag),
+    write: (value, writer) => [writer.json(value), markDataOf(value)],
+    revive: revivedTemporal,
   }),
   RegExp: kind<RegExp>({
     is: ofClass('RegExp'),
@@ -194,18 +200,7 @@ const holderKinds = {
   }),
 };
 
-/** These come back with their class only in a type that asks for it. */
-const optionalKinds = {
-  Temporal: kind<unknown>({
-    isOptional: true,
-    group: 'temporal',
-    is: (_, { tag }) => isTemporalTag(tag),
-    write: (value, writer) => [writer.json(value), markDataOf(value as object)],
-    revive: revivedTemporal,
-  }),
-};
-
-export type KindName = keyof typeof wholeKinds | keyof typeof holderKinds | keyof typeof optionalKinds;
+export type KindName = keyof typeof wholeKinds | keyof typeof holderKinds;
 
 /** The types that `Exact` leaves as they are. */
 export type KeptWhole = ReturnType<(typeof wholeKinds)[keyof typeof wholeKinds]['revive']>;
@@ -217,7 +212,6 @@ export interface NamedKind extends KindRules {
 export const kinds: readonly NamedKind[] = Object.entries<KindRules>({
   ...wholeKinds,
   ...holderKinds,
-  ...optionalKinds,
 }).map(([name, row]) => ({ name: name as KindName, ...row }));
 
 const byMark = new Map<unknown, NamedKind>(kinds.map((each) => [each.asInstance ?? each.name, each]));

@@ -69,7 +69,8 @@ export function withMarks(
   try {
     const applied = marksIn(marks).filter(([, kind]) => (only ?? kind) === kind);
     return deserialize({ value: withoutStarts(json), marks: applied }, field, { errors });
-  } catch {
+  } catch (error) {
+    if (error instanceof ConclaveError) throw error;
     throw invalidField(
       field,
       'has marks that do not fit its JSON: leave inputMarks and eventMarks to the SDK',

@@ -18,17 +18,11 @@ export type TemporalNamespace = Readonly<
 
 export type TemporalOption = TemporalNamespace | undefined;
 
-/** Whether a type with this option `temporal` keeps Temporal's classes. */
-export type HasTemporal<Option> = [Option] extends [undefined] ? false : true;
+export type TemporalTag = `Temporal.${keyof TemporalNamespace}`;
 
 const tags = new Set<unknown>(temporalClasses.map((name) => `Temporal.${name}`));
 
 /** Takes an object's `toStringTag`. */
-export function isTemporalTag(tag: unknown): tag is `Temporal.${keyof TemporalNamespace}` {
+export function isTemporalTag(tag: unknown): tag is TemporalTag {
   return tags.has(tag);
-}
-
-/** Completes a sentence about the value that holds it. */
-export function lossOfTemporal(tag: string): string {
-  return `holds a ${tag}, which comes back as a string; convert it with from(), or give a type with exact values the option temporal: Temporal`;
 }

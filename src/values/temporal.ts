@@ -1,12 +1,16 @@
 /**
- * The values of Temporal. Conclave brings no implementation: a value is recognised by its `toStringTag`, which the specification fixes, and
- * is made again with the namespace that its type has as the option `temporal`. Its JSON is its own string, with or without that option.
+ * The values of Temporal. A value of any implementation is recognised by its `toStringTag`, which the specification fixes. It is made again
+ * with the reader's option `temporal`, or else with the global `Temporal`. Its JSON is its own string.
  */
 import type { KindReader } from './kind.ts';
-import { isTemporalTag, lossOfTemporal, type TemporalNamespace } from './temporal-classes.ts';
+import { isTemporalTag, type TemporalNamespace, type TemporalTag } from './temporal-classes.ts';
 import { tagOf } from './objects.ts';
 
 type ClassName = keyof TemporalNamespace;
+
+export interface TemporalValue {
+  readonly [Symbol.toStringTag]: TemporalTag;
+}
 
 /** The string of a duration has these units as one decimal number, so 1,500 milliseconds would come back as a second and 500. */
 const MERGED_UNITS = ['seconds', 'milliseconds', 'microseconds', 'nanoseconds'];
@@ -15,26 +19,40 @@ const MERGED_UNITS = ['seconds', 'milliseconds', 'microseconds', 'nanoseconds'];
 type MarkData = readonly [name: ClassName, ...units: number[]];
 
 export function markDataOf(value: object): MarkData {
-  const name = tagOf(value).slice('Temporal.'.length) as ClassName;
+  const name = classOf(tagOf(value));
   return name === 'Duration'
     ? [name, ...MERGED_UNITS.map((unit) => Number(Reflect.get(value, unit)))]
     : [name];
 }
 
-/** Returns the string if the reader's type lacks the option. Throws for a mark that does not fit its JSON, which any client can write. */
-export function revivedTemporal({ json, data, temporal, where }: KindReader): unknown {
+/** Throws for a mark that does not fit its JSON, which any client can write. */
+export function revivedTemporal({ json, data, temporal, where, refuse }: KindReader): TemporalValue {
   const [name, ...units] = data as MarkData;
   const tag = `Temporal.${name}`;
   if (!isTemporalTag(tag) || typeof json !== 'string') throw new TypeError(`${where()} is not a ${tag}`);
-  if (temporal === undefined) {
-    warnOfTemporal(tag, where());
-    return json;
-  }
-  if (name === 'ZonedDateTime') return zonedTimeOf(temporal, json);
-  const value = temporal[name].from(json);
+  const value =
+    parsedTemporal(tag, json, temporal) ??
+    refuse(`is a ${tag}, but this build of Node has no Temporal: use one that has, or a global polyfill`);
   if (name !== 'Duration') return value;
   const fields = Object.fromEntries(MERGED_UNITS.map((unit, i) => [unit, units[i]]));
-  return (value as { with(fields: object): unknown }).with(fields);
+  return (value as TemporalValue & { with(fields: object): TemporalValue }).with(fields);
+}
+
+/** Undefined if Node was built without Temporal. The global is read at each use, since a polyfill may be installed later. */
+export function parsedTemporal(
+  tag: TemporalTag,
+  text: string,
+  temporal = (globalThis as { readonly Temporal?: TemporalNamespace }).Temporal,
+): TemporalValue | undefined {
+  if (temporal === undefined) return undefined;
+  const name = classOf(tag);
+  return (
+    name === 'ZonedDateTime' ? zonedTimeOf(temporal, text) : temporal[name].from(text)
+  ) as TemporalValue;
+}
+
+function classOf(tag: string): ClassName {
+  return tag.slice('Temporal.'.length) as ClassName;
 }
 
 function zonedTimeOf({ ZonedDateTime }: TemporalNamespace, text: string): unknown {
@@ -45,20 +63,4 @@ function zonedTimeOf({ ZonedDateTime }: TemporalNamespace, text: string): unknow
     // The rules of the time zone have changed since the value was stored. It keeps its exact time.
     return ZonedDateTime.from(text, { offset: 'use' });
   }
-}
-
-/** A place may begin with a name that the user has computed, so a process gives at most this many warnings. */
-const WARNINGS_MAX = 100;
-const warned = new Set<string>();
-
-/** Warns once in a process for each class and use. `place` is like `payload.ends`. */
-export function warnOfTemporal(
-  tag: string,
-  place: string,
-  warn = (text: string): void => process.emitWarning(text),
-): void {
-  const matter = `${tag} ${/^[a-z]*/i.exec(place)?.[0]}`;
-  if (warned.has(matter) || warned.size >= WARNINGS_MAX) return;
-  warned.add(matter);
-  warn(`the ${place} ${lossOfTemporal(tag)}`);
 }

@@ -24,27 +24,19 @@ export interface UseRules {
   readonly omitsParts?: true;
   /** A promise, which is a forgotten `await`, is not left out, unless it is inside a part which is left out whole. */
   readonly refusesPromises?: true;
-  /** The codec warns when a value of Temporal becomes a string. Steps and machines have their own warnings of lost classes. */
-  readonly warnsOfTemporal?: boolean;
   /** What to do about a function or a symbol. */
   readonly remedy?: string;
 }
 
 const json = { carrier: 'none' } as const;
-const beside = { carrier: 'beside', warnsOfTemporal: true } as const;
-const exact = {
-  carrier: 'text',
-  keeps: ['binary', 'cutText'],
-  prefersJson: true,
-  warnsOfTemporal: true,
-} as const;
-const exactStep = { ...exact, omitsParts: true, refusesPromises: true, warnsOfTemporal: false } as const;
+const beside = { carrier: 'beside' } as const;
+const exact = { carrier: 'text', keeps: ['binary', 'cutText'], prefersJson: true } as const;
+const exactStep = { ...exact, omitsParts: true, refusesPromises: true } as const;
 const jsonStep = { ...exactStep, carrier: 'textIfRefused' } as const;
 const state = {
   carrier: 'list',
   keeps: ['escapedText'],
   refusesGetters: true,
-  warnsOfTemporal: true,
   remedy: 'keep a name or plain data there',
 } as const;
 const exactState = { ...state, keeps: ['binary', 'escapedText'] } as const;

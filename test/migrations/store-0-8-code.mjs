@@ -9,7 +9,7 @@ import { defineMachine, fromVote } from '../../src/machines/index.ts';
 import { lenient } from '../support/lenient.ts';
 import { YEAR_MS } from './store-0-4-values.mjs';
 import { upTo } from './store-0-6-values.mjs';
-import { panel, Temporal, times, timesShown } from './store-0-8-values.mjs';
+import { panel, times, timesShown } from './store-0-8-values.mjs';
 
 const ERA = 'opened';
 const BACKOFF = { firstMs: 150_000, maxMs: 150_000 };

@@ -1,8 +1,6 @@
 /** The values that were put into the store of 0.8.0. */
-import { platformTemporal } from '../values/support/temporal.ts';
 import { YEAR_MS } from './store-0-4-values.mjs';
 
-export const Temporal = platformTemporal();
 export const SEATS = ['dns', 'edr', 'intel'];
 /** The key of a request with this payload has a checksum in place of a digest. */
 export const LONG_PAYLOAD = 'long '.repeat(4_000);

@@ -1,6 +1,6 @@
 /** The TypeScript side of the Python tests: an agent that can lead, with parents, children and an actor. */
 import { defineActor, defineTask, defineWorkflow, DoNotRetry, joinFleet } from '../../src/index.ts';
-import { platformTemporal, valuesOf } from '../values/support/temporal.ts';
+import { valuesOf } from '../values/support/temporal.ts';
 
 class Overdrawn extends DoNotRetry {
   constructor(missing) {
@@ -59,10 +59,9 @@ const reader = defineTask('ts-reader').handle(async ({ payload: id }) => {
   return shown.map(({ kind, value }) => value ?? kind);
 });
 
-const temporal = platformTemporal();
-const times = defineWorkflow('ts-times', { temporal }).handle(async (_, { call }) => {
-  const values = valuesOf(temporal);
-  return [values.PlainDate, await call('child', defineWorkflow('times', { temporal }).task(values))];
+const times = defineWorkflow('ts-times').handle(async (_, { call }) => {
+  const values = valuesOf(Temporal);
+  return [values.PlainDate, await call('child', defineWorkflow('times').task(values))];
 });
 
 // Both languages have a handler of this type, so that a task can move from one to the other.

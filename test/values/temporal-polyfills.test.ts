@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
 import { codecFor } from '../../src/values/codec.ts';
 import { folderWith } from '../ai/support/packages.ts';
-import { platformTemporal, texts, textsOf, valuesOf } from './support/temporal.ts';
+import { texts, textsOf, valuesOf } from './support/temporal.ts';
 
 test.for(['temporal-polyfill', '@js-temporal/polyfill'])(
   '%s keeps its values, and exchanges them with the platform',
@@ -14,15 +14,17 @@ test.for(['temporal-polyfill', '@js-temporal/polyfill'])(
     const entry = join(folder, `${name.replace('/', '-')}.mjs`);
     writeFileSync(entry, `export { Temporal } from '${name}';`);
     const { Temporal } = await import(pathToFileURL(entry).href);
-    const platform = platformTemporal();
+    const platform = globalThis.Temporal;
     for (const use of ['payload', 'stepResult', 'state']) {
       const codecOf = (temporal) => codecFor({ values: 'exact', temporal }, use);
       for (const [from, to] of [
         [Temporal, Temporal],
-        [Temporal, platform],
+        [Temporal, undefined],
         [platform, Temporal],
       ])
-        expect(textsOf(to, codecOf(to).read(codecOf(from).write(valuesOf(from), use), use))).toEqual(texts);
+        expect(
+          textsOf(to ?? platform, codecOf(to).read(codecOf(from).write(valuesOf(from), use), use)),
+        ).toEqual(texts);
     }
 
     const codec = codecFor({ values: 'exact', temporal: Temporal }, 'payload');

@@ -1,68 +1,88 @@
-/** The option `temporal`, with the platform's implementation. */
+/** The values of Temporal, with the platform's implementation. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { defineActor, defineTask, defineWorkflow, DoNotRetry } from '../../src/index.ts';
-import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { fakeActor } from '../../src/simulation/index.ts';
 import { codecFor } from '../../src/values/codec.ts';
+import { restored, storedError } from '../../src/values/errors/stored-error.ts';
 import { stage } from '../simulation/support/workflow-stage.ts';
-import { platformTemporal, texts, textsOf, valuesOf } from './support/temporal.ts';
+import { texts, textsOf, valuesOf } from './support/temporal.ts';
 import { waysFor } from './support/ways.ts';
 
-const temporal = platformTemporal();
-const instant = temporal.Instant.from(texts.Instant);
-const codec = codecFor({ values: 'exact', temporal }, 'payload');
-const exactWays = (probe, option) =>
-  waysFor(probe, option).filter(({ type, use }) => type.startsWith('exact') && use !== 'tool result');
+const instant = Temporal.Instant.from(texts.Instant);
+const codec = codecFor('exact', 'payload');
 
-function processWarnings() {
-  const warnings = [];
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((text) => warnings.push(text));
-  onTestFinished(() => spy.mockRestore());
-  return warnings;
+/** What arrives on each way, by its name. */
+async function arrivals(make, see, option) {
+  let seen;
+  const ways = waysFor({ make, see: (arrived) => void (seen = see(arrived)) }, option);
+  const { fleet } = await stage(ways.map(({ handler }) => handler));
+  const found = {};
+  for (const { type, use, run } of ways) {
+    await run(fleet);
+    found[`${type} ${use}`] = seen;
+  }
+  return found;
 }
 
-test('every class is kept on every exact way', async () => {
-  const [seen, warnings] = [[], processWarnings()];
-  const ways = exactWays(
-    { make: () => valuesOf(temporal), see: (values) => void seen.push(textsOf(temporal, values)) },
-    temporal,
+test('every class is kept wherever a Date is, and is its string elsewhere', async () => {
+  const found = await arrivals(
+    () => ({ date: new Date(0), values: valuesOf(Temporal) }),
+    ({ date, values }) => [date instanceof Date, date instanceof Date ? textsOf(Temporal, values) : values],
   );
-  const { fleet } = await stage(ways.map(({ handler }) => handler));
-  for (const { run } of ways) await run(fleet);
-  expect([seen, warnings]).toEqual([Array(10).fill(texts), []]);
+  for (const [way, [, seen]] of Object.entries(found)) expect(seen, way).toEqual(texts);
+  expect(found).toMatchObject({ 'exact actor state': { 0: true }, 'machine state': { 0: true } });
 });
 
-test('without the option, a value becomes its string, and each use warns once', async () => {
-  const [seen, warnings] = [[], processWarnings()];
-  const ways = exactWays({
-    make: () => ({ at: temporal.PlainTime.from(texts.PlainTime) }),
-    see: ({ at }) => void seen.push(at),
+test('the option temporal makes the exact values of its type', async () => {
+  const polyfill = Object.create(Temporal, { Instant: { value: { from: (text) => ({ parsed: text }) } } });
+  const found = await arrivals(
+    () => ({ at: instant }),
+    ({ at }) => at.parsed,
+    polyfill,
+  );
+  const exact = Object.entries(found).filter(([way]) => /^exact (?!task tool)/.test(way));
+  expect(exact.map(([, parsed]) => parsed)).toEqual(Array(10).fill(texts.Instant));
+});
+
+test('the fields of a stored error keep every class, and are strings to other readers', () => {
+  const stored = storedError(Object.assign(new Error('later'), valuesOf(Temporal)));
+  expect(stored).toMatchObject(texts);
+  expect(textsOf(Temporal, restored(stored))).toEqual(texts);
+});
+
+test('a Node without Temporal fails the run before its catch', async () => {
+  const effects = [];
+  const type = defineWorkflow('lease');
+  const handler = type.handle(async (_, { step }) => {
+    try {
+      return (await step('rent', () => (effects.push('rent'), instant))).epochMilliseconds;
+    } catch (error) {
+      await step('undo', () => effects.push('undo'));
+      throw error;
+    }
   });
-  const { fleet, joinFleet } = await stage({});
-  const log = { ...silentLog, warn: (_, text) => warnings.push(text) };
-  await joinFleet({ id: 'bob', log, tasks: ways.map(({ handler }) => handler) });
-  for (const { run } of ways) await run(fleet);
-  for (const use of ['payload', 'step result', 'state', 'event', 'answer'])
-    expect(warnings).toContainEqual(
-      expect.stringMatching(
-        `^the ${use.replace('step result', 'result of step')}.* Temporal.PlainTime.*option temporal`,
-      ),
-    );
-  warnings.length = 0;
-  for (const { run } of ways) await run(fleet);
-  expect([seen, warnings]).toEqual([Array(20).fill(texts.PlainTime), []]);
+  const { fleet } = await stage([handler]);
+  onTestFinished(() => vi.unstubAllGlobals());
+  vi.stubGlobal('Temporal', undefined);
+  const task = await fleet.submit(type, null);
+  expect(await task.outcome()).toMatchObject({
+    status: 'failed',
+    error: { code: 'INVALID', message: expect.stringContaining('has no Temporal') },
+  });
+  expect(() => codec.read(codec.write({ at: instant }, 'payload'), 'payload')).toThrow('payload.at is a');
+  expect(effects).toEqual(['rent']);
 });
 
 test('schemas, children, successors, migrate, the check and onFailure get the class', async () => {
-  const at = z.instanceof(temporal.Instant);
-  const schemas = { temporal, payload: at, result: at };
+  const at = z.instanceof(Temporal.Instant);
+  const schemas = { payload: at, result: at };
   const messages = z.object({ type: z.literal('ask'), at });
   const child = defineWorkflow('child', { ...schemas, messages, answers: { ask: at } });
   const parent = defineWorkflow('parent', {
     ...schemas,
     version: 2,
-    migrate: (old) => temporal.Instant.from(old),
+    migrate: (old) => Temporal.Instant.from(old),
   });
   const seen = [];
   const tasks = [
@@ -92,8 +112,6 @@ test('schemas, children, successors, migrate, the check and onFailure get the cl
 });
 
 const clock = defineActor('clock', {
-  values: 'exact',
-  temporal,
   defaults: { maxRetries: 0 },
   state: () => ({ start: instant }),
   methods: { until: ({ state, step }, at) => step('a', () => at.since(state.start)) },
@@ -104,17 +122,15 @@ test('a fake actor keeps the class', async () => {
 });
 
 test('the JSON is the string, with a mark that other readers skip', () => {
-  const warnings = processWarnings();
   const stored = codec.write({ a: instant, b: texts.Instant }, 'payload');
   const json = { a: texts.Instant, b: texts.Instant };
   expect(stored).toEqual({ json, marks: '[[["a"],"Temporal",["Instant"]],[["a"]]]' });
-  expect(codec.read(stored, 'payload')).toEqual({ a: expect.any(temporal.Instant), b: texts.Instant });
-  expect(codecFor('exact', 'payload').read(stored, 'payload')).toEqual(json);
-  expect(warnings).toEqual([expect.stringContaining('payload.a holds a Temporal.Instant')]);
+  expect(codec.read(stored, 'payload')).toEqual({ a: expect.any(Temporal.Instant), b: texts.Instant });
+  expect(codecFor('json', 'payload').read(stored, 'payload')).toEqual(json);
 });
 
 test('a value may repeat or be a key, and a duration keeps its units', () => {
-  const sent = new Map([[instant, [instant, temporal.Duration.from({ milliseconds: 1_500 })]]]);
+  const sent = new Map([[instant, [instant, Temporal.Duration.from({ milliseconds: 1_500 })]]]);
   const [[key, [again, { milliseconds }]]] = codec.read(codec.write(sent, 'payload'), 'payload');
   expect([key.equals(instant), again === key, milliseconds]).toEqual([true, true, 1_500]);
 });
@@ -129,10 +145,10 @@ test.each([
 });
 
 test('the option must be the namespace, in a type with exact values', () => {
-  for (const wrong of [true, null, { Temporal: temporal }])
+  for (const wrong of [true, null, { Temporal }])
     expect(() => defineWorkflow('a', { temporal: wrong })).toThrow('temporal must be the namespace');
-  expect(() => defineTask('a', { temporal, values: 'json' })).toThrow('temporal cannot');
-  expect(() => defineActor('a', { temporal, values: 'json', state: () => ({}), methods: {} })).toThrow(
-    'temporal cannot',
-  );
+  expect(() => defineTask('a', { temporal: Temporal, values: 'json' })).toThrow('temporal cannot');
+  expect(() =>
+    defineActor('a', { temporal: Temporal, values: 'json', state: () => ({}), methods: {} }),
+  ).toThrow('temporal cannot');
 });

@@ -117,26 +117,24 @@ test('a plain task has no steps, and none of their options', () => {
   expectTypeOf(() => defineTask('a', { cleanupMs: 1 })).toBeFunction();
 });
 
-test('the option temporal keeps the types of its classes', () => {
+test('exact values keep the types of Temporal, with or without a polyfill', () => {
   interface Instant {
     readonly [Symbol.toStringTag]: 'Temporal.Instant';
     toJSON(): string;
   }
-  expectTypeOf<Exact<{ at?: Instant[] }>>().toEqualTypeOf<{ at?: string[] }>();
-  expectTypeOf<Exact<Map<string, Instant | null>, true>>().toEqualTypeOf<Map<string, Instant | null>>();
+  expectTypeOf<Exact<{ at?: Instant[] }>>().toEqualTypeOf<{ at?: Instant[] }>();
+  expectTypeOf<Exact<Map<string, Instant | null>>>().toEqualTypeOf<Map<string, Instant | null>>();
   const define = (temporal: TemporalNamespace, at: Instant, fleet: Fleet) => {
-    defineWorkflow('a').handle(async (_, { step }) => expectTypeOf(await step('a', () => at)).toBeString());
-    defineWorkflow('a', { temporal }).handle((_, { step }): Promise<Instant> => step('a', () => at), {
+    defineWorkflow('a', { values: 'json' }).handle((_, { step }): Promise<string> => step('a', () => at));
+    defineWorkflow<number>('a', { temporal }).handle((_, { step }): Promise<Instant> => step('a', () => at));
+    defineWorkflow('a').handle((_, { step }): Promise<Instant> => step('a', () => at), {
       onFailure: (_, { step }): Promise<Instant> => step('a', () => at),
     });
     const actor = defineActor('a', {
-      temporal,
       state: () => ({ at }),
       methods: { read: ({ state, step }) => step('a', () => state.at) },
     });
     actor.handle({ onFailure: (_, { step }): Promise<Instant> => step('a', () => at) });
-    // @ts-expect-error Its steps would be typed with strings.
-    defineWorkflow<number>('a', { temporal });
     return fleet.actor(actor, 'one').call('read');
   };
   expectTypeOf(define).returns.resolves.toEqualTypeOf<Instant>();

@@ -68,8 +68,7 @@ test('every row of the table of kinds has a sample', () => {
     .flatMap((each) => each.stored)
     .join();
   const unused = kinds.filter(({ name, asInstance }) => !stored.includes(asInstance ?? `],"${name}"`));
-  // That row needs an option. `temporal.test.ts` sends its values along the same ways.
-  expect(unused.map(({ name }) => name)).toEqual(['Temporal']);
+  expect(unused.map(({ name }) => name)).toEqual([]);
 });
 
 test('the reference has these tables', async () => {

@@ -2,7 +2,7 @@
 import { invalidField } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
-import type { HasTemporal, TemporalOption, ValuesOption } from '../../values/codec.ts';
+import type { ValuesOption } from '../../values/codec.ts';
 import { classesIn } from '../../values/errors/error-class.ts';
 import type { StandardSchema } from '../../values/standard-schema.ts';
 import type { Handler } from '../tasks/handler.ts';
@@ -60,11 +60,10 @@ export function defineWorkflow<
   Message = MessageInput,
   Answers = unknown,
   Values extends ValuesOption = 'exact',
-  Temporal extends TemporalOption = undefined,
 >(
   type: string,
   options: WorkflowTypeOptions<PayloadInput, Payload, ResultInput, Result> &
-    InferredOptions<MessageInput, Message, Answers, Values, Temporal> = {},
+    InferredOptions<MessageInput, Message, Answers, Values> = {},
 ): WorkflowType<{
   payloadInput: PayloadInput;
   payload: Payload;
@@ -74,18 +73,16 @@ export function defineWorkflow<
   message: Message;
   answers: Answers;
   values: Values;
-  keepsTemporal: HasTemporal<Temporal>;
 }> {
   const all = optionsOf<'workflow', WorkflowTypeOptions>('workflow', type, options as WorkflowTypeOptions);
   return taskTypeOf('workflow', type, all) as never;
 }
 
 /** The options that give a workflow its types beyond the payload and the result. */
-interface InferredOptions<MessageInput, Message, Answers, Values, Temporal> {
+interface InferredOptions<MessageInput, Message, Answers, Values> {
   readonly messages?: StandardSchema<MessageInput, Message> | undefined;
   readonly answers?: Answers | undefined;
   readonly values?: Values | undefined;
-  readonly temporal?: Temporal | undefined;
 }
 
 function taskTypeOf(

@@ -4,7 +4,7 @@ import type { TemporalOption, ValuesOption } from '../../values/codec.ts';
 import type { ErrorClasses } from '../../values/errors/error-class.ts';
 import type { StandardSchema } from '../../values/standard-schema.ts';
 import type { Continuation } from '../steps/continuation.ts';
-import type { ExactFunctions, StepDefaults, StepFor } from '../steps/steps.ts';
+import type { StepDefaults, StepFor } from '../steps/steps.ts';
 import type { AnswerSchemas } from '../tasks/answers.ts';
 import type { PlainTaskContext, TaskContext } from '../tasks/handler.ts';
 import type { HandleOptions } from '../tasks/on-failure.ts';
@@ -53,7 +53,7 @@ export interface TaskTypeOptions<
    * task also goes to an agent that reads only the JSON.
    */
   readonly values?: ValuesOption;
-  /** `Temporal`, of the platform or a polyfill. Exact values then keep its classes. Default: they become strings. */
+  /** The `Temporal` of a polyfill, whose classes exact values then come back with. Default: the global `Temporal`. */
   readonly temporal?: TemporalOption;
   /** The expected errors, such as `{ CardDeclined }`. They are answers, so neither a step nor the task is retried for them, and they keep their classes in a replay. Default none. */
   readonly errors?: ErrorClasses | undefined;
@@ -149,7 +149,6 @@ export interface WorkflowTypes {
   readonly message: unknown;
   readonly answers: unknown;
   readonly values: ValuesOption;
-  readonly keepsTemporal: boolean;
 }
 
 /** A type of workflows, as returned by `defineWorkflow`. */
@@ -166,11 +165,10 @@ export interface WorkflowType<Types extends WorkflowTypes = WorkflowTypes> exten
   handle(
     run: Run<
       Types['payload'],
-      StepFor<Types['values'], Types['keepsTemporal']> &
-        TaskContext<Types['message'], Types['payloadInput'], Types['answers']>,
+      StepFor<Types['values']> & TaskContext<Types['message'], Types['payloadInput'], Types['answers']>,
       Types['resultInput']
     >,
-    options?: HandleOptions<Types['keepsTemporal'] extends true ? ExactFunctions<true> : unknown>,
+    options?: HandleOptions,
   ): TaskHandler;
 }
 

@@ -40,18 +40,15 @@ export interface FailedTask {
   readonly submitter?: Submitter;
 }
 
-/** A workflow with the defaults of `defineWorkflow`. Its result is discarded. `Functions` types its steps in a type with `temporal`. */
-export type FailureHandler<Functions = unknown> = (
-  failed: FailedTask,
-  context: Functions & Omit<TaskContext, 'continueAsNew'>,
-) => unknown;
+/** A workflow with the defaults of `defineWorkflow`. Its result is discarded. */
+export type FailureHandler = (failed: FailedTask, context: Omit<TaskContext, 'continueAsNew'>) => unknown;
 
 /** The options of a type's `handle`. */
-export interface HandleOptions<Functions = unknown> {
+export interface HandleOptions {
   /**
    * Runs as the workflow `TYPE:failed` each time a task of this type fails for good, whatever the cause. Default none.
    */
-  readonly onFailure?: FailureHandler<Functions> | undefined;
+  readonly onFailure?: FailureHandler | undefined;
 }
 
 /** The hook that these options give a type's binding, if any. Throws `INVALID`. */

@@ -16,6 +16,7 @@ import {
 } from './marks.ts';
 import { kindOfValue, type NamedKind } from '../kinds.ts';
 import { tagOf } from '../objects.ts';
+import { isTemporalTag } from '../temporal-classes.ts';
 
 /** What is kept of one thrown value: characters of plain fields, of all else, of one string and of a stack, and levels of fields. */
 const LENGTH_MAX = 32_768;
@@ -125,8 +126,9 @@ class Copy {
     if ('emit' in value)
       return 'statusCode' in value ? this.#fields(value, nodeResponseFields, path) : undefined;
     if (ArrayBuffer.isView(value)) return undefined;
-    if ('toJSON' in value) return this.#json(value as { toJSON(): unknown }, path);
-    return tag === 'Object' ? this.#allFields(value, path) : undefined;
+    if (!('toJSON' in value)) return tag === 'Object' ? this.#allFields(value, path) : undefined;
+    const json = this.#json(value as { toJSON(): unknown }, path);
+    return isTemporalTag(tag) && !this.#isResult ? this.#marked(tag, path, json) : json;
   }
 
   /** A date or decimal of a library must still compare as it did. */

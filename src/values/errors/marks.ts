@@ -2,6 +2,8 @@
 import { DoNotRetry } from './do-not-retry.ts';
 import { defineHidden } from './prototypes.ts';
 import { kinds, type KindName } from '../kinds.ts';
+import { isTemporalTag, type TemporalTag } from '../temporal-classes.ts';
+import { parsedTemporal } from '../temporal.ts';
 
 /** The field of a stored error that lists the names of its classes, the most specific first. */
 export const CLASSES = '$classes';
@@ -11,7 +13,7 @@ export const KEYS = '$keys';
 export const MARKS = '$marks';
 
 export type FieldPath = readonly (string | number)[];
-export type MarkedKind = KindName | keyof typeof revivers;
+export type MarkedKind = KindName | TemporalTag | keyof typeof revivers;
 /**
  * - `hidden`: the field is not enumerable.
  * - `symbol`: the field `Symbol.for(key)` is true, which is how libraries recognise their errors.
@@ -95,6 +97,7 @@ function apply(root: object, [kind, ...inner]: FieldMark): void {
 /** A kind of a later release stays plain data. */
 function revived(kind: MarkedKind, stored: never): unknown {
   if (Object.hasOwn(revivers, kind)) return revivers[kind as keyof typeof revivers](stored);
+  if (isTemporalTag(kind)) return parsedTemporal(kind, stored) ?? stored;
   return kinds.find(({ name }) => name === kind)?.inError?.revive(stored) ?? stored;
 }
 

@@ -48,6 +48,7 @@ export const samples = {
   'such text as a key of a `Map`': () => new Map([[cut, 1]]),
   '`Date`': () => new Date(0),
   'an invalid `Date`': () => new Date(NaN),
+  'a value of `Temporal`': () => Temporal.PlainDate.from('2020-02-29'),
   '`URL`': () => new URL('nats://a'),
   '`RegExp`': () => /a+/g,
   '`Set`': () => new Set([1]),

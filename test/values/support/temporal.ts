@@ -1,15 +1,4 @@
-/** The platform's `Temporal`, and a value of each of its classes. */
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
-
-/** Where it is behind a flag, only a new context gets it. */
-export function platformTemporal() {
-  if ('Temporal' in globalThis) return globalThis.Temporal;
-  setFlagsFromString('--harmony-temporal');
-  const found = runInNewContext('Temporal');
-  setFlagsFromString('--no-harmony-temporal');
-  return found;
-}
+/** A value of each class of Temporal. */
 
 export const texts = {
   Instant: '2020-01-01T00:00:00.123456789Z',

@@ -2,7 +2,6 @@
 import { prototypesFrom } from '../../../values/errors/prototypes.ts';
 import { isPlainObject, plain } from '../../../wire/encoding/plain.ts';
 import { fieldNamesOf } from '../../../values/array-names.ts';
-import { isTemporalTag, lossOfTemporal } from '../../../values/codec.ts';
 
 /** Methods that the language or a library calls only if they exist, such as `toString`, or `toPostgres` in a query's parameter. */
 const conversion = /^(?:to[A-Z]\w*|valueOf)$/;
@@ -15,8 +14,6 @@ export function lossInResult(value: object | bigint): string | null {
   if (typeof value === 'bigint')
     return "holds a bigint, which the handler gets as a number; remove values: 'json' from the type, or give the value a schema that restores it";
   if (Array.isArray(value)) return lossInArray(value);
-  const tag: unknown = Reflect.get(value, Symbol.toStringTag);
-  if (isTemporalTag(tag)) return lossOfTemporal(tag);
   const prototypes = prototypesFrom(Object.getPrototypeOf(value) as object | null);
   // A date that has become a string is neither earlier nor later than another date, and a set that has become a list has no size.
   if ('toJSON' in value || Object.prototype.toString.call(value) !== '[object Object]')
