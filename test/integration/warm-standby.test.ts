@@ -15,7 +15,8 @@ const support = join(import.meta.dirname, '../support');
 test('a standby warms up unnoticed, and then leads with functions that it has already called', async () => {
   const address = { servers: server().url, fleet: 'warm-standby' };
   const options = { ...address, settings: patientSettings, handleSignals: false };
-  const leader = await joinFleet({ ...options, id: 'ada', log: silentLog });
+  // The standby has `whileLeading`, so a leader without it would hand over within seconds.
+  const leader = await joinFleet({ ...options, id: 'ada', log: silentLog, whileLeading: () => undefined });
   onTestFinished(() => leader.leave());
   const fleet = await connectFleet({ ...address, timeoutMs: PATIENCE_MS, log: silentLog });
   onTestFinished(() => fleet.close());
