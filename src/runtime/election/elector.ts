@@ -139,6 +139,7 @@ export class Elector {
     const { term, leader } = this.replica.state;
     const isNamed = directives.standbys.includes(id);
     this.#watch.isNamed = isNamed;
+    this.#watch.isFirst = isNamed && this.ranksFirst;
     const isFromLeader = directives.term === term && from === leader?.id;
     if (this.#campaign.isDormant && isNamed) this.#campaign.tell({ type: 'called' });
     else if (this.#campaign.isDormant) this.#dormancy.ordered();

@@ -33,6 +33,11 @@ export interface LeaderWatchOptions extends InboxCaller {
 const AFTERLIFE_MS = 100;
 /** Probes per `probeIntervalMs` from a named standby. The next probe detects a crash, unless one is still pending. */
 const ASKED_TIMES = 2.5;
+/**
+ * Probes per `probeIntervalMs` from the first-ranked standby while entries arrive, because work then waits for a fail-over. It does not
+ * wait for a pending probe: one that reached a dying process is never answered.
+ */
+const BUSY_TIMES = 8;
 /** Following is considered stuck after this many probes show the leader ahead with no entry arriving. */
 const BEHIND_PROBES = 4;
 const REFOLLOW_DOUBLINGS_MAX = 4;
@@ -46,7 +51,9 @@ export class LeaderWatch {
   /** When the current term was first seen. */
   #termAt = -Infinity;
   #lookedAt = 0;
-  #isProbing = false;
+  #pendingProbes = 0;
+  /** Whether the timer is set for the rate of `BUSY_TIMES`. */
+  #isBusy = false;
   #behind = 0;
   /** Restarts of following since the last entry, and the time of the latest. */
   #refollows = 0;
@@ -54,6 +61,8 @@ export class LeaderWatch {
   #isClosed = false;
   /** Whether the leader has named this process as a standby. Only those few probe at the higher rate; many others may be awake. */
   isNamed = false;
+  /** Whether it is also the first in rank. */
+  isFirst = false;
 
   constructor(options: LeaderWatchOptions) {
     this.#options = options;
@@ -67,11 +76,8 @@ export class LeaderWatch {
     if (this.#timer !== null && now - this.#lookedAt > settings.leaderSilenceMs / 2) this.#aliveAt = now;
     if (this.#options.bus.isCongested) this.#aliveAt = now;
     this.#lookedAt = now;
-    this.look();
-    this.#timer = clock.setTimeout(
-      () => this.start(),
-      settings.probeIntervalMs / (this.isNamed ? ASKED_TIMES : 1),
-    );
+    this.look(this.#isBusy);
+    this.#arm();
   }
 
   /** Whether the leader of the latest term is believed to be alive. */
@@ -101,6 +107,7 @@ export class LeaderWatch {
     if (this.#missingSince !== null && now - this.#missingSince < AFTERLIFE_MS) return;
     this.#aliveAt = now;
     this.#missingSince = null;
+    if (this.isFirst && !this.#isBusy && this.#timer !== null) this.#arm();
     onAlive();
   }
 
@@ -119,8 +126,9 @@ export class LeaderWatch {
       onVacancy(leader === null ? 'start' : causeOf(handover));
       return;
     }
-    if (this.#isProbing && !isUrgent) return;
-    this.#isProbing = true;
+    const isBehindAnother = this.#pendingProbes > 0;
+    if (isBehindAnother && !isUrgent) return;
+    this.#pendingProbes += 1;
     const data = encode({ kind: 'probe', term }, 'msgpack');
     const isCurrent = (): boolean => !this.#isClosed && isWatching() && state().term === term;
     const onLateReply = ({ incarnation, isLeading, sequence }: InboxReply): void => {
@@ -128,9 +136,15 @@ export class LeaderWatch {
     };
     askInbox(
       this.#options,
-      { id: leader.id, data, timeoutMs: settings.probeIntervalMs, onLateReply },
+      {
+        id: leader.id,
+        data,
+        timeoutMs: settings.probeIntervalMs,
+        onLateReply,
+        isBehindAnother: () => isBehindAnother,
+      },
       (outcome) => {
-        this.#isProbing = false;
+        this.#pendingProbes -= 1;
         if (isCurrent()) this.#probed(outcome, leader.incarnation);
       },
     );
@@ -145,6 +159,17 @@ export class LeaderWatch {
   close(): void {
     this.#isClosed = true;
     this.pause();
+  }
+
+  #arm(): void {
+    const { clock, settings, lastEntryAt } = this.#options;
+    this.#isBusy = this.isFirst && clock.now() - lastEntryAt() < settings.probeIntervalMs;
+    const idleTimes = this.isNamed ? ASKED_TIMES : 1;
+    this.pause();
+    this.#timer = clock.setTimeout(
+      () => this.start(),
+      settings.probeIntervalMs / (this.#isBusy ? BUSY_TIMES : idleTimes),
+    );
   }
 
   #probed(outcome: InboxOutcome, incarnation: string): void {

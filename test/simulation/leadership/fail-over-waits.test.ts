@@ -1,9 +1,10 @@
 /** Timers that a fail-over does not wait for. Each hop takes 1 ms of virtual time and a commit none, so a duration counts hops. */
 import { expect, test, vi } from 'vitest';
 import { defaultCharts } from '../../../src/runtime/node.ts';
+import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { Stage } from '../behaviours/stage.ts';
 
-/** Probes are 4 s apart, so the test decides what happens before the next one. */
+/** The idle probes are 4 s apart, so the test decides what happens before the next one. */
 async function settledStage() {
   const stage = new Stage(defaultCharts, 1, {
     world: { latencyMs: { min: 1, max: 1 }, commitMs: { min: 0, max: 0 } },
@@ -12,7 +13,7 @@ async function settledStage() {
   stage.join({ a: { priority: 3 } });
   await stage.led('a', 30_000);
   stage.join({ b: { capabilities: ['b'] } });
-  await stage.run(11_000);
+  await stage.run(12_000);
   return stage;
 }
 
@@ -28,6 +29,48 @@ test('a standby whose report finds no leader does not wait for its next probe', 
   stage.fleet.kill('a');
   // One round trip each for the report, the probe, the ledger's bounds and the term-start.
   expect(await hopsUntil(stage, () => stage.node('b').isLeader)).toBeLessThanOrEqual(8);
+  stage.over();
+});
+
+/** `b` and `c` are standbys, in that order. The leader runs every task, so no report reveals its death. */
+async function stageWithStandbys(seed: number) {
+  const stage = new Stage(defaultCharts, seed, {
+    world: { latencyMs: { min: 1, max: 1 }, commitMs: { min: 0, max: 0 } },
+  });
+  stage.join({ a: { priority: 3, capabilities: ['a'] } });
+  await stage.led('a', 30_000);
+  stage.join({ b: { priority: 2 }, c: { priority: 1 } });
+  await stage.run(5_000 + 10 * seed);
+  return stage;
+}
+
+test.for([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])(
+  'the death of a working leader is noticed within 32 ms (%i)',
+  async (seed) => {
+    const stage = await stageWithStandbys(seed);
+    await stage.submit({ ms: 0 }, { requiredCapabilities: ['a'] });
+    await stage.run(60);
+    stage.fleet.kill('a');
+    // Then one round trip each for the probe, the ledger's bounds and the term-start.
+    expect(await hopsUntil(stage, () => stage.node('b').isLeader)).toBeLessThanOrEqual(32 + 6);
+    stage.over();
+  },
+);
+
+test('only the first standby probes more often, and only while entries arrive', async () => {
+  const stage = await stageWithStandbys(1);
+  const inbox = subjectsOf(stage.fleet.name).inbox('a');
+  const spies = ['b', 'c'].map((id) => vi.spyOn(stage.node(id).ports.bus, 'request'));
+  const probesIn = async (ms: number) => {
+    for (const spy of spies) spy.mockClear();
+    await stage.run(ms);
+    return spies.map(({ mock }) => mock.calls.filter(([{ subject }]) => subject === inbox).length);
+  };
+  await stage.submit({ ms: 0 }, { requiredCapabilities: ['a'] });
+  await stage.run(10);
+  expect(await probesIn(200)).toEqual([6, 2]);
+  await stage.run(500);
+  expect(await probesIn(1_000)).toEqual([10, 10]);
   stage.over();
 });
 

@@ -33,8 +33,8 @@ const WINDOW_MS = 3_000;
 /** Periodic traffic is so rare that none is due before a measurement has ended. */
 const quiet: GivenSettings = {
   heartbeatIntervalMs: 60_000,
-  probeIntervalMs: 60_000,
-  leaderSilenceMs: 120_000,
+  probeIntervalMs: 240_000,
+  leaderSilenceMs: 480_000,
   snapshotLookMs: 60_000,
 };
 
