@@ -43,7 +43,7 @@ test('a standby frozen during a flood catches up without buffering the backlog i
   const read = (await second.copy())?.sequence ?? 0;
   const peak = peakBytes(second.pid);
   second.signal('SIGSTOP');
-  await flood(scene.client, 100 * MiB);
+  await flood(scene.client, 300 * MiB);
   const gauge = await openLedgerGauge(server().url, scene.fleet);
   // Its next entries have been purged.
   await until(async () => (await gauge.read()).first > read + 1);
@@ -51,5 +51,6 @@ test('a standby frozen during a flood catches up without buffering the backlog i
   second.signal('SIGCONT');
   const copies = await untilSame([first, second, third]);
   expect(new Set(copies.map(({ hash }) => hash)).size).toBe(1);
-  expect(peakBytes(second.pid) - peak).toBeLessThan(100 * MiB);
+  // Garbage alone adds over 100 MiB to a standby that reads a flood, so the backlog must be well above that.
+  expect(peakBytes(second.pid) - peak).toBeLessThan(200 * MiB);
 });
