@@ -1,2 +1,2 @@
 /** The package version, shown by the micro service and the command. A test checks it against package.json. */
-export const VERSION = '0.10.0';
+export const VERSION = '0.11.0';

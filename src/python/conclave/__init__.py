@@ -27,7 +27,7 @@ from .tasks import TaskOptions, TaskType, named
 from .votes import Choice, Proposal, Vote
 from .worker import Worker, new_event_loop
 
-__version__ = "0.10.0"
+__version__ = "0.11.0"
 
 __all__ = [
     "Accepted",
