@@ -122,4 +122,18 @@ export const introducedIn = {
   raftGroups: 9,
   /** Forgotten agents whose attempts can still be resumed. */
   unlistedMembers: 9,
+  /** The erasure of what retention drops. */
+  erasedDrops: 10,
+  /** That balance has moved a daemon, which may then return. */
+  daemonReturns: 10,
+  /** The messages of an actor's method that leave with its state. */
+  heldSends: 10,
+  /** That a name was in use before a task whose payload is refused. */
+  usedNames: 10,
+  /** A cancelled child's grace, and the result that it may still give. */
+  cancelledResults: 10,
+  /** That an operator has retried a failed workflow. */
+  manualRetries: 10,
+  /** The settings that electable agents give. */
+  settings: 10,
 } as const;

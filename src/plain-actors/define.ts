@@ -66,7 +66,7 @@ export function defineActor<
 /** `defineActor` without its types. Throws `INVALID`. */
 export function actorTypeOf(type: string, own: AnyDefinition): ActorType<object, object> {
   const options = optionsOf<'actor', AnyDefinition>('actor', type, own);
-  const code = codeOf(options, (own.values ?? own.strict) === undefined);
+  const code = codeOf(options);
   const { version, values, temporal, events, replay, changed, errors } = code;
   const definition = newDefinition('actor', type, {
     version,
@@ -98,7 +98,7 @@ export function actorTypeOf(type: string, own: AnyDefinition): ActorType<object,
 }
 
 /** Throws `INVALID`. */
-function codeOf(definition: AnyDefinition, isExactByDefault: boolean): ActorCode {
+function codeOf(definition: AnyDefinition): ActorCode {
   const { state, methods, schemas = {}, version = FIRST_VERSION, migrate, errors, steps } = definition;
   if (typeof state !== 'function')
     throw invalidField('state', 'must be a function, such as () => ({ count: 0 })');
@@ -130,7 +130,6 @@ function codeOf(definition: AnyDefinition, isExactByDefault: boolean): ActorCode
     errors: classesIn(errors, 'type'),
     steps: steps && { ...steps },
     values: definition.values === 'exact' ? 'exact' : undefined,
-    isExactByDefault,
     temporal: definition.temporal,
     replay: definition.replay,
     changed: [...(definition.changed ?? [])],

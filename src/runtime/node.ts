@@ -96,7 +96,6 @@ export class FleetNode {
       onDirectives: (directives, from) => {
         this.worker.heartbeatTimer.tell(directives.heartbeatIntervalMs);
         nodeSettings.follow(directives.settings);
-        if (directives.format !== undefined) this.worker.sawFormat(directives.format);
         this.#becomeUnelectable(whyCannotFollow(directives, ports.bus.payloadBytesMax));
         this.elector?.ledgerTime.confirm(directives.ledgerAt);
         this.elector?.obey(directives, from);

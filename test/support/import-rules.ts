@@ -313,9 +313,11 @@ export const oldFormatReaders: readonly string[] = [
   'src/domain/members/apply-member.ts',
   'src/domain/messages/messages-feature.ts',
   'src/domain/pauses/hold-feature.ts',
+  'src/domain/retention/erasure-feature.ts',
   'src/domain/retention/reach.ts',
   'src/domain/schedules/apply-schedule.ts',
   'src/domain/schedules/check-schedules.ts',
+  'src/domain/settings/stored-settings.ts',
   'src/domain/sources/sources-feature.ts',
   'src/domain/tasks/apply-daemon.ts',
   'src/domain/versions/apply-versions.ts',
@@ -329,4 +331,5 @@ export const oldFormatReaders: readonly string[] = [
   'src/domain/workflows/slotless.ts',
   'src/domain/workflows/start-time.ts',
   'src/domain/workflows/step-times.ts',
+  'src/domain/workflows/stops.ts',
 ];

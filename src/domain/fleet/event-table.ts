@@ -3,7 +3,6 @@ import type { EventDescription, EventRow } from '../base/feature-model.ts';
 import { featureEventRows } from './models.ts';
 import type { ProposalId } from '../base/ids.ts';
 import type { EventType, LedgerEvent, EventOf } from '../base/events.ts';
-import { formatFor } from '../base/format-table.ts';
 
 /** One row per event. The events of features have theirs in the feature's model. */
 export const eventTable = {
@@ -21,7 +20,7 @@ export const eventTable = {
   'request.accepted': { about: 'request', kind: null },
   'task.submitted': { about: 'task', kind: 'task.submitted' },
   'task.approved': { about: 'task', kind: 'task.approved' },
-  'task.defaulted': { about: 'task', kind: 'task.defaulted', format: formatFor.types },
+  'task.defaulted': { about: 'task', kind: 'task.defaulted' },
   'task.due': { about: 'task', kind: 'task.due' },
   'task.assigned': { about: 'task', kind: 'task.assigned' },
   'task.lowered': { about: 'task', kind: 'task.lowered' },

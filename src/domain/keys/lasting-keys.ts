@@ -2,18 +2,11 @@
  * The key that a caller has chosen for a submit or proposal lasts for three days after its work has ended. For its window it is a key
  * like any other. After that it is renewed as the key of a message is, and is the first to be evicted, in memory and in the archive.
  */
-import type { DecisionContext } from '../base/decision.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { Remembered } from '../base/request-fields.ts';
-import { isKeyWindowGiven } from '../settings/settings.ts';
 import { KEY_LIFE_WANTED_MS } from './keys-model.ts';
 
 /** In place of a task type, for all such keys together. The type of a task has no spaces. */
 export const OF_SUBMITS = 'submits and proposals';
-
-export function keysMayLast({ state, settings }: DecisionContext): boolean {
-  return state.format >= formatFor.lastingKeys && !isKeyWindowGiven(settings);
-}
 
 /** The ledger time at which the key's work has ended, provided that it is not open. */
 export function workEndOf({ ended, expiresAt, windowMs = 0 }: Remembered): number {

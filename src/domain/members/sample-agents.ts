@@ -4,7 +4,6 @@
  */
 import type { DecisionContext } from '../base/decision.ts';
 import type { CededWork, Profile } from '../base/events.ts';
-import { formatFor } from '../base/format-table.ts';
 import { isPresent, type Member } from '../base/state.ts';
 import { NO_VOTE } from '../formats/agent-features.ts';
 
@@ -19,7 +18,6 @@ export function isSample({ labels }: Profile): boolean {
 
 export function decideCededWork(context: DecisionContext): void {
   const { state } = context;
-  if (state.format < formatFor.cededWork) return;
   const members = [...state.members.values()].filter(isPresent);
   const offers = members.map((member) => offerOf(context, member));
   for (const { id, profile } of members.filter((each) => isSample(each.profile))) {

@@ -9,7 +9,6 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { isStub, type JsonText } from '../base/stored-value.ts';
 import { cancelOpen } from '../tasks/cancel-task.ts';
 import { requestedTaskAt, taskAt } from '../tasks/recipients.ts';
-import { formatFor } from '../base/format-table.ts';
 import { refusalToDiscard } from '../tasks/spared-actors.ts';
 import { noTask } from '../tasks/missing-task.ts';
 import { cycleThrough } from '../workflows/call-cycles.ts';
@@ -75,7 +74,7 @@ export function refusalOfCancel(
     return owesCleanup(state, task)
       ? null
       : refused('ALREADY_ENDED', `task ${task.spec.id} is ${task.status}`);
-  return isForced || state.format < formatFor.forcedCancels ? null : refusalToDiscard(task, 'cancel');
+  return isForced ? null : refusalToDiscard(task, 'cancel');
 }
 
 /** Earlier changes of the same report may have ended the task. */

@@ -1,16 +1,11 @@
 /** What it means that an agent has refused the payload of a task. */
 import type { Blame } from '../base/events.ts';
-import { formatFor } from '../base/format-table.ts';
-import type { FleetState, Task } from '../base/state.ts';
+import type { Task } from '../base/state.ts';
 import { recordKinds } from '../workflows/step-kinds.ts';
 
 /** The blame as it is stored. It has `isPayload` only if the task is to fail at once, and to free its name. */
-export function storedBlameOf(
-  { format }: FleetState,
-  task: Task,
-  blame: Blame | undefined,
-): Blame | undefined {
-  if (blame?.isPayload !== true || (format >= formatFor.refusedPayloads && !hasBegun(task))) return blame;
+export function storedBlameOf(task: Task, blame: Blame | undefined): Blame | undefined {
+  if (blame?.isPayload !== true || !hasBegun(task)) return blame;
   const { isPayload: _, ...others } = blame;
   return others;
 }

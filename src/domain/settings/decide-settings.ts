@@ -1,7 +1,6 @@
 /** Decisions about stored settings: what a join stores, and an operator's reset. */
 import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
 import { invalid, type FieldProblem } from '../base/errors.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { SettingValues } from './settings-model.ts';
 import { readSettings } from './settings.ts';
 import { isFleetSetting, storedValuesOf } from './stored-settings.ts';
@@ -17,7 +16,6 @@ export interface SettingsOffer {
 /** Stores the values, or refuses them all. */
 export function decideSettings(context: DecisionContext, offer: SettingsOffer): Verdict<null> {
   const { state, at } = context;
-  if (state.format < formatFor.settings) return accepted(null);
   const { by, joinedAt } = offer;
   const stored = storedValuesOf(state);
   const values =

@@ -1,6 +1,5 @@
 /** The settings that electable agents have given. Only decisions read them; `apply` depends on no setting. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 
 /** Settings by name, with switches as 1 or 0. */
@@ -34,7 +33,6 @@ const settingRow = rowOf<StoredSetting>('a setting', {
 });
 
 export const settingsModel = defineModel<SettingEvents, SettingsState>()({
-  format: formatFor.settings,
   events: {
     'settings.given': {
       about: 'settings',

@@ -1,5 +1,5 @@
 /** Which settings belong to the fleet, and how its stored values combine with those that a process was given. */
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import type { FleetState } from '../base/state.ts';
 import type { SettingValues } from './settings-model.ts';
 import { chosenSettings, defaultSettings, readSettings, type Settings } from './settings.ts';
@@ -45,7 +45,7 @@ const resolved = new WeakMap<FleetState['settings'], Settings>();
 
 /** The fleet's settings as any reader knows them. Undefined in a format that does not store them. */
 export function storedSettingsOf(state: Pick<FleetState, 'format' | 'settings'>): Settings | undefined {
-  if (state.format < formatFor.settings) return undefined;
+  if (state.format < introducedIn.settings) return undefined;
   const settings = resolved.get(state.settings) ?? readSettings(storedValuesOf(state)).settings;
   resolved.set(state.settings, settings);
   return settings;

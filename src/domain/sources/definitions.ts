@@ -4,7 +4,6 @@
  */
 import type { DecisionContext } from '../base/decision.ts';
 import { given } from '../base/fields.ts';
-import { formatFor } from '../base/format-table.ts';
 import { isSameDefinition, readersOf, type SourceReader } from '../base/source-readers.ts';
 import { awaitDefinition, isStoodInFor } from './departures.ts';
 import type { SeenDefinition } from './sources-model.ts';
@@ -15,7 +14,6 @@ const DEFINITIONS_MAX = 16;
 /** Call before `decideTakeover` when members have changed. */
 export function reviewDefinitions(context: DecisionContext, name: string): void {
   const { state } = context;
-  if (state.format < formatFor.sourceDefinitions) return;
   const before = state.sources.get(name)?.definitions ?? [];
   const joinedAt = ({ agent }: SourceReader): number => state.members.get(agent)?.joinedAt ?? 0;
   const readers = readersOf(state, name).sort((a, b) => joinedAt(a) - joinedAt(b));

@@ -1,6 +1,5 @@
 /** The position of each source. It is stored by name and not in a task, so that it survives whatever happens to the task. */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { AgentId, TaskId } from '../base/ids.ts';
 import type { Asked } from '../base/request-fields.ts';
 import { column, rowOf } from '../base/rows.ts';
@@ -174,7 +173,6 @@ export const sourcesModel = defineModel<SourceEvents, SourcesState>()({
     'source.defined': {
       about: 'source',
       kind: null,
-      format: formatFor.sourceDefinitions,
       describe: ({ id }) => ({
         tone: 'plain',
         text: `the readers of source ${id} have changed`,

@@ -7,7 +7,6 @@ import { taskBytes } from '../base/bytes.ts';
 import { hasRunStably } from '../base/daemon.ts';
 import type { EventOf } from '../base/events.ts';
 import { given } from '../base/fields.ts';
-import { formatFor } from '../base/format-table.ts';
 import { ranVersion } from '../versions/task-versions.ts';
 import { introducedIn } from '../../migrations/old-formats.ts';
 import { currentAttempt, type Attempt, type FleetState, type Task } from '../base/state.ts';
@@ -62,6 +61,6 @@ export function endDaemonAttempt({ at, format }: FleetState, task: Task, attempt
   task.daemon = {
     downSince: wasWorking ? at : downSince,
     ...(upgrade && !isStable && { upgrade }),
-    ...(move?.cause === 'balance' && format >= formatFor.daemonReturns && { wasBalanced: true }),
+    ...(move?.cause === 'balance' && format >= introducedIn.daemonReturns && { wasBalanced: true }),
   };
 }

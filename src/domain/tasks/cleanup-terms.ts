@@ -3,7 +3,6 @@
  * decides, which also covers a first step that has no record yet, and runs that were stored by an earlier release.
  */
 import { wasNotApproved } from '../base/not-approved.ts';
-import { formatFor } from '../base/format-table.ts';
 import { currentAttempt, isPresent, type FleetState, type Task } from '../base/state.ts';
 import { kindOf } from '../base/task-kind.ts';
 import { CLEANUP_MS } from '../base/workflow-bounds.ts';
@@ -30,7 +29,7 @@ export function cleanupTermsOf(state: FleetState, task: Task): CleanupTerms | nu
   // It has no steps to undo, although it may have stored `cleanupMs` before a retry with `fresh`.
   if (status === 'awaiting_approval' || status === 'cancelling') return null;
   const stored = durable?.cleanupMs === undefined ? null : {};
-  if (state.format < formatFor.cancellation || !isOrdinaryWork(task)) return stored;
+  if (!isOrdinaryWork(task)) return stored;
   const type = announcementFor(state, task);
   if (type === 'unknown') {
     const isJournaled = (durable?.journaled ?? 0) > 0 || cold?.isJournaled === true;
@@ -44,7 +43,7 @@ export function cleanupTermsOf(state: FleetState, task: Task): CleanupTerms | nu
 
 /** Whether this is a workflow that may have run, or a bare handler that has recorded a step. It need not have a cleanup. */
 export function isBegunWorkflow(state: FleetState, task: Task): boolean {
-  if (state.format < formatFor.cancellation || !isOrdinaryWork(task)) return false;
+  if (!isOrdinaryWork(task)) return false;
   const type = announcementFor(state, task);
   return type !== 'unknown' && type?.keepsResults === true && hasBegun(task, type);
 }
@@ -66,7 +65,7 @@ export function owesCleanup(state: FleetState, task: Task): boolean {
 
 /** Whether a result that the task's agent reports after a cancellation is that of finished work. */
 export function keepsResult(state: FleetState, task: Task): boolean {
-  if (state.format < formatFor.cancellation || !isOrdinaryWork(task)) return false;
+  if (!isOrdinaryWork(task)) return false;
   return announcedByAgent(state, task)?.keepsResults === true;
 }
 

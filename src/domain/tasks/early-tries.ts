@@ -5,7 +5,6 @@
 import { RETRY_LATER } from '../capacity/capacity-wait.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { Profile } from '../base/events.ts';
-import { formatFor } from '../base/format-table.ts';
 import { currentAttempt, isInService, type FleetState, type Member, type Task } from '../base/state.ts';
 import { findAnnouncement } from '../types/known-types.ts';
 import { FIRST_VERSION } from '../versions/versions.ts';
@@ -14,12 +13,11 @@ import type { CompressedTask } from '../base/task-store.ts';
 import { withAwaitedTasks } from '../workflows/awaited-tasks.ts';
 
 /** Whether the task, or a step of it, waits for a next try that may come early. */
-export function mayTryEarly({ format }: Pick<FleetState, 'format'>, task: Task): boolean {
+export function mayTryEarly(task: Task): boolean {
   const { status, durable, spec } = task;
   if (status === 'suspended') return durable?.wake?.isRetry === true;
   if (task.daemon !== undefined) return isInBackoff(task);
-  if (status !== 'scheduled' || format < formatFor.patience || spec.options?.backoff !== undefined)
-    return false;
+  if (status !== 'scheduled' || spec.options?.backoff !== undefined) return false;
   const { end, error } = currentAttempt(task) ?? {};
   const hasFailed = (end === 'failed' && error?.code !== RETRY_LATER) || end === 'timedOut';
   return hasFailed && (task.failures > 0 || task.usedTries !== undefined);
@@ -27,7 +25,7 @@ export function mayTryEarly({ format }: Pick<FleetState, 'format'>, task: Task):
 
 /** The tasks whose pauses a retry of this one with `now` ends. It includes those that it waits for, such as a machine's promise. */
 export function pausedFor(state: FleetState, task: Task): Task[] {
-  return [...withAwaitedTasks(state, task)].filter((each) => mayTryEarly(state, each));
+  return [...withAwaitedTasks(state, task)].filter(mayTryEarly);
 }
 
 /** Call only if `mayTryEarly`. */
@@ -67,8 +65,8 @@ export function tryEarlyWithout(context: DecisionContext, dead: Member): void {
   });
 }
 
-function mayHavePauses({ format, counts }: FleetState): boolean {
-  return format >= formatFor.patience && counts.tasks.suspended + counts.tasks.scheduled > 0;
+function mayHavePauses({ counts }: FleetState): boolean {
+  return counts.tasks.suspended + counts.tasks.scheduled > 0;
 }
 
 function takesWork(member: Member): boolean {
@@ -99,12 +97,11 @@ function endPauses(
     shape.status === 'suspended' && timerAt !== null && types.has(shape.type);
   for (const task of state.tasks.where(hasTimer)) {
     const isPatient = task.status === 'suspended' || task.usedTries !== undefined;
-    if (isPatient && types.has(task.spec.type) && mayTryEarly(state, task) && isChosen(task))
-      ids.push(task.spec.id);
+    if (isPatient && types.has(task.spec.type) && mayTryEarly(task) && isChosen(task)) ids.push(task.spec.id);
   }
   for (const id of ids) {
     context.mayBreak?.();
     const task = state.tasks.get(id);
-    if (task !== undefined && mayTryEarly(state, task)) tryEarly(context, task);
+    if (task !== undefined && mayTryEarly(task)) tryEarly(context, task);
   }
 }

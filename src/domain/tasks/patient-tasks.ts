@@ -4,7 +4,6 @@
  */
 import type { DecisionContext } from '../base/decision.ts';
 import type { Blame } from '../base/events.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { Task } from '../base/state.ts';
 import { defaultSettings } from '../settings/settings.ts';
 import { recordKinds } from '../workflows/step-kinds.ts';
@@ -12,11 +11,10 @@ import type { TaskRequest } from './task-spec.ts';
 
 /** A fleet whose setting `maxRetries` was changed has given every task a count. */
 export function takesDefaultTries(
-  { state, settings }: DecisionContext,
+  { settings }: DecisionContext,
   { maxRetries, options }: TaskRequest<unknown>,
 ): boolean {
   return (
-    state.format >= formatFor.patience &&
     maxRetries === null &&
     (options?.backoff ?? options?.daemon) === undefined &&
     settings.maxRetries === defaultSettings.maxRetries

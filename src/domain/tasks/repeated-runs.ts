@@ -1,6 +1,5 @@
 /** A submit that repeats the name and payload of a completed workflow is refused, unless its `once` says what it wants. */
 import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
-import { formatFor } from '../base/format-table.ts';
 import { savedCountOf, type FleetState, type Task } from '../base/state.ts';
 import { isStub, type DecidedValue, type LargeValue, type UploadedValue } from '../base/stored-value.ts';
 import { kindOf } from '../base/task-kind.ts';
@@ -48,12 +47,7 @@ export function digestToStore(
 ): string | undefined {
   const { state } = context;
   const { type, options, payload } = request;
-  if (
-    options?.name === undefined ||
-    !isMovable(payload as string | null) ||
-    state.format < formatFor.keptNames
-  )
-    return undefined;
+  if (options?.name === undefined || !isMovable(payload as string | null)) return undefined;
   return isWorkflowType(state, type) === false ? undefined : digestOf(context, payload as string);
 }
 

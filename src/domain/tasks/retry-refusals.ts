@@ -67,7 +67,7 @@ export function refusalOfRetry(state: FleetState, task: Task, request: RetryRequ
       'fresh',
       'would discard the state of this actor; use `from` to repeat steps of its call, or `skip` to drop that call',
     );
-  if (mayTryEarly(state, task) && (status !== 'suspended' || from === undefined || skip === true))
+  if (mayTryEarly(task) && (status !== 'suspended' || from === undefined || skip === true))
     return refused(
       'CONFLICT',
       `task ${spec.id} is ${status}; only a failed one can be retried; to end its pause between tries, retry it with \`now\` (\`--now\`) alone${dropHint(task)}`,

@@ -4,7 +4,6 @@
  */
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { given } from '../base/fields.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { FleetState } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
@@ -51,7 +50,7 @@ export function defaultsFor(
   { state, awaitsTypes }: TypeKnowledge,
   request: AnyRequest,
 ): TaskOptionValues | 'computed' | null {
-  if (request.own === 'all' || state.format < formatFor.types) return null;
+  if (request.own === 'all') return null;
   // The leader submits hooks and the tasks of sources by itself, and a statechart decides the options of its actors.
   if ((request.failure ?? request.source ?? request.parent?.actor) !== undefined) return null;
   const current = awaitsTypes?.() === true ? undefined : state.types.get(request.type)?.announcements.at(-1);

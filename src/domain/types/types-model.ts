@@ -3,7 +3,6 @@
  * announcement lasts while a present member has it, and the current one of a type lasts until the type is removed.
  */
 import { defineModel } from '../base/feature-model.ts';
-import { formatFor } from '../base/format-table.ts';
 import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import type { AnnouncedType } from './announced-type.ts';
@@ -57,7 +56,6 @@ const announcementRow = rowOf<HeldAnnouncement>('an announcement', {
 });
 
 export const typesModel = defineModel<TypeEvents, TypesState>()({
-  format: formatFor.types,
   events: {
     'type.announced': {
       about: 'type',

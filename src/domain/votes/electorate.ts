@@ -5,7 +5,6 @@ import type { ProposalSpec, Voter } from '../base/proposal.ts';
 import { bytesInEntry } from '../base/sizes.ts';
 import type { FleetState, Member } from '../base/state.ts';
 import { NO_VOTE } from '../formats/agent-features.ts';
-import { formatFor } from '../base/format-table.ts';
 import type { ProposalRequest } from './proposal-request.ts';
 import { weightOf } from './quorum.ts';
 
@@ -58,11 +57,9 @@ export function votersNow(context: DecisionContext, request: ProposalRequest): V
   return [...weighted(context, votingMembers(context), request.weighting), ...outsiders];
 }
 
-/** The electorate with which a proposal opens, or null if it takes one later. An older format cannot store that, so all members stand in. */
+/** The electorate with which a proposal opens, or null if it takes one later. */
 export function firstElectorate(context: DecisionContext, request: ProposalRequest): Voter[] | null {
   const voters = votersNow(context, request);
-  if (context.state.format < formatFor.lateElectorates)
-    return hasWeight(voters) ? voters : weighted(context, aliveIn(context.state), request.weighting);
   return hasWeight(voters) && (request.voters.length > 0 || !hasUnheardMember(context)) ? voters : null;
 }
 

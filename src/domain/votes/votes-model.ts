@@ -19,7 +19,6 @@ import { proposalBytes } from '../base/proposal-fields.ts';
 import type { Covers } from '../../lib/covers.ts';
 import { given } from '../base/fields.ts';
 import { truncated } from '../../lib/cut-text.ts';
-import { formatFor } from '../base/format-table.ts';
 
 export interface VoteEvents {
   /** `by` is the authenticated sender. `proposer` is an unverified name that the sender chose. */
@@ -148,7 +147,6 @@ export const votesModel = defineModel<VoteEvents, VoteState>()({
     'electorate.taken': {
       about: 'proposal',
       kind: null,
-      format: formatFor.lateElectorates,
       describe: ({ electorate }) => ({
         tone: 'plain',
         text: `a vote has got ${counted(electorate.length, 'voter')}`,

@@ -23,7 +23,6 @@ import {
   type ChildMessage,
   type WorkflowState,
 } from './workflow-state.ts';
-import { formatFor } from '../base/format-table.ts';
 import { holderOf, leavesNameUnused, nameKeyOf, nameRecordOf } from './names.ts';
 import { given } from '../base/fields.ts';
 import {
@@ -103,7 +102,7 @@ export function relateNew(
 
 /** What the record of a name remembers when the name passes on from this task. */
 function useOfName(state: FleetState, previous: Task): { readonly wasUsed: true } | null {
-  return state.format < formatFor.refusedPayloads || leavesNameUnused(state, previous)
+  return state.format < introducedIn.usedNames || leavesNameUnused(state, previous)
     ? null
     : { wasUsed: true };
 }

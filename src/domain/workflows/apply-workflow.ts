@@ -2,7 +2,6 @@
 import { kindOf } from '../base/task-kind.ts';
 import { assert, present } from '../../lib/assert.ts';
 import type { EventOf } from '../base/events.ts';
-import { formatFor } from '../base/format-table.ts';
 import { introducedIn } from '../../migrations/old-formats.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
@@ -105,7 +104,8 @@ export function applySaved(state: FleetState, task: Task, event: EventOf<'task.s
       if (isExtendedMarksRecord(value) && state.format >= introducedIn.extendedMarks)
         durable.hasExtendedMarks = true;
       if (onceStateOf(value) !== null && state.format >= introducedIn.atMostOnce) durable.hasOnceStep = true;
-      if (value.journal?.mark === 'held' && state.format >= formatFor.heldSends) durable.hasHeldSends = true;
+      if (value.journal?.mark === 'held' && state.format >= introducedIn.heldSends)
+        durable.hasHeldSends = true;
       setValue(
         durable,
         plainStep ?? { at: state.at, ...storedValueOf(durable, value), ...withEarlierErrors(durable, value) },

@@ -112,7 +112,7 @@ export const VALUES_RECORD = '(values)';
 
 export interface ValuesRecord {
   readonly isExact: boolean;
-  /** Stands for `isExact` in format 9. Under 0.9.0 the same code has JSON values, and a rollback must be able to continue the run. */
+  /** Stands for `isExact` in a record that was saved in format 9. */
   readonly isExactByDefault?: true;
   /** The steps of a wrapper around the handler, which it began before the type had told its `values`. */
   readonly outside: readonly string[];

@@ -14,7 +14,7 @@ import { latestOf } from './chains.ts';
 import { abandonDescendants } from './descendants.ts';
 import type { TreeStop } from './stops-model.ts';
 import { isAwaitedBy, isStopping, type Child } from './workflow-state.ts';
-import { formatFor } from '../base/format-table.ts';
+import { introducedIn } from '../../migrations/old-formats.ts';
 import { CANCEL_GRACE_MS } from '../base/workflow-bounds.ts';
 import { hasFailedCleanup } from './failed-children.ts';
 
@@ -50,7 +50,7 @@ export function awaitChild(state: FleetState, parent: Task, child: Pick<Child, '
   const own = stopOf(state, id);
   if (own?.parent !== undefined) return;
   const above = stopOf(state, parent.spec.id) ?? { id: parent.spec.id, below: 0, until: state.at };
-  const graceMs = state.format >= formatFor.cancellation ? CANCEL_GRACE_MS : 0;
+  const graceMs = state.format >= introducedIn.cancelledResults ? CANCEL_GRACE_MS : 0;
   const waitMs = Math.max(parent.durable?.cleanupMs ?? 0, graceMs + ABORT_WAIT_MS_MIN);
   const until = Math.max(above.until, state.at + waitMs);
   keep(state, { ...above, below: above.below + 1 });
@@ -65,7 +65,7 @@ export function noteStopped(state: FleetState, task: Task, onCompleted: () => vo
   const stop = stopOf(state, id);
   if (stop === undefined) return false;
   // A child that has finished its work gives its result at once. One whose cleanup has failed keeps its children for the retry.
-  if (task.status === 'completed' && state.format >= formatFor.cancellation) onCompleted();
+  if (task.status === 'completed' && state.format >= introducedIn.cancelledResults) onCompleted();
   if (stop.parent !== undefined && !hasFailedCleanup(task)) {
     for (const child of openChildTasksOf(task)) awaitChild(state, task, child);
     // It may have failed just before it was cancelled, which would leave its children open.

@@ -220,11 +220,6 @@ export class Worker {
     this.#requests.update();
   }
 
-  /** Call with the format in a leader's directives. */
-  sawFormat(format: number): void {
-    this.#requests.sawFormat(format);
-  }
-
   /** Stops without notifying the fleet, like a killed process. */
   close(): void {
     if (this.#isClosed) return;

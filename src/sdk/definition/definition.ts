@@ -28,8 +28,6 @@ export interface StepRules extends ChangedCodeOptions {
   /** They are those of the handler of `*`, which the agent does not announce. */
   readonly isUnannounced?: true;
   readonly values?: 'exact' | undefined;
-  /** Its definition does not ask for exact values, and is not that of a workflow. */
-  readonly isExactByDefault?: boolean;
   readonly temporal?: TemporalOption;
   readonly payload?: StandardSchema | null;
   /** The default schema of `receive`. */
@@ -40,7 +38,7 @@ export interface StepRules extends ChangedCodeOptions {
 }
 
 /** Those of a bare handler. */
-export const untypedRules: StepRules = { ...defaultOptionsOf('handler'), isExactByDefault: true };
+export const untypedRules: StepRules = { ...defaultOptionsOf('handler') };
 export const anyTypeRules: StepRules = { ...untypedRules, isUnannounced: true };
 
 /** Methods, so that a function may declare the type of the payloads that it expects. */

@@ -46,5 +46,4 @@ export function journalOf(context: object, rules?: StepRules): LibraryJournal {
   const journal = accessOf(context).steps?.journal?.() as Journal;
   return getOrMake(adapters, journal, () => new JournalAdapter(journal));
 }
-export { valuesRecordFor } from './journal/value-mode.ts';
 export { inOwnContext } from '../tasks/own-context.ts';

@@ -89,7 +89,7 @@ function triedAgainText({ state, task, failing }: Facts): string {
   const { id } = task.spec;
   const work = task.status === 'scheduled' ? [] : [failingText(failing, id)];
   const paused = state.tasks.peek(failing.id as TaskId);
-  const mayEnd = paused !== undefined && mayTryEarly(state, paused);
+  const mayEnd = paused !== undefined && mayTryEarly(paused);
   return [...work, ...(mayEnd ? [`\`conclave retry ${id} --now\` ends the pause`] : [])].join('; ');
 }
 

@@ -10,7 +10,6 @@ import type { RunRow } from '../../../domain/archive/rows.ts';
 import type { DecisionContext, KeptNames } from '../../../domain/base/decision.ts';
 import type { Problem } from '../../../domain/base/errors.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
-import { formatFor } from '../../../domain/base/format-table.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Task } from '../../../domain/base/state.ts';
 import { isStub } from '../../../domain/base/stored-value.ts';
@@ -75,8 +74,7 @@ export class NameKeeper implements KeptNames {
   }
 
   get isUsable(): boolean {
-    const { state, options } = this.#leader;
-    return !this.#hasGivenUp && state.format >= formatFor.keptNames && mayArchive(options.settings);
+    return !this.#hasGivenUp && mayArchive(this.#leader.options.settings);
   }
 
   get reducedRuns(): number {

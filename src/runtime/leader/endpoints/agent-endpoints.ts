@@ -46,7 +46,6 @@ import type { AgentOperation } from '../../../wire/subjects.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from '../leader.ts';
 import { bytesOfSurvivors } from '../requests/request-bytes.ts';
-import { formatFor } from '../../../domain/base/format-table.ts';
 import { readAnnouncements } from '../requests/read-announcements.ts';
 import { entryBytesMaxOf, type Request } from '../requests/request-queue.ts';
 import { nameRules } from '../../../lib/parse/name.ts';
@@ -180,7 +179,7 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
       if (announced === null) break;
       const { types, announcements = [] } = announced;
       const pools =
-        message.headers[SLOTS_HEADER] === SLOTS_BY_KIND && leader.state.format >= formatFor.slotPools
+        message.headers[SLOTS_HEADER] === SLOTS_BY_KIND
           ? defaultPools(
               { ...body.profile, ...given({ failureHooks }) },
               announcements.map(({ definition }) => definition),
@@ -196,12 +195,8 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
         maxSilenceMs: isAllowedSilence(silenceMs) ? silenceMs : undefined,
       };
       if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);
-      probeHolder(leader, request, (holder) =>
-        answer((context) => {
-          hasSettings = request.settings !== undefined && context.state.format >= formatFor.settings;
-          return decideJoin(context, request, holder);
-        }),
-      );
+      hasSettings = request.settings !== undefined;
+      probeHolder(leader, request, (holder) => answer((context) => decideJoin(context, request, holder)));
       break;
     }
     case 'drain':
@@ -224,7 +219,7 @@ function announcedIn(
   message: Incoming,
 ): (Pick<Profile, 'types'> & Pick<JoinRequest, 'announcements'>) | null {
   const header = message.headers[TYPES_HEADER];
-  if (header === undefined || state.format < formatFor.types) return {};
+  if (header === undefined) return {};
   const read = readAnnouncements(state, { header, handles: profile.handles, sent });
   if (read.kind === 'bad') {
     requestQueue.reject(message, read.problem);

@@ -1,7 +1,6 @@
 /** Handles an operator's request to reset a stored setting. It shares the subject of `remove`. */
-import { refused, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
+import { type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
 import { given } from '../../../domain/base/fields.ts';
-import { formatFor } from '../../../domain/base/format-table.ts';
 import { decideResetSetting } from '../../../domain/settings/decide-settings.ts';
 import { decideOnce } from '../../../domain/tasks/decide-tasks.ts';
 import type { Incoming } from '../../../ports.ts';
@@ -18,9 +17,7 @@ export function resetSetting(
   const { setting, reason } = body;
   const name = nameOf(body, message.data, () => options.random.id());
   const decide = (context: DecisionContext): Verdict<null> =>
-    context.state.format < formatFor.settings
-      ? refused('CONFLICT', `the fleet stores no settings until its ledger has format ${formatFor.settings}`)
-      : decideResetSetting({ ...context, asked: { ...context.asked, ...given({ reason }) } }, setting);
+    decideResetSetting({ ...context, asked: { ...context.asked, ...given({ reason }) } }, setting);
   requestQueue.decide(message, {
     decide: (context) =>
       decideOnce(context, name, { tasks: [], decide: () => decide(context), again: () => null }),

@@ -437,10 +437,9 @@ function readTask(
   task: TaskMessage,
   field: string,
   proposer: string,
-  { message, settings, upload, types }: Reading,
+  { message, settings, upload }: Reading,
 ): TaskRequest {
-  const { format } = types.state;
-  const read = readNestedTask(task, message, { settings, upload, format, proposer: () => proposer });
+  const read = readNestedTask(task, message, { settings, upload, proposer: () => proposer });
   if (read.kind === 'ok') return read.value;
   if (read.problem === uploadGone.problem) throw errorOf(read.problem);
   throw renamed(errorOf(read.problem), (name) => name.replace(/^task/, field));

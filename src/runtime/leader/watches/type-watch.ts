@@ -3,7 +3,6 @@
  * they declare, so the leader places nothing and trusts no stored defaults. That takes a round trip, and an agent that is cut off holds
  * the fleet for a bounded time.
  */
-import { formatFor } from '../../../domain/base/format-table.ts';
 import { isPresent, type FleetState, type Member } from '../../../domain/base/state.ts';
 import { announcedFeatures } from '../../heartbeats/announcements.ts';
 import type { LeaderOptions } from '../options.ts';
@@ -29,7 +28,6 @@ export class TypeWatch {
   /** Call when the format has been raised. */
   begin(): void {
     const { roster, settings, ledgerNow } = this.#options;
-    if (this.state.format < formatFor.types) return;
     const featuresOf = announcedFeatures(roster);
     this.#awaited = [...this.state.members.values()].filter(
       (member) => this.#isAwaited(member) && featuresOf(member)?.includes('types') === true,

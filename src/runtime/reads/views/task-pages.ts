@@ -48,7 +48,7 @@ export function shownTask(stored: Task, source: QueriesSource, cold: ColdReader,
   if (steps.length > 0) Object.assign(view, { atSteps: steps });
   const [failing] = failingWorkOf(task);
   if (failing !== undefined) Object.assign(view, { failingSince: failing.since });
-  if (mayTryEarly(source.state(), task)) Object.assign(view, { canRetryNow: true });
+  if (mayTryEarly(task)) Object.assign(view, { canRetryNow: true });
   return runningSteps === null ? view : { ...view, runningSteps };
 }
 

@@ -5,7 +5,6 @@
  * A plain step has no record of its beginning. Instead, the leader tells an attempt that an earlier one was lost, and the first steps
  * without a record then count as cut off. An attempt that stops before a step says so with a mark, and records the steps that have begun.
  */
-import { formatFor } from '../../../domain/base/format-table.ts';
 import { recordKinds, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { AttemptParts } from './attempt-parts.ts';
@@ -63,8 +62,8 @@ export class CutOffSteps {
   }
 
   #mark(value: Mark, except: Operation | null): void {
-    const { attempt, names, outbox, work } = this.#parts;
-    if (attempt.format < formatFor.cancellation || !names.reserveSpare(MARK)) return;
+    const { names, outbox, work } = this.#parts;
+    if (!names.reserveSpare(MARK)) return;
     for (const each of work.operations) {
       const hasBegun = each.state !== 'waiting' && (each.isCutOff || each.running !== null);
       if (hasBegun && each !== except && each.scope === null && !each.hasRecordedEnd)

@@ -7,7 +7,6 @@ import type { OpenWait } from './operation.ts';
 import type { Parking } from './parking.ts';
 import type { JournalParts, ScopeSequencer } from './sequencer.ts';
 import { watchTimeouts } from './wait-signals.ts';
-import { formatFor } from '../../../domain/base/format-table.ts';
 
 export function suspend(
   parts: JournalParts,
@@ -33,8 +32,7 @@ export function suspend(
   handler.replay?.stopped(false);
   late.suspending();
   const wake = wakeOf(waits, mailbox.open);
-  const isRetry =
-    attempt.format >= formatFor.patience && waits.some(({ mayEndEarly }) => mayEndEarly === true);
+  const isRetry = waits.some(({ mayEndEarly }) => mayEndEarly === true);
   void attempt.suspend(changes, isRetry ? { ...wake, isRetry } : wake, parking?.park());
 }
 

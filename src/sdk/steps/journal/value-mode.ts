@@ -7,7 +7,6 @@
  * No handler follows the records of another language.
  */
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import { formatFor } from '../../../domain/base/format-table.ts';
 import {
   isRecordedWork,
   recordKinds,
@@ -36,17 +35,6 @@ export function keptValuesOf(
 ): KeptValues | undefined {
   if (isExact(type) === record.isExact || !hasBegun(attempt, new Set(outside))) return undefined;
   return { values: record.isExact ? 'exact' : undefined, temporal: undefined };
-}
-
-/** The record of a task that begins with the `values` of these rules. */
-export function valuesRecordFor(
-  { format }: WorkflowAttempt,
-  type: Pick<StepRules, 'values' | 'isExactByDefault'>,
-  outside: readonly string[],
-): ValuesRecord {
-  return isExact(type) && type.isExactByDefault === true && format < formatFor.exactByDefault
-    ? { isExact: false, isExactByDefault: true, outside }
-    : { isExact: isExact(type), outside };
 }
 
 interface Parts {
@@ -88,7 +76,7 @@ export class ValueMode {
     }
     if (record.outside.includes(operation.name)) return null;
     const kept = keptValuesOf(attempt, type, names.used, record);
-    if (kept === undefined) this.#save(valuesRecordFor(attempt, type, [...names.used]));
+    if (kept === undefined) this.#save({ isExact: isExact(type), outside: [...names.used] });
     else [this.kept, this.#keptFor] = [kept, type];
     return null;
   }
@@ -99,7 +87,7 @@ export class ValueMode {
   }
 
   #save(record: ValuesRecord): void {
-    [this.#record, this.#isSaved] = [asRead(record), true];
+    [this.#record, this.#isSaved] = [record, true];
     this.#parts.outbox.add({ values: [valuesRecordOf(record)] }, 'lazily');
   }
 }

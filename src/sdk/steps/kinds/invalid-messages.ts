@@ -3,7 +3,6 @@
  * replay takes the same path whatever the schema has become.
  */
 import { rejectionBounds } from '../../../domain/base/ended-calls.ts';
-import { formatFor } from '../../../domain/base/format-table.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
 import { deferralOf } from '../../../runtime/agent/attempts/retry-later.ts';
@@ -35,15 +34,12 @@ export async function passOver(
     return await journal.work.fail(error, operation, false);
   }
   attempt.warn(`receive ${operation.name} has refused message ${number}: ${errorMessage(error)}`);
-  const isKept = isInvalid && attempt.format >= formatFor.refusedMessages;
-  // Until the fleet can keep it elsewhere, it stays unread, and each attempt checks it again.
-  if (!isKept && !isRequest) return;
   const message = firstCharacters(errorMessage(error), rejectionBounds.message);
   const changes: Changes = {
     read: [number],
     ...(isRequest && { answers: [rejection(number, error)] }),
-    ...(isKept && { refused: [{ number, error: { name: 'ConclaveError', code: 'INVALID', message } }] }),
+    ...(isInvalid && { refused: [{ number, error: { name: 'ConclaveError', code: 'INVALID', message } }] }),
   };
   const keptBytes = KEEPER_BYTES + bytesOf(sent.data) + markBytesOf(sent.exactMarks ?? sent.marks);
-  outbox.add(changes, 'soon', bytesOf(changes) + (isKept ? keptBytes : 0));
+  outbox.add(changes, 'soon', bytesOf(changes) + (isInvalid ? keptBytes : 0));
 }
