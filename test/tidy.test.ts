@@ -105,6 +105,15 @@ describe('each rule notices a planted violation', () => {
       { 'src/ai/a.ts': `import { x } from '../sdk/steps/library/adapter.ts';` },
       'imports src/sdk/steps/library/adapter.ts',
     ],
+    ...[
+      ['options', 'tasks'],
+      ['tasks', 'definition'],
+      ['definition', 'fleet'],
+    ].map(([lower, upper]): (typeof planted)[number] => [
+      'imports go one way',
+      { [`src/sdk/${lower}/a.ts`]: `import type { X } from '../${upper}/x.ts';` },
+      `imports src/sdk/${upper}/x.ts`,
+    ]),
     ['imports go one way', { 'src/elsewhere/a.ts': `import 'xstate';` }, 'no row of importTable'],
     [
       'a closed folder is used through its entry points',

@@ -10,11 +10,11 @@ import type {
 import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { isTypeName, nameProblem } from '../lib/parse/name.ts';
-import type { ProposalInput } from '../sdk/fleet/proposal.ts';
+import type { ProposalInput } from '../sdk/tasks/proposal.ts';
 import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { isAddress as hasAddress } from '../values/addresses.ts';
-import { asStart, isTaskType } from '../sdk/tasks/typed-tasks.ts';
+import { asStart, isTaskType } from '../sdk/definition/typed-tasks.ts';
 import { defineTask } from '../sdk/definition/task.ts';
 import type { TaskType } from '../sdk/definition/types.ts';
 import { definitionKey } from '../sdk/definition/keys.ts';

@@ -1,6 +1,6 @@
 /** Makes a task type of an XState machine. */
 import { companionTypeOf } from '../wire/companion-types.ts';
-import { type HandleOptions, hookOf } from '../sdk/tasks/on-failure.ts';
+import { type HandleOptions, hookOf } from '../sdk/definition/on-failure.ts';
 import type { AnyStateMachine, EventFromLogic, InputFrom, OutputFrom } from 'xstate';
 import { ACTOR_SUFFIX } from '../domain/base/actor-tasks.ts';
 import { invalidField } from '../domain/base/errors.ts';
@@ -8,13 +8,14 @@ import { given, isRecord } from '../domain/base/fields.ts';
 import { workflowOf } from '../runtime/agent/workflows/workflow-attempt.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import type { Handler } from '../sdk/tasks/handler.ts';
-import type { NamedHandle, NamingType } from '../sdk/tasks/named.ts';
+import type { NamedHandle } from '../sdk/tasks/named.ts';
 import { flag } from '../sdk/options/option-values.ts';
 import type { StandardSchema } from '../values/standard-schema.ts';
 import type { TaskApproval, TaskOptions, TaskInput, TaskDefaults } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import { actorOptionNames, chartOf, type ActorOptions, type CompiledChart, type Migrate } from './chart.ts';
 import { loaderFor } from './check.ts';
+import type { InstanceCheckOptions } from '../sdk/fleet/statecharts.ts';
 import { checkInstances } from '../sdk/fleet/check-instances.ts';
 import { cleanupOf } from './cleanup.ts';
 import { tablesOf } from './sources.ts';
@@ -39,8 +40,8 @@ import { accessOf } from '../sdk/definition/context.ts';
 import { bind, requireApproval } from '../sdk/definition/run-attempt.ts';
 import { typeFrom } from '../sdk/definition/task.ts';
 import { definitionKey } from '../sdk/definition/keys.ts';
-import type { TypedTask, TaskType } from '../sdk/definition/types.ts';
-import { versionFieldsOf } from '../sdk/tasks/typed-tasks.ts';
+import type { NamingType, TypedTask, TaskType } from '../sdk/definition/types.ts';
+import { versionFieldsOf } from '../sdk/definition/typed-tasks.ts';
 
 export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, Output> {
   /** Schema of the input, checked on submission and when the machine starts. Default: any value, typed from the machine. */
@@ -189,7 +190,7 @@ export function defineMachine<
     marking,
     machine,
     chart,
-    checkInstances: (session, checkOptions) =>
+    checkInstances: (session: FleetSession, checkOptions: InstanceCheckOptions) =>
       checkInstances(
         session,
         Array.from(chartsFrom(type, chart), ([name, each]) => [name, loaderFor(each)] as const),

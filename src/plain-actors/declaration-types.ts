@@ -2,7 +2,7 @@
 import type { StandardSchema } from '../values/standard-schema.ts';
 import type { ActorDefinition, ActorMethods, ActorType, AnyCaller, ExactMethods } from './types.ts';
 import type { ValuesOption } from '../values/codec.ts';
-import type { HandleOptions } from '../sdk/tasks/on-failure.ts';
+import type { HandleOptions } from '../sdk/definition/on-failure.ts';
 import type { TaskHandler } from '../sdk/definition/binding.ts';
 
 export interface MethodDeclaration {

@@ -1,6 +1,6 @@
 /** Declares a type of actors without the code of its methods, which an agent adds. */
 import { invalidField } from '../domain/base/errors.ts';
-import type { HandleOptions } from '../sdk/tasks/on-failure.ts';
+import type { HandleOptions } from '../sdk/definition/on-failure.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { schemaCheck } from '../sdk/steps/library.ts';
 import { received } from '../values/standard-schema.ts';

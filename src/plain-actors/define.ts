@@ -1,10 +1,11 @@
 /** Makes a task type of a state and its methods. */
 import { isXStateType } from '../domain/base/actor-tasks.ts';
-import { type HandleOptions, hookOf } from '../sdk/tasks/on-failure.ts';
+import { type HandleOptions, hookOf } from '../sdk/definition/on-failure.ts';
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { NAME_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
+import type { InstanceCheckOptions } from '../sdk/fleet/statecharts.ts';
 import { checkInstances } from '../sdk/fleet/check-instances.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { schemaCheck } from '../sdk/steps/library.ts';
@@ -86,7 +87,7 @@ export function actorTypeOf(type: string, own: AnyDefinition): ActorType<object,
       const { json: data, marks } = codecFor(codecOwnerOf(code), 'message').write(message, 'message');
       return boundMethod(code, isExact(code) ? { data, exactMarks: marks } : { data, marks });
     },
-    checkInstances: (session, checkOptions) =>
+    checkInstances: (session: FleetSession, checkOptions: InstanceCheckOptions) =>
       checkInstances(session, [[type, actorLoader(code)]], checkOptions, { readsMessages: true }),
     actorHandle: (named: NamedTaskHandle, session: FleetSession): object =>
       handleOf(definition as never, code, named, session),

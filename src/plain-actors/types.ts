@@ -1,20 +1,20 @@
 /** The public types of plain actors. */
 import type { ActorListener, ListenOptions, StopListening } from '../lib/listening.ts';
-import type { HandleOptions } from '../sdk/tasks/on-failure.ts';
+import type { HandleOptions } from '../sdk/definition/on-failure.ts';
 import type { HistoryOptions } from '../sdk/fleet/history.ts';
 import type { StepDefaults, StepFor } from '../sdk/steps/steps.ts';
 import type { Exact } from '../values/exact-type.ts';
 import type { Stored } from '../values/stored.ts';
 import type { ErrorClasses } from '../values/errors/error-class.ts';
 import type { TaskContext } from '../sdk/tasks/handler.ts';
-import type { CallableType, NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
+import type { NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
 import type { StandardSchema } from '../values/standard-schema.ts';
 import type { Receipt, SendOptions, TaskRequestOptions } from '../sdk/tasks/task.ts';
 import type { InstanceHistory } from '../wire/messages/instance-history.ts';
 import type { TemporalOption, ValuesOption } from '../values/codec.ts';
 import type { Carried } from '../domain/base/carried.ts';
 import type { TaskHandler } from '../sdk/definition/binding.ts';
-import type { TaskType } from '../sdk/definition/types.ts';
+import type { CallableType, TaskType } from '../sdk/definition/types.ts';
 import type { Submitter } from '../domain/base/submitter.ts';
 
 /** The functions of a method that have records. `receive` is not among them, since an actor's messages are its calls. */

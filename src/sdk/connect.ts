@@ -12,7 +12,7 @@ import {
   fleetOptionsOf,
   settingsOf,
   type ConnectOptions,
-} from './options/options.ts';
+} from './fleet/options.ts';
 import { LazyBus } from './requests/lazy-bus.ts';
 import { untraced } from './tasks/tracing.ts';
 import { given } from '../domain/base/fields.ts';

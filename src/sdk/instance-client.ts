@@ -12,7 +12,7 @@ import { addressOf } from './connect.ts';
 import { sendByName } from './fleet/named.ts';
 import { FleetSession } from './fleet/session.ts';
 import { DEFAULT_FLEET } from './options/defaults.ts';
-import { fleetOptionsOf, type ConnectOptions } from './options/options.ts';
+import { fleetOptionsOf, type ConnectOptions } from './fleet/options.ts';
 import { followSnapshots, readHistory, untilTaken } from './requests/instances.ts';
 import type { NamedSendOptions } from './tasks/named.ts';
 import type { InstanceHistoryQuery, InstanceHistory } from '../wire/messages/instance-history.ts';

@@ -16,7 +16,7 @@ import type { AttemptHandler } from '../runtime/agent/attempts/handler-context.t
 import { silentLog } from '../runtime/messaging/log.ts';
 import { FleetNode } from '../runtime/node.ts';
 import { settingsWithinHeap } from '../sdk/agent/heap-settings.ts';
-import { settingsOf } from '../sdk/options/options.ts';
+import { settingsOf } from '../sdk/fleet/options.ts';
 import { messageOf } from '../sdk/requests/request-body.ts';
 import { contentTypes, decodeAnswer } from '../wire/encoding/codec.ts';
 import type { SessionRequest } from '../wire/messages/waits.ts';

@@ -82,7 +82,7 @@ function inOrder(
 const stepsCore = [
   ...belowSdk,
   'node:',
-  ...['definition/', 'tasks/', 'options/', 'fleet/proposal.ts'].map((name) => `src/sdk/${name}`),
+  ...['definition/', 'tasks/', 'options/'].map((name) => `src/sdk/${name}`),
   ...['journal/', 'kinds/', 'warnings/', 'steps.ts', 'continuation.ts'].map(
     (name) => `src/sdk/steps/${name}`,
   ),
@@ -93,6 +93,12 @@ const sdkForLibraries = [
   ...['definition/', 'fleet/', 'options/', 'requests/', 'tasks/'].map((name) => `src/sdk/${name}`),
   ...['library', 'steps', 'continuation'].map((name) => `src/sdk/steps/${name}.ts`),
 ];
+
+const outsideSdk = [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'];
+/** The parts of the SDK that its four ordered folders use. */
+const besideOrdered = ['agent/', 'check/', 'hooks/', 'requests/', 'steps/', 'version.ts'].map(
+  (name) => `src/sdk/${name}`,
+);
 
 const domainOrder = [
   'checks',
@@ -198,7 +204,8 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'node:crypto',
     'node:worker_threads',
   ],
-  'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
+  'src/sdk/': outsideSdk,
+  ...inOrder('src/sdk/', [...outsideSdk, ...besideOrdered], ['fleet', 'definition', 'tasks', 'options']),
   // A standby warms up with a simulated fail-over, which it loads when it needs it.
   'src/sdk/agent/warm-up.ts': ['type:src/runtime/', 'src/simulation/warm-up-script.ts', 'node:'],
   // The two rules may not import each other either.

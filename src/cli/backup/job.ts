@@ -8,7 +8,7 @@ import { realRandom } from '../../nats/random.ts';
 import { streamKinds } from '../../nats/streams/stream-table.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import { addressOf } from '../../sdk/connect.ts';
-import type { ConnectOptions } from '../../sdk/options/options.ts';
+import type { ConnectOptions } from '../../sdk/fleet/options.ts';
 import type { Copies, MessageRange, MessageRanges } from './backup-folder.ts';
 
 export interface Steps {

@@ -17,7 +17,7 @@ import {
   settingsOf,
   type ConnectOptions,
   type JoinOptions,
-} from '../../sdk/options/options.ts';
+} from '../../sdk/fleet/options.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { within } from '../time-limit.ts';
 import { checkAccount, checkSubscriptions } from './check-account.ts';

@@ -34,7 +34,7 @@ import type { Log } from '../../runtime/messaging/log.ts';
 import { LedgerSource } from '../../runtime/reads/past/ledger-source.ts';
 import { newestState } from '../../sdk/ledger/replay-entries.ts';
 import { addressOf } from '../../sdk/connect.ts';
-import { settingsOf } from '../../sdk/options/options.ts';
+import { settingsOf } from '../../sdk/fleet/options.ts';
 import { subjectsOf, type Subjects } from '../../wire/subjects.ts';
 import { isStandalone } from '../../nats/streams/stream-plan.ts';
 

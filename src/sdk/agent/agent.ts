@@ -9,7 +9,7 @@ import type { FleetNode } from '../../runtime/node.ts';
 import { plain } from '../../wire/encoding/plain.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { Fleet } from '../fleet.ts';
-import { profileFrom, type JoinOptions } from '../options/options.ts';
+import { profileFrom, type JoinOptions } from '../fleet/options.ts';
 import type { Awaiter } from '../requests/awaiter.ts';
 
 /** Properties that a running agent can change. Omitted ones keep their value. */

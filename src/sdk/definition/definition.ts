@@ -4,7 +4,6 @@ import type { AnnouncedSource } from '../../domain/base/source.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import type { Marking, TemporalOption } from '../../values/codec.ts';
 import type { StandardSchema } from '../../values/standard-schema.ts';
-import type { MachineCheck } from '../fleet/statecharts.ts';
 import type { ErrorClass, StepDefaults } from '../steps/steps.ts';
 import type { AnswerSchemas } from '../tasks/answers.ts';
 import type { TaskApproval, TaskDefaults } from '../tasks/task.ts';
@@ -73,8 +72,6 @@ export interface Definition extends Omit<StepRules, 'keyPrefix'> {
   readonly checkCall?: (message: unknown) => Promise<unknown>;
   /** For an actor or a machine. */
   readonly marking?: Marking;
-  /** For an actor or a machine: checks the stored states of its instances. */
-  readonly checkInstances?: MachineCheck;
   /** For a machine, and the tasks of its promises and callbacks: tells apart different code that has one version. */
   readonly digest?: string;
   /** For a source, and the tasks of its refused messages. */

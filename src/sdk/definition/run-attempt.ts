@@ -8,7 +8,7 @@ import { deferralOf } from '../../runtime/agent/attempts/retry-later.ts';
 import { arriving, codecFor, isMismatch, type PackedValue } from '../../values/codec.ts';
 import { Continuation } from '../steps/continuation.ts';
 import type { Handler, TaskContext } from '../tasks/handler.ts';
-import { readPayload, migrated } from '../tasks/stored-input.ts';
+import { readPayload, migrated } from './stored-input.ts';
 import { checkApproval } from '../tasks/type-approval.ts';
 import type { Binding } from './binding.ts';
 import { accessOf, packedPayloadOf, requireJournal, type ContextAccess } from './context.ts';

@@ -7,7 +7,8 @@ import type { Continuation } from '../steps/continuation.ts';
 import type { StepDefaults, StepFor } from '../steps/steps.ts';
 import type { AnswerSchemas } from '../tasks/answers.ts';
 import type { PlainTaskContext, TaskContext } from '../tasks/handler.ts';
-import type { HandleOptions } from '../tasks/on-failure.ts';
+import type { HandleOptions } from './on-failure.ts';
+import type { NamedHandle, NamedTaskHandle } from '../tasks/named.ts';
 import type { TaskApproval, TaskDefaults, TaskInput, TaskOptions } from '../tasks/task.ts';
 import type { TaskHandler } from './binding.ts';
 import type { PayloadFunctions } from './definition.ts';
@@ -176,3 +177,13 @@ export interface WorkflowType<Types extends WorkflowTypes = WorkflowTypes> exten
 export type PayloadOf<Input, Options = TaskOptions> = unknown extends Input
   ? [payload?: Input, options?: Options]
   : [payload: Input, options?: Options];
+
+/** What `defineMachine` returns, whose named handles are of the type `Handle`. `session` is the client's `FleetSession`, which is not public. */
+export interface NamingType<Handle> {
+  readonly [definitionKey]: { instanceHandle(handle: NamedHandle, session: never): Handle };
+}
+
+/** What `defineActor` returns, whose handles are of the type `Handle`. */
+export interface CallableType<Handle> {
+  readonly [definitionKey]: { actorHandle(handle: NamedTaskHandle, session: never): Handle };
+}

@@ -1,11 +1,11 @@
 /** `fleet.check`. The check of handlers needs the journal, which other clients do not, so it is loaded at its first use. */
 import type { CheckedHandlers, HandlerCheckOptions, HandlerCheckReport } from '../check/types.ts';
 import type { FleetSession } from './session.ts';
-import type { CheckReport } from './statecharts.ts';
+import { instanceCheckOf, type CheckReport } from './statecharts.ts';
 import { invalidField } from '../../domain/base/errors.ts';
 import { definitionOf } from '../definition/definition.ts';
 import { signalIn } from './tasks.ts';
-import { isTaskType } from '../tasks/typed-tasks.ts';
+import { isTaskType } from '../definition/typed-tasks.ts';
 
 export async function check(
   session: FleetSession,
@@ -13,7 +13,7 @@ export async function check(
   options: HandlerCheckOptions,
 ): Promise<CheckReport | HandlerCheckReport> {
   if (isTaskType(code)) {
-    const checkInstances = definitionOf(code)?.checkInstances;
+    const checkInstances = instanceCheckOf(definitionOf(code));
     if (checkInstances !== undefined) return await checkInstances(session, { signal: signalIn(options) });
     throw invalidField(
       'type',

@@ -8,10 +8,8 @@ import type {
   NamedRequestOptions,
   NamedTaskHandle,
   NamedSendOptions,
-  NamingType,
   Workflow,
   WorkflowOptions,
-  CallableType,
 } from '../tasks/named.ts';
 import type { ResultOptions, TaskHandle, TaskInput } from '../tasks/task.ts';
 import { untilAborted } from '../../lib/until-aborted.ts';
@@ -34,8 +32,8 @@ import {
   hasSchema,
   isTaskType,
   versionFieldsOf,
-} from '../tasks/typed-tasks.ts';
-import type { TaskType } from '../definition/types.ts';
+} from '../definition/typed-tasks.ts';
+import type { CallableType, NamingType, TaskType } from '../definition/types.ts';
 
 export function namedHandle(session: FleetSession, given: string | TaskType, name: string): unknown {
   const definition = isTaskType(given) ? given : null;

@@ -13,7 +13,7 @@ import { taskHandle } from './tasks.ts';
 import { addressOf, type ValueReader } from '../requests/large-values.ts';
 import { fromJsonText } from '../../wire/encoding/json-text.ts';
 import { marksAfter } from '../../wire/encoding/marked-text.ts';
-import { checkedCopies, hasSchema, isTaskType, typeOf, untyped } from '../tasks/typed-tasks.ts';
+import { checkedCopies, hasSchema, isTaskType, typeOf, untyped } from '../definition/typed-tasks.ts';
 
 /** When a schedule ticks, and what it submits. Give either `cron` or `everyMs`. */
 export interface ScheduleSpec {

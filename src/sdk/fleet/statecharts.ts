@@ -1,6 +1,7 @@
 /** The calls that read users' statecharts. */
 import type { StatechartView } from '../../wire/views/statecharts.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
+import type { Definition } from '../definition/definition.ts';
 import type { FleetSession } from './session.ts';
 
 export interface StatechartFilter {
@@ -69,3 +70,8 @@ export interface InstanceCheckOptions extends CheckOptions {
 }
 
 export type MachineCheck = (session: FleetSession, options: InstanceCheckOptions) => Promise<CheckReport>;
+
+/** The definition of an actor or a machine can check the stored states of its instances. */
+export function instanceCheckOf(definition: Definition | undefined): MachineCheck | undefined {
+  return (definition as { readonly checkInstances?: MachineCheck } | undefined)?.checkInstances;
+}

@@ -40,7 +40,7 @@ import { present } from '../../lib/assert.ts';
 import { readFiltered } from './slow-reads.ts';
 import { reminderFieldsOf, reminderNames } from '../tasks/reminders.ts';
 import { checkSent, isExact, markedMessageFor } from '../../values/codec.ts';
-import { checkedOutcomeOf, outcomeOf, versionFieldsOf } from '../tasks/typed-tasks.ts';
+import { checkedOutcomeOf, outcomeOf, versionFieldsOf } from '../definition/typed-tasks.ts';
 import type { TaskType } from '../definition/types.ts';
 
 export function taskHandle<Result>(

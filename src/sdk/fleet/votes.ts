@@ -7,7 +7,7 @@ import {
   type ProposalInput,
   type ProposalPage,
   type ProposalResult,
-} from './proposal.ts';
+} from '../tasks/proposal.ts';
 import { proposalWith } from '../requests/request-defaults.ts';
 import { atCall } from '../requests/stack.ts';
 import type { FleetSession } from './session.ts';

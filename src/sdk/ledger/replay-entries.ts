@@ -25,7 +25,7 @@ import type { StatechartView } from '../../wire/views/statecharts.ts';
 import type { StatechartFilter } from '../fleet/statecharts.ts';
 import { withLedger } from './with-ledger.ts';
 import { callback, wholeNumber } from '../options/option-values.ts';
-import { connectNames, checkConnect, type ConnectOptions } from '../options/options.ts';
+import { connectNames, checkConnect, type ConnectOptions } from '../fleet/options.ts';
 import { uncovered } from './verify-entries.ts';
 
 export interface ReplayOptions extends ConnectOptions {

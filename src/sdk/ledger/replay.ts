@@ -1,7 +1,7 @@
 /** Replays a fleet's ledger from NATS. Clients load this file too, so it imports the replay only when it runs. */
 import type { DeploymentHistory } from '../../runtime/reads/past/deployments.ts';
 import { callback, flag, wholeNumber } from '../options/option-values.ts';
-import { connectNames, checkConnect, type ConnectOptions } from '../options/options.ts';
+import { connectNames, checkConnect, type ConnectOptions } from '../fleet/options.ts';
 import { withLedger } from './with-ledger.ts';
 import type { Replayed, ReplayOptions } from './replay-entries.ts';
 

@@ -8,7 +8,7 @@ import type { LedgerSource } from '../../runtime/reads/past/ledger-source.ts';
 import { unshortened } from '../../runtime/reads/past/source.ts';
 import { withValues } from '../../wire/encoding/codec.ts';
 import { recordOf } from '../../wire/encoding/entry.ts';
-import type { ConnectOptions } from '../options/options.ts';
+import type { ConnectOptions } from '../fleet/options.ts';
 
 export interface VerifyOptions extends Omit<ConnectOptions, 'settings'> {
   /** Called for each entry in order. Starts over if the ledger is compacted during verification. */

@@ -3,7 +3,7 @@ import type { HistoryReport } from '../../domain/checks/history.ts';
 import type { VerifyOptions } from './verify-entries.ts';
 import { withLedger } from './with-ledger.ts';
 import { callback } from '../options/option-values.ts';
-import { connectNames, checkConnect } from '../options/options.ts';
+import { connectNames, checkConnect } from '../fleet/options.ts';
 
 /**
  * Verifies the ledger from its first entry to its last or, if it was compacted, from its oldest usable snapshot, and then

@@ -4,7 +4,7 @@ import { realRandom } from '../../nats/random.ts';
 import type { LedgerSource } from '../../runtime/reads/past/ledger-source.ts';
 import { addressOf } from '../connect.ts';
 import { defaultLog } from '../options/log.ts';
-import { checkLedgerWay, type ConnectOptions } from '../options/options.ts';
+import { checkLedgerWay, type ConnectOptions } from '../fleet/options.ts';
 
 /** Opens the ledger for the duration of `use`, which receives null if the fleet has no ledger yet. */
 export async function withLedger<T>(

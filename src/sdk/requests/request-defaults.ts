@@ -5,7 +5,7 @@
 import { given, isRecord } from '../../domain/base/fields.ts';
 import type { GivenSettings } from '../../domain/settings/settings.ts';
 import { checkObject } from '../../wire/validation/unknown-name.ts';
-import type { PanelInput, PeopleInput, ProposalInput } from '../fleet/proposal.ts';
+import type { PanelInput, PeopleInput, ProposalInput } from '../tasks/proposal.ts';
 import type { TaskInput } from '../tasks/task.ts';
 import { checkApproval } from '../tasks/type-approval.ts';
 

@@ -3,7 +3,6 @@ import type { WorkflowView } from '../../wire/messages/send.ts';
 import type { Receipt, SendOptions, TaskHandle, TaskOptions, ReminderOptions } from './task.ts';
 import type { WaitForOptions } from '../requests/wait-limit.ts';
 import type { AnswerFor, MessageType } from './answers.ts';
-import type { definitionKey } from '../definition/keys.ts';
 
 export interface NamedSendOptions<Input = unknown> extends SendOptions {
   /**
@@ -60,16 +59,6 @@ export interface NamedTaskHandle<
   ): Promise<AnswerFor<Answers, MessageType<Sent>, 'output'>>;
   /** Like `fleet.cancelReminder`. */
   cancelReminder(reminder: string): Promise<boolean>;
-}
-
-/** What `defineMachine` returns, whose named handles are of the type `Handle`. `session` is the client's `FleetSession`, which is not public. */
-export interface NamingType<Handle> {
-  readonly [definitionKey]: { instanceHandle(handle: NamedHandle, session: never): Handle };
-}
-
-/** What `defineActor` returns, whose handles are of the type `Handle`. */
-export interface CallableType<Handle> {
-  readonly [definitionKey]: { actorHandle(handle: NamedTaskHandle, session: never): Handle };
 }
 
 export interface WorkflowOptions {

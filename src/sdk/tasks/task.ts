@@ -5,7 +5,7 @@ import { ConclaveError, renamed } from '../../domain/base/errors.ts';
 import type { OutcomeView, TaskView } from '../../wire/views/views.ts';
 import type { TasksPage } from '../../wire/views/list-pages.ts';
 import type { PageFilter } from '../options/page.ts';
-import type { PanelInput, PeopleInput } from '../fleet/proposal.ts';
+import type { PanelInput, PeopleInput } from './proposal.ts';
 import type { TaskOptionValues } from '../../domain/tasks/options.ts';
 import type { OutputOptions, OutputPiece } from '../../runtime/output/pieces.ts';
 import type { ReceiptView } from '../../wire/messages/send.ts';

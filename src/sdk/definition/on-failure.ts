@@ -7,12 +7,12 @@ import { DoNotRetry } from '../../values/errors/do-not-retry.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import { callback } from '../options/option-values.ts';
 import { Continuation } from '../steps/continuation.ts';
-import type { Handler, TaskContext } from './handler.ts';
+import type { Handler, TaskContext } from '../tasks/handler.ts';
 import { failureHookOf } from '../../wire/companion-types.ts';
-import type { Binding } from '../definition/binding.ts';
-import { followRules, packedPayloadOf, requireJournal, accessOf } from '../definition/context.ts';
-import { newDefinition, type Definition } from '../definition/definition.ts';
-import { defaultOptionsOf } from '../definition/options.ts';
+import type { Binding } from './binding.ts';
+import { followRules, packedPayloadOf, requireJournal, accessOf } from './context.ts';
+import { newDefinition, type Definition } from './definition.ts';
+import { defaultOptionsOf } from './options.ts';
 import { markIfListed } from '../../values/errors/answers.ts';
 import { withSubmitter, type Submitter } from '../../domain/base/submitter.ts';
 

@@ -6,13 +6,13 @@ import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
 import { receivedValue } from '../../wire/encoding/json-text.ts';
 import type { EndedView } from '../requests/outcome-poller.ts';
 import { asSent } from '../../values/standard-schema.ts';
-import type { TaskInput, TaskOutcome } from './task.ts';
+import type { TaskInput, TaskOutcome } from '../tasks/task.ts';
 import { marksAfter } from '../../wire/encoding/marked-text.ts';
 import { checkSentPayload, codecFor, isExact, sendable } from '../../values/codec.ts';
-import { checkNoDaemon } from './no-daemon.ts';
-import { definitionOf } from '../definition/definition.ts';
-import { definitionKey } from '../definition/keys.ts';
-import type { TaskType, TypedTask } from '../definition/types.ts';
+import { checkNoDaemon } from '../tasks/no-daemon.ts';
+import { definitionOf } from './definition.ts';
+import { definitionKey } from './keys.ts';
+import type { TaskType, TypedTask } from './types.ts';
 
 /** The fields with which a task of this type, or a message to one, asks for its version. None for the first version. */
 export function versionFieldsOf(type: Pick<TaskType, 'version'> | null | undefined): VersionFields {

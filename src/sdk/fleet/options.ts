@@ -17,7 +17,7 @@ import { ProfileSchema } from '../../wire/messages/members.ts';
 import { plain } from '../../wire/encoding/plain.ts';
 import { isReplyPrefix } from '../../wire/subjects.ts';
 import { checkNames, type NamesOf } from '../../wire/validation/unknown-name.ts';
-import type { FleetOptions } from '../fleet/session.ts';
+import type { FleetOptions } from './session.ts';
 import {
   addresses,
   duration,
@@ -29,7 +29,7 @@ import {
   logger,
   observer,
   silence,
-} from './option-values.ts';
+} from '../options/option-values.ts';
 import type { OpenTelemetryApi } from '../tasks/tracing.ts';
 import type { WhileLeading } from '../agent/while-leading.ts';
 import { isIdName, nameProblem } from '../../lib/parse/name.ts';

@@ -3,7 +3,7 @@ import { invalidField } from '../../domain/base/errors.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import type { PayloadOrigin } from '../../runtime/agent/attempts/payload-origin.ts';
 import { type PackedValue, codecFor } from '../../values/codec.ts';
-import type { Definition } from '../definition/definition.ts';
+import type { Definition } from './definition.ts';
 
 /** Applies `migrate` and the schema. Rejects if either refuses the payload. */
 export function readPayload(
