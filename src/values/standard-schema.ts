@@ -39,19 +39,22 @@ export function isStandardSchema(value: unknown): value is StandardSchema {
 
 /** The part of Standard JSON Schema that describes a schema's input. */
 interface JsonSchemaOffer {
-  readonly jsonSchema?: { input(options: { readonly target: string }): unknown };
+  readonly jsonSchema?: {
+    input(options: { readonly target: string; readonly libraryOptions?: object | undefined }): unknown;
+  };
 }
 
 /** The JSON Schema of the values that a schema takes. Undefined if its library offers none, or cannot convert this one. */
 export function jsonSchemaOf(
   schema: StandardSchema | null | undefined,
+  libraryOptions?: object,
 ): Readonly<Record<string, unknown>> | undefined {
   try {
     const offer = schema?.['~standard'] as JsonSchemaOffer | undefined;
-    const converted = offer?.jsonSchema?.input({ target: 'draft-2020-12' });
+    const converted = offer?.jsonSchema?.input({ target: 'draft-2020-12', libraryOptions });
     return isRecord(converted) ? (asSent(converted, 'schema') as Record<string, unknown>) : undefined;
   } catch {
-    // Such as a schema of dates. Only the agent validates values, so nothing depends on the conversion.
+    // Such as a schema of dates. No value is validated by the conversion, so none is refused for lack of it.
     return undefined;
   }
 }

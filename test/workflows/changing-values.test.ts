@@ -143,3 +143,14 @@ test.each([undefined, z.coerce.date()])(
     expect([status, isReported]).toEqual(['completed', result === undefined]);
   },
 );
+
+test('a field that its schema then leaves alone does not stop the successor, also if the schema is asynchronous', async () => {
+  let rounds = 0;
+  const subject = z.string().transform((text) => Promise.resolve(text.replace(/^Re: /, '')));
+  const warnings = await warningsOf(
+    { payload: z.object({ subject }) },
+    ({ payload }, { continueAsNew }) => ((rounds += 1) > 1 ? null : continueAsNew(payload)),
+    { subject: 'Re: Re: offer' },
+  );
+  expect([warnings, rounds]).toEqual([[], 2]);
+});

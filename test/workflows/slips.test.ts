@@ -66,6 +66,39 @@ test.each([members[0], z.union(members), z.discriminatedUnion('type', members)])
   },
 );
 
+const paid = z.object({ type: z.literal('paid'), amount: z.number() });
+const renamed = (message) => (message.amount === undefined ? message : { ...message, type: 'settled' });
+
+test.each([
+  ['has an open member', z.union([paid, z.object({ type: z.string().startsWith('carrier.') })])],
+  ['renames the type', z.preprocess(renamed, z.object({ type: z.literal('settled') }))],
+  [
+    'offers no JSON Schema',
+    {
+      '~standard': {
+        version: 1,
+        vendor: 'own',
+        validate: (value) =>
+          'amount' in value ? { value } : { issues: [{ message: 'no', path: ['type'] }] },
+      },
+    },
+  ],
+])('receive and accept take a valid message if the schema %s', async (_name, messages) => {
+  const { fleet, pass } = await stage([
+    defineWorkflow('order', { messages }).handle(async (_, { receive, accept }) => {
+      await receive('deposit', { type: 'paid' });
+      await accept('rest', { type: 'paid' });
+    }),
+  ]);
+  const task = await fleet.submit({ type: 'order' });
+  for (const amount of [2, 10]) {
+    await pass(1_000);
+    await task.send({ type: 'paid', amount });
+  }
+  await pass(1_000);
+  expect(await task.status()).toBe('completed');
+});
+
 test.each([
   ['a sleep for a timestamp', ({ sleep }, isCorrected) => sleep('due', isCorrected ? 1 : Date.UTC(2030, 0))],
   [

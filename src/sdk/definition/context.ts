@@ -17,7 +17,7 @@ export interface TypeWarnings {
     context: object,
     schema: StandardSchema,
     payloads: Record<'current' | 'given' | 'next', unknown>,
-  ): Promise<never> | undefined;
+  ): Promise<void>;
   /** Returns whether it has warned. */
   ofChildResult(context: object, type: string, result: unknown): boolean;
 }

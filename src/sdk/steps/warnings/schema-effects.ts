@@ -1,7 +1,7 @@
 /** Finds schemas that do more than check. Only their input is stored, and they run again in every attempt and in every successor. */
 import { isRecord } from '../../../domain/base/fields.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import type { StandardSchema } from '../../../values/standard-schema.ts';
+import { received, type StandardSchema } from '../../../values/standard-schema.ts';
 
 interface Sample {
   readonly input: unknown;
@@ -44,18 +44,21 @@ export function warnOfUnstableDefaults(
 export type SuccessorPayloads = Readonly<Record<'current' | 'given' | 'next', unknown>>;
 
 /** The field that the handler passes on as it got it, and that the schema changes each time. One that only trims a text does not. */
-export function convertedAgain(
+export async function convertedAgain(
   schema: StandardSchema,
   { current, given, next }: SuccessorPayloads,
-): string | undefined {
+): Promise<string | undefined> {
   const [before, passed, after] = [fieldsOf(current), fieldsOf(given), fieldsOf(next)];
-  return [...after].find(
+  const changed = [...after].filter(
     ([field, json]) =>
-      passed.has(field) &&
-      passed.get(field) === before.get(field) &&
-      passed.get(field) !== json &&
-      fieldsOf(outputOf(schema, next)).get(field) !== json,
-  )?.[0];
+      passed.has(field) && passed.get(field) === before.get(field) && passed.get(field) !== json,
+  );
+  if (changed.length === 0) return undefined;
+  // These fields have been converted twice. Only a schema that is seen to leave them alone now is harmless.
+  const again = fieldsOf(
+    await Promise.try(() => received(schema, structuredClone(next), 'payload')).catch(() => null),
+  );
+  return changed.find(([field, json]) => again.get(field) !== json)?.[0];
 }
 
 export function warningOfRemovedField({ given, next }: SuccessorPayloads): string | null {

@@ -7,13 +7,13 @@ import type { TypeWarnings } from '../../definition/context.ts';
 
 export const typeWarnings: TypeWarnings = {
   ofPayload: (context, schema, values) => warnOfUnstableDefaults(schema, values, warnerFor(context)),
-  ofSuccessor: (context, schema, payloads) => {
+  ofSuccessor: async (context, schema, payloads) => {
     const warning = warningOfRemovedField(payloads);
     if (warning !== null) warnerFor(context).warn(warning);
-    const field = convertedAgain(schema, payloads);
-    if (field === undefined) return undefined;
+    const field = await convertedAgain(schema, payloads);
+    if (field === undefined) return;
     const mistake = `the payload's schema would convert ${field} again for the successor; give continueAsNew the schema's input, not its output`;
-    return workflowOf(context).fail(needsCorrection(mistake));
+    await workflowOf(context).fail(needsCorrection(mistake));
   },
   ofChildResult: (context, type, result) => {
     const loss = lossInTaskResult(result);
