@@ -1,4 +1,4 @@
-/** Ledgers of formats 2 to 8 replay to the states that release 0.9.0 gave them. `stores/README.md` describes how they were recorded. */
+/** Ledgers of closed formats replay to the states that the release which wrote them gave them. `stores/README.md` describes how they were recorded. */
 import { readFileSync } from 'node:fs';
 import { deserialize } from 'node:v8';
 import { brotliDecompressSync } from 'node:zlib';
@@ -7,6 +7,7 @@ import { charts } from '../../actors/table.ts';
 import { present } from '../../src/lib/assert.ts';
 import { endedQueues, type EndedQueue } from '../../src/domain/base/ended-tasks.ts';
 import { isRecord } from '../../src/domain/base/fields.ts';
+import { FORMAT_FLOOR, FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import type { FleetState } from '../../src/domain/base/state.ts';
 import { HistoryChecker } from '../../src/domain/checks/history.ts';
 import { violations } from '../../src/domain/checks/invariants.ts';
@@ -23,7 +24,7 @@ interface History {
   readonly entries: readonly Uint8Array[];
   readonly snapshot: { readonly sequence: number; readonly data: Uint8Array; readonly state: string };
   readonly state: string;
-  /** One more entry, which starts a term in format 9. */
+  /** One more entry, which starts a term in the newest format of that release. */
   readonly raise: {
     readonly data: Uint8Array;
     readonly state: string;
@@ -79,7 +80,7 @@ function expectRecorded(state: FleetState, text: string): void {
   expect(withoutAdditions(Object.fromEntries(known), recorded)).toEqual(recorded);
 }
 
-describe.each([2, 3, 4, 5, 6, 7, 8])('format %i', (format) => {
+describe.each([2, 3, 4, 5, 6, 7, 8, 9])('format %i', (format) => {
   describe.each(historiesOf(format))('history %# of $origin', ({ entries, snapshot, state, raise }) => {
     const expectRaised = (replayed: FleetState): void => {
       expectRecorded(replay(replayed, [raise.data]), raise.state);
@@ -99,13 +100,19 @@ describe.each([2, 3, 4, 5, 6, 7, 8])('format %i', (format) => {
       expect(checker.report().problems).toEqual([]);
     });
 
-    test('replays from its snapshot, and has a snapshot in format 9 once it is raised', () => {
+    test('replays from its snapshot, and has a snapshot in each format that is written', () => {
       const replayed = restored(snapshot.data, snapshot.sequence);
       expectRecorded(replayed, snapshot.state);
       expectRecorded(replay(replayed, entries.slice(snapshot.sequence)), state);
       expectRaised(replayed);
-      const again = restored(encoded(replayed, hashOf(raise.data)), replayed.sequence);
-      expect(canonical(again)).toBe(canonical(replayed));
+      for (const written of [FORMAT_FLOOR, FORMAT_LATEST]) {
+        if (replayed.format < written) {
+          const events = [{ type: 'format.raised', format: written }] as const;
+          applyEntry(replayed, { ...decodeEntry(raise.data)!, events }, replayed.sequence + 1, charts);
+        }
+        const again = restored(encoded(replayed, hashOf(raise.data)), replayed.sequence);
+        expect(canonical(again)).toBe(canonical(replayed));
+      }
     });
   });
 });
