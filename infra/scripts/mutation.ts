@@ -126,5 +126,8 @@ function resultsIn(report: string): Pick<Outcome, 'failed' | 'passed'> {
 
 /** A test name as a regular expression, in which placeholders such as `%s` match anything. */
 export function patternOf(name: string): string {
-  return name.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(/%[sdij]/g, '.*');
+  return name
+    .split(/%[sdij]/)
+    .map((literal) => RegExp.escape(literal))
+    .join('.*');
 }

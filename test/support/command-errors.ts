@@ -25,7 +25,7 @@ export async function expectAnswer({ words, env, says, exitCode, withJson = [] }
     /^(ada is still waiting to join [^\n]+\n|\[[^\n]+waiting to join[^\n]+\n)*conclave: [^\n]+\n$/,
   );
   for (const each of says)
-    expect(ended.stderr).toMatch(each instanceof RegExp ? each : new RegExp(escaped(each)));
+    expect(ended.stderr).toMatch(each instanceof RegExp ? each : new RegExp(RegExp.escape(each)));
   expect(ended.exitCode).toBe(exitCode);
   expect(ended.stdout).toBe('');
   expect(asJson.exitCode).toBe(exitCode);
@@ -33,8 +33,4 @@ export async function expectAnswer({ words, env, says, exitCode, withJson = [] }
   expect(JSON.parse(document)).toMatchObject({
     error: { code: expect.stringMatching(/^[A-Z_]+$/), message: expect.any(String) },
   });
-}
-
-function escaped(text: string): string {
-  return text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&');
 }

@@ -142,7 +142,6 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/lib/state-paths.ts': ['type:xstate'],
   'src/lib/parse/command-line.ts': ['npm:shlex'],
   'src/lib/parse/json.ts': ['npm:lossless-json'],
-  'src/lib/parse/timestamp.ts': ['npm:@internationalized/date'],
   ...inOrder('src/domain/', ['src/migrations/old-formats.ts'], domainOrder),
   'src/domain/types/announced-type.ts': ['type:src/domain/tasks/options.ts'],
   'src/domain/fleet/apply-format.ts': ['src/domain/', 'src/migrations/conversions.ts'],
@@ -281,7 +280,6 @@ export const packageHomes: Readonly<Record<string, readonly string[]>> = {
   'fastest-levenshtein': ['src/wire/validation/unknown-name.ts'],
   'string-width': ['src/cli/'],
   'cli-progress': ['src/cli/'],
-  picocolors: ['src/cli/output/styled.ts'],
   execa: ['src/cli/'],
 };
 

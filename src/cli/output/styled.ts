@@ -2,7 +2,7 @@
  * Text for the terminal. A plain string is never trusted: wherever it is printed, it is escaped and clipped to a single line.
  * Line breaks and colours exist only in `Styled` values, which only this file can create.
  */
-import picocolors from 'picocolors';
+import { styleText, type InspectColor } from 'node:util';
 import { visibleBlock, visibleLine } from '../../lib/visible-text.ts';
 import { prefixWithin, widthOf } from './width.ts';
 
@@ -86,17 +86,16 @@ export function padded(text: Printable, width: number): Styled {
 
 export type Paint = (text: Printable) => Styled;
 
-const codes = picocolors.createColors(true);
-
-function paint(color: (text: string) => string): Paint {
-  return (text) => new Styled(color(rendered(text, true)));
+/** Always adds the codes: `render` removes them for a stream without colours. */
+function paint(style: InspectColor): Paint {
+  return (text) => new Styled(styleText(style, rendered(text, true), { validateStream: false }));
 }
 
 export const colors = {
-  plain: paint(String),
-  bold: paint(codes.bold),
-  dim: paint(codes.dim),
-  green: paint(codes.green),
-  yellow: paint(codes.yellow),
-  red: paint(codes.red),
+  plain: (text: Printable): Styled => new Styled(rendered(text, true)),
+  bold: paint('bold'),
+  dim: paint('dim'),
+  green: paint('green'),
+  yellow: paint('yellow'),
+  red: paint('red'),
 } as const;

@@ -1,5 +1,4 @@
 /** Case-insensitive text search in a task's error, target and payload. The payload is searched as JSON text, and never parsed. */
-import { escapeRegExp } from '../../lib/escape-regexp.ts';
 import type { ErrorCause, TaskError } from '../base/events.ts';
 import type { Task } from '../base/state.ts';
 import { isLargeValue, segmentNeededBy, type Stub } from '../base/stored-value.ts';
@@ -11,7 +10,7 @@ let cached = { text: '', pattern: /(?:)/ };
 function patternOf(text: string): RegExp {
   if (text === cached.text) return cached.pattern;
   const forms = new Set([text, JSON.stringify(text).slice(1, -1)]);
-  const source = [...forms].map(escapeRegExp).join('|');
+  const source = Array.from(forms, (form) => RegExp.escape(form)).join('|');
   cached = { text, pattern: new RegExp(source, 'i') };
   return cached.pattern;
 }

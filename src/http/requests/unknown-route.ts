@@ -1,5 +1,4 @@
 /** Answers requests that match no route: 404, or 405 with the methods that the path allows. */
-import { escapeRegExp } from '../../lib/escape-regexp.ts';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
@@ -35,5 +34,6 @@ function pathOf(request: FastifyRequest): string {
 
 /** Converts `/a/:b` to a regular expression. Wildcards are not supported: the API has none. */
 function patternOf(url: string): RegExp {
-  return new RegExp(`^${escapeRegExp(url).replaceAll(/:\w+/g, '[^/]+')}$`);
+  const literals = url.split(/:\w+/).map((literal) => RegExp.escape(literal));
+  return new RegExp(`^${literals.join('[^/]+')}$`);
 }

@@ -2,7 +2,7 @@
  * Parses points in time, with the same result on every machine. The language's own parser does not fit: it uses the machine's
  * time zone, and turns 30 February into 2 March.
  */
-import { CalendarDate } from '@internationalized/date';
+import { DAY_MS } from '../duration.ts';
 import { accept, mustBe, quoted, refuse, type Parsed, type ParseFailure } from './parsed.ts';
 
 export const TIMESTAMP_SYNTAX =
@@ -25,15 +25,20 @@ export function parseTimestamp(given: string): Parsed<number> {
   const ms = millisecondsOf(match[7]);
   if (year === 0) return impossible(text, 'there is no year 0');
   if (month < 1 || month > 12) return impossible(text, `there is no month ${month}`);
-  const date = new CalendarDate(year, month, day);
-  const days = date.calendar.getDaysInMonth(date);
+  const days = (midnightOf(year, month + 1, 1) - midnightOf(year, month, 1)) / DAY_MS;
   if (day < 1 || day > days) return impossible(text, `that month has ${days} days`);
   const isEndOfDay = hour === 24 && minute + second + ms === 0;
   if ((hour > 23 && !isEndOfDay) || minute > 59 || second > 59)
     return impossible(text, 'there is no such time of day');
   if (part(9) > 23 || part(10) > 59) return impossible(text, 'there is no such offset');
   const offset = (match[8] === '-' ? -1 : 1) * (part(9) * 60 + part(10));
-  return accept(date.toDate('UTC').getTime() + ((hour * 60 + minute - offset) * 60 + second) * 1_000 + ms);
+  return accept(midnightOf(year, month, day) + ((hour * 60 + minute - offset) * 60 + second) * 1_000 + ms);
+}
+
+/** In UTC. `Date.UTC` would read a year below 100 as one after 1900. */
+function midnightOf(year: number, month: number, day: number): number {
+  // oxlint-disable-next-line no-restricted-globals -- Only the calendar is used, not the clock.
+  return new Date(0).setUTCFullYear(year, month - 1, day);
 }
 
 function fromUnixTime(text: string): Parsed<number> {
