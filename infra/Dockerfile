@@ -1,7 +1,7 @@
 # The command `conclave` as an image: docker build -f infra/Dockerfile -t conclave .
 # A mounted module (--module /handlers/handlers.mjs) can import no package. examples/billing has the image of an application.
 
-FROM node:26-bookworm-slim AS build
+FROM node:26-trixie-slim AS build
 WORKDIR /conclave
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
@@ -16,7 +16,7 @@ RUN node infra/scripts/build.mjs library console
 # Leaves only the package's declared dependencies.
 RUN npm ci --ignore-scripts --omit=dev --omit=optional
 
-FROM node:26-bookworm-slim
+FROM node:26-trixie-slim
 # Reaps orphaned processes of an agent's programs, and forwards signals.
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends tini \

@@ -5,7 +5,7 @@
 name: conclave
 
 x-nats: &nats
-  image: nats:2.15.1-alpine
+  image: nats:2.15.4-alpine
   restart: unless-stopped
   # Clients are moved to the other servers first.
   stop_signal: SIGUSR2
@@ -142,7 +142,7 @@ services:
       timeout: 5s
 
   prometheus:
-    image: prom/prometheus:v3.5.0
+    image: prom/prometheus:v3.17.0
     restart: unless-stopped
     secrets: [prometheus-token]
     volumes:

@@ -1,5 +1,5 @@
 # The application, its dependencies and the command `conclave`. Agents, HTTP servers and jobs all run this image.
-FROM node:26-bookworm-slim
+FROM node:26-trixie-slim
 # Reaps orphaned processes, and forwards signals.
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends tini \

@@ -30,7 +30,7 @@ container:
     GOMEMLIMIT: 768MiB
   image:
     # Older servers compact a stream without fsync.
-    tag: 2.15.1-alpine
+    tag: 2.15.4-alpine
   merge:
     envFrom:
       - secretRef: { name: nats-login }

@@ -130,7 +130,7 @@ spec:
                   matchLabels: { app.kubernetes.io/name: nats }
       containers:
         - name: nats
-          image: nats:2.15.1-alpine
+          image: nats:2.15.4-alpine
           command: [nats-server]
           args: [-P, /run/nats/nats.pid, -c, /etc/nats/three-nodes/node.conf]
           env:

@@ -14,7 +14,7 @@
 # folder. Elsewhere it uses Homebrew.
 set -euo pipefail
 
-readonly oldest=2.10.0 wanted='2.15.1 or newer (in 2.14: 2.14.8 or newer)'
+readonly oldest=2.10.0 wanted='2.15.4 or newer (in 2.14: 2.14.11 or newer)'
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 readonly root folder=${1:-$root/.local/bin} given_suite=${2:-}
 readonly local_bin="$folder/nats-server"
@@ -156,8 +156,8 @@ if [ -n "$given_suite" ]; then
 elif find_server is_durable || { get_server && find_server is_durable; }; then
   say "$found, version $version"
 elif find_server is_usable; then
-  say "WARNING: $found is version $version. Durability is promised on $wanted only:"
-  say "WARNING: an older server may acknowledge what it can still lose. Install a newer one before you rely on it."
+  say "WARNING: $found is version $version. It may acknowledge what it can still lose."
+  say "WARNING: Install $wanted before you rely on it."
 else
   [ -z "${CONCLAVE_NATS_SERVER:-}" ] || say "CONCLAVE_NATS_SERVER is set to $CONCLAVE_NATS_SERVER, which is not a nats-server >= $oldest."
   cat >&2 <<HELP

@@ -11,7 +11,7 @@ packages=(bullmq@6.9.14 ioredis@6.2.0 graphile-worker@0.18.1 @nats-io/jetstream@
 # Restate and Temporal take hundreds of megabytes, so they come only with the argument `all`.
 readonly extent=${1:-}
 if [ "$extent" = all ]; then
-  packages+=(@restatedev/restate-server@1.8.1 @restatedev/restate-sdk@1.18.4 @temporalio/{client,worker,workflow}@1.28.0)
+  packages+=(@restatedev/restate-server@1.8.1 @restatedev/restate-sdk@1.18.4 @temporalio/{client,worker,workflow}@1.29.0)
 fi
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 readonly root rivals="$root/.local/rivals"

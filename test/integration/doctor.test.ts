@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { connect, type ConnectionOptions, type NatsConnection, type StreamConfig } from 'nats';
 import { afterAll, describe, expect, test } from 'vitest';
+import { isRecommendedVersion } from '../../src/nats/server/server-version.ts';
 import type { Finding } from '../../src/cli/doctor/finding.ts';
 import { examine } from '../../src/cli/doctor/examine.ts';
 import { joinFleet, type Agent, type JoinOptions } from '../../src/index.ts';
@@ -101,7 +102,10 @@ describe.concurrent('a healthy fleet', () => {
     ]);
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
     const lines = stdout.trim().split('\n');
-    const notOk = lines.filter((line) => !line.startsWith('ok '));
+    // The verdict on the server depends on the installed release.
+    const [, verdict, version = ''] = /^(\w+) +server: .*?, version (\S+)/m.exec(stdout) ?? [];
+    expect(verdict).toBe(isRecommendedVersion(version) ? 'ok' : 'unknown');
+    const notOk = lines.filter((line) => !/^ok |^unknown +server: /.test(line));
     expect(notOk).toHaveLength(1);
     expect(notOk[0]).toMatch(/^unknown +fsync: .* → set `sync_interval: always`/);
     expect(lines.length).toBeGreaterThan(14);

@@ -83,7 +83,7 @@ test('an older server is prominently reported as a risk', async () => {
     reasons: ['nats-server 2.12.1 may lose acknowledged entries'],
     version: '2.12.1',
   });
-  expect(said).toEqual([expect.stringContaining('use 2.15.1 or newer (in 2.14: 2.14.8 or newer)')]);
+  expect(said).toEqual([expect.stringContaining('use 2.15.4 or newer (in 2.14: 2.14.11 or newer)')]);
 });
 
 test('the status and log name a stream field changed at runtime, until it is fixed', async () => {

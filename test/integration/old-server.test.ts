@@ -1,7 +1,7 @@
 /** A real nats-server below the minimum version is refused with advice. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { connectFleet, joinFleet } from '../../src/index.ts';
-import { oldestVersion, durableVersions } from '../../src/nats/server/server-version.ts';
+import { oldestVersion, recommendedVersions } from '../../src/nats/server/server-version.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { conclave } from '../support/command.ts';
 import { olderServer } from '../support/older-servers.ts';
@@ -18,7 +18,7 @@ describe.skipIf(program === undefined)('a server below the minimum', () => {
 
   test('is refused by an agent, a client and the command, with the actual and required versions', async () => {
     const where = { servers: server.url, log: silentLog };
-    const needed = `and the ledger needs ${oldestVersion} or newer; upgrade it, preferably to ${durableVersions}`;
+    const needed = `and the ledger needs ${oldestVersion} or newer; upgrade it, preferably to ${recommendedVersions}`;
     const refusal = {
       code: 'NATS_TOO_OLD',
       message: expect.stringMatching(/^the NATS server at nats:\S+ has version 2\.\d\.\d+, /),

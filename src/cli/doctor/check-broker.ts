@@ -2,7 +2,7 @@
 import { duration } from '../../lib/duration.ts';
 import { objectAt, type ApiOutcome } from '../../nats/streams/jetstream-api.ts';
 import { isSound } from '../../nats/ledger/broker.ts';
-import { durableVersions } from '../../nats/server/server-version.ts';
+import { isRecommendedVersion, recommendedVersions } from '../../nats/server/server-version.ts';
 import type { Fsync } from '../../domain/health/durability.ts';
 import type { ConnectOptions } from '../../index.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
@@ -15,15 +15,18 @@ export function checkServer({ ports }: Diagnostics): Finding {
     return unknown(
       'server',
       'the server sent no information about itself',
-      `check that it is nats-server ${durableVersions}`,
+      `check that it is nats-server ${recommendedVersions}`,
     );
   const { server_name: name, version, cluster } = serverInfo;
   const found = `${name}, version ${version}${cluster === undefined ? '' : `, cluster ${cluster}`}`;
   const sound = isSound(version);
-  if (sound === null) return unknown('server', found, `check that it is ${durableVersions}`);
-  if (sound) return ok('server', found);
-  const advice = `upgrade to ${durableVersions}: with this release, an acknowledged entry may be lost`;
-  return warning('server', found, advice);
+  if (sound === null) return unknown('server', found, `check that it is ${recommendedVersions}`);
+  if (isRecommendedVersion(version)) return ok('server', found);
+  const upgrade = `upgrade to ${recommendedVersions}: with this release,`;
+  if (!sound) return warning('server', found, `${upgrade} an acknowledged entry may be lost`);
+  // A client cannot see the server's file system.
+  const risk = 'it depends on the file system whether the newest entries survive a power cut';
+  return unknown('server', found, `${upgrade} ${risk}`);
 }
 
 const ROUNDS = 5;

@@ -20,7 +20,7 @@ import { ConclaveError } from '../../domain/base/errors.ts';
 import { errorMessage } from '../../lib/error-message.ts';
 import { makeFolder } from './make-folder.ts';
 import { findNatsServer } from './server-binary.ts';
-import { durableVersions } from './server-version.ts';
+import { recommendedVersions } from './server-version.ts';
 
 const host = '127.0.0.1';
 const logLinesKept = 40;
@@ -87,7 +87,7 @@ export async function startServerProcess(
     const { path, version } = binary;
     options.log?.warn(
       { path, version },
-      `this nats-server may lose acknowledged entries: use ${durableVersions}`,
+      `this nats-server may lose acknowledged entries: use ${recommendedVersions}`,
     );
   }
   const isTemporary = options.storeDir === undefined;

@@ -6,21 +6,34 @@ import { ConclaveError } from '../../domain/base/errors.ts';
 
 /** Older servers lack what the ledger needs. */
 export const oldestVersion = '2.10.0';
-/**
- * Earlier releases compact a stream without fsync, whatever `sync_interval` says, and compaction is how the ledger is
- * shortened. The fix was released in two lines, so 2.15.0 is not durable although 2.14.8 is.
- */
-const workflowFrom = '2.15.1';
-const durableBackport = { from: '2.14.8', before: '2.15.0' };
-/** The durable releases, for messages. */
-export const durableVersions = `${workflowFrom} or newer (in 2.14: ${durableBackport.from} or newer)`;
 
-/** Whether this release keeps what it has acknowledged. A pre-release of a fixed release may lack the fix. */
+/** The first releases with a fix: from 2.15 on, and in 2.14. */
+interface Fix {
+  readonly from: string;
+  readonly backport: string;
+}
+
+/** Earlier releases compact a stream without fsync, whatever `sync_interval` says, and compaction is how the ledger is shortened. */
+const syncedCompaction: Fix = { from: '2.15.1', backport: '2.14.8' };
+/** Earlier releases sync a stream's new block but not its directory entry, so the file system decides whether it survives a power cut. */
+const syncedDirectories: Fix = { from: '2.15.4', backport: '2.14.11' };
+
+/** The releases that messages advise. */
+export const recommendedVersions = `${syncedDirectories.from} or newer (in 2.14: ${syncedDirectories.backport} or newer)`;
+
+/** Whether this release syncs the data that it has acknowledged. */
 export function isDurableVersion(version: string): boolean {
-  const hasFixOf = (floor: string): boolean =>
-    isAtLeast({ version, floor }) && !version.replace(/^v/, '').startsWith(`${floor}-`);
-  if (hasFixOf(workflowFrom)) return true;
-  return hasFixOf(durableBackport.from) && !isAtLeast({ version, floor: durableBackport.before });
+  return hasFix(version, syncedCompaction);
+}
+
+export function isRecommendedVersion(version: string): boolean {
+  return hasFix(version, syncedDirectories);
+}
+
+/** A pre-release of a fixed release may lack the fix. */
+function hasFix(version: string, { from, backport }: Fix): boolean {
+  const floor = isAtLeast({ version, floor: '2.15.0' }) ? from : backport;
+  return isAtLeast({ version, floor }) && !version.replace(/^v/, '').startsWith(`${floor}-`);
 }
 
 /** Compares `major.minor.patch`, ignoring a pre-release suffix such as `-beta.1`. */
@@ -38,7 +51,7 @@ export function tooOld(where: string, version: string | undefined): ConclaveErro
   return new ConclaveError(
     'NATS_TOO_OLD',
     `the NATS server at ${where} has version ${version}, and the ledger needs ${oldestVersion} or newer; ` +
-      `upgrade it, preferably to ${durableVersions}`,
+      `upgrade it, preferably to ${recommendedVersions}`,
   );
 }
 

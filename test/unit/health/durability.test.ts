@@ -1,5 +1,6 @@
 /** The durability of an acknowledgement, derived from what is known of the broker. */
 import { expect, test } from 'vitest';
+import { checkServer } from '../../../src/cli/doctor/check-broker.ts';
 import { durabilityOf, type Broker } from '../../../src/domain/health/durability.ts';
 import { isSound } from '../../../src/nats/ledger/broker.ts';
 import { tooOld } from '../../../src/nats/server/server-version.ts';
@@ -70,6 +71,24 @@ test.each([
   [undefined, null],
 ])('version %s keeps acknowledged writes: %s', (version, expected) => {
   expect(isSound(version)).toBe(expected);
+});
+
+test.each([
+  ['2.14.7', 'warning'],
+  ['2.14.10', 'unknown'],
+  ['2.14.11-RC.2', 'unknown'],
+  ['2.14.11', 'ok'],
+  ['2.15.0', 'warning'],
+  ['2.15.1', 'unknown'],
+  ['2.15.3', 'unknown'],
+  ['2.15.4', 'ok'],
+  ['2.16.0', 'ok'],
+])('the doctor judges version %s as %s', (version, verdict) => {
+  const advice = verdict === 'ok' ? null : expect.stringMatching(/2\.15\.4.*2\.14\.11/);
+  expect(checkServer({ ports: { serverInfo: { server_name: 'a', version } } })).toMatchObject({
+    verdict,
+    advice,
+  });
 });
 
 test.each([
