@@ -80,7 +80,7 @@ function expectRecorded(state: FleetState, text: string): void {
   expect(withoutAdditions(Object.fromEntries(known), recorded)).toEqual(recorded);
 }
 
-describe.each([2, 3, 4, 5, 6, 7, 8, 9])('format %i', (format) => {
+describe.each([2, 3, 4, 5, 6, 7, 8, 9, 10])('format %i', (format) => {
   describe.each(historiesOf(format))('history %# of $origin', ({ entries, snapshot, state, raise }) => {
     const expectRaised = (replayed: FleetState): void => {
       expectRecorded(replay(replayed, [raise.data]), raise.state);
