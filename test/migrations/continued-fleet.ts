@@ -8,25 +8,31 @@ import type { withStore } from './old-store.ts';
 import { DAY_MS, YEAR_MS } from './store-0-4-values.mjs';
 
 /** Nothing may be dropped for its age, whenever the test runs. */
-const settings = {
+const longRetention = {
   endedTasksMs: 50 * YEAR_MS,
   endedRunsMs: 50 * YEAR_MS,
   decidedProposalsMs: 50 * YEAR_MS,
   forgetMembersMs: 50 * YEAR_MS,
-  formatDelayMs: 1,
 };
+
+export const snapshotSettings = { snapshotEntries: 20, snapshotLookMs: 200, ledgerKeptMs: 0 };
 
 export const frequentSnapshots = {
   ...probingSettings,
+  ...snapshotSettings,
   idempotencyWindowMs: 50 * YEAR_MS,
-  snapshotEntries: 20,
-  snapshotLookMs: 200,
-  ledgerKeptMs: 0,
 };
 
-export function continuedFleet(store: ReturnType<typeof withStore>, name: string) {
+/** Every agent gets `given`. A store that has its own settings of retention needs none of them. */
+export function continuedFleet(
+  store: ReturnType<typeof withStore>,
+  name: string,
+  given: JoinOptions['settings'] = longRetention,
+) {
+  const settings = { formatDelayMs: 1, ...given };
   const agents: Agent[] = [];
   let leader: Agent;
+  let leaderSettings: JoinOptions['settings'];
   const address = () => store.addressOf(name);
   const join = async (options: JoinOptions): Promise<Agent> => {
     const agent = await joinFleet({
@@ -44,6 +50,7 @@ export function continuedFleet(store: ReturnType<typeof withStore>, name: string
   };
   /** The leader has no handlers. Resolves when it has raised the format. */
   const startLeader = async (more: JoinOptions['settings'] = {}): Promise<Fleet> => {
+    leaderSettings = more;
     leader = await join({ id: 'leader', settings: { ...settings, ...more } });
     const { fleet } = leader;
     await expect
@@ -62,17 +69,17 @@ export function continuedFleet(store: ReturnType<typeof withStore>, name: string
     ran,
     noteRun: (what: string, key?: string) => void ran.set(what, key),
     startLeader,
-    /** Replaces a leader that has `frequentSnapshots` by one that starts from a snapshot of this release. */
-    startSuccessor: async (fleet: Fleet, more: JoinOptions['settings'] = {}): Promise<Fleet> => {
+    /** Replaces a leader that has `snapshotSettings` by one with the same settings, which starts from a snapshot of this release. */
+    startSuccessor: async (fleet: Fleet): Promise<Fleet> => {
       const { sequence } = await fleet.status();
       await until(async () => {
-        for (let n = 0; n < frequentSnapshots.snapshotEntries; n += 1)
+        for (let n = 0; n < snapshotSettings.snapshotEntries; n += 1)
           await fleet.limit('type:filler', n % 2 === 0 ? { running: 1 } : null);
         return (await verifyLedger(address())).snapshotSequence > sequence;
       });
       agents.splice(agents.indexOf(leader), 1);
       await leader.leave();
-      return startLeader({ ...frequentSnapshots, ...more });
+      return startLeader(leaderSettings);
     },
     startWorker: (tasks: JoinOptions['tasks'], more: JoinOptions = {}) =>
       join({ id: 'worker', electable: false, slots: 16, tasks, ...more }),

@@ -39,7 +39,7 @@ function testRaise(archive: ReturnType<typeof withStore>, name: string, others: 
     expect(tasks).not.toEqual([]);
     const views = () => Promise.all(tasks.map(({ id }) => fleet.task(id)));
     const before = await views();
-    fleet = await startSuccessor(fleet, atFloor);
+    fleet = await startSuccessor(fleet);
     expect(await views()).toEqual(before);
     expect((await verifyLedger(address())).problems).toEqual([]);
   });
@@ -56,6 +56,7 @@ describe.each([
   ['0.6.0', 'ddfabb39', 'purged-cold'],
   ['0.7.0', '774067ed', 'purged'],
   ['0.8.0', '923738d6', 'purged'],
+  ['0.9.0', '53f6dd4b', 'purged'],
 ])('the store of %s', (_, commit, name) => {
   testRaise(withStore(commit), name);
 });

@@ -1,6 +1,6 @@
 /** Reads what `expected.json` in the store of 0.9.0 has under `shown`. */
 
-const by = (key, list) => Object.fromEntries(list.map((each) => [each[key], each]));
+export const by = (key, list) => Object.fromEntries(list.map((each) => [each[key], each]));
 
 async function taskShownBy(fleet, id) {
   const { saved, messages } = await fleet.workflow(id);

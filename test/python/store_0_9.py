@@ -29,6 +29,10 @@ def step(ctx, name, function=lambda: ERA, **options):
     return ctx.step(name, noted, **options)
 
 
+def steps_of(name):
+    return [step.removeprefix(f"{name} ") for step, _ in ran if step.startswith(f"{name} ")]
+
+
 async def order(ctx: Context):
     charged = await step(ctx, "charge")
     try:

@@ -3,8 +3,10 @@
 import contextlib
 import json
 import subprocess
+import time
 
-from support import PATIENCE, ROOT, Cluster
+import pytest
+from support import PATIENCE, ROOT, Cluster, result
 
 import conclave
 
@@ -27,6 +29,16 @@ def continued_fleet(store, app, **worker_options):
         ):
             yield cluster, fleet
         cluster.command("verify", "--fleet", "python")
+
+
+def finish(run):
+    run.send({"type": "go"})
+    return result(run)
+
+
+def skip_if_year_old(run):
+    if time.time() - run.info()["submittedAt"] / 1000 > 364 * 86_400:
+        pytest.skip("a cleanup or a vote lasts at most a year, and the store is older")
 
 
 def steps_made(store):

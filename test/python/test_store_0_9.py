@@ -1,12 +1,11 @@
 """The work that a Python worker of release 0.9.0 left open continues, and runs no saved step again."""
 
 import asyncio
-import time
 
 import pytest
 import store_0_9
-from store_0_9 import caught, ran
-from stores import continued_fleet, steps_made, unpacked
+from store_0_9 import caught, ran, steps_of
+from stores import continued_fleet, finish, skip_if_year_old, steps_made, unpacked
 from support import ask_leader, result, until, until_status
 
 import conclave
@@ -21,6 +20,7 @@ def store(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def continued(store):
+    ran.clear()
     with continued_fleet(store, store_0_9.app) as continued:
         yield continued
 
@@ -28,20 +28,6 @@ def continued(store):
 @pytest.fixture(scope="module")
 def fleet(continued):
     return continued[1]
-
-
-def finish(run):
-    run.send({"type": "go"})
-    return result(run)
-
-
-def steps_of(name):
-    return [step.removeprefix(f"{name} ") for step, _ in ran if step.startswith(f"{name} ")]
-
-
-def skip_if_year_old(run):
-    if time.time() - run.info()["submittedAt"] / 1000 > 364 * 86_400:
-        pytest.skip("a cleanup or a vote lasts at most a year, and the store is older")
 
 
 @pytest.mark.parametrize("type", ["bare", "guarded", "waived"])
