@@ -1,6 +1,5 @@
 /** Makes the content of an assistant message from the parts of a stream, for a round that the SDK has not reported. */
 import { given, isRecord } from '../domain/base/fields.ts';
-import { getOrMake } from '../lib/get-or-make.ts';
 import { asJson } from './recent-turns.ts';
 import type { Part } from './sdk.ts';
 
@@ -18,7 +17,7 @@ export function contentOf(parts: readonly Part[]): Part[] {
     }
     const key = `${type} ${part.id}`;
     if (stage === 'start') open.delete(key);
-    const text = getOrMake(open, key, () => {
+    const text = open.getOrInsertComputed(key, () => {
       const begun: OpenText = { type, text: '' };
       content.push(begun);
       return begun;

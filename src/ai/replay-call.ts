@@ -1,6 +1,5 @@
 /** Replays a call that has ended from its record. The SDK does not run, so no change to the call's options can change what happened. */
 import { isRecord } from '../domain/base/fields.ts';
-import { getOrMake } from '../lib/get-or-make.ts';
 import type { StepOutcome } from '../sdk/steps/library.ts';
 import type { Round } from './chat-round.ts';
 import { separated } from './deltas.ts';
@@ -125,7 +124,8 @@ function optionsOf(generation: Generation): SdkOptions {
 function stepResults({ work, options }: Generation): (step: string) => unknown {
   const results = new Map<string, unknown>();
   const classes = Object.values(options.tools ?? {}).flatMap(({ errors }) => classesIn(errors, 'step'));
-  return (step) => getOrMake(results, step, () => loaded(work.resultOf(step), `result of ${step}`, classes));
+  return (step) =>
+    results.getOrInsertComputed(step, () => loaded(work.resultOf(step), `result of ${step}`, classes));
 }
 
 /** The result of `generateObject` has a method. */

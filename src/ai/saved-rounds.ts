@@ -4,7 +4,6 @@
  */
 import { asSchema, jsonSchema, NoSuchToolError, type FlexibleSchema } from 'ai';
 import { ConclaveError } from '../domain/base/errors.ts';
-import { getOrMake } from '../lib/get-or-make.ts';
 import type { LibraryJournal } from '../sdk/steps/library.ts';
 import type { Generation } from './generation.ts';
 import { baseOf, nameConflict } from './history/call-names.ts';
@@ -55,7 +54,7 @@ function roundsWithResults({ name, work }: Pick<Generation, 'name' | 'work'>): M
     for (const { step, toolName } of savedToolCalls(work, round))
       isComplete.set(toolName, work.resultOf(step) !== undefined && isComplete.get(toolName) !== false);
     for (const [toolName, is] of isComplete)
-      if (is) getOrMake(rounds, toolName, () => new Set<number>()).add(index + 1);
+      if (is) rounds.getOrInsertComputed(toolName, () => new Set<number>()).add(index + 1);
   }
   return rounds;
 }
@@ -161,7 +160,7 @@ function refusalOfRename(
 /** Call when a call begins, unless an agent's `prepareCall` may replace its tools. */
 export function noteTools({ name, call, work, hasNextRound }: Generation): void {
   if (!hasNextRound) return;
-  const calls = getOrMake(replayedCalls, work.journal, () => new Map<string, readonly string[]>());
+  const calls = replayedCalls.getOrInsertComputed(work.journal, () => new Map<string, readonly string[]>());
   calls.set(name, Object.keys(call.tools ?? {}));
 }
 

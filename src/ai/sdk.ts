@@ -80,7 +80,7 @@ function isCallback(option: string): boolean {
 
 /** Calls a callback as the SDK does, which ignores what it throws. */
 export async function notify(callback: () => unknown): Promise<void> {
-  await Promise.allSettled([new Promise((resolve) => resolve(callback()))]);
+  await Promise.allSettled([Promise.try(callback)]);
 }
 
 export type ValuePath = readonly (string | number)[];

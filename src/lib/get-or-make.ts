@@ -1,4 +1,4 @@
-/** Returns the map's value for a key, creating and inserting it if absent. Our own maps, and older browsers, lack `getOrInsertComputed`. */
+/** `Map.getOrInsertComputed` for browsers and our own maps, which may lack it, and for hot paths, where V8's is slower. */
 export function getOrMake<Key, Value>(
   map: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
   key: Key,

@@ -2,7 +2,6 @@
 import { createHash } from 'node:crypto';
 import type { AnyStateNode, StateValue } from 'xstate';
 import { chartOf, statesIn, type ChartGraph, type ChartState } from '../lib/chart-graph.ts';
-import { getOrMake } from '../lib/get-or-make.ts';
 import type { MachineTables } from './sources.ts';
 import { ROOT, type ActivityName, type StoredMachine } from './stored.ts';
 import { ownerOf } from './timers.ts';
@@ -22,7 +21,7 @@ export function namesIn(state: Pick<ChartState, 'id' | 'edges' | 'actors'>): Act
   const transitions = new Map<string, unknown[]>();
   for (const { trigger, on, target, guard, actions } of state.edges)
     if (trigger === 'after')
-      getOrMake(transitions, on.slice('after '.length), () => []).push([target, guard, actions]);
+      transitions.getOrInsert(on.slice('after '.length), []).push([target, guard, actions]);
   return [
     ...Array.from(transitions, ([delay, list]) => [state.id, 'after', delay, signatureOf(list)] as const),
     ...(state.actors ?? []).map(({ id, src }) => {
@@ -55,7 +54,7 @@ const known = new WeakMap<MachineTables['nodes'], ReadonlyMap<AnyStateNode, read
 
 /** Only the states that have any. */
 function byState({ machine, nodes, paths }: MachineTables): ReadonlyMap<AnyStateNode, readonly Activity[]> {
-  return getOrMake(known, nodes, () => {
+  return known.getOrInsertComputed(nodes, () => {
     const all = new Map<AnyStateNode, Activity[]>();
     for (const state of allStatesOf(chartOf(machine))) {
       const node = state.id === '' ? machine.root : paths.get(state.id);

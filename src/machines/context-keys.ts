@@ -1,6 +1,5 @@
 /** Keeps a field that the initial context has gained from being silently missing in a stored instance. */
 import { given, isRecord } from '../domain/base/fields.ts';
-import { getOrMake } from '../lib/get-or-make.ts';
 import { codecFor } from '../values/codec.ts';
 import type { InstanceInput } from '../wire/messages/workflows.ts';
 import type { CompiledChart, InitialFields } from './chart.ts';
@@ -129,7 +128,8 @@ async function initialFieldsOf(
       return null;
     }
   };
-  const forAny = (): readonly string[] | null => getOrMake(withoutInput, tables.nodes, () => call({}));
+  const forAny = (): readonly string[] | null =>
+    withoutInput.getOrInsertComputed(tables.nodes, () => call({}));
   if (key !== ROOT) return forAny();
   const known = site.initialFields.get(site.taskId);
   if (known !== undefined) return known;

@@ -3,7 +3,6 @@ import type { AnyActorLogic, AnyStateMachine, AnyStateNode, StateValue } from 'x
 import type { FieldProblem } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { fullDuration } from '../lib/duration.ts';
-import { getOrMake } from '../lib/get-or-make.ts';
 import { unknownText } from '../wire/validation/unknown-name.ts';
 import { workOf } from './actors.ts';
 import type { StoredActor } from './stored.ts';
@@ -46,7 +45,7 @@ export function tablesOf(machine: AnyStateMachine): MachineTables {
   const all = descendants(machine.root);
   const invokes = new Map<string, Set<string>>();
   for (const { id, src } of all.flatMap((node) => node.invoke))
-    getOrMake(invokes, id, () => new Set()).add(src as string);
+    invokes.getOrInsertComputed(id, () => new Set()).add(src as string);
   const descriptors = new Set(all.flatMap((node) => [...node.transitions.keys()]));
   const families = [...descriptors].filter((each) => each.endsWith('*'));
   const hasHistory = all.some(({ type }) => type === 'history');

@@ -4,7 +4,6 @@
  */
 import { errorOf } from '../domain/base/errors.ts';
 import { isInState } from '../domain/workflows/runs.ts';
-import { getOrMake } from '../lib/get-or-make.ts';
 import type { Subscription } from '../ports.ts';
 import { Timeout } from '../runtime/messaging/timeout.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
@@ -65,7 +64,7 @@ export async function pollStates(session: FleetSession, poll: StatePoll): Promis
       else if (isTaken && wanted.every((path) => isInState(states, path))) resolve();
     };
     // Subscribe first, so that no state falls between the read and the events.
-    listening = getOrMake(feeds, session, () => new Feed(session)).listen(id, { hear, fail });
+    listening = feeds.getOrInsertComputed(session, () => new Feed(session)).listen(id, { hear, fail });
     void readRepeatedly(FIRST_PAUSE_MS);
   });
   try {
@@ -97,7 +96,7 @@ class Feed {
           for (const { hear } of this.#byTask.get(String(item['id'])) ?? []) hear(item);
         }),
       );
-    const listeners = getOrMake(this.#byTask, id, () => new Set()).add(listener);
+    const listeners = this.#byTask.getOrInsertComputed(id, () => new Set()).add(listener);
     return {
       close: () => {
         listeners.delete(listener);

@@ -62,7 +62,7 @@ export function subscriberOf(
     session.log.error({ err, type, name }, 'an error in the subscription to an actor');
   // An error in a listener must not end the subscription, or the process.
   const tell = (call: () => unknown): void => {
-    if (!stop.signal.aborted) new Promise((resolve) => resolve(call())).catch(logError);
+    if (!stop.signal.aborted) Promise.try(call).catch(logError);
   };
   const fail = (error: unknown): void => {
     if (onError !== undefined || problemOf(error).code !== 'CLOSED') tell(() => (onError ?? logError)(error));

@@ -1,7 +1,6 @@
 /** The streams that a test feeds, and from which its sources read. They survive every fault of the simulation. */
 import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { isStreamName } from '../domain/base/source.ts';
-import { getOrMake } from '../lib/get-or-make.ts';
 import { isSubjectFilter } from '../lib/subject-filter.ts';
 import type { Headers, StreamMessage } from '../ports.ts';
 import type { SimulatedWorld } from './world.ts';
@@ -32,7 +31,7 @@ export class UserStreams {
 
   open(name: string): UserStream {
     if (!isStreamName(name)) throw invalidField('name', 'must be the name of a stream');
-    return getOrMake(this.byName, name, () => {
+    return this.byName.getOrInsertComputed(name, () => {
       this.#count += 1;
       this.world.stir();
       // The count stands for the nanoseconds, since two streams may be created at the same virtual time.

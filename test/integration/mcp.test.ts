@@ -3,7 +3,6 @@ import { getDefaultEnvironment, StdioClientTransport } from '@modelcontextprotoc
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { joinFleet, type Agent, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { getOrMake } from '../../src/lib/get-or-make.ts';
 import { cleanUpAfterAll } from '../support/clean-up.ts';
 import { conclave, program } from '../support/command.ts';
 import { blocksByHeading, textOf } from '../support/docs.ts';
@@ -53,7 +52,9 @@ describe.each(revisions)('a client of revision %s', (revision) => {
   const started = new Map<string, Promise<Assistant>>();
   /** The tests share a process where they need the same one. */
   const start = (words: readonly string[] = [], person: boolean | null = null): Promise<Assistant> =>
-    getOrMake(started, JSON.stringify([words, person]), () => startAssistant(revision, words, person));
+    started.getOrInsertComputed(JSON.stringify([words, person]), () =>
+      startAssistant(revision, words, person),
+    );
 
   test('gets only read tools by default', async () => {
     const { client, toolNames } = await start();

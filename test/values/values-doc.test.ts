@@ -4,7 +4,6 @@
  */
 import { types } from 'node:util';
 import { beforeAll, expect, test } from 'vitest';
-import { getOrMake } from '../../src/lib/get-or-make.ts';
 import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 import { stage } from '../simulation/support/workflow-stage.ts';
 import { cellOf, storedTextsIn } from './support/observe.ts';
@@ -56,7 +55,7 @@ test('what arrives and what is stored are as recorded', async () => {
   const lines = [...outcomes].flatMap(([name, found]) => {
     const alike = new Map();
     for (const [i, { cell, stored }] of found.entries())
-      getOrMake(alike, [cell, ...stored].join('\n    '), () => []).push(`${ways[i].type} ${ways[i].use}`);
+      alike.getOrInsert([cell, ...stored].join('\n    '), []).push(`${ways[i].type} ${ways[i].use}`);
     return [name, ...[...alike].map(([text, names]) => `  ${names.join(', ')}: ${text}`)];
   });
   await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot('recorded.txt');

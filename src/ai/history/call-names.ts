@@ -1,7 +1,6 @@
 /** The names of calls, such as `ai` and `ai#2`. Code that a replay skips must not shift the number of any other call. */
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import { markDivergence } from '../../runtime/agent/attempts/divergence.ts';
 import type { EnclosingStep, LibraryJournal } from '../../sdk/steps/library.ts';
 import { digestOf } from '../../wire/encoding/digest.ts';
@@ -53,7 +52,7 @@ export function baseOf(name: string): string {
 const numberings = new WeakMap<LibraryJournal | EnclosingStep, Numbering>();
 
 function numberingOf({ scope, journal }: CallWork): Numbering {
-  return getOrMake(numberings, scope ?? journal, () => new Numbering());
+  return numberings.getOrInsertComputed(scope ?? journal, () => new Numbering());
 }
 
 /** What a call is to a chat's turn. A `lateAnswer` comes when an earlier attempt has answered the turn without a model. */

@@ -5,7 +5,6 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { isWait, recordKinds, type StepKind } from '../../domain/workflows/step-kinds.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import type {
   BegunWork,
   EnclosingStep,
@@ -139,7 +138,7 @@ export class CallWork {
     return operations.map(([name, kind]) => {
       const begin = (): Promise<StepOutcome> =>
         outcomeOf(frames.run(this.frame(), () => this.journal.claim(name, kind)));
-      const uses = getOrMake(this.#claimed, name, () => []);
+      const uses = this.#claimed.getOrInsert(name, []);
       // A name is free again only when its step has failed.
       const outcome = uses.at(-1)?.then(begin) ?? begin();
       uses.push(outcome);

@@ -1,6 +1,5 @@
 /** The result of `streamText` as the handler gets it, both from the SDK's loop and from the record of an ended call. */
 import { streamText } from 'ai';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import type { StepOutcome } from '../../sdk/steps/library.ts';
 import type { SdkOptions, Part } from '../sdk.ts';
 import { valueOf } from './call-work.ts';
@@ -63,7 +62,7 @@ export class StreamResult {
       if (key === 'then' || Object.hasOwn(own, key)) return Reflect.get(own, key);
       if (key === 'fullStream') return this.#stream();
       if (typeof key === 'string' && fields.includes(key))
-        return getOrMake(promises, key, () => this.#field(key));
+        return promises.getOrInsertComputed(key, () => this.#field(key));
       const member: unknown = Reflect.get(derived(), key);
       return typeof member === 'function' ? member.bind(derived()) : member;
     };

@@ -5,7 +5,6 @@
  * stored them, the position of its first step stands in.
  */
 import { recordKinds } from '../../domain/workflows/step-kinds.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import type { LibraryJournal } from '../../sdk/steps/library.ts';
 import type { CallWork } from './call-work.ts';
 
@@ -23,7 +22,7 @@ const QUESTION_SHOWN = /^question-(\d+)\/shown$/;
 const byJournal = new WeakMap<LibraryJournal, TurnCalls>();
 
 export function turnCallsOf(journal: LibraryJournal): TurnCalls {
-  return getOrMake(byJournal, journal, () => new TurnCalls(journal));
+  return byJournal.getOrInsertComputed(journal, () => new TurnCalls(journal));
 }
 
 export class TurnCalls {
@@ -71,6 +70,6 @@ export class TurnCalls {
 
   #add(name: string, place: CallPlace): void {
     this.#places.set(name, place);
-    getOrMake(this.#byTurn, place.turn, (): string[] => []).push(name);
+    this.#byTurn.getOrInsertComputed(place.turn, (): string[] => []).push(name);
   }
 }

@@ -3,7 +3,6 @@
  * the call's steps. So the table holds each distinct value once, and refers to what a replay has anyway.
  */
 import { isRecord } from '../../domain/base/fields.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import { flattened } from '../../values/placeholders.ts';
 import { isError } from '../../values/errors/copy.ts';
 import { isPlainObject } from '../../wire/encoding/plain.ts';
@@ -98,7 +97,7 @@ export class TableWriter {
   }
 
   #refOf(row: ValueRow): Ref {
-    return getOrMake(this.#refs, JSON.stringify(row), () => this.rows.push(row) - 1);
+    return this.#refs.getOrInsertComputed(JSON.stringify(row), () => this.rows.push(row) - 1);
   }
 
   #any(value: unknown, key: string): Ref {
@@ -108,7 +107,7 @@ export class TableWriter {
       return this.#refOf(value as ValueRow);
     if (typeof value !== 'object' && typeof value !== 'function')
       return this.#refOf(['stored', stored(value, key)]);
-    return getOrMake(this.#seen, value, () => this.#refOf(this.#object(value, key)));
+    return this.#seen.getOrInsertComputed(value, () => this.#refOf(this.#object(value, key)));
   }
 
   #object(value: object, key: string): ValueRow {

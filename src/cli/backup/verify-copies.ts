@@ -17,7 +17,6 @@ import { NewerFormat } from '../../domain/formats/format.ts';
 import { bySequence, holdersOf, needsOfSegments, needsOfRecords } from '../../domain/values/needs.ts';
 import { mismatchOf } from '../../domain/values/stream-capacity.ts';
 import { errorMessage } from '../../lib/error-message.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { DamagedDump } from '../../nats/backup/s2.ts';
@@ -122,7 +121,8 @@ async function listSnapshots(reader: CopyReader, fleet: string): Promise<CopiedS
     else if (part?.chunk === null) {
       const manifest = decodeManifest(data);
       if (manifest !== null) manifests.set(sequence, { ...manifest, name: part.name });
-    } else if (part !== null) getOrMake(chunksByName, part.name, () => new Map()).set(sequence, part.chunk);
+    } else if (part !== null)
+      chunksByName.getOrInsertComputed(part.name, () => new Map()).set(sequence, part.chunk);
   }
   return [...manifests.values()]
     .map((manifest) => ({

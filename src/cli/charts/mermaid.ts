@@ -6,7 +6,6 @@ import {
   type ChartGraph,
   type ChartState,
 } from '../../lib/chart-graph.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import { visibleLine } from '../../lib/visible-text.ts';
 
 /** Gives a state's id in the diagram. */
@@ -41,7 +40,7 @@ function idsOf(): IdOf {
   const ids = new Map<string, string>();
   const used = new Set<string>();
   return (state) =>
-    getOrMake(ids, state, () => {
+    ids.getOrInsertComputed(state, () => {
       const base = state.replaceAll(/[^A-Za-z0-9_]/g, '_') || 'machine';
       let id = keywords.test(base) ? `${base}_` : base;
       for (let number = 2; used.has(id); number += 1) id = `${base}_${number}`;

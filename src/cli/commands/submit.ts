@@ -5,7 +5,6 @@ import { Option, type Command } from 'commander';
 import { errorText } from '../../domain/base/error-text.ts';
 import { invalidField } from '../../domain/base/errors.ts';
 import type { Fleet, OutcomeView, TaskHandle, TaskInput } from '../../index.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { withFleet, type Connected } from '../fleet-connection.ts';
 import { countsOf, tableOf } from '../output/output.ts';
@@ -212,7 +211,7 @@ function summaryOf(outcomes: readonly OutcomeView[], tookMs: number): Printable 
   }
   const byAgent = new Map<string, Record<string, number>>();
   for (const { agent, status } of outcomes) {
-    const counts = getOrMake(byAgent, agent ?? '', () => ({}));
+    const counts = byAgent.getOrInsertComputed(agent ?? '', () => ({}));
     counts[status] = (counts[status] ?? 0) + 1;
   }
   const rows = [...byAgent]

@@ -1,5 +1,4 @@
 /** Who needs which bytes of the value stream. */
-import { getOrMake } from '../../lib/get-or-make.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import type { Reference } from '../base/stored-value.ts';
 import { largeValuesOf } from './task-values.ts';
@@ -28,9 +27,7 @@ export function needsOfRecords({ values, blocks }: FleetState): Need[] {
 }
 
 export function bySequence(needs: readonly Need[]): Map<number, Need[]> {
-  const grouped = new Map<number, Need[]>();
-  for (const need of needs) getOrMake(grouped, need.part.sequence, () => []).push(need);
-  return grouped;
+  return Map.groupBy(needs, ({ part }) => part.sequence);
 }
 
 /** The digest counts too, because a stream that has lost its end uses those sequences again. */

@@ -5,7 +5,6 @@
 import { timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { truncated } from '../../lib/cut-text.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
 import { foldAscii, isPersonName, nameProblem, normalizePerson } from '../../lib/parse/name.ts';
 import { PROXY_SECRET_HEADER } from '../requests/headers.ts';
@@ -90,7 +89,7 @@ function scopesByName(
 ): Map<string, Scope[]> {
   const byName = new Map<string, Scope[]>();
   for (const [name, granted] of Object.entries(table ?? {}))
-    getOrMake(byName, normalize(name), () => []).push(...granted);
+    byName.getOrInsert(normalize(name), []).push(...granted);
   return byName;
 }
 

@@ -1,5 +1,4 @@
 /** Writes the lines of the audit log, and sums the refusals for a rate, of which a client can cause any number. */
-import { getOrMake } from '../../lib/get-or-make.ts';
 import type { Clock, TimerHandle } from '../../ports.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import { AUDIT_SUM_MS, RATED_CLIENTS_MAX } from '../requests/limits.ts';
@@ -54,7 +53,7 @@ export class AuditLog {
 
   countRateRefusal(caller: AuditedCaller): void {
     if (this.#sums.size >= RATED_CLIENTS_MAX) this.flush();
-    getOrMake(this.#sums, JSON.stringify(caller), () => ({ ...caller, count: 0 })).count += 1;
+    this.#sums.getOrInsertComputed(JSON.stringify(caller), () => ({ ...caller, count: 0 })).count += 1;
     this.#timer ??= this.#options.clock.setTimeout(() => this.flush(), AUDIT_SUM_MS);
   }
 

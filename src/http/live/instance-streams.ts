@@ -6,7 +6,6 @@ import type { FastifyRequest } from 'fastify';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { nameKeyOf } from '../../domain/workflows/names.ts';
 import { eventIdOf, positionOf, type EventPosition } from '../../lib/event-ids.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import {
   encodedSnapshot,
   eventsAfter,
@@ -189,7 +188,7 @@ export class InstanceStreams {
 
   #shared<T>(key: string, read: () => Promise<T>): Promise<T> {
     if (this.#reads.size === 0) setImmediate(() => this.#reads.clear());
-    return getOrMake(this.#reads, key, read) as Promise<T>;
+    return this.#reads.getOrInsertComputed(key, read) as Promise<T>;
   }
 }
 

@@ -7,7 +7,6 @@
  */
 import { createHash } from 'node:crypto';
 import { given } from '../../domain/base/fields.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import { editOf } from '../../lib/text-edit.ts';
 import { eventOfJson } from '../requests/server-sent-events.ts';
 
@@ -50,7 +49,7 @@ export class ShownSnapshot {
 
   /** The event for a client that has the context with this digest. It is the whole snapshot if no change is much shorter. */
   after(digest: string, earlier: string | undefined): Buffer {
-    return getOrMake(this.#changes, digest, () => {
+    return this.#changes.getOrInsertComputed(digest, () => {
       if (digest === this.digest) return this.#eventWith('change', 'edit', undefined);
       if (earlier === undefined || this.context === undefined) return this.whole;
       const places = Math.max(PLACES_MIN, Math.floor(SCANNED_LENGTH_MAX / earlier.length));
@@ -112,7 +111,9 @@ export class SentContexts {
 
   #keep(digest: string, text: string, writer: ChangeWriter): void {
     if (!this.#kept.has(digest)) this.#length += text.length;
-    getOrMake(this.#kept, digest, () => ({ text, writers: new Set<ChangeWriter>() })).writers.add(writer);
+    this.#kept
+      .getOrInsertComputed(digest, () => ({ text, writers: new Set<ChangeWriter>() }))
+      .writers.add(writer);
     for (const [oldest, kept] of this.#kept) {
       if (this.#length <= this.#lengthMax) break;
       this.#remove(oldest, kept);

@@ -24,7 +24,7 @@ interface Encoded extends ValueSummary {
 
 const parser = {
   parse: (bytes: Uint8Array): Promise<unknown> =>
-    new Promise((resolve) => resolve(replacingValues(parseBody(bytes), encoded))),
+    Promise.try(() => replacingValues(parseBody(bytes), encoded)),
 };
 
 export class BodyThread {

@@ -4,7 +4,6 @@ import { Transform, type Readable } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { BODY_BYTES_MAX, LARGE_BYTES_MAX, SUBMIT_BYTES_MAX } from './limits.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 
 /** Bytes that several streams send. */
 interface Shared {
@@ -50,7 +49,7 @@ export class LargeBodies {
   ): AsyncGenerator<T> {
     while (!this.#shared.has(key) && this.#bytes > 0 && this.#bytes + bytes > LARGE_BYTES_MAX)
       await once(this.#releases, 'release', { signal });
-    const shared = getOrMake(this.#shared, key, () => ({
+    const shared = this.#shared.getOrInsertComputed(key, () => ({
       release: this.#hold(bytes),
       data: make(),
       users: 0,

@@ -1,14 +1,13 @@
 /** Answers requests that match no route: 404, or 405 with the methods that the path allows. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { ConclaveError } from '../../domain/base/errors.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import { HttpError } from './problem.ts';
 
 /** Call after the access checks and before adding routes. */
 export function refuseUnknownRoutes(app: FastifyInstance): void {
   const methods = new Map<string, Set<string>>();
   app.addHook('onRoute', ({ url, method }) => {
-    for (const each of [method].flat()) getOrMake(methods, url, () => new Set()).add(each);
+    for (const each of [method].flat()) methods.getOrInsertComputed(url, () => new Set()).add(each);
   });
   // Runs before body parsing, so that an invalid body does not mask the 404 or 405.
   app.addHook('preParsing', (request, reply, _body, done) => {

@@ -58,8 +58,7 @@ export async function downloadStream(
   const hash = createHash('sha256');
   const decodedSize = decodedSizeCounter();
   let [bytes, total] = [0, 0];
-  let end: (failure: Error | null) => void = () => undefined;
-  const ended = new Promise<Error | null>((resolve) => (end = resolve));
+  const { promise: ended, resolve: end } = Promise.withResolvers<Error | null>();
   const fail = (why: string): void => end(new ConclaveError('NO_NATS', `${what}: ${why}`));
   const silence = setTimeout(() => fail('the server stopped sending'), SILENCE_MS + access.timeoutMs);
   // Chunks that were under way are lost with the connection.

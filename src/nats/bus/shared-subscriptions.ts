@@ -1,5 +1,4 @@
 /** One subscription on the server for all handlers of a subject, because accounts limit the subscriptions of a connection. */
-import { getOrMake } from '../../lib/get-or-make.ts';
 import type { Subscription } from '../../ports.ts';
 import type { NatsConnection, NatsMessage } from '../connection/client.ts';
 import { fence, type NatsLog } from '../log.ts';
@@ -27,7 +26,7 @@ export class SharedSubscriptions {
   }
 
   subscribe(subject: string, handle: Listener['handle']): Subscription {
-    const shared = getOrMake(this.#bySubject, subject, () => this.#open(subject));
+    const shared = this.#bySubject.getOrInsertComputed(subject, () => this.#open(subject));
     const listener: Listener = { handle, isClosed: false };
     shared.listeners = [...shared.listeners, listener];
     return {

@@ -9,7 +9,6 @@ import { isLiveRow } from '../../domain/archive/blocks.ts';
 import type { LedgerEvent } from '../../domain/base/events.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import type { Label } from '../../domain/fleet/archive-labels.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { PlaceTable } from './place-table.ts';
 import {
@@ -145,7 +144,9 @@ export class Directory {
     const known = this.#byId.get(id);
     if (known === undefined || this.#descriptorOf(known) === undefined) return true;
     if (this.#probes.size > LABELS_KEPT) this.#probes.clear();
-    const probes = getOrMake(this.#probes, label, () => probesOf(this.#replica.state.genesis, label));
+    const probes = this.#probes.getOrInsertComputed(label, () =>
+      probesOf(this.#replica.state.genesis, label),
+    );
     return passesFilter(known.filter, probes);
   }
 

@@ -8,7 +8,6 @@ import type { FleetState } from '../../domain/base/state.ts';
 import type { Reference } from '../../domain/base/stored-value.ts';
 import type { Label } from '../../domain/fleet/archive-labels.ts';
 import { present } from '../../lib/assert.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import { sumOf } from '../../lib/sum.ts';
 import type { Unavailable } from '../../ports.ts';
 import { Abandoned, answerTo, attempt, inLanes, run, type Coroutine } from '../../coroutine.ts';
@@ -103,7 +102,7 @@ export class ArchiveReader {
       const unread = new Map<Block, number[]>();
       const rowAt: RowAt = (block, index) => {
         const row = met.get(keyOf(block, index)) ?? this.#cachedRow(block, index);
-        if (row === undefined) getOrMake(unread, block, () => []).push(index);
+        if (row === undefined) unread.getOrInsert(block, []).push(index);
         else met.set(keyOf(block, index), row);
         return row;
       };
@@ -160,7 +159,7 @@ export class ArchiveReader {
     if (this.#reading.size >= READS_MAX && !this.#reading.has(hash))
       throw new Abandoned('too many of its blocks are being read');
     const outcome = yield* answerTo<EncodedRows | Unavailable>((done) => {
-      const waiting = getOrMake(this.#reading, hash, () => []);
+      const waiting = this.#reading.getOrInsert(hash, []);
       if (waiting.push(done) > 1) return;
       run(attempt(this.#fetch(block)), (fetched) => {
         this.#reading.delete(hash);

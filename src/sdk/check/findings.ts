@@ -1,7 +1,6 @@
 /** Counts and groups what a check finds, in memory that does not grow with the number of tasks. */
 import { foldedName } from '../../domain/workflows/step-names.ts';
 import { truncated } from '../../lib/cut-text.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import type { HandlerCheckReport, ReplayGroup, ReplayVerdict } from './types.ts';
 
 export type ReplayFinding = Omit<ReplayGroup, 'type' | 'count' | 'examples'>;
@@ -35,7 +34,8 @@ export class ReplayFindings {
   }
 
   addUnhandled(type: string, version: number | null, count = 1): void {
-    getOrMake(this.#unhandled, `${type} ${version}`, () => ({ type, version, count: 0 })).count += count;
+    this.#unhandled.getOrInsertComputed(`${type} ${version}`, () => ({ type, version, count: 0 })).count +=
+      count;
   }
 
   add(type: string, example: Example, found: ReplayFinding): void {
@@ -44,7 +44,7 @@ export class ReplayFindings {
       hasCapacity || found.reason === null
         ? { ...found, reason: found.reason && truncated(found.reason, REASON_LENGTH_MAX) }
         : { ...found, expected: null, instead: null, reason: 'at other places' };
-    const group = getOrMake(this.#groups, keyOf(type, finding), () => ({
+    const group = this.#groups.getOrInsertComputed(keyOf(type, finding), () => ({
       type,
       ...finding,
       count: 0,

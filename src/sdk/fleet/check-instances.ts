@@ -4,7 +4,6 @@ import { ConclaveError } from '../../domain/base/errors.ts';
 import { endStatuses } from '../../domain/base/statuses.ts';
 import type { ChartGraph } from '../../lib/chart-graph.ts';
 import { counted } from '../../lib/counted.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 import { statePaths } from '../../lib/state-paths.ts';
 import { taskErrorOf } from '../../runtime/agent/attempts/task-error.ts';
 import type { FleetSession } from './session.ts';
@@ -83,7 +82,7 @@ export async function checkInstances<Stored extends ReadableState>(
     };
     const charts = new Map<number, Promise<ChartGraph | null>>();
     const readChart = (version: number): Promise<ChartGraph | null> =>
-      getOrMake(charts, version, async () => {
+      charts.getOrInsertComputed(version, async () => {
         const [view] = await listStatecharts(session, { type, version });
         return view?.version === version ? (view.shape ?? null) : null;
       });
@@ -99,7 +98,7 @@ export async function checkInstances<Stored extends ReadableState>(
         stuck += 1;
         const key = JSON.stringify([type, states]);
         add(
-          getOrMake(groups, key, () => ({ type, states, count: 0, examples: [] })),
+          groups.getOrInsertComputed(key, () => ({ type, states, count: 0, examples: [] })),
           example,
         );
       }

@@ -10,7 +10,6 @@ import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
 import { plain } from '../../wire/encoding/plain.ts';
 import type { AskOptions } from './caller.ts';
 import { plainAwait } from './awaiter.ts';
-import { getOrMake } from '../../lib/get-or-make.ts';
 
 /** Stores all items or none, and resolves to one result for each. */
 export type BatchRequest<Item, Result> = (
@@ -89,8 +88,7 @@ export class Batcher<Item, Result> {
     if (singles.length === 1 || !refusals.has(problem.code)) rejectAll(singles, problem);
     else if (problem.code !== 'LIMIT_REACHED') for (const each of singles) void this.#ask([each]);
     else {
-      const lines = new Map<unknown, Single<Item, Result>[]>();
-      for (const each of singles) getOrMake(lines, this.#lineOf(each.item) ?? each, () => []).push(each);
+      const lines = Map.groupBy(singles, (each) => this.#lineOf(each.item) ?? each);
       for (const line of lines.values()) void this.#askInOrder(line);
     }
   }

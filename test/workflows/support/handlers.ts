@@ -11,7 +11,6 @@ import {
 } from '../../../src/index.ts';
 import { workflowOf } from '../../../src/runtime/agent/workflows/workflow-attempt.ts';
 import { compileFunction } from 'node:vm';
-import { getOrMake } from '../../../src/lib/get-or-make.ts';
 import type { Simulation } from '../../../src/simulation/index.ts';
 import { PADDING } from '../../support/caches.ts';
 import { exactValueOf, leftToType, StableValueWatch, stateIn } from './as-workflow.ts';
@@ -88,7 +87,7 @@ const callers = new Map<string, (fn: unknown, args: unknown[]) => unknown>();
 
 /** The interpreter begins every leaf at the same line. With this context, each has a place of its own, as in written code. */
 function placedAt(name: string, context: TaskContext): TaskContext {
-  const call = getOrMake(callers, name, () =>
+  const call = callers.getOrInsertComputed(name, () =>
     compileFunction('return fn(...args)', ['fn', 'args'], { filename: name }),
   );
   return new Proxy(context, {

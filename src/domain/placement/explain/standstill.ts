@@ -3,7 +3,6 @@
  * read from the tasks that hold those slots now, so every reader of the state finds the same one.
  */
 import { duration, MINUTE_MS } from '../../../lib/duration.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import { runningRoleOf } from '../../base/actor-tasks.ts';
 import { isListening } from '../../base/source.ts';
 import { currentAttempt, type FleetState, type Member, type Task } from '../../base/state.ts';
@@ -184,9 +183,7 @@ function causeOf(waiting: Task, holder: Task, now: number): Cause | null {
 }
 
 function largestGroup<T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] {
-  const groups = new Map<string, T[]>();
-  for (const item of items) getOrMake(groups, keyOf(item), () => []).push(item);
-  return [...groups.values()].sort((a, b) => b.length - a.length)[0] ?? [];
+  return [...Map.groupBy(items, keyOf).values()].sort((a, b) => b.length - a.length)[0] ?? [];
 }
 
 /**

@@ -1,6 +1,5 @@
 /** For each agent, what keeps a task from it now: the rules of `eligibility/`, and what `choice/` knows of slots, states and failures. */
 import { duration } from '../../../lib/duration.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import { isPresent, type FleetState, type Member, type MemberStatus, type Task } from '../../base/state.ts';
 import { movingDaemon } from '../../tasks/decide-daemons.ts';
 import { failingText, type FailingAgent } from '../choice/failing/failing-agent.ts';
@@ -139,9 +138,7 @@ export function judgeAgents(
 }
 
 function groupedByAgent(slots: readonly WithheldSlot[]): Map<string, WithheldSlot[]> {
-  const byAgent = new Map<string, WithheldSlot[]>();
-  for (const each of slots) getOrMake(byAgent, each.agent, (): WithheldSlot[] => []).push(each);
-  return byAgent;
+  return Map.groupBy(slots, ({ agent }) => agent);
 }
 
 /** The obstacles that follow from the leader's list for one agent. */

@@ -15,7 +15,6 @@ import { taskOfRow } from '../../../domain/fleet/archived-runs.ts';
 import { runsAmong, type ArchivedRun } from '../../../domain/retention/archived-drops.ts';
 import { BULK_STEP_MAX } from '../../../domain/tasks/decide-bulk.ts';
 import { matcherOf, taskFilterNames } from '../../../domain/tasks/filters.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { Clock, Unavailable } from '../../../ports.ts';
 import type { ArchiveReader } from '../../archive/reader.ts';
 import { mayHoldMatch } from '../../reads/archive/block-filter.ts';
@@ -158,7 +157,7 @@ function testsOfIds(
 ): Tests {
   const byAddress = new Map<ArchiveAddress, string[]>();
   for (const id of ids)
-    if (parseTaskId(id, genesis) !== null) getOrMake(byAddress, addressOfId(id), () => []).push(id);
+    if (parseTaskId(id, genesis) !== null) byAddress.getOrInsert(addressOfId(id), []).push(id);
   const lookups = Array.from(byAddress.keys(), (address) => reader.lookup(address));
   const isUnknown = lookups.some(({ kind }) => kind === 'unknown');
   const blocks = new Set(

@@ -20,7 +20,6 @@ import { dropGates, dropTasks, gatesOfTasks } from '../../../domain/retention/de
 import { keepsName, rowKeepsName } from '../../../domain/retention/kept-names.ts';
 import { isStillWanted } from '../../../domain/retention/task-retention.ts';
 import { capacityForUse } from '../../../domain/values/stream-capacity.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import { ColdReader, type ColdOutcome } from '../../values/cold-reader.ts';
 import { bytesOfWriting, type WrittenBlock } from '../values/archive-store.ts';
@@ -142,7 +141,7 @@ export class NameKeeper implements KeptNames {
     for (const [i, task] of tasks.entries()) {
       if (!keepsName(context, task)) continue;
       const row = reducedRowOfRun(context, task, results[i]);
-      getOrMake(byType, row.type, () => []).push({ row });
+      byType.getOrInsert(row.type, []).push({ row });
     }
     if (byType.size === 0) return;
     yield* values.archive.write(
@@ -251,7 +250,7 @@ export class NameKeeper implements KeptNames {
       const isSmall =
         block.liveRows < SMALL_ROWS && MERGED_BLOCKS * block.record.length <= archive.blockBytesMax;
       if (!isSmall || keeper.damage.has(block.record)) continue;
-      const blocks = getOrMake(byType, block.type, () => []);
+      const blocks = byType.getOrInsert(block.type, []);
       if (blocks.push(block) === MERGED_BLOCKS) return blocks;
     }
     return undefined;

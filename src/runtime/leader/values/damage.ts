@@ -13,7 +13,6 @@ import {
   partsToRun,
 } from '../../../domain/values/needs.ts';
 import type { Need } from '../../../domain/values/values-model.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import { attempt, run, type Coroutine } from '../../../coroutine.ts';
 import { Timeout } from '../../messaging/timeout.ts';
 import { needsInPacks, partIn, type Flaw } from '../../values/records.ts';
@@ -80,7 +79,7 @@ export class Damage {
   /** `part` is absent if the whole message was asked for. */
   note(sequence: number, flaw: Flaw, part?: Reference): void {
     const since = this.#leader.options.clock.now();
-    const flawed = getOrMake(this.#flawed, sequence, (): Flawed => ({
+    const flawed = this.#flawed.getOrInsertComputed(sequence, (): Flawed => ({
       sequence,
       since,
       flaw,

@@ -9,7 +9,6 @@ import {
 import { rootCauseOf } from '../../../domain/tasks/root-cause.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { begunVersion } from '../../../domain/versions/task-versions.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import {
   PLACES_MAX,
   PLACES_SAMPLE,
@@ -131,7 +130,7 @@ function scan(latest: readonly Failure[], available: number, choice: ResolvedCho
     if (isMatch || choice.search === undefined || !needsRead(failure.task.spec.payload)) examined += 1;
     if (!isMatch) continue;
     total += 1;
-    const known = getOrMake(tallies, failure.cause, () => ({
+    const known = tallies.getOrInsertComputed(failure.cause, () => ({
       count: 0,
       first: failure,
       last: failure,
@@ -158,7 +157,7 @@ function placesOf(failures: readonly Failure[]): NonNullable<FailureGroup['place
   const places = new Map<string, { step: string | null; version: number | null; count: number }>();
   for (const { task, step } of failures) {
     const version = begunVersion(task);
-    getOrMake(places, `${version} ${step ?? ''}`, () => ({ step, version, count: 0 })).count += 1;
+    places.getOrInsertComputed(`${version} ${step ?? ''}`, () => ({ step, version, count: 0 })).count += 1;
   }
   return [...places.values()].sort((a, b) => b.count - a.count).slice(0, PLACES_MAX);
 }

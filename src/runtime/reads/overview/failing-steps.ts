@@ -1,7 +1,6 @@
 /** The rows of "needs attention" for steps that keep failing. They still have tries left, so they do not affect the health. */
 import { counted } from '../../../lib/counted.ts';
 import { truncated } from '../../../lib/cut-text.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import type { FailingRun } from '../indexes/failing-step-index.ts';
@@ -20,7 +19,7 @@ export function failingStepRows(catalog: Catalog, at: number): Concern[] {
   const rows = [...failing.types].flatMap((type) => {
     const byStep = new Map<string | null, FailingRun[]>();
     for (const run of failing.of(type))
-      if (run.since <= at - FAILING_MS) getOrMake(byStep, run.step, () => []).push(run);
+      if (run.since <= at - FAILING_MS) byStep.getOrInsert(run.step, []).push(run);
     return Array.from(byStep.values(), (runs) => rowOf(catalog, type, runs));
   });
   return rows.sort((a, b) => (a.since ?? 0) - (b.since ?? 0) || (a.text < b.text ? -1 : 1));

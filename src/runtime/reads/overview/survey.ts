@@ -4,7 +4,6 @@ import {
   type Ability,
   type Announcements,
 } from '../../../domain/placement/eligibility/ability.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import { usedSlots } from '../../../domain/base/state.ts';
 import type { Seen } from '../views/views.ts';
 import { kindOf } from './kind.ts';
@@ -73,7 +72,7 @@ function countAble(able: Map<string, Able>, { member, state }: Seen, ability: Ab
     alive: 0,
     freePools: new Set(),
   });
-  const found = getOrMake(able, ability.key, none);
+  const found = able.getOrInsertComputed(ability.key, none);
   found.present += 1;
   if (found.kind !== plural) found.kind = null;
   if (state !== 'alive') return;
@@ -82,7 +81,7 @@ function countAble(able: Map<string, Able>, { member, state }: Seen, ability: Ab
 }
 
 function countKind(kinds: Map<string, KindSums>, { member, state }: Seen): void {
-  const sums = getOrMake(kinds, kindOf(member.profile).name, noSums);
+  const sums = kinds.getOrInsertComputed(kindOf(member.profile).name, noSums);
   sums.agents += 1;
   if (state === 'dead' || state === 'suspect') {
     sums[state] += totalSlots(member.profile);

@@ -1,5 +1,4 @@
 /** Dead and suspect agents, listed by name or by what they share: "212 edge agents, all in zone lon". */
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
 import { usedSlots } from '../../../domain/base/state.ts';
 import { sumOf } from '../../../lib/sum.ts';
@@ -40,8 +39,7 @@ export function troubledRows({ dead, suspects, members }: Survey, standing: RowC
 
 /** The largest group first. */
 export function byKind(troubled: readonly Seen[]): Seen[][] {
-  const groups = new Map<string, Seen[]>();
-  for (const seen of troubled) getOrMake(groups, kindOf(seen.member.profile).name, () => []).push(seen);
+  const groups = Map.groupBy(troubled, ({ member }) => kindOf(member.profile).name);
   return [...groups.values()].sort((a, b) => b.length - a.length);
 }
 

@@ -6,7 +6,6 @@ import { APPROVAL_TYPE } from '../../../domain/votes/vote-title.ts';
 import { counted } from '../../../lib/counted.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { HOUR_MS } from '../../../lib/duration.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 
@@ -39,7 +38,7 @@ export function voteProblemRows(catalog: Catalog, at: number, about: string | un
   const byType = new Map<string, Proposal[]>();
   for (const proposal of catalog.proposals({}, { skip: 0, take: EXAMINED_MAX, order: 'newest' }).items)
     if ((proposal.decidedAt ?? at) > at - RECENT_MS)
-      getOrMake(byType, votedType(proposal), () => []).push(proposal);
+      byType.getOrInsert(votedType(proposal), []).push(proposal);
   return [...byType].flatMap(([type, proposals]) => {
     const [[error], [expiry]] = [errorRow(type, proposals, about), expiryRow(type, proposals)];
     // Votes that expire because a voter fails are one trouble, and the error says why.
@@ -69,7 +68,7 @@ function errorRow(type: string, proposals: readonly Proposal[], about: string | 
 const errorsOfDecided = new WeakMap<Proposal, VoterError[]>();
 
 function cachedVoterErrors(proposal: Proposal): VoterError[] {
-  return getOrMake(errorsOfDecided, proposal, () => voterErrors(proposal));
+  return errorsOfDecided.getOrInsertComputed(proposal, () => voterErrors(proposal));
 }
 
 /** The latest error of each seat or voter. */

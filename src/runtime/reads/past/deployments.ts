@@ -7,7 +7,6 @@ import type { EventOf } from '../../../domain/base/events.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { typeOf } from '../../../domain/fleet/task-table.ts';
 import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { LineView } from '../../../wire/views/history.ts';
 import { DEPLOYED } from '../../../wire/views/landmarks.ts';
 
@@ -64,7 +63,7 @@ export class Deployments {
     const [task, member] = [state.tasks.head(id), state.members.get(agent)];
     if (task === undefined || member === undefined) return;
     if (this.#types.size >= TYPES_MAX && !this.#types.has(typeOf(task))) return;
-    const processes = getOrMake(this.#types, typeOf(task), () => new Map<string, FirstTask>());
+    const processes = this.#types.getOrInsertComputed(typeOf(task), () => new Map<string, FirstTask>());
     const { sequence, at } = state;
     const known = processes.get(member.incarnation);
     // A process's version is the highest that is recorded for it: an earlier format or leader may have recorded a lower one.

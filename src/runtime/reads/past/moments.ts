@@ -6,7 +6,6 @@
 import type { Entry, LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { LineView } from '../../../wire/views/history.ts';
 import { isHousekeeping } from '../../../wire/views/housekeeping.ts';
 import { bulkLines } from '../events/bulk-lines.ts';
@@ -111,7 +110,7 @@ export class Moments {
     const row = this.#folds.rows.get(key);
     if (row === undefined) {
       const bareText = `${type} ${bareTexts[event.type]}`;
-      this.#keep(getOrMake(this.#folds.rows, key, () => ({ ...describe(), bareText })));
+      this.#keep(this.#folds.rows.getOrInsertComputed(key, () => ({ ...describe(), bareText })));
       return;
     }
     row.count += 1;
@@ -133,7 +132,7 @@ export class Moments {
 
   #keep(row: Moment, budget = ''): void {
     if (isHousekeeping(row.line)) return;
-    const rows = getOrMake(this.#rows, `${row.line.kind} ${budget}`, () => []);
+    const rows = this.#rows.getOrInsert(`${row.line.kind} ${budget}`, []);
     rows.push(row);
     if (rows.length > 2 * KEPT_MAX) rows.sort(inLedgerOrder).splice(0, rows.length - KEPT_MAX);
   }

@@ -4,7 +4,6 @@
  */
 import { given } from '../../../domain/base/fields.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import { NAMES_MAX } from '../../../lib/name-list.ts';
 import type { LineView } from '../../../wire/views/history.ts';
 import { DELETED } from '../../../wire/views/landmarks.ts';
@@ -79,7 +78,7 @@ export class RemovalRows {
   #addRequest(removals: Removals, place: Place): void {
     const [first] = removals;
     const minute = Math.floor(place.at / FOLD_MS);
-    const source = getOrMake(this.#sources, sourceOf(first), () => ({
+    const source = this.#sources.getOrInsertComputed(sourceOf(first), () => ({
       rows: [],
       latest: { minute, own: 0 },
     }));

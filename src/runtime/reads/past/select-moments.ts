@@ -1,5 +1,4 @@
 /** Selects from the index of events: a page of those that match a filter, or a summary for a time axis. */
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import { fitsKind } from '../../../wire/views/event-kinds.ts';
 import type { EventHistoryView, LineView } from '../../../wire/views/history.ts';
 import { EVENTS } from '../../../wire/views/history-query.ts';
@@ -46,7 +45,7 @@ function matcherOf(query: EventHistoryQuery): (moment: Moment) => boolean {
   const search = query.search?.toLowerCase() ?? '';
   const byKind = new Map<string, boolean>();
   const isWanted = (kind: string): boolean =>
-    getOrMake(byKind, kind, () => kinds.length === 0 || kinds.some((each) => fitsKind(each, kind)));
+    byKind.getOrInsertComputed(kind, () => kinds.length === 0 || kinds.some((each) => fitsKind(each, kind)));
   return ({ line }) =>
     line.at >= since &&
     line.at <= until &&
@@ -74,7 +73,7 @@ export function summaryOfMoments(
   if (within.length <= SHOWN_MAX) return within.map(({ line }) => line);
   const partsByKind = new Map<string, Set<number>>();
   const ranked = within.toReversed().flatMap((moment) => {
-    const parts = getOrMake(partsByKind, moment.line.kind, () => new Set<number>());
+    const parts = partsByKind.getOrInsertComputed(moment.line.kind, () => new Set<number>());
     const part = Math.floor(((moment.line.at - from) / (to - from)) * PARTS);
     if (parts.has(part)) return [];
     parts.add(part);

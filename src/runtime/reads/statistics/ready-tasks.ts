@@ -5,7 +5,6 @@ import { RunningCounts } from '../../../domain/limits/running-counts.ts';
 import { costOf, countedScopeOf, groupOf } from '../../../domain/limits/scopes.ts';
 import { waitingSince, type FleetState, type Task } from '../../../domain/base/state.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 
 export interface ReadyTasks {
@@ -62,7 +61,7 @@ function admission(state: FleetState, running: RunningCounts, now: number): (tas
     if (pauseOfTask(state, spec) !== undefined) return null;
     return limitsOf(state, spec).map((limit) => {
       const scope = countedScopeOf(limit.name, spec);
-      return getOrMake(capacities, `${limit.name} ${scope}`, () => ({
+      return capacities.getOrInsertComputed(`${limit.name} ${scope}`, () => ({
         rate: limit.rate,
         places: (limit.running ?? Infinity) - running.in(scope),
         cost: (limit.rate?.starts ?? Infinity) - startedIn(limit, scope, now),
@@ -74,7 +73,7 @@ function admission(state: FleetState, running: RunningCounts, now: number): (tas
     const group = groupOf(spec) ?? '';
     const key =
       spec.requiredCapabilities.length === 0 ? group : [group, ...spec.requiredCapabilities].join(' ');
-    const needed = getOrMake(needs, key, () => needsOf(task));
+    const needed = needs.getOrInsertComputed(key, () => needsOf(task));
     const cost = costOf(spec);
     if (
       needed === null ||

@@ -4,7 +4,6 @@ import { failureName, isStepKind, recordKinds } from '../../../domain/workflows/
 import { foldedName } from '../../../domain/workflows/step-names.ts';
 import type { DurableValue } from '../../../domain/workflows/workflow-state.ts';
 import { inMergedOrder } from '../../../lib/merged-order.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import {
   STEP_ROWS_MAX,
@@ -36,7 +35,7 @@ export function stepSummaries(
 ): Pick<TypeSummary, 'steps' | 'sampled' | 'unreadable'> {
   const { catalog } = source;
   const tallies = new Map<string | null, Tally>();
-  const tallyOf: TallyOf = (step) => getOrMake(tallies, step, () => new Tally());
+  const tallyOf: TallyOf = (step) => tallies.getOrInsertComputed(step, () => new Tally());
   // Open tasks alone would lack the last steps, and ended ones alone would show nothing of a workflow that takes a month.
   const samples = [
     latestEnded(catalog, { type, onVersion }, STEP_SAMPLE),

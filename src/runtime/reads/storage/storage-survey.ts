@@ -8,7 +8,6 @@ import { usedBytesOf } from '../../../domain/capacity/capacity.ts';
 import { readable, type StoredTask } from '../../../domain/fleet/task-table.ts';
 import { segmentBytes } from '../../../domain/values/segments.ts';
 import { chunkOf } from '../../../lib/bitmap.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { Clock } from '../../../ports.ts';
 import { dataKinds } from '../../../wire/views/data-kinds.ts';
@@ -118,11 +117,9 @@ class Pass {
       this.largest.offer(stored, usage, withLargeValues(usage, this.#state));
     }
     for (const [usage, count] of counts)
-      getOrMake(this.types, usage.type, () => new Sum()).add(
-        usage.memory,
-        withLargeValues(usage, this.#state),
-        count,
-      );
+      this.types
+        .getOrInsertComputed(usage.type, () => new Sum())
+        .add(usage.memory, withLargeValues(usage, this.#state), count);
     return this.#next === this.#tasks.length;
   }
 
@@ -145,7 +142,7 @@ class Pass {
     const { type, memory, segments, large } = usage;
     if (this.#shared.size >= SHARED_USAGES_MAX) this.#shared.clear();
     const key = JSON.stringify([type, Object.values(memory), Object.values(segments), large]);
-    return getOrMake(this.#shared, key, () => usage);
+    return this.#shared.getOrInsertComputed(key, () => usage);
   }
 }
 

@@ -9,7 +9,6 @@ import { Cron as Croner, CronPattern } from 'croner';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../lib/duration.ts';
 import { errorMessage } from '../../../lib/error-message.ts';
 import { offsetsOf } from '../../../lib/parse/local-time.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { FieldProblem } from '../../../domain/base/errors.ts';
 import type { Calendar } from '../../../domain/schedules/calendar.ts';
 import { SCHEDULES_MAX } from '../../../domain/schedules/schedule.ts';
@@ -158,6 +157,6 @@ function cached<T>(make: (text: string) => T): (text: string) => T {
   const cache = new Map<string, T>();
   return (text) => {
     if (cache.size > 2 * SCHEDULES_MAX) cache.clear();
-    return getOrMake(cache, text, () => make(text));
+    return cache.getOrInsertComputed(text, () => make(text));
   };
 }

@@ -10,7 +10,6 @@ import {
 import { withPreferences } from '../../../domain/placement/eligibility/preferences.ts';
 import { requirementOf, signatureOf } from '../../../domain/placement/eligibility/requirement.ts';
 import { canTake } from '../../../domain/placement/eligibility/rules.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import { FORECAST_LISTED_MAX, type DrainForecast } from '../../../wire/views/drain-forecast.ts';
 import { freeFor, poolOf } from '../../../domain/base/slots.ts';
 import { handlesType } from '../../../domain/divergence/apply-divergence.ts';
@@ -72,7 +71,7 @@ function candidatesFor(
       facts.failingAgents.some(
         (each) => each.isExcluded && each.agent === id && each.type === requirement.type,
       );
-    const agents = getOrMake(known, signatureOf(requirement), () =>
+    const agents = known.getOrInsertComputed(signatureOf(requirement), () =>
       others.filter(
         (member) =>
           (requirement.agent ?? member.id) === member.id &&

@@ -4,7 +4,6 @@ import { capacityAtIn, isExceededBy, startedIn } from '../../../domain/limits/li
 import { RunningCounts } from '../../../domain/limits/running-counts.ts';
 import { costOf, EVERYTHING, isGroupScope, isKindScope, kindScopeOf } from '../../../domain/limits/scopes.ts';
 import type { Task } from '../../../domain/base/state.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import {
   GROUPS_SHOWN,
   type GroupUse,
@@ -98,7 +97,8 @@ export class LimitViews {
       this.#groupsByKind = new Map();
       for (const names of [this.#catalog.pendingByGroup.keys(), this.#running.all.keys()])
         for (const name of names)
-          if (isGroupScope(name)) getOrMake(this.#groupsByKind, kindScopeOf(name), () => new Set()).add(name);
+          if (isGroupScope(name))
+            this.#groupsByKind.getOrInsertComputed(kindScopeOf(name), () => new Set()).add(name);
     }
     return this.#groupsByKind.get(kindScope) ?? new Set();
   }

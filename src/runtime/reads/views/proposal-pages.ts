@@ -4,7 +4,6 @@ import { given } from '../../../domain/base/fields.ts';
 import type { ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState, Proposal } from '../../../domain/base/state.ts';
 import { awaitsCaller as awaits, namesVoter } from '../../../domain/votes/people.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { NamedCaller } from '../../../lib/parse/name.ts';
 import type { ProposalsQuery } from '../../../wire/messages/votes.ts';
 import type { ProposalsPage } from '../../../wire/views/list-pages.ts';
@@ -40,7 +39,7 @@ export type ProposalsAnswer = ProposalsPage & { readonly awaitingCaller?: number
 export function withFleetFacts({ tasks, members }: FleetState): (view: ProposalView) => ProposalView {
   const able = new Map<string, string[]>();
   const ableFor = (seat: string): string[] =>
-    getOrMake(able, seat, () =>
+    able.getOrInsertComputed(seat, () =>
       [...members.values()].flatMap(({ id, status, profile }) =>
         status === 'alive' && offersSeat(profile, seat) ? id : [],
       ),

@@ -1,7 +1,6 @@
 /** Builds the views defined in `src/wire/views/statecharts.ts`. */
 import type { StoredChart, ChartVersion } from '../../../domain/statecharts/statecharts-model.ts';
 import type { ChartGraph } from '../../../lib/chart-graph.ts';
-import { getOrMake } from '../../../lib/get-or-make.ts';
 import { parseShape } from '../../../wire/views/chart-shape.ts';
 import {
   COUNTED_STATES_MAX,
@@ -22,7 +21,7 @@ export function statechartViews(catalog: Catalog, { type, version }: Statecharts
   const record = statecharts.get(type);
   if (record === undefined) return [];
   const stored = chosen(record, version);
-  const shape = getOrMake(parsed, stored, () =>
+  const shape = parsed.getOrInsertComputed(stored, () =>
     stored.shape === undefined ? null : parseShape(stored.shape),
   );
   const states: NonNullable<StatechartView['states']>[number][] = [];
