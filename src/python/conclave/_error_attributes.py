@@ -106,7 +106,7 @@ def tagged(value: Any, capacity: int, depth: int = 0, trimming: Trimming | None 
             if trimming:
                 items = trimming.filtered(items)
             if is_mapping:
-                name, items = "caseless" if _ignores_case(value) else "dict", [each for pair in items for each in pair]
+                name, items = "caseless" if _ignores_case(value) else "dict", [*pair for pair in items]
             return [name, *(tagged(each, capacity // len(value), depth + 1, trimming) for each in items)]
     if is_response(value):
         return ["response", stored_response(value, capacity * 3 // 4)]

@@ -18,7 +18,7 @@ _BEFORE_GIVING_UP = 10
 _DEADLINES_MAX = 10_000
 _ROUNDS_MAX = 200
 
-TIMED_OUT: Any = object()
+TIMED_OUT = sentinel("TIMED_OUT")
 
 
 @dataclass(eq=False)

@@ -14,7 +14,7 @@ from .errors import ConclaveError, field_of, invalid, milliseconds
 #: A `timedelta`, or a number of seconds.
 Duration = timedelta | float
 
-_NO_START: Any = object()
+_NO_START = sentinel("_NO_START")
 
 
 class TaskType[P, R]:
