@@ -13,6 +13,8 @@ const iso8601 =
 /** Numbers in this range are seconds (the years 2001 to 5138). As milliseconds they would lie before March 1973. */
 const SECONDS_MIN = 1e9;
 const SECONDS_END = 1e11;
+/** From 1 March of the year 0. */
+const DAYS_TO_1970 = 719_468;
 
 /** Returns milliseconds since 1970 for an ISO 8601 date or time, which is UTC unless it has an offset, or for a Unix time. */
 export function parseTimestamp(given: string): Parsed<number> {
@@ -25,20 +27,24 @@ export function parseTimestamp(given: string): Parsed<number> {
   const ms = millisecondsOf(match[7]);
   if (year === 0) return impossible(text, 'there is no year 0');
   if (month < 1 || month > 12) return impossible(text, `there is no month ${month}`);
-  const days = (midnightOf(year, month + 1, 1) - midnightOf(year, month, 1)) / DAY_MS;
+  const days = daysBefore(year, month + 1) - daysBefore(year, month);
   if (day < 1 || day > days) return impossible(text, `that month has ${days} days`);
   const isEndOfDay = hour === 24 && minute + second + ms === 0;
   if ((hour > 23 && !isEndOfDay) || minute > 59 || second > 59)
     return impossible(text, 'there is no such time of day');
   if (part(9) > 23 || part(10) > 59) return impossible(text, 'there is no such offset');
   const offset = (match[8] === '-' ? -1 : 1) * (part(9) * 60 + part(10));
-  return accept(midnightOf(year, month, day) + ((hour * 60 + minute - offset) * 60 + second) * 1_000 + ms);
+  const midnight = (daysBefore(year, month) + day - 1) * DAY_MS;
+  return accept(midnight + ((hour * 60 + minute - offset) * 60 + second) * 1_000 + ms);
 }
 
-/** In UTC. `Date.UTC` would read a year below 100 as one after 1900. */
-function midnightOf(year: number, month: number, day: number): number {
-  // oxlint-disable-next-line no-restricted-globals -- Only the calendar is used, not the clock.
-  return new Date(0).setUTCFullYear(year, month - 1, day);
+/** Days from 1970 to the first of the month, which may be 13. Years are counted from March, so that a leap day comes last. */
+function daysBefore(year: number, month: number): number {
+  const years = month < 3 ? year - 1 : year;
+  const leapDays = Math.floor(years / 4) - Math.floor(years / 100) + Math.floor(years / 400);
+  // From March on, every five months have 153 days.
+  const sinceMarch = Math.floor((153 * ((month + 9) % 12) + 2) / 5);
+  return 365 * years + leapDays + sinceMarch - DAYS_TO_1970;
 }
 
 function fromUnixTime(text: string): Parsed<number> {
