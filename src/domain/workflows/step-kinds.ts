@@ -1,5 +1,6 @@
 /** The kinds of step. The SDK, the outline, the command and the console all follow this table. */
 import { counted } from '../../lib/counted.ts';
+import type { FailureClass } from '../base/failure-class.ts';
 import { isRecord } from '../base/fields.ts';
 
 /** A saved record as a reader has it. Any task may save other shapes, so none is trusted. */
@@ -154,6 +155,10 @@ export interface TryRecord {
   readonly until?: number;
   /** Why the last one failed. */
   readonly error?: string;
+  /** The class of that error. Default `other`. */
+  readonly class?: FailureClass;
+  /** The worst class of all failed tries: see `worstClassIn`. */
+  readonly worst?: FailureClass;
   /** How many retries it has after the next try, up to 99. */
   readonly retriesLeft?: number;
   /** Ledger time at which the first try that counts has failed. */
@@ -204,6 +209,12 @@ export function isRunningTry(value: unknown): boolean {
 /** Whether this value of a `try` record follows a failure. Without an error, it only announces a try, or retracts that announcement. */
 export function followsFailedTry(value: unknown): boolean {
   return isRecord(value) && typeof value['error' satisfies keyof TryRecord] === 'string';
+}
+
+/** The worst class of the failed tries in a `try` record, or undefined if none has failed. A try that was stored without a class is `other`. */
+export function worstClassIn(value: unknown, tries = 0): FailureClass | undefined {
+  const worst = (value as TryRecord | null | undefined)?.worst;
+  return worst ?? (tries > 0 || followsFailedTry(value) ? 'other' : undefined);
 }
 
 /** Precedes the name of a late branch's step if a later attempt had begun when the branch reached it. */

@@ -4,6 +4,7 @@
  */
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { ErrorCause, TaskError } from '../../../domain/base/events.ts';
+import { fieldOf } from '../../../values/errors/error-chain.ts';
 import { withoutSecretParts } from '../../../wire/encoding/error-credentials.ts';
 import { CAUSES_MAX, STACK_MAX } from '../../../wire/messages/work.ts';
 
@@ -86,17 +87,6 @@ function textOf(value: unknown): string {
     return json === '{}' ? text : json;
   } catch {
     return 'the handler threw a value that cannot be converted to text';
-  }
-}
-
-/** Reading a field can throw, through a getter or a proxy. */
-function fieldOf(thrown: unknown, name: string): unknown {
-  try {
-    return typeof thrown === 'object' && thrown !== null
-      ? (thrown as Readonly<Record<string, unknown>>)[name]
-      : undefined;
-  } catch {
-    return undefined;
   }
 }
 

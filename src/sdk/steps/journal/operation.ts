@@ -1,5 +1,6 @@
 /** One use of a step or wait in an attempt: the promise that the handler holds, and what the journal knows of the work behind it. */
 import type { JournalEntry } from '../../../domain/workflows/workflows-model.ts';
+import type { FailureClass } from '../../../domain/base/failure-class.ts';
 import type { StepKind, TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
@@ -191,6 +192,8 @@ export class Operation implements PromiseUse {
   stopListening: (() => void) | undefined;
   /** Of a step that has failed before: what each record of its tries passes on. */
   tryCount: Pick<TryRecord, 'since' | 'uncounted'> | undefined;
+  /** The worst class of a step's failed tries, including those of earlier attempts once it runs. A try that was cut off has none. */
+  worstClass: FailureClass | undefined;
   /** Set if it has failed, and no retry of its task may run it again. */
   finality: Finality | undefined;
   /** The latest record of a step's tries that this attempt has written. */

@@ -1,7 +1,7 @@
 /** The policy of a step's tries: whether another follows a failed one, and when. */
 import { isExhausted, PATIENT_PAUSE_MS_MAX, PATIENT_TRIES } from '../../../domain/base/patience.ts';
 import { defaultSettings } from '../../../domain/settings/settings.ts';
-import type { TryRecord } from '../../../domain/workflows/step-kinds.ts';
+import { worstClassIn, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { backoffMs } from '../../../lib/backoff.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
 import { isAnswer } from '../../../values/errors/answers.ts';
@@ -53,6 +53,7 @@ export function resumeTries(
   const { value, journal } = operation.saved ?? {};
   const { until, retriesLeft = 0, isFixed, isAsked, since, uncounted } = value as TryRecord;
   operation.tryCount = { since, uncounted };
+  operation.worstClass = worstClassIn(value, journal?.tries);
   const pause =
     until === undefined
       ? undefined
