@@ -416,3 +416,12 @@ describe('JSON', () => {
     );
   });
 });
+
+it('the last day of every month of four centuries is the one that Date gives', () => {
+  for (let month = 1; month <= 400 * 12; month += 1) {
+    const last = new Date(Date.UTC(1800, month, 0));
+    const text = last.toISOString().slice(0, 10);
+    expect(parseTimestamp(text)).toEqual({ ok: true, value: last.getTime() });
+    expect(parseTimestamp(`${text.slice(0, 8)}${last.getUTCDate() + 1}`).ok).toBe(false);
+  }
+});
