@@ -154,8 +154,8 @@ export type EntryOutcome =
   | { readonly kind: 'absent' }
   /** The sequence is below the stream's first. */
   | { readonly kind: 'compacted' }
-  /** Also if the sequence is within the stream's bounds, and the broker cannot load its entry. */
-  | Unavailable;
+  /** `isUnreadable`: the sequence is within the stream's bounds, and the broker cannot load its entry. */
+  | (Unavailable & { readonly isUnreadable?: true });
 
 /** The broker gave no usable reply. */
 export interface Unavailable {

@@ -312,6 +312,7 @@ export class FleetNode {
       capacity: () => this.elector?.leader?.capacityWatch.capacity ?? null,
       streamCapacity: () => this.elector?.leader?.values.keeper.capacity ?? null,
       ledgerRoundTripMs: () => this.elector?.leader?.ledgerRoundTripMs,
+      isStateOversized: () => this.elector?.snapshotter.isStateOversized === true,
       snapshotError: () => this.elector?.snapshotter.error ?? null,
       term: () => this.#restoreWatch.term,
       onLoneCommit: () => this.elector?.replica.hurry(),

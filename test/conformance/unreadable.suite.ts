@@ -25,6 +25,7 @@ export function unreadableSuite(makeWorld: MakeWorld): void {
       expect(await readSlot(world, reader, 2)).toEqual({
         kind: 'unavailable',
         reason: expect.stringContaining('holds entry 2 of the ledger, but cannot read it'),
+        isUnreadable: true,
       });
       expect(await readBounds(world, reader)).toMatchObject({ first: 1, last: 3 });
       expect(await load(world, reader, names[1] ?? '')).toEqual({ kind: 'unreadable' });

@@ -139,7 +139,7 @@ describe.skipIf(hasNoBrowser)('the task panel', () => {
       await page.getByRole('alertdialog').getByText(text).waitFor();
     await page.keyboard.press('Escape');
     await page.evaluate("location.hash = '#/types/watch'");
-    await page.getByRole('region', { name: 'Needs attention' }).getByText('1 task of watch failed').waitFor();
+    await page.getByRole('region', { name: 'Needs attention' }).getByText('yard failed').waitFor();
     expect(await faultsOn(page)).toEqual([]);
   });
 });

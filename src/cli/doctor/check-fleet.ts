@@ -2,7 +2,7 @@
 import { duration } from '../../lib/duration.ts';
 import { numberAt, objectAt } from '../../nats/streams/jetstream-api.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
-import { isCause, reasonTable } from '../../domain/health/reasons.ts';
+import { findingTable, isCause } from '../../runtime/reads/findings/table.ts';
 import { causesIn, hasCause, ledgerFaultIn, type StatusReply } from '../../wire/messages/status-causes.ts';
 import type { ReceivedHeartbeat } from '../../runtime/heartbeats/roster.ts';
 import { checkJetStream } from './check-jetstream.ts';
@@ -31,7 +31,7 @@ export function checkLeader(diagnostics: Diagnostics): Finding {
   const { value: view } = status;
   const found = `fleet ${subjects.fleet} has no leader`;
   const fault = view.hasLeader ? null : ledgerFaultIn(status);
-  if (fault !== null) return error('leader', `${found}: ${fault}`, reasonTable.ledger_unusable.advice);
+  if (fault !== null) return error('leader', `${found}: ${fault}`, findingTable.ledger_unusable.advice);
   if (!view.hasLeader) return error('leader', found, start);
   return ok('leader', `${view.leader ?? ''}, term ${view.term}, for ${duration(view.sinceMs ?? 0)}`);
 }
@@ -68,9 +68,9 @@ export function checkSources({ status }: Diagnostics): Finding[] {
 
 function adviceFor(status: StatusReply): string {
   // The other reasons may be consequences of this one, and restarting agents would not help.
-  if (hasCause(status, 'ledger_unusable')) return reasonTable.ledger_unusable.advice;
+  if (hasCause(status, 'ledger_unusable')) return findingTable.ledger_unusable.advice;
   const advice = causesIn(status).flatMap((cause) =>
-    isCause(cause) ? (reasonTable[cause].advice ?? []) : SEE_GUIDE,
+    isCause(cause) ? (findingTable[cause].advice ?? []) : SEE_GUIDE,
   );
   return advice.length === 0 ? 'each reason says how to fix it' : [...new Set(advice)].join('; ');
 }

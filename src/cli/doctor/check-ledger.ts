@@ -3,8 +3,14 @@ import type { Entry } from '../../domain/base/events.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
 import { errorMessage } from '../../lib/error-message.ts';
-import { isUnreadableText, UNREADABLE_REMEDY } from '../../domain/health/ledger-fault-text.ts';
-import { usableSnapshots, type LedgerSource, newestBase, unshortened } from '../../runtime/reads/index.ts';
+import { UNREADABLE_REMEDY } from '../../domain/health/ledger-fault-text.ts';
+import {
+  Unreadable,
+  usableSnapshots,
+  type LedgerSource,
+  newestBase,
+  unshortened,
+} from '../../runtime/reads/index.ts';
 import { withLedger } from '../../sdk/ledger/with-ledger.ts';
 import type { ConnectOptions } from '../../index.ts';
 import { decodeEntry, recordOf } from '../../wire/encoding/entry.ts';
@@ -38,7 +44,7 @@ export async function checkLedger(options: ConnectOptions, diagnostics: Diagnost
     // A misconfigured stream has its own finding.
     if (failure instanceof ConclaveError && failure.code === 'LEDGER_MISCONFIGURED') return [];
     const reason = errorMessage(failure);
-    if (isUnreadableText(reason))
+    if (failure instanceof Unreadable)
       return [
         error('ledger entries', reason, 'without a healthy replica, restore the streams from a backup'),
       ];

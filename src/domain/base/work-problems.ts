@@ -8,6 +8,8 @@ import { namesAndRest } from '../../lib/name-list.ts';
 export interface WorkFinding {
   /** The worst affected agent, task or task type. */
   readonly subject: string;
+  /** The other things that it is about. The page of each shows it. */
+  readonly names?: readonly string[];
   /** How many of them are affected. */
   readonly count: number;
   readonly text: string;
@@ -16,7 +18,7 @@ export interface WorkFinding {
 
 /** At most one for each cause. */
 export interface WorkProblem extends WorkFinding {
-  /** A `LeaderCause` of `src/domain/health/reasons.ts`, or a cause of a later release. */
+  /** A `LeaderCause` of `src/runtime/reads/findings/table.ts`, or a cause of a later release. */
   readonly cause: string;
 }
 
@@ -24,8 +26,19 @@ export interface WorkProblem extends WorkFinding {
 export const PROBLEMS_MAX = 16;
 /** Longest `text` and longest `remedy`, in characters. */
 export const PROBLEM_TEXT_MAX = 1_024;
+/** The most `names` that a problem has in a heartbeat. */
+export const FINDING_NAMES_MAX = 32;
 
 const NAMES_MAX = 5;
+
+/** The leader's problem with this cause, if it has one. */
+export function problemWith(cause: string, problems: readonly WorkProblem[]): WorkProblem | undefined {
+  return problems.find((each) => each.cause === cause);
+}
+
+export function naming(finding: WorkFinding, more: readonly string[]): WorkFinding {
+  return { ...finding, names: [...(finding.names ?? []), ...more] };
+}
 
 /** Formats the problem as an entry of a status's `reasons`. */
 export function problemReason({ text, remedy }: Pick<WorkProblem, 'text' | 'remedy'>): string {

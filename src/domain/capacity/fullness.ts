@@ -42,13 +42,18 @@ export function fullestOf({ limits }: Pick<Capacity, 'limits'>): Capacity['limit
   return limits.toSorted((a, b) => b.used / b.max - a.used / a.max)[0];
 }
 
+/** The limits of which at least this share is used. */
+export function limitsInUse(limits: Capacity['limits'], share: number): Capacity['limits'] {
+  return limits.filter(({ used, max }) => used >= share * max);
+}
+
 export function fullFleet(
   fleet: string,
   { limits, waiting }: Capacity,
   ledgerBytesMax: number | undefined,
   isArchiveFullOfKeys = false,
 ): WorkFinding | null {
-  const near = limits.filter(({ used, max }) => used >= WARNING_SHARE * max);
+  const near = limitsInUse(limits, WARNING_SHARE);
   const worst = fullestOf({ limits: near });
   if (worst === undefined) return null;
   const { setting, used, max } = worst;
@@ -58,6 +63,7 @@ export function fullFleet(
     waiting === 0 ? '' : `, and ${counted(waiting, 'task')} cannot continue until there is capacity`;
   return {
     subject: setting,
+    names: near.map((each) => each.setting),
     count: near.length,
     text: `the fleet is ${isFull ? 'full' : 'nearly full'}: it uses ${near.map(useText).join(' and ')}${waiters}`,
     remedy: orRaiseLimit(

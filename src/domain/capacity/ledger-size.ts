@@ -93,13 +93,6 @@ export function mebibytes(bytes: number): string {
   return `${Math.floor(bytes / MIB)} MiB`;
 }
 
-const TOO_LARGE = 'the state is too large for a snapshot';
-
 export function oversizedStateText(bytes: number, bytesMax: number): string {
-  return `${TOO_LARGE}: it has ${bytes} bytes, and the limit is ${bytesMax}`;
-}
-
-/** Whether the error in a heartbeat was made by `oversizedStateText`. */
-export function isOversizedState(snapshotError: string): boolean {
-  return snapshotError.includes(TOO_LARGE);
+  return `the state is too large for a snapshot: it has ${bytes} bytes, and the limit is ${bytesMax}`;
 }

@@ -4,8 +4,7 @@
  * policy is reported as unknown, never as durable.
  */
 import type { RestoreMark } from '../restores/restores-model.ts';
-import { problemReason, type WorkFinding, type WorkProblem } from '../base/work-problems.ts';
-import { problemWith } from './reasons.ts';
+import { problemReason, problemWith, type WorkFinding, type WorkProblem } from '../base/work-problems.ts';
 
 export const fsyncPolicies = ['always', 'lazy'] as const;
 /** `always`: an entry is on disk before it is acknowledged. `lazy`: it is flushed later. */

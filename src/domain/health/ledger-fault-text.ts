@@ -28,8 +28,3 @@ export const UNREADABLE_REMEDY =
 export function unreadableText(what: string): string {
   return `nats-server holds ${what}, but cannot read it: ${UNREADABLE_REMEDY}`;
 }
-
-/** Whether this reason ends with an `unreadableText`. */
-export function isUnreadableText(reason: string): boolean {
-  return reason.endsWith(UNREADABLE_REMEDY);
-}

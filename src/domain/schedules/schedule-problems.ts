@@ -5,7 +5,7 @@ import { commandText, nameList, type WorkFinding } from '../base/work-problems.t
 import type { FleetState } from '../base/state.ts';
 import type { Calendar } from './calendar.ts';
 import { tickDueAt } from './decide-ticks.ts';
-import { streakOf, type ScheduleStreak } from './streaks.ts';
+import { troubleOf, type ScheduleTrouble } from './troubles.ts';
 
 /** How long the status reports that the clock went back. */
 const REPORTED_MS = 86_400_000;
@@ -39,6 +39,7 @@ export function overdueSchedules(state: FleetState, at: number): WorkFinding | n
   if (subject === undefined) return null;
   return {
     subject,
+    names,
     count: names.length,
     text: `these schedules cannot submit their task: ${nameList(names)}`,
     remedy:
@@ -47,21 +48,22 @@ export function overdueSchedules(state: FleetState, at: number): WorkFinding | n
 }
 
 /** At most one problem for the schedules whose runs keep failing, and one for those whose ticks keep being skipped. */
-export function troubledSchedules(
+export function scheduleStreakProblems(
   fleet: string,
   state: FleetState,
   at: number,
   calendar: Calendar,
 ): Record<'failing' | 'skipping', WorkFinding | null> {
   const found = [...state.schedules.values()].flatMap((schedule) => {
-    const streak = streakOf(state, schedule, at, calendar);
-    return streak === null ? [] : [{ name: schedule.name, streak }];
+    const streak = troubleOf(state, schedule, at, calendar);
+    return streak?.isStreak === true ? [{ name: schedule.name, streak }] : [];
   });
   const findingOf = ([first, ...rest]: typeof found): WorkFinding | null => {
     if (first === undefined) return null;
-    const { text, remedy } = streakText(fleet, first.name, first.streak);
-    const others = rest.length === 0 ? '' : `; likewise ${nameList(rest.map(({ name }) => name))}`;
-    return { subject: first.name, count: rest.length + 1, text: text + others, remedy };
+    const { text, remedy } = streakText(fleet, first.name, first.streak, at);
+    const names = rest.map(({ name }) => name);
+    const others = rest.length === 0 ? '' : `; likewise ${nameList(names)}`;
+    return { subject: first.name, names, count: rest.length + 1, text: text + others, remedy };
   };
   return {
     failing: findingOf(found.filter(({ streak }) => streak.kind === 'failing')),
@@ -72,7 +74,8 @@ export function troubledSchedules(
 function streakText(
   fleet: string,
   name: string,
-  streak: ScheduleStreak,
+  streak: Exclude<ScheduleTrouble, { readonly kind: 'skipped' }>,
+  at: number,
 ): Pick<WorkFinding, 'text' | 'remedy'> {
   const run = commandText(fleet, `run-schedule ${name}`);
   switch (streak.kind) {
@@ -81,13 +84,11 @@ function streakText(
         text: `the last ${streak.runs} runs of schedule \`${name}\` failed`,
         remedy: `remove the cause, which ${commandText(fleet, `failures --schedule ${name}`)} shows, and try it with ${run}`,
       };
-    case 'blocked': {
-      const { spec } = streak.task;
+    case 'blocked':
       return {
-        text: `schedule \`${name}\` skips its ticks, because task ${spec.id} has been open for ${duration(streak.openMs)}`,
-        remedy: `let that task end, or cancel it; ${commandText(fleet, `explain ${spec.id}`)} says what it waits for`,
+        text: `schedule \`${name}\` skips its ticks, because task ${streak.task} has been open for ${duration(at - streak.since)}`,
+        remedy: `let that task end, or cancel it; ${commandText(fleet, `explain ${streak.task}`)} says what it waits for`,
       };
-    }
     case 'late':
       return {
         text: `schedule \`${name}\` skipped its last ${streak.ticks} ticks, which were later than lateMs allows`,

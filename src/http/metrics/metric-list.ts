@@ -5,7 +5,7 @@
  * Those of the fleet come from the ledger and from heartbeats: every server shows the same ones, so take the maximum
  * over servers, not the sum. Those of the server are its own.
  */
-import { leaderCauses } from '../../domain/health/reasons.ts';
+import { leaderCauses } from '../../runtime/reads/index.ts';
 import { skipCauses } from '../../domain/schedules/schedule.ts';
 import { appendBucketsMs } from '../../runtime/reads/index.ts';
 import { dropCauses } from '../../domain/messages/messages-model.ts';

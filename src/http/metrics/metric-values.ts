@@ -4,7 +4,8 @@
  */
 import type { ELDHistogram } from 'node:perf_hooks';
 import type { Entry, LedgerEvent } from '../../domain/base/events.ts';
-import { leaderCauses, problemWith } from '../../domain/health/reasons.ts';
+import { problemWith } from '../../domain/base/work-problems.ts';
+import { leaderCauses } from '../../runtime/reads/index.ts';
 import { attemptOf, oldestIn, scheduleStreaks, type ReadReplica } from '../../runtime/reads/index.ts';
 import type { StatusView } from '../../wire/views/views.ts';
 import type { EventLog } from '../events/event-log.ts';

@@ -318,7 +318,12 @@ export class NatsLedgerConnection implements LedgerConnection {
       else if (sequence < bounds.first) done({ kind: 'compacted' });
       // The entry was stored between the two requests.
       else if (mayAskAgain) this.#readSlot(sequence, done, false);
-      else done({ kind: 'unavailable', reason: unreadableText(`entry ${sequence} of the ledger`) });
+      else
+        done({
+          kind: 'unavailable',
+          reason: unreadableText(`entry ${sequence} of the ledger`),
+          isUnreadable: true,
+        });
     });
   }
 

@@ -70,6 +70,10 @@ export class Snapshotter {
     return this.#isUrged || this.#schedule.isDue() ? this.#lastError : null;
   }
 
+  get isStateOversized(): boolean {
+    return this.#stored.isStateOversized;
+  }
+
   start(): void {
     this.#timer = this.#options.clock.setTimeout(() => this.start(), this.#options.settings.snapshotLookMs);
     this.look();

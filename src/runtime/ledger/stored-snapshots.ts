@@ -31,6 +31,8 @@ export interface Sorted {
 }
 
 export class StoredSnapshots {
+  /** Whether the store refused the last snapshot for its size. */
+  isStateOversized = false;
   readonly #log: Log;
   readonly #clock: Clock;
   /** The snapshots that this process has read back, by name. */
@@ -57,6 +59,7 @@ export class StoredSnapshots {
   *save(store: Snapshots, point: Point, data: Uint8Array): Coroutine<void> {
     const { sequence } = point;
     const saved = available(yield* answerTo(store.saveSnapshot.bind(store, { sequence, data })));
+    this.isStateOversized = saved.kind === 'tooLarge';
     if (saved.kind === 'tooLarge') throw new Abandoned(oversizedStateText(data.length, saved.bytesMax));
     const { name } = saved;
     const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, name)));

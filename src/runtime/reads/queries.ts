@@ -5,8 +5,9 @@
  */
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { type Entry, type LedgerEvent } from '../../domain/base/events.ts';
-import { fleetHealth } from '../../domain/health/health.ts';
-import type { HealthCause, HealthFacts } from '../../domain/health/reasons.ts';
+import { fleetHealth } from './findings/health.ts';
+import type { HealthFacts } from './findings/finding.ts';
+import type { HealthCause } from './findings/table.ts';
 import type { AgentId, ProposalId } from '../../domain/base/ids.ts';
 import { noTask } from '../../domain/tasks/missing-task.ts';
 import type { FleetState, Member } from '../../domain/base/state.ts';

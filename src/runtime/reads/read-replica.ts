@@ -5,6 +5,7 @@
  * When the ledger no longer continues the copy, as after a restore, a second copy reads it from the start. The first stays as it is until
  * the second has caught up and replaces it. So listeners never see a state that is half replayed, and the change is one gap to them.
  */
+import { withNames } from '../../migrations/problem-names.ts';
 import { charts } from '../../../actors/table.ts';
 import type { Entry } from '../../domain/base/events.ts';
 import { ledgerFaultText } from '../../domain/health/ledger-fault-text.ts';
@@ -130,7 +131,7 @@ export class ReadReplica {
       hasLeader: () => this.hasLeader,
       broker: () => ledger.broker,
       fault: () => this.cutOffBy ?? ledgerFaultText(this.#hearsay()),
-      problems: () => this.#leaderHeartbeat()?.problems ?? [],
+      problems: () => this.#leaderHeartbeat()?.problems?.map(withNames) ?? [],
       failingAgents: () => this.#leaderHeartbeat()?.failingAgents ?? [],
       withheldSlots: () => this.#leaderHeartbeat()?.withheldSlots ?? [],
       capacity: () => this.#leaderHeartbeat()?.capacity,

@@ -115,7 +115,7 @@ export class Stream {
     const entry = this.#entries[sequence - this.#first];
     if (entry === undefined || sequence > this.last - this.#lag()) return { kind: 'absent' };
     return this.reads.hides(sequence)
-      ? { kind: 'unavailable', reason: unreadableText(`entry ${sequence} of the ledger`) }
+      ? { kind: 'unavailable', reason: unreadableText(`entry ${sequence} of the ledger`), isUnreadable: true }
       : { kind: 'entry', data: entry.data.slice() };
   }
 

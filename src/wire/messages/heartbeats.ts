@@ -12,7 +12,7 @@ import {
   FAILING_LISTED_MAX,
 } from '../../domain/placement/choice/failing/failing-agent.ts';
 import { WITHHELD_LISTED_MAX } from '../../domain/placement/choice/withheld-slot.ts';
-import { PROBLEM_TEXT_MAX, PROBLEMS_MAX } from '../../domain/base/work-problems.ts';
+import { FINDING_NAMES_MAX, PROBLEM_TEXT_MAX, PROBLEMS_MAX } from '../../domain/base/work-problems.ts';
 import { Closed } from '../views/views.ts';
 import {
   Count,
@@ -72,6 +72,7 @@ export const heartbeatDefaults = {
 const WorkProblemSchema = Type.Object({
   cause: Text(64),
   subject: Text(PROBLEM_TEXT_MAX),
+  names: Type.Optional(Type.Array(Text(PROBLEM_TEXT_MAX), { maxItems: FINDING_NAMES_MAX })),
   count: Count,
   text: Text(PROBLEM_TEXT_MAX),
   remedy: Text(PROBLEM_TEXT_MAX),
@@ -152,6 +153,8 @@ export const HeartbeatSchema = Type.Object({
   trouble: Type.Optional(Text(512)),
   /** Why this agent could not save the snapshot that is due. */
   snapshotError: Type.Optional(Text(512)),
+  /** Present if the state is too large for that snapshot. */
+  isStateOversized: Type.Optional(Type.Boolean()),
   /** Why work is not completing. Leader only. */
   problems: Type.Optional(Type.Array(WorkProblemSchema, { maxItems: PROBLEMS_MAX })),
   /** The agents that are excluded from a type, and then those whose retries wait for other agents. Leader only. */

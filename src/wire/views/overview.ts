@@ -6,7 +6,6 @@
  */
 import { LineSchema, tones } from './history.ts';
 import { Type } from '../validation/schema.ts';
-import { reasonPages } from '../../domain/health/reasons.ts';
 import { decisions, memberStates } from '../../domain/base/statuses.ts';
 import {
   Closed,
@@ -29,11 +28,31 @@ export const KINDS_SHOWN = 12;
 export const WORK_SHOWN = 9;
 export const RUN_TYPES_SHOWN = 50;
 
+const pages = ['tasks', 'failures', 'schedules', 'votes', 'agents'] as const;
+
+const findingFields = {
+  code: Text('the stable name of the finding: dead_agents'),
+  names: Texts('names and ids of what it is about, its subject first; at most 32'),
+  remedy: Type.Optional(Text('suggested remedy')),
+  filter: Type.Optional(
+    Described('filter for the affected tasks', {
+      type: Type.Optional(Text('a task type')),
+      status: Type.Optional(Text('a task status, or open')),
+      state: Type.Optional(Text('a state')),
+      step: Type.Optional(Text('a step')),
+      diverged: Type.Optional(Text('true, if only diverged tasks are meant')),
+      sort: Type.Optional(Text('the order of the list')),
+      since: Type.Optional(Text('how far back it looks')),
+    }),
+  ),
+};
+
 /**
  * Why the fleet is unhealthy, and where to look. The client renders `since` before `detail`: as "no heartbeat for 3.4 s" if the glyph
  * is `suspect`, and otherwise as "since 03:12:10".
  */
 const ReasonSchema = Closed({
+  ...findingFields,
   tone: words(tones, 'severity'),
   glyph: words(
     ['dead', 'suspect', 'none', 'attention', 'runs', 'waits'],
@@ -42,45 +61,26 @@ const ReasonSchema = Closed({
   text: Text('what is wrong: hunter_1 is dead'),
   detail: Nullable(Type.String(), 'the consequence: 3 of its 4 tasks run elsewhere'),
   since: Nullable(Type.Number(), 'start time, if known; with glyph suspect, time of the last heartbeat'),
-  view: Nullable(words(reasonPages, 'a view'), 'where to find details'),
+  view: Nullable(words([...pages, 'elections'], 'a view'), 'where to find details'),
   id: Nullable(Type.String(), 'id of the agent or task, or name of the schedule, if there is exactly one'),
-  filter: Type.Optional(
-    Described('filter for the affected tasks', {
-      status: Text('a task status, or open'),
-      type: Text('a task type'),
-      diverged: Type.Optional(Text('true, if only diverged tasks are meant')),
-    }),
-  ),
-  remedy: Type.Optional(Text('suggested remedy')),
 });
 
 const ConcernSchema = Closed({
+  ...findingFields,
   kind: words(
     ['failures', 'diverged', 'rejections', 'schedule', 'vote', 'stuck', 'capacity'],
     'what it is about',
   ),
   text: Text('what is wrong: schedule `nightly` failed'),
   detail: Type.Optional(Text('the error, the question or the cause')),
-  remedy: Type.Optional(Text('suggested remedy')),
   isRest: Type.Optional(Flag('present if it only counts further rows of its kind')),
   since: Type.Optional(
     Time('when it last happened; for stuck or diverged runs, since when the first has been so'),
   ),
   until: Type.Optional(Time('when it expires')),
-  view: words(['tasks', 'failures', 'schedules', 'votes', 'agents'], 'where to find details'),
+  view: words(pages, 'where to find details'),
   id: Type.Optional(
     Text('id of the task, proposal or agent, or name of the schedule, if there is exactly one'),
-  ),
-  filter: Type.Optional(
-    Described('filter for the affected tasks', {
-      type: Type.Optional(Text('a task type')),
-      status: Type.Optional(Text('a task status')),
-      state: Type.Optional(Text('a state')),
-      step: Type.Optional(Text('a step')),
-      diverged: Type.Optional(Text('true, if only diverged tasks are meant')),
-      sort: Type.Optional(Text('the order of the list')),
-      since: Type.Optional(Text('how far back it looks')),
-    }),
   ),
 });
 

@@ -1,8 +1,8 @@
 /** How a fleet does: each clause of the rule and both sides of each bound. */
 import { describe, expect, test } from 'vitest';
 import { abilityOf } from '../../../src/domain/placement/eligibility/ability.ts';
-import { fleetHealth } from '../../../src/domain/health/health.ts';
-import type { HealthFacts } from '../../../src/domain/health/reasons.ts';
+import { fleetHealth } from '../../../src/runtime/reads/findings/health.ts';
+import type { HealthFacts } from '../../../src/runtime/reads/findings/finding.ts';
 import type { Unmet } from '../../../src/domain/health/unmet.ts';
 import { profileOf } from '../support/harness.ts';
 import { lackOf } from '../../../src/domain/placement/eligibility/rules.ts';

@@ -225,7 +225,14 @@ test('a thing gets every line that names it, also one that the overview merges o
   for (const id of 'xyz') stage.states.set(id, 'dead');
   stage.failingAgents = agents.map((id) => failing(id));
   stage.problems = [
-    { cause: 'of_a_later_release', subject: 'b', count: 2, text: '`b` and `h` are hot', remedy: 'wait' },
+    {
+      cause: 'of_a_later_release',
+      subject: 'b',
+      names: ['h'],
+      count: 2,
+      text: '`b` and `h` are hot',
+      remedy: 'wait',
+    },
   ];
   const ids = 'v w x y z'.split(' ').map((letter) => fleet.running('a', { type: `type-${letter}` }));
   for (const id of ids) fleet.failed(id, true);
@@ -255,7 +262,9 @@ test('a failing agent has a line unless a reason names it, and the map marks it'
   fleet.join('b');
   stage.failingAgents = [failing('b', { isExcluded: true }), failing('c', { isExcluded: true })];
   const text = '`b` is excluded from `infer` (no device); so is `c`';
-  stage.problems = [{ cause: 'excluded_agents', subject: 'b', count: 2, text, remedy: 'repair it' }];
+  stage.problems = [
+    { cause: 'excluded_agents', subject: 'b', names: ['infer', 'c'], count: 2, text, remedy: 'repair it' },
+  ];
   expect(attention()).toEqual([]);
   expect(textsAbout(queries, 'b')).toEqual([text]);
   expect(textsAbout(queries, 'c')).toEqual([text, 'agent `c` is excluded from `infer`']);
@@ -308,7 +317,9 @@ test("the line about voters' errors names each voter, whose page has its own err
 test('the lines about an exclusion have its time, if the leader tells it', () => {
   const { stage, queries } = stageOf();
   const text = '`b` is excluded from `infer` (no device); so is `c`';
-  stage.problems = [{ cause: 'excluded_agents', subject: 'b', count: 2, text, remedy: 'repair it' }];
+  stage.problems = [
+    { cause: 'excluded_agents', subject: 'b', names: ['infer', 'c'], count: 2, text, remedy: 'repair it' },
+  ];
   stage.failingAgents = [
     failing('b', { isExcluded: true, excludedAt: 5 }),
     failing('c', { isExcluded: true, excludedAt: 7 }),

@@ -1,6 +1,5 @@
 /** The time since an agent's last heartbeat, counted up locally between updates. */
 import { useMemo } from 'preact/hooks';
-import { mentions } from '../../../wire/views/mentions.ts';
 import type { Agent } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { clock, duration } from '../../parts/wording.ts';
@@ -40,7 +39,7 @@ export function Standing({ of, hasGlyph = false }: { readonly of: Agent; readonl
 
 function isMentioned({ agent_id: id }: Agent): boolean {
   const { reasons = [], attention = [] } = overview.value ?? {};
-  return [...reasons, ...attention].some((line) => mentions(line, id));
+  return [...reasons, ...attention].some(({ names }) => names.includes(id));
 }
 
 /** The time of death from the overview, if the agent is listed there. */

@@ -20,10 +20,9 @@ const glyphs: Readonly<Record<Reason['glyph'], Glyph>> = {
 };
 
 export function Why({ reason, fleet }: { readonly reason: Reason; readonly fleet: Overview }) {
-  const { tone, glyph, view, id, text: reasonText } = reason;
+  const { code, tone, glyph, view, id, text: reasonText } = reason;
   // An agent's id must not be capitalised.
-  const beginsWithId =
-    glyph === 'dead' || glyph === 'suspect' || (id !== null && reasonText.startsWith(`${id} `));
+  const beginsWithId = glyph === 'dead' || glyph === 'suspect' || code === 'outdated_agents';
   const text = <Sentence text={beginsWithId ? reasonText : capitalised(reasonText)} />;
   return (
     <li>
@@ -55,7 +54,7 @@ export function LinkTo({ children, ...to }: Omit<Route, 'at'> & { readonly child
 }
 
 function filterOf({ view, glyph, filter }: Reason): Readonly<Record<string, string>> {
-  if (filter !== undefined) return view === 'failures' ? { type: filter.type } : filter;
+  if (filter?.type !== undefined) return view === 'failures' ? { type: filter.type } : filter;
   if (view === 'tasks') return { status: 'pending' };
   return view === 'agents' && (glyph === 'dead' || glyph === 'suspect') ? { state: glyph } : {};
 }

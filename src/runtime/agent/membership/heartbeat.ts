@@ -68,6 +68,7 @@ export interface HeartbeatSource extends AgentDependencies {
   readonly ledgerRoundTripMs?: () => number | undefined;
   /** Why a due snapshot could not be saved, or null. */
   readonly snapshotError: () => string | null;
+  readonly isStateOversized: () => boolean;
   readonly term: () => number;
 }
 
@@ -143,7 +144,10 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ...(ledgerRoundTripMs !== undefined && { ledgerRoundTripMs }),
     ...(fault === null ? {} : { trouble: firstCharacters(fault, FAULT_CHARS_MAX) }),
     ...(snapshotError === null ? {} : { snapshotError: firstCharacters(snapshotError, FAULT_CHARS_MAX) }),
-    ...(problems.length === 0 ? {} : { problems: [...problems] }),
+    ...(snapshotError !== null && source.isStateOversized() && { isStateOversized: true }),
+    ...(problems.length === 0
+      ? {}
+      : { problems: problems.map((each) => ({ ...each, names: [...(each.names ?? [])] })) }),
     ...(failingAgents.length === 0 ? {} : { failingAgents }),
     ...(withheldSlots.length === 0 ? {} : { withheldSlots }),
     ...(streamCapacity === null ? {} : { streamRoom: streamCapacity }),

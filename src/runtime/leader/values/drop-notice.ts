@@ -5,7 +5,7 @@
  *
  * The notice is soft state, so a new leader gives it again before it drops anything.
  */
-import type { LeaderCause } from '../../../domain/health/reasons.ts';
+import type { LeaderCause } from '../../reads/findings/table.ts';
 import { capacityForUse, streamShares } from '../../../domain/values/stream-capacity.ts';
 import type { StreamKeeper, ValuesLeader } from './stream-keeper.ts';
 import type { Uploads } from './uploads.ts';

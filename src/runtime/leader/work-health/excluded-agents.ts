@@ -21,6 +21,7 @@ export class ExcludedAgents {
     const rest = others.length === 0 ? '' : `; also excluded from a type: ${nameList(others)}`;
     return {
       subject: first.agent,
+      names: [first.type, ...others],
       count: 1 + others.length,
       text: `agent \`${first.agent}\` ${failingText(first)}${rest}`,
       remedy: 'repair the agent; a restart or a successful probe ends the exclusion',

@@ -55,11 +55,12 @@ export class FailingTypes {
     const [worst, ...rest] = failing.sort((a, b) => b.failed - a.failed);
     if (worst === undefined) return null;
     const { type, completed, failed } = worst;
-    const others =
-      rest.length === 0 ? '' : `; so did most tasks of ${nameList(rest.map((each) => each.type))}`;
+    const names = rest.map((each) => each.type);
+    const others = rest.length === 0 ? '' : `; so did most tasks of ${nameList(names)}`;
     const list = commandText(this.#fleet, `failures --type ${type}`);
     return {
       subject: type,
+      names,
       count: failing.length,
       text: `${failed} of ${completed + failed} tasks of type \`${type}\` failed in the last 5 minutes${others}`,
       remedy: `remove the cause of the errors and retry the tasks. List the causes with ${list}`,

@@ -3,7 +3,7 @@ import { counted } from '../../../lib/counted.ts';
 import { namesAndRest } from '../../../lib/name-list.ts';
 import { sumOf } from '../../../lib/sum.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
-import { commandText, type WorkFinding } from '../../../domain/base/work-problems.ts';
+import { commandText, naming, type WorkFinding } from '../../../domain/base/work-problems.ts';
 import { usedBytesOf } from '../../../domain/capacity/capacity.ts';
 
 /** Unread messages are named once they are this share of the bytes in use. */
@@ -24,7 +24,7 @@ export class FullMailboxes {
   readonly #fleet: string;
   readonly #state: FleetState;
   /** What the last search found, or null if unread messages were not the cause. */
-  #text: { readonly found: string; readonly remedy: string } | null = null;
+  #text: { readonly found: string; readonly remedy: string; readonly types: string[] } | null = null;
   #searchedAt = -Infinity;
 
   constructor(fleet: string, state: FleetState) {
@@ -40,8 +40,12 @@ export class FullMailboxes {
       this.#search();
     }
     if (this.#text === null) return finding;
-    const { found, remedy } = this.#text;
-    return { ...finding, text: `${finding.text}; ${found}`, remedy: `${remedy}; or ${finding.remedy}` };
+    const { found, remedy, types } = this.#text;
+    return {
+      ...naming(finding, types),
+      text: `${finding.text}; ${found}`,
+      remedy: `${remedy}; or ${finding.remedy}`,
+    };
   }
 
   #search(): void {
@@ -55,6 +59,7 @@ export class FullMailboxes {
       .map(({ id, type, bytes }) => `${id} (\`${type}\`, ${bytes} bytes)`);
     const tasks = counted(mailboxes.length, 'task');
     this.#text = {
+      types: mailboxes.slice(0, NAMES_MAX).map(({ type }) => type),
       found: `${Math.floor(100 * share)} % of that is unread messages of ${tasks}: ${namesAndRest(names, mailboxes.length, NAMES_MAX)}`,
       remedy: `let these tasks read their messages, or cancel them (${commandText(this.#fleet, `explain ${largest.id}`)} says what one waits for)`,
     };

@@ -4,6 +4,7 @@ import { isPresent, type FleetState, type Member, type Task } from '../../../dom
 import { nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
 import { isListening } from '../../../domain/base/source.ts';
 import { freeIn, poolOf, poolsInUse, poolTexts, type SlotPool } from '../../../domain/base/slots.ts';
+import { lingeringTasksOf } from '../../../domain/limits/lingering.ts';
 import { lingeringIn } from '../../../domain/base/pool-counts.ts';
 
 /** A handler gets this long to react to its abort signal. */
@@ -23,7 +24,7 @@ export class HungHandlers {
     const before = this.#blocked;
     this.#blocked = new Map();
     const hung: AgentId[] = [];
-    const pools = new Set<string>();
+    const [pools, types] = [new Set<string>(), new Set<string>()];
     for (const member of state.members.values()) {
       const [blocked] = poolsInUse(member.profile).flatMap((pool) => {
         const handler = blockingHandler(state, member, pool);
@@ -36,6 +37,7 @@ export class HungHandlers {
       this.#blocked.set(member.id, { handler, since });
       if (now - since < ABORT_GRACE_MS) continue;
       hung.push(member.id);
+      for (const { type } of lingeringTasksOf(state, member)) types.add(type);
       if (member.profile.pools !== undefined) pools.add(poolTexts[pool]);
     }
     const [subject] = hung;
@@ -47,6 +49,7 @@ export class HungHandlers {
     const which = pools.size === 0 ? '' : ` for ${[...pools].join(' or ')}`;
     return {
       subject,
+      names: [...types, ...hung],
       count: hung.length,
       text: `handlers that timed out or were cancelled still hold every slot${which} of ${isOne ? 'agent' : 'agents'} ${nameList(hung)}${others}`,
       remedy: `restart ${isOne ? 'the agent' : 'these agents'}, and make the handlers stop when their \`signal\` aborts`,

@@ -34,6 +34,7 @@ export function stalledDaemons(
     : '';
   return {
     subject: id,
+    names: [type],
     count,
     text: `daemon \`${options?.name ?? id}\` of \`${type}\` has been down for ${duration(longestMs)}${others}: it ${text}`,
     remedy: `remove that cause${hasten}; cancel the daemon if it is not needed; ${commandText(fleet, `explain ${id}`)} has the details`,

@@ -8,7 +8,8 @@ export function stalledSources(sources: readonly SourceView[]): WorkFinding | nu
   );
   if (first === undefined) return null;
   const { name, state, agent, reason = '', remedy = '' } = first;
-  const others = rest.length === 0 ? '' : ` (also stalled: ${nameList(rest.map((each) => each.name))})`;
+  const names = rest.map((each) => each.name);
+  const others = rest.length === 0 ? '' : ` (also stalled: ${nameList(names)})`;
   const text = `source \`${name}\` ${state === 'stopped' ? 'has stopped' : 'is waiting'}${others}: ${reason}${agent === null ? '' : ` (on ${agent})`}`;
-  return { subject: name, count: 1 + rest.length, text, remedy };
+  return { subject: name, names, count: 1 + rest.length, text, remedy };
 }

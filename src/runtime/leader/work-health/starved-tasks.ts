@@ -135,6 +135,7 @@ export class StarvedTasks {
     const { why, remedy } = this.#diagnosis(task, member);
     return {
       subject: task.spec.type,
+      names: [member.id, ...types],
       count: types.length,
       text: `a task of type \`${task.spec.type}\` has waited ${duration(waitedMs)} although agent \`${member.id}\` has a free slot (${why})${others}`,
       remedy,

@@ -2,7 +2,7 @@
 import { byteSize } from '../../../lib/byte-size.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
-import { commandText, type WorkFinding } from '../../../domain/base/work-problems.ts';
+import { commandText, naming, type WorkFinding } from '../../../domain/base/work-problems.ts';
 import { streamShares, type StreamLoad } from '../../../domain/values/stream-capacity.ts';
 import { announcedHolding } from '../../heartbeats/announcements.ts';
 import type { LeaderOptions } from '../options.ts';
@@ -77,9 +77,11 @@ export class StreamHealth {
   #withUsers(finding: WorkFinding): WorkFinding {
     const { state, options } = this.#leader;
     this.#holders ??= new StreamHolders(state, options.clock);
-    const texts = [finding.text, this.#holders.text, this.#writers.text].filter((each) => each !== null);
+    const users = [this.#holders.users, this.#writers.users].filter((each) => each !== null);
+    const types = users.flatMap((each) => each.types);
+    const text = [finding, ...users].map((each) => each.text).join('. ');
     const details = `${commandText(options.subjects.fleet, 'storage')} shows what the largest tasks hold`;
-    return { ...finding, text: texts.join('. '), remedy: `${finding.remedy}. ${details}` };
+    return { ...naming(finding, types), text, remedy: `${finding.remedy}. ${details}` };
   }
 }
 

@@ -23,6 +23,11 @@ const SHARE_MIN = 0.01;
 /** A survey visits all tasks, so its result is used for this long, and for a further millisecond for each task. */
 const SURVEY_PAUSE_MS = 10_000;
 
+interface Users {
+  readonly text: string;
+  readonly types: readonly string[];
+}
+
 export class StreamWriters {
   readonly #state: FleetState;
   readonly #halfLifeMs: number;
@@ -53,11 +58,11 @@ export class StreamWriters {
   }
 
   /** Null if nothing has been written in this term. */
-  get text(): string | null {
+  get users(): Users | null {
     const isNamed = ({ share }: { readonly share: number }): boolean => share >= SHARE_MIN;
     const percent = (share: number): string => `${Math.round(100 * share)} %`;
     const [types, tasks] = [this.#types.top(NAMES_MAX), this.#tasks.top(NAMES_MAX)];
-    return usersText(
+    return usersOf(
       'written',
       types.filter(isNamed).map(({ label, share }) => ({ type: label, amount: percent(share) })),
       tasks.filter(isNamed).map(({ label, share }) => ({ ...label, amount: percent(share) })),
@@ -84,7 +89,7 @@ export class StreamHolders {
   readonly #state: FleetState;
   readonly #clock: Clock;
   readonly #survey: StorageSurvey;
-  #text: string | null = null;
+  #users: Users | null = null;
   /** Monotonic time. Infinity during a survey. */
   #surveyAt = -Infinity;
 
@@ -95,38 +100,39 @@ export class StreamHolders {
   }
 
   /** Null until the first survey is done. That of a small fleet is done at once. */
-  get text(): string | null {
+  get users(): Users | null {
     if (this.#clock.now() >= this.#surveyAt) {
       this.#surveyAt = Infinity;
       this.#survey.request(this.#clock, (view) => {
-        this.#text = holdersText(view);
+        this.#users = holdersOf(view);
         this.#surveyAt = this.#clock.now() + SURVEY_PAUSE_MS + this.#state.tasks.size;
       });
     }
-    return this.#text;
+    return this.#users;
   }
 }
 
-function holdersText({ types, largest }: StorageView): string | null {
+function holdersOf({ types, largest }: StorageView): Users | null {
   const named = <Row extends { readonly streamBytes: number }>(rows: readonly Row[]): (Row & Amount)[] =>
     rows
       .filter(({ streamBytes }) => streamBytes > 0)
       .slice(0, NAMES_MAX)
       .map((row) => ({ ...row, amount: byteSize(row.streamBytes) }));
-  return usersText('held', named(types), named(largest));
+  return usersOf('held', named(types), named(largest));
 }
 
 interface Amount {
   readonly amount: string;
 }
 
-function usersText(
+function usersOf(
   verb: 'held' | 'written',
   types: readonly (Amount & { readonly type: string })[],
   tasks: readonly (Amount & { readonly type: string; readonly id: string })[],
-): string | null {
+): Users | null {
   if (types.length === 0) return null;
   const byType = types.map(({ type, amount }) => `\`${type}\` (${amount})`).join(', ');
   const byTask = tasks.map(({ id, type, amount }) => `${id} (\`${type}\`, ${amount})`).join(', ');
-  return `Most is ${verb} by tasks of type ${byType}${byTask === '' ? '' : `; among single tasks, by ${byTask}`}`;
+  const text = `Most is ${verb} by tasks of type ${byType}${byTask === '' ? '' : `; among single tasks, by ${byTask}`}`;
+  return { text, types: [...types, ...tasks].map(({ type }) => type) };
 }

@@ -1,7 +1,7 @@
 /** Adds to the problem of the value stream who waits for it: the tasks, and the agents that take fewer tasks because of them. */
 import { counted } from '../../../lib/counted.ts';
 import { isPresent, type FleetState } from '../../../domain/base/state.ts';
-import { commandText, nameList, type WorkFinding } from '../../../domain/base/work-problems.ts';
+import { commandText, nameList, naming, type WorkFinding } from '../../../domain/base/work-problems.ts';
 import { holdingText, type HoldingOf } from '../../../domain/capacity/holding.ts';
 
 export interface StreamWaits {
@@ -15,7 +15,7 @@ export interface StreamWaits {
 }
 
 export function withStreamWaits(found: WorkFinding | null, waits: StreamWaits): WorkFinding | null {
-  const { fleet, stream, waiting } = waits;
+  const { fleet, stream, waiting, state, holdingOf } = waits;
   if (waiting === 0) return found;
   const finding = found ?? {
     subject: stream,
@@ -23,15 +23,12 @@ export function withStreamWaits(found: WorkFinding | null, waits: StreamWaits): 
     text: `the value stream ${stream} has not taken every large value`,
     remedy: `${commandText(fleet, 'tasks --status scheduled')} lists the tasks, and \`explain\` gives the reason`,
   };
-  const tasks = `${counted(waiting, 'task')} cannot continue until it has room`;
-  return { ...finding, text: `${finding.text}; ${tasks}${holdersText(waits)}` };
-}
-
-function holdersText({ state, holdingOf }: StreamWaits): string {
+  const text = `${finding.text}; ${counted(waiting, 'task')} cannot continue until it has room`;
   for (const member of state.members.values()) {
     const holding = isPresent(member) ? holdingOf(member) : undefined;
-    if (holding !== undefined)
-      return `; agent \`${member.id}\` ${holdingText(holding)}, and takes no more tasks of ${nameList(holding.types)}`;
+    if (holding === undefined) continue;
+    const holder = `agent \`${member.id}\` ${holdingText(holding)}, and takes no more tasks of ${nameList(holding.types)}`;
+    return { ...naming(finding, [member.id, ...holding.types]), text: `${text}; ${holder}` };
   }
-  return '';
+  return { ...finding, text };
 }

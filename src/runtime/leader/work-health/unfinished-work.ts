@@ -74,6 +74,7 @@ export class UnfinishedWork {
     const where = `${count === 1 ? '' : 'the latest '}in a task of type \`${latest.type}\``;
     return {
       subject: latest.id,
+      names: [latest.type],
       count,
       text: `${counted(count, kind)} ${outcome} in the last 5 minutes, ${where}`,
       remedy: `${remedy}. See ${commandText(this.#fleet, `task ${latest.id}`)}; the leader logs each as "${warning}"`,

@@ -4,6 +4,7 @@ import { ShortLivedNames } from '../../../domain/retention/short-lived-names.ts'
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
 import {
+  FINDING_NAMES_MAX,
   PROBLEM_TEXT_MAX,
   PROBLEMS_MAX,
   problemReason,
@@ -12,7 +13,7 @@ import {
   commandText,
 } from '../../../domain/base/work-problems.ts';
 import { misconfiguredStreams, type StreamFault } from '../../../domain/health/durability.ts';
-import { leaderCauses, type LeaderCause } from '../../../domain/health/reasons.ts';
+import { leaderCauses, type LeaderCause } from '../../reads/findings/table.ts';
 import type { Clock } from '../../../ports.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
 import type { Log } from '../../messaging/log.ts';
@@ -32,7 +33,7 @@ import { announcementsIn } from '../../heartbeats/announcements.ts';
 import {
   clockProblem,
   overdueSchedules,
-  troubledSchedules,
+  scheduleStreakProblems,
 } from '../../../domain/schedules/schedule-problems.ts';
 import { isCron } from '../../../domain/base/schedule-time.ts';
 import { zoneWarning } from '../../../lib/parse/zone-abbreviations.ts';
@@ -40,7 +41,6 @@ import { cronCalendar } from '../../reads/views/cron-calendar.ts';
 import { fullFleet, type Capacity } from '../../../domain/capacity/fullness.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
 import { isPresent, type FleetState, type Task } from '../../../domain/base/state.ts';
-import { isOversizedState } from '../../../domain/capacity/ledger-size.ts';
 import { failedActorsProblem } from '../../../domain/retention/failed-actors.ts';
 import { shortLivedKeys } from '../../../domain/capacity/key-shortage.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
@@ -128,7 +128,7 @@ export class WorkHealth {
   check(): WorkProblem[] {
     const { clock, ledgerNow, fleet, state, roster, ledgerBytesMax } = this.#options;
     const [now, at] = [(clock.ledgerClock ?? clock).now(), ledgerNow()];
-    const schedules = troubledSchedules(fleet, state, at, cronCalendar);
+    const schedules = scheduleStreakProblems(fleet, state, at, cronCalendar);
     this.#skipped.check(state, at);
     const stream = this.#options.stream?.check();
     const inspected = this.#options.inspected?.();
@@ -239,11 +239,12 @@ export function workHealthOf(leader: CheckedLeader): WorkHealth {
   });
 }
 
-/** Cuts the texts, because a longer one would make the whole heartbeat invalid. */
+/** Cuts the texts and the list of names, because a longer one would make the whole heartbeat invalid. */
 function problemOf(cause: LeaderCause, finding: WorkFinding | null): WorkProblem | null {
   if (finding === null) return null;
   const text = firstCharacters(finding.text, PROBLEM_TEXT_MAX);
-  return { cause, ...finding, text, remedy: firstCharacters(finding.remedy, PROBLEM_TEXT_MAX) };
+  const names = [...new Set(finding.names)].slice(0, FINDING_NAMES_MAX);
+  return { cause, ...finding, names, text, remedy: firstCharacters(finding.remedy, PROBLEM_TEXT_MAX) };
 }
 
 /** Finds agents that cannot save a snapshot that is due. Any standby may take one, so each reports in its heartbeat. */
@@ -252,20 +253,25 @@ function failingSnapshots(
   { members }: FleetState,
   roster: Pick<Roster, 'get'>,
 ): WorkFinding | null {
-  const failures: { readonly id: AgentId; readonly error: string }[] = [];
+  const failures: { readonly id: AgentId; readonly error: string; readonly isOversized: boolean }[] = [];
   for (const member of members.values()) {
     if (!member.profile.electable || !isPresent(member)) continue;
     const heartbeat = roster.get(member.id);
     if (heartbeat?.incarnation === member.incarnation && heartbeat.snapshotError !== undefined)
-      failures.push({ id: member.id, error: heartbeat.snapshotError });
+      failures.push({
+        id: member.id,
+        error: heartbeat.snapshotError,
+        isOversized: heartbeat.isStateOversized === true,
+      });
   }
   const [first] = failures;
   if (first === undefined) return null;
-  const remedy = isOversizedState(first.error)
+  const remedy = first.isOversized
     ? `let open tasks end, or cancel some; ${commandText(fleet, 'types')} counts them`
     : `give the snapshot stream storage, and the agents permission to write it; ${commandText(fleet, 'doctor')} checks both`;
   return {
     subject: first.id,
+    names: failures.map(({ id }) => id),
     count: failures.length,
     text: 'snapshots cannot be saved, so the ledger will fill up',
     remedy: `${remedy}. Agent \`${first.id}\` reports: ${first.error}`,

@@ -3,56 +3,48 @@
  * heartbeats. It iterates over the agents, but over no tasks other than the diverged ones.
  */
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import type { HealthFacts } from '../../../domain/health/reasons.ts';
+import { divergedTypes } from '../../../domain/divergence/diverged-problem.ts';
 import type { FleetState, Proposal } from '../../../domain/base/state.ts';
 import { past, present } from '../../../lib/tense.ts';
 import { MEMBERS_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
 import type { StatusView } from '../../../wire/views/views.ts';
-import type { Catalog } from '../indexes/catalog.ts';
 import type { ReceivedHeartbeat } from '../../heartbeats/roster.ts';
 import type { TypeStatistics } from '../statistics/type-statistics.ts';
 import type { Seen } from '../views/views.ts';
-import { attentionRows, runRows } from './attention.ts';
-import { divergedTypes } from './diverged.ts';
+import { recentFailures } from '../findings/failures.ts';
+import type { HealthFacts, WorkSight } from '../findings/finding.ts';
+import { standingQueues } from '../findings/standing-queues.ts';
+import { runRows } from './run-rows.ts';
 import type { Flows } from './flows.ts';
 import { electionPart, type ReceivedNews } from './election.ts';
 import { leaderPart } from './leader.ts';
 import type { StoryView } from './news.ts';
 import { lossRows } from './losses.ts';
-import { reasonLines } from './reasons.ts';
+import { findingLines } from './finding-lines.ts';
 import { kindRows, memberRows, type RowContext } from './rows.ts';
 import { surveyOf } from './survey.ts';
 import { troubledRows } from './troubled.ts';
 import { workRows } from './work.ts';
-import type { FailingAgent } from '../../../domain/placement/choice/failing/failing-agent.ts';
 import { awaitedNames } from '../../../domain/votes/people.ts';
 import { tallyInVotes, type Tally } from '../../../domain/votes/quorum.ts';
 import { shownTally } from '../../../domain/votes/panel.ts';
 import type { Announcements } from '../../../domain/placement/eligibility/ability.ts';
 
 /** The overview's inputs at one moment. */
-export interface OverviewSources {
-  readonly state: FleetState;
+export interface OverviewSources extends Omit<WorkSight, 'diverged' | 'proposals' | 'queues' | 'failures'> {
   readonly status: StatusView;
   readonly everybody: Iterable<Seen>;
   readonly announcements: Announcements;
-  readonly catalog: Catalog;
   /** Grouped by kind if and only if the fleet is too large to show each agent. */
   readonly flows: Flows;
   readonly types: TypeStatistics;
   /** The facts from which `status` has its health. */
   readonly facts: HealthFacts;
-  readonly failingAgents: readonly FailingAgent[];
   /** Recent notable events, newest first. */
   readonly news: readonly StoryView[];
   /** Election messages since the last term-start, oldest first. */
   readonly heard: readonly ReceivedNews[];
   readonly isPast: boolean;
-  /** Limits `reasons` and `attention` to the lines that name this thing. */
-  readonly about?: string | undefined;
-  readonly ledgerBytesMax: number | undefined;
-  /** Ledger time. */
-  readonly at: number;
   /** Monotonic. */
   readonly now: number;
 }
@@ -100,19 +92,15 @@ export function overviewOf(sight: OverviewSources): OverviewView {
   const isEach = !sight.flows.isByKind;
   const types = new Set(work.map(({ type }) => type));
   const kinds = isEach ? [] : kindRows(survey.kinds);
+  const queues = standingQueues(catalog, sight.announcements, at);
+  const examined = { ...sight, diverged, queues, failures: recentFailures(sight), proposals: byDeadline };
   return {
     isPast,
     sequence: state.sequence,
     at,
     status,
-    reasons: reasonLines({ ...sight, survey, standing, verb }),
-    attention: attentionRows({
-      ...sight,
-      diverged,
-      problems: sight.facts.problems ?? [],
-      proposals: byDeadline,
-    }),
-    runs: runRows({ state, catalog, diverged }),
+    ...findingLines({ ...examined, survey, standing, verb }),
+    runs: runRows(examined),
     leader,
     election: hasLeader ? null : electionPart(state, leader, sight.heard),
     work,

@@ -10,7 +10,7 @@ import { requirementOf, type Requirement } from '../../../domain/placement/eligi
 import { WORK_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
 import type { Catalog, TypeCounts } from '../indexes/catalog.ts';
 import type { TypeOutcomes, TypeStatistics } from '../statistics/type-statistics.ts';
-import type { DivergedTypes } from './diverged.ts';
+import type { DivergedTypes } from '../../../domain/divergence/diverged-problem.ts';
 import type { Flow } from './flows.ts';
 import type { Able } from './survey.ts';
 import { withAskers } from '../../../domain/placement/eligibility/declarations.ts';

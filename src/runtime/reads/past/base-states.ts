@@ -1,13 +1,11 @@
 /** Chooses the snapshot from which a replay starts. Historical queries, `replay`, `verify` and `doctor` all start here. */
-import { ConclaveError } from '../../../domain/base/errors.ts';
-import { unreadableText } from '../../../domain/health/ledger-fault-text.ts';
 import { NewerFormat } from '../../../domain/formats/format.ts';
 import type { Restored } from '../../../domain/fleet/snapshot.ts';
 import type { StoredSnapshot } from '../../../ports.ts';
 import { recordOf } from '../../../wire/encoding/entry.ts';
 import { readSnapshot } from '../../ledger/snapshot-loader.ts';
 import { silentLog } from '../../messaging/log.ts';
-import { Shortened, type Ends, type PastSource } from './source.ts';
+import { Shortened, Unreadable, type Ends, type PastSource } from './source.ts';
 
 /** The snapshots that the retained entries continue from, oldest first. Some may turn out to be unusable. */
 export async function snapshotsWithin(source: PastSource, { first, last }: Ends): Promise<StoredSnapshot[]> {
@@ -58,7 +56,7 @@ export async function oldestBase(source: PastSource, first: number): Promise<Res
   const base = (await usableSnapshots(source, stored, first).next()).value ?? null;
   const { unreadableSnapshot = null } = source;
   if (base !== null || unreadableSnapshot === null) return base;
-  throw new ConclaveError('NO_NATS', unreadableText(`snapshot ${unreadableSnapshot}`));
+  throw new Unreadable(`snapshot ${unreadableSnapshot}`);
 }
 
 /** The ledger's id according to one of its entries, or null if that entry is damaged. */

@@ -1,6 +1,5 @@
 /** Read-only access to a ledger's bounds, snapshots and entries. Failures throw `NO_NATS`, or the error of a broken stream. */
 import { ConclaveError } from '../../../domain/base/errors.ts';
-import { isUnreadableText, unreadableText } from '../../../domain/health/ledger-fault-text.ts';
 import type {
   Ledger,
   LedgerConnection,
@@ -9,7 +8,7 @@ import type {
   ValueReadOutcome,
 } from '../../../ports.ts';
 import { silentLog, type Log } from '../../messaging/log.ts';
-import { Shortened, type Ends, type PastSource, type Sequences } from './source.ts';
+import { Shortened, Unreadable, type Ends, type PastSource, type Sequences } from './source.ts';
 import { attempt, run, answerTo } from '../../../coroutine.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { inspectValues, type ValuesReport } from '../../values/records.ts';
@@ -111,6 +110,8 @@ export class LedgerSource implements PastSource {
     const read = connection && (await answerOf(connection.readSlot.bind(connection, sequence)));
     if (read?.kind === 'entry') return read.data;
     if (read?.kind === 'compacted') return null;
+    if (read?.kind === 'unavailable' && read.isUnreadable)
+      throw new Unreadable(`entry ${sequence} of the ledger`);
     const why = read?.kind === 'unavailable' ? `: ${read.reason}` : '';
     throw new ConclaveError('NO_NATS', `entry ${sequence} of the ledger cannot be read${why}`);
   }
@@ -119,8 +120,8 @@ export class LedgerSource implements PastSource {
   async requireReadable(sequence: number): Promise<void> {
     const connection = sequence > 0 ? await this.#open() : null;
     const read = connection && (await answerOf(connection.readSlot.bind(connection, sequence)));
-    if (read?.kind === 'unavailable' && isUnreadableText(read.reason))
-      throw new ConclaveError('NO_NATS', read.reason);
+    if (read?.kind === 'unavailable' && read.isUnreadable)
+      throw new Unreadable(`entry ${sequence} of the ledger`);
   }
 
   /** Streams entries in order through `to`, or until `take` returns `enough`. Throws `Shortened`. */
@@ -174,7 +175,7 @@ export class LedgerSource implements PastSource {
   /** A consumer skips entries that were purged, and also those that the broker cannot read. */
   async #whySkipped(sequence: number): Promise<ConclaveError> {
     if (sequence < (await this.ends()).first) return new Shortened();
-    return new ConclaveError('NO_NATS', unreadableText(`entry ${sequence} of the ledger`));
+    return new Unreadable(`entry ${sequence} of the ledger`);
   }
 
   /** Returns null if the first entry has been purged. */

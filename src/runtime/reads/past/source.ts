@@ -2,6 +2,7 @@
  * The data source for historical queries. It is asynchronous and read in batches, because the queries run in a different thread
  * from the ledger connection.
  */
+import { unreadableText } from '../../../domain/health/ledger-fault-text.ts';
 import { ConclaveError, problem, type Problem } from '../../../domain/base/errors.ts';
 import type { StoredSnapshot } from '../../../ports.ts';
 import type { Log } from '../../messaging/log.ts';
@@ -52,6 +53,13 @@ export function segmentsFrom(source: Pick<PastSource, 'message'>, onFlaw: FlawHa
     if (read instanceof Error) throw new Abandoned(read.message);
     return read;
   }, onFlaw);
+}
+
+/** The broker holds an entry or a snapshot, and cannot read it. */
+export class Unreadable extends ConclaveError {
+  constructor(what: string) {
+    super('NO_NATS', unreadableText(what));
+  }
 }
 
 /** The ledger was purged during the read, which must start over. */

@@ -10,7 +10,7 @@ import {
 } from '../../../domain/schedules/schedule.ts';
 import { isCron, timeFor } from '../../../domain/base/schedule-time.ts';
 import { zoneWarning } from '../../../lib/parse/zone-abbreviations.ts';
-import { failedInARow, skippedInARow, streakOf } from '../../../domain/schedules/streaks.ts';
+import { failedInARow, skippedInARow, troubleOf } from '../../../domain/schedules/troubles.ts';
 import { encodedFor } from '../../../wire/encoding/json-text.ts';
 import {
   NEXT_TICKS,
@@ -106,7 +106,7 @@ export function scheduleStreaks(state: FleetState, at: number): ScheduleStreaks[
     name: schedule.name,
     failedRuns: failedInARow(schedule),
     skippedTicks: skippedInARow(schedule) + (skippingNow(state, schedule, at)?.count ?? 0),
-    isReported: streakOf(state, schedule, at, cronCalendar) !== null,
+    isReported: troubleOf(state, schedule, at, cronCalendar)?.isStreak === true,
   }));
 }
 

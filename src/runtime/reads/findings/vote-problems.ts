@@ -1,15 +1,12 @@
-/** The rows of "Needs attention" for voters that throw and for votes that keep expiring, by proposal type. */
+/** Finds voters that throw, and votes that keep expiring or are about to, by proposal type. */
 import { errorIn, isErrorBallot, type Proposal } from '../../../domain/base/proposal.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import { nameList } from '../../../domain/base/work-problems.ts';
-import { APPROVAL_TYPE } from '../../../domain/votes/vote-title.ts';
+import { APPROVAL_TYPE, headingOf } from '../../../domain/votes/vote-title.ts';
 import { counted } from '../../../lib/counted.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { HOUR_MS } from '../../../lib/duration.ts';
-import type { OverviewView } from '../../../wire/views/overview.ts';
-import type { Catalog } from '../indexes/catalog.ts';
-
-type Concern = OverviewView['attention'][number];
+import { DETAIL_MAX, type Occurrence, type WorkSight } from './finding.ts';
 
 interface VoterError {
   readonly id: string;
@@ -24,17 +21,19 @@ const EXAMINED_MAX = 200;
 const BALLOTS_MAX = 50;
 const RECENT_MS = 24 * HOUR_MS;
 const EXPIRED_IN_A_ROW_MIN = 3;
-const DETAIL_MAX = 120;
-const link = { kind: 'vote', view: 'votes' } as const;
+/** A vote needs attention in the last quarter of its time, or the last hour. */
+const EXPIRING_SHARE = 0.25;
+/** A vote of agents takes seconds, and no person can help it. */
+const VOTE_MS_MIN = 60_000;
 
 /** The approvals of all task types share one default type, which says nothing. They go by the type of their task. */
-export function votedType({ spec: { type, task, data } }: Proposal): string {
+function votedType({ spec: { type, task, data } }: Proposal): string {
   const isDefault = type === APPROVAL_TYPE && task !== null;
   return isDefault && isRecord(data) && typeof data['type'] === 'string' ? data['type'] : type;
 }
 
 /** If `about` is a voter that has failed, its rows have only its own errors. */
-export function voteProblemRows(catalog: Catalog, at: number, about: string | undefined): Concern[] {
+export function voteProblems({ catalog, at, about }: WorkSight): Occurrence[] {
   const byType = new Map<string, Proposal[]>();
   for (const proposal of catalog.proposals({}, { skip: 0, take: EXAMINED_MAX, order: 'newest' }).items)
     if ((proposal.decidedAt ?? at) > at - RECENT_MS)
@@ -48,7 +47,7 @@ export function voteProblemRows(catalog: Catalog, at: number, about: string | un
   });
 }
 
-function errorRow(type: string, proposals: readonly Proposal[], about: string | undefined): Concern[] {
+function errorRow(type: string, proposals: readonly Proposal[], about: string | undefined): Occurrence[] {
   const all = proposals.flatMap((proposal) =>
     proposal.status === 'open' ? voterErrors(proposal) : cachedVoterErrors(proposal),
   );
@@ -61,7 +60,7 @@ function errorRow(type: string, proposals: readonly Proposal[], about: string | 
   const text = `${voters.length === 1 ? 'voter' : 'voters'} ${nameList(voters)} failed in ${votes} on \`${type}\``;
   const seat = latest.seat === undefined ? '' : ` for seat ${latest.seat}`;
   const detail = truncated(`${latest.voter}${seat}: ${latest.message}`, DETAIL_MAX);
-  return [{ ...link, text, detail, since: latest.at, id: latest.id }];
+  return [{ subject: type, names: voters, text, detail, since: latest.at, id: latest.id }];
 }
 
 /** A decided proposal never changes, and may have thousands of ballots. */
@@ -90,7 +89,7 @@ function expiredInARow(proposals: readonly Proposal[]): Proposal[] {
   return decided === -1 ? ended : ended.slice(0, decided);
 }
 
-function expiryRow(type: string, proposals: readonly Proposal[]): Concern[] {
+function expiryRow(type: string, proposals: readonly Proposal[]): Occurrence[] {
   const expired = expiredInARow(proposals);
   if (expired[0] === undefined || expired.length < EXPIRED_IN_A_ROW_MIN) return [];
   const { spec, ballots, decidedAt } = expired[0];
@@ -100,5 +99,35 @@ function expiryRow(type: string, proposals: readonly Proposal[]): Concern[] {
       ? 'too few voters answered'
       : truncated(`no ballot from ${empty.join(', ')}`, DETAIL_MAX);
   const text = `the last ${expired.length} votes on \`${type}\` expired`;
-  return [{ ...link, text, detail, since: decidedAt ?? spec.deadlineAt, id: spec.id }];
+  return [{ subject: type, text, detail, since: decidedAt ?? spec.deadlineAt, id: spec.id }];
+}
+
+/** One finding for each type. It shows the vote that expires first, and the hours within which all of them do. */
+export function expiringVotes({ proposals, at }: WorkSight): Occurrence[] {
+  const byType = new Map<string, { readonly first: Proposal; count: number; lastAt: number }>();
+  for (const proposal of proposals) {
+    const { deadlineAt } = proposal.spec;
+    const ms = deadlineAt - proposal.openedAt;
+    if (ms < VOTE_MS_MIN || deadlineAt - at > Math.max(HOUR_MS, EXPIRING_SHARE * ms)) continue;
+    const group = byType.getOrInsertComputed(votedType(proposal), () => ({
+      first: proposal,
+      count: 0,
+      lastAt: 0,
+    }));
+    group.count += 1;
+    group.lastAt = deadlineAt;
+  }
+  return Array.from(byType.values(), ({ first, count, lastAt }) => {
+    const { id, type, description, data, task, deadlineAt } = first.spec;
+    const row = { subject: votedType(first), until: deadlineAt };
+    const within = `within ${counted(Math.max(1, Math.ceil((lastAt - at) / HOUR_MS)), 'hour')}`;
+    if (count > 1) return { ...row, text: `${count} votes on \`${row.subject}\` expire ${within}` };
+    const isWritten = description !== '' && task === null;
+    const json = isWritten ? '' : JSON.stringify(data ?? null);
+    const detail = truncated(
+      headingOf({ type, description, json, isApproval: task !== null }).title,
+      DETAIL_MAX,
+    );
+    return { ...row, text: `a vote expires ${within}`, detail, id };
+  });
 }

@@ -1,8 +1,7 @@
-/** The rows of "needs attention" for queues that stand still. It examines a few pending tasks of each type, whatever the backlog. */
+/** Finds queues that stand still. It examines a few pending tasks of each type, whatever the backlog. */
 import { isSourceTask } from '../../../domain/base/source.ts';
 import type { Task } from '../../../domain/base/state.ts';
-import { nameList, type WorkProblem } from '../../../domain/base/work-problems.ts';
-import { problemWith } from '../../../domain/health/reasons.ts';
+import { nameList } from '../../../domain/base/work-problems.ts';
 import { RunningCounts } from '../../../domain/limits/running-counts.ts';
 import { holdsOf } from '../../../domain/pauses/holds.ts';
 import { presentAbilities, type Announcements } from '../../../domain/placement/eligibility/ability.ts';
@@ -11,27 +10,14 @@ import {
   STANDSTILL_MS,
   standstillOf,
   standstillParts,
-  type Standstill,
 } from '../../../domain/placement/explain/standstill.ts';
 import { readySince } from '../../../domain/tasks/ready-since.ts';
 import { duration } from '../../../lib/duration.ts';
-import type { OverviewView } from '../../../wire/views/overview.ts';
+import type { Occurrence, WorkSight } from './finding.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import { completedBy, lastSubmittedBy } from '../indexes/time-search.ts';
 
-interface Sources {
-  readonly catalog: Catalog;
-  readonly announcements: Announcements;
-  readonly problems: readonly WorkProblem[];
-  /** Ledger time. */
-  readonly at: number;
-}
-
-/** The standstill of a type's tasks. */
-export interface StandingQueue {
-  readonly type: string;
-  readonly standstill: Standstill;
-}
+type StandingQueue = WorkSight['queues'][number];
 
 /** Tasks that are read at each end of a type's long-waiting tasks. */
 const SAMPLE = 5;
@@ -39,7 +25,7 @@ const SAMPLE = 5;
 const DIAGNOSES_MAX = 100;
 
 /** At most one for each type, the longest wait first. */
-export function standingQueues({ catalog, announcements, at }: Sources): StandingQueue[] {
+export function standingQueues(catalog: Catalog, announcements: Announcements, at: number): StandingQueue[] {
   const { state } = catalog;
   const samples = Array.from(catalog.types, ([type, { pending }]) =>
     pending === 0 ? [] : sampleOf(catalog, type, at),
@@ -77,31 +63,21 @@ function sampleOf(catalog: Catalog, type: string, at: number): Task[] {
     .sort((a, b) => readySince(state, a) - readySince(state, b));
 }
 
-/** One row for each type that holds up others, with all the types that wait for it. */
-export function standingQueueRows(
-  queues: readonly StandingQueue[],
-  { problems }: Pick<Sources, 'problems'>,
-): OverviewView['attention'][number][] {
-  const isHungReported = problemWith('hung_handlers', problems) !== undefined;
-  const byHolder = new Map<string, [StandingQueue, ...StandingQueue[]]>();
-  for (const queue of queues) {
-    const { cause, type, limit } = queue.standstill;
-    if (cause === 'hung' && isHungReported) continue;
-    const key = JSON.stringify([type, limit]);
-    const known = byHolder.get(key);
-    if (known === undefined) byHolder.set(key, [queue]);
-    else known.push(queue);
-  }
+/** One finding for each type that holds up others, with all the types that wait for it. */
+export function queueFindings({ queues }: WorkSight, areHung: boolean): Occurrence[] {
+  const meant = queues.filter(({ standstill }) => (standstill.cause === 'hung') === areHung);
+  const byHolder = Map.groupBy(meant, ({ standstill: { type, limit } }) => JSON.stringify([type, limit]));
   return Array.from(byHolder.values(), (waiting) => {
-    const [longest] = waiting;
+    const longest = waiting[0] as StandingQueue;
+    const names = waiting.map(({ type }) => type).sort();
     // What a type does to other types matters more than its own backlog.
     const { standstill } = waiting.find((each) => each.type !== each.standstill.type) ?? longest;
     return {
-      kind: 'stuck',
-      text: `ready tasks of ${nameList(waiting.map(({ type }) => type).sort())} have waited ${duration(STANDSTILL_MS)} or more`,
+      subject: standstill.type,
+      names,
+      text: `ready tasks of ${nameList(names)} have waited ${duration(STANDSTILL_MS)} or more`,
       ...standstillParts(standstill),
       since: longest.standstill.since,
-      view: 'tasks',
       filter: { status: 'pending', ...(waiting.length === 1 && { type: longest.type }) },
     };
   });

@@ -1,19 +1,16 @@
-/** The rows of "needs attention" for steps that keep failing. They still have tries left, so they do not affect the health. */
+/** Finds steps that keep failing. They still have tries left, so they do not affect the health. */
 import { counted } from '../../../lib/counted.ts';
 import { truncated } from '../../../lib/cut-text.ts';
-import type { OverviewView } from '../../../wire/views/overview.ts';
+import { DETAIL_MAX, type Occurrence, type WorkSight } from './finding.ts';
 import type { Catalog } from '../indexes/catalog.ts';
 import type { FailingRun } from '../indexes/failing-step-index.ts';
-
-type Concern = OverviewView['attention'][number];
 
 /** A step needs attention once it has been tried for this long without success. */
 const FAILING_MS = 60_000;
 const NAME_MAX = 60;
-const ERROR_MAX = 120;
 
-/** One row for each step of a type, the longest first. `at`: ledger time. There are none until the index is built. */
-export function failingStepRows(catalog: Catalog, at: number): Concern[] {
+/** One finding for each step of a type, the longest first. There are none until the index is built. */
+export function failingSteps({ catalog, at }: WorkSight): Occurrence[] {
   if (!catalog.buildDetails()) return [];
   const { failing } = catalog.details;
   const rows = [...failing.types].flatMap((type) => {
@@ -25,15 +22,14 @@ export function failingStepRows(catalog: Catalog, at: number): Concern[] {
   return rows.sort((a, b) => (a.since ?? 0) - (b.since ?? 0) || (a.text < b.text ? -1 : 1));
 }
 
-function rowOf(catalog: Catalog, type: string, runs: readonly FailingRun[]): Concern {
+function rowOf(catalog: Catalog, type: string, runs: readonly FailingRun[]): Occurrence {
   const { step, error, ordinal } = runs.reduce((a, b) => (b.failedAt > a.failedAt ? b : a));
   const tasks = new Set(runs.map((each) => each.ordinal)).size;
   return {
-    kind: 'stuck',
+    subject: type,
     text: `${step === null ? 'the handler' : `step \`${truncated(step, NAME_MAX)}\``} keeps failing in ${counted(tasks, 'task')} of \`${type}\``,
-    detail: truncated(error, ERROR_MAX),
+    detail: truncated(error, DETAIL_MAX),
     since: runs.reduce((first, { since }) => Math.min(first, since), Infinity),
-    view: 'tasks',
     ...(tasks === 1
       ? { id: catalog.taskAt(ordinal).spec.id }
       : { filter: step === null ? { type } : { type, step } }),

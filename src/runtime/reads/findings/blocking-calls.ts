@@ -1,23 +1,22 @@
-/** The rows of "needs attention" for calls that keep the other calls of their actors waiting. */
+/** Finds calls that keep the other calls of their actors waiting. */
 import { callLabel } from '../../../domain/workflows/current-call.ts';
 import { counted } from '../../../lib/counted.ts';
 import { truncated } from '../../../lib/cut-text.ts';
-import type { OverviewView } from '../../../wire/views/overview.ts';
-import type { Catalog } from '../indexes/catalog.ts';
+import type { Occurrence, WorkSight } from './finding.ts';
 import { blockedActors } from '../statistics/blocked-actors.ts';
 
 /** A call needs attention once another has waited for it this long. */
 const BLOCKING_MS = 300_000;
 const NAME_MAX = 60;
 
-/** The longest first. `at`: ledger time. The overview does not wait for the index, so there are none until that is built. */
-export function blockingCalls(catalog: Catalog, at: number): OverviewView['attention'][number][] {
+/** The longest first. The overview does not wait for the index, so there are none until that is built. */
+export function blockingCalls({ catalog, at }: WorkSight): Occurrence[] {
   if (!catalog.buildDetails()) return [];
   return blockedActors(catalog, { before: at - BLOCKING_MS }).map(({ task, call, since, waiting }) => {
     const { id, type, options } = task.spec;
     const actor = `\`${type} ${truncated(options?.name ?? id, NAME_MAX)}\``;
     const label = callLabel({ ...call, type: call.type && truncated(call.type, NAME_MAX) });
     const detail = `${counted(waiting, 'call')} behind it; dropping it keeps the state`;
-    return { kind: 'stuck', text: `${label} blocks ${actor}`, detail, since, view: 'tasks', id };
+    return { subject: id, text: `${label} blocks ${actor}`, detail, since, id };
   });
 }

@@ -1,16 +1,12 @@
-/**
- * The overview's lines about the fleet's health. Every cause that holds gets a line: by default one for each finding, as
- * `src/domain/health/reasons.ts` words it.
- */
+/** The overview's lines for the findings: `reasons` for those that affect the fleet's health, and `attention` for the others. */
 import { given } from '../../../domain/base/fields.ts';
-import type { FleetState } from '../../../domain/base/state.ts';
-import { reasonsFor, type Reason } from '../../../domain/health/health.ts';
-import { problemWith, type HealthCause, type HealthFacts } from '../../../domain/health/reasons.ts';
-import type { FailingAgent } from '../../../domain/placement/choice/failing/failing-agent.ts';
+import { FINDING_NAMES_MAX } from '../../../domain/base/work-problems.ts';
 import type { InTense } from '../../../lib/tense.ts';
-import { mentions } from '../../../wire/views/mentions.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
 import type { StatusView } from '../../../wire/views/views.ts';
+import type { Concern, HealthFacts, WorkSight } from '../findings/finding.ts';
+import { findingsOf, namesOf, omittedOf, type FleetFinding } from '../findings/health.ts';
+import { findingTable, type FindingCode, type FindingRow } from '../findings/table.ts';
 import type { Seen } from '../views/views.ts';
 import { lostBy } from './losses.ts';
 import { firstSinceOf, sinceOf, type RowContext } from './rows.ts';
@@ -18,32 +14,29 @@ import type { Survey } from './survey.ts';
 import { byKind, groupText, sharedBy } from './troubled.ts';
 import { counted } from '../../../lib/counted.ts';
 
-type Line = OverviewView['reasons'][number];
+type Line = Omit<OverviewView['reasons'][number], 'code'>;
 
-interface Judged {
-  readonly state: FleetState;
+interface Judged extends WorkSight {
   readonly status: StatusView;
   readonly survey: Survey;
   readonly standing: RowContext;
   readonly facts: HealthFacts;
-  readonly failingAgents: readonly FailingAgent[];
   readonly verb: InTense;
-  readonly about?: string | undefined;
 }
 
-/** Findings of one cause that are listed. The next line counts the rest, unless there is only one more. */
+/** Findings of one code that are listed. The next line counts the rest, unless there is only one more. */
 const FINDINGS_MAX = 3;
 
-/** The causes about which the overview says more than their findings do, or which it marks differently. */
-const ownLines: Partial<Record<HealthCause, (judged: Judged, reason: Reason) => Line[]>> = {
+/** The codes about which the overview says more than their findings do, or which it marks differently. */
+const ownLines: Partial<Record<FindingCode, (judged: Judged, lines: Line[]) => Line[]>> = {
   no_leader: leaderless,
-  no_agents: (_, reason) => findingLines(reason, 'bad', 'none'),
-  no_capable_agent: (_, reason) => findingLines(reason, 'bad', 'none'),
-  excluded_agents: ({ facts, failingAgents }, reason) => {
-    const subject = problemWith('excluded_agents', facts.problems ?? [])?.subject;
-    const since = failingAgents.find(({ agent, isExcluded }) => isExcluded && agent === subject)?.excludedAt;
-    return findingLines(reason, 'warn', 'attention').map((each) => ({ ...each, since: since ?? null }));
-  },
+  no_agents: (_, lines) => lines.map((each) => ({ ...each, glyph: 'none' })),
+  no_capable_agent: (_, lines) => lines.map((each) => ({ ...each, tone: 'bad', glyph: 'none' })),
+  excluded_agents: ({ failingAgents }, lines) =>
+    lines.map((each) => {
+      const excluded = failingAgents.find(({ agent, isExcluded }) => isExcluded && agent === each.names[0]);
+      return { ...each, since: excluded?.excludedAt ?? null };
+    }),
   dead_agents: (judged) => groupLines(judged.survey.dead, judged),
   suspect_agents: (judged) => {
     const { state, status, survey } = judged;
@@ -53,38 +46,39 @@ const ownLines: Partial<Record<HealthCause, (judged: Judged, reason: Reason) => 
   },
 };
 
-export function reasonLines(judged: Judged): Line[] {
+export function findingLines(judged: Judged): Pick<OverviewView, 'reasons' | 'attention'> {
   const { facts, verb, about } = judged;
-  const reasons = reasonsFor(facts, verb);
-  return (about === undefined ? reasons : reasons.flatMap((each) => partAbout(each, about))).flatMap(
-    (reason) =>
-      ownLines[reason.cause]?.(judged, reason) ??
-      findingLines(reason, reason.health === 'unhealthy' ? 'bad' : 'warn', 'attention'),
-  );
+  const [reasons, attention]: [OverviewView['reasons'][number][], Concern[]] = [[], []];
+  for (const [code, all] of Map.groupBy(findingsOf(facts, verb, judged), (each) => each.code)) {
+    const row: FindingRow = findingTable[code];
+    const total = all.length + (about === undefined ? omittedOf(code, facts) : 0);
+    const shown = all.slice(0, total > FINDINGS_MAX + 1 ? FINDINGS_MAX : total);
+    const rest = total - shown.length;
+    if (row.severity === 'attention') {
+      const { kind, page: view, noun, filter } = row;
+      attention.push(...shown.map((each) => ({ code, kind, view, ...shownOf(each) })));
+      const more = { text: `and ${rest} more ${noun}s`, names: [], isRest: true, ...given({ filter }) };
+      if (rest > 0) attention.push({ code, kind, view, ...more });
+    } else {
+      const tone = row.severity === 'unhealthy' ? 'bad' : 'warn';
+      const lines = shown.map((each) =>
+        line(tone, 'attention', each.text, { view: row.page, ...shownOf(each) }),
+      );
+      if (rest > 0) lines.push(line(tone, 'attention', `and ${rest} more like these`, { view: row.page }));
+      reasons.push(...(ownLines[code]?.(judged, lines) ?? lines).map((each) => ({ code, ...each })));
+    }
+  }
+  return { reasons, attention };
 }
 
-function partAbout(reason: Reason, about: string): Reason[] {
-  const findings = reason.findings.filter((each) => mentions(each, about));
-  return findings.length === 0 ? [] : [{ ...reason, findings, omitted: 0 }];
+function shownOf(finding: FleetFinding) {
+  const { text, detail, remedy, since, until, view, id, filter } = finding;
+  const names = namesOf(finding).slice(0, FINDING_NAMES_MAX);
+  return { text, names, ...given({ detail, remedy, since, until, view, id, filter }) };
 }
 
 function line(tone: Line['tone'], glyph: Line['glyph'], text: string, more?: Partial<Line>): Line {
-  return { detail: null, since: null, view: null, id: null, tone, glyph, text, ...more };
-}
-
-function findingLines(
-  { findings, omitted, page: view }: Reason,
-  tone: Line['tone'],
-  glyph: Line['glyph'],
-): Line[] {
-  const total = findings.length + omitted;
-  const lines = findings
-    .slice(0, total > FINDINGS_MAX + 1 ? FINDINGS_MAX : total)
-    .map(({ text, id = null, filter, remedy }) =>
-      line(tone, glyph, text, { view, id, ...given({ filter, remedy }) }),
-    );
-  const rest = total - lines.length;
-  return rest === 0 ? lines : [...lines, line(tone, glyph, `and ${rest} more like these`, { view })];
+  return { names: [], detail: null, since: null, view: null, id: null, tone, glyph, text, ...more };
 }
 
 function leaderless({ state, status, standing, survey, verb }: Judged): Line[] {
@@ -98,7 +92,7 @@ function leaderless({ state, status, standing, survey, verb }: Judged): Line[] {
           since: sinceOf(last, standing),
         })
       : line('bad', 'none', `no agent ${verb('is', 'was')} leading`);
-  const lines: Line[] = [{ ...why, view: 'elections', id: leader?.id ?? null }];
+  const lines: Line[] = [{ ...why, view: 'elections', ...(leader && { id: leader.id, names: [leader.id] }) }];
   if (running > 0) {
     const detail = `${counted(running, 'task')}; results ${verb('are', 'were')} held until a leader ${verb('is', 'was')} elected`;
     lines.push(line('plain', 'runs', `running tasks ${verb('continue', 'continued')}`, { detail }));
@@ -116,7 +110,8 @@ function groupLines(all: readonly Seen[], { state, survey, standing, verb, about
   const isDead = first.state === 'dead';
   const tone = isDead ? 'bad' : 'warn';
   const word = isDead ? 'dead' : 'suspect';
-  const more = { since: firstSinceOf(group, standing), view: 'agents' } as const;
+  const names = group.slice(0, FINDING_NAMES_MAX).map(({ member }) => member.id);
+  const more = { names, since: firstSinceOf(group, standing), view: 'agents' } as const;
   const { id } = first.member;
   if (second === undefined) {
     const detail = isDead ? afterDeath(first, state) : deafness(first);
@@ -141,7 +136,7 @@ function sharedText(group: readonly Seen[], members: readonly Seen[]): string | 
 }
 
 /** What became of a dead agent's tasks. */
-function afterDeath({ member }: Seen, state: FleetState): string | null {
+function afterDeath({ member }: Seen, state: Judged['state']): string | null {
   const attempts = lostBy(member, state);
   const lost = attempts.length;
   const elsewhere = attempts.filter(({ task, attempt }) => task.attempt > attempt).length;
