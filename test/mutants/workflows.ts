@@ -293,4 +293,41 @@ export const workflows: readonly Mutant[] = [
       'a send that a wait has released is not sent again by a replay, and no later call overtakes it',
     ),
   },
+  {
+    breaks: 'a full fleet starts new runs while others wait for memory',
+    file: 'src/domain/capacity/capacity-queue.ts',
+    find: 'return this.hasQueueForBytes &&',
+    replace: 'return false &&',
+    tests: of(
+      'simulation/capacity/full-fleet',
+      'starts a plain task, but no new run while another waits for memory',
+    ),
+  },
+  {
+    breaks: 'the latest turn stops at the end of the reserve',
+    file: 'src/domain/capacity/reserve.ts',
+    find: 'return isInstance(task) && reserveUseOf',
+    replace: 'return reserveUseOf',
+    tests: of(
+      'simulation/capacity/full-fleet',
+      'lets the oldest run go on, with the new actor that it calls',
+    ),
+  },
+  {
+    breaks: 'a full fleet holds back what a cleanup waits for',
+    file: 'src/domain/placement/order/task-order.ts',
+    find: ' && !queue.isAwaited',
+    replace: '',
+    tests: of('simulation/capacity/full-fleet', 'runs a cleanup, with its new actor and its child'),
+  },
+  {
+    breaks: 'a workflow starts tasks without a bound in a full fleet',
+    file: 'src/domain/capacity/reserve.ts',
+    find: 'this.#startsAhead < STARTS_AHEAD_MAX ||',
+    replace: 'true ||',
+    tests: of(
+      'simulation/capacity/overfilled-fleet',
+      'a workflow imports more orders than fit (as children: %s)',
+    ),
+  },
 ];

@@ -148,11 +148,14 @@ export interface MailboxWaitKeeper {
   delete(id: TaskId): void;
 }
 
+/** The tasks that a commit adds. `others` outlive the task that starts them, and may come with children. */
+export type AddedTasks = 'none' | 'children' | 'others';
+
 export interface CapacityKeeper {
   /** Whether tasks wait for bytes, and have not been called yet. */
   readonly hasQueueForBytes?: boolean;
-  /** Whether a task that lacks capacity may use the reserve. `startsTasks`: its changes add tasks. */
-  admits(task: Task, lack: Shortfall, startsTasks: boolean, at: number): boolean;
+  /** Whether a task that lacks capacity may use the reserve. */
+  admits(task: Task, lack: Shortfall, adds: AddedTasks, at: number): boolean;
   /** What the task's running attempt was last refused for, if it was. */
   refusedFor(id: TaskId): Shortfall | undefined;
   /** The task's agent holds a value of this size, which the value stream has not taken. */

@@ -1,16 +1,17 @@
 /**
  * The leader's index of the tasks that wait for capacity. When there is capacity, or a turn at the reserve, it calls the first of them: work
- * that has begun, the oldest workflow, children before their parents. That order also holds for the value stream, since space that is
+ * that has begun, runs before instances, the oldest first, children before their parents. A cleanup needs no turn, and nor does a task that
+ * a cleanup or a turn waits for. That order also holds for the value stream, since space that is
  * spread over many workflows lets none of them end. But if the first value does not fit there, the smallest may overtake it, so that a large
  * value holds up no other. The index is rebuilt when a term starts.
  */
 import { KeyedHeap } from '../../lib/heap.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../base/workflow-bounds.ts';
-import type { DecisionContext, CapacityKeeper, Shortfall } from '../base/decision.ts';
-import { memberOf, taskOf, type LedgerEvent } from '../base/events.ts';
+import type { AddedTasks, DecisionContext, CapacityKeeper, Shortfall } from '../base/decision.ts';
+import { memberOf, taskOf, type EventType, type LedgerEvent } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
-import { currentAttempt, isEnded, presentMember, type Attempt, type Task } from '../base/state.ts';
+import { currentAttempt, presentMember, type Attempt, type Task } from '../base/state.ts';
 import {
   freeBytesOf,
   hasBegun,
@@ -19,7 +20,9 @@ import {
   shortfallOf,
   type LimitedState,
 } from './capacity.ts';
-import { hasChildTasks, Reserve, rootOf } from './reserve.ts';
+import { AwaitedWork } from './awaited-work.ts';
+import { isDurableType } from './new-runs.ts';
+import { hasChildTasks, isInstance, Reserve, rootOf } from './reserve.ts';
 import { freesStream, isResultHeld, capacityWaitOf, waitsForStream } from './capacity-wait.ts';
 
 /** Tasks that have been called and have not used their capacity yet. More would only be refused again. */
@@ -30,6 +33,8 @@ const CALL_MS = 5_000;
 const STREAM_CALLED_MAX = 8;
 /** No event announces space in the value stream, so a stream that was found full is looked at again after this time. */
 const STREAM_LOOK_MS = 1_000;
+
+const endings: ReadonlySet<EventType> = new Set(['task.completed', 'task.failed', 'task.cancelled']);
 
 interface Place {
   readonly key: TaskId;
@@ -48,12 +53,26 @@ interface StreamCapacity {
   willHave(bytes: number): boolean;
 }
 
-const unlimited: StreamCapacity = { has: () => true, willHave: () => true };
+/** What the queue needs of placement. */
+interface Scheduler {
+  /** The tasks that are cleaning up. */
+  cleanups(): Iterable<TaskId>;
+  /** `isAwaited` now holds for this task. */
+  requeue(id: TaskId): void;
+}
 
 export class CapacityQueue implements CapacityKeeper {
   readonly #fleet: LimitedState;
   readonly #reserve: Reserve;
   readonly #streamCapacity: StreamCapacity;
+  readonly #scheduler: Scheduler;
+  readonly #awaited: AwaitedWork;
+  /** Nothing is observed without a shortage, so its start must catch up. */
+  #isInShortage = false;
+  /** The types whose tasks have waited for memory in this shortage. Only that tells a bare handler with steps from one without. */
+  readonly #growingTypes = new Set<string>();
+  /** Tasks that may not start others until some have ended. They wait in `tasks`, where they hold no new run back. */
+  readonly #starters = new Set<TaskId>();
   readonly #queues = {
     bytes: new KeyedHeap<Place>(goesFirst),
     tasks: new KeyedHeap<Place>(goesFirst),
@@ -72,10 +91,12 @@ export class CapacityQueue implements CapacityKeeper {
   readonly #waiting = new Set<TaskId>();
   #nextAt = Infinity;
 
-  constructor(fleet: LimitedState, streamCapacity = unlimited) {
+  constructor(fleet: LimitedState, streamCapacity: StreamCapacity, scheduler: Scheduler) {
     this.#fleet = fleet;
     this.#streamCapacity = streamCapacity;
+    this.#scheduler = scheduler;
     this.#reserve = new Reserve(fleet);
+    this.#awaited = new AwaitedWork(fleet.state, this.#reserve);
     for (const task of fleet.state.tasks.uncompressed()) {
       if (waitsForStream(task) && this.#offerRequestOf(task) !== null) this.#uploads.set(task.spec.id, 0);
       this.#enqueue(task);
@@ -96,6 +117,16 @@ export class CapacityQueue implements CapacityKeeper {
     return this.#queues.bytes.peek() !== undefined;
   }
 
+  /** Whether the tasks of this type that have not begun must stay pending (`new-runs.ts`), unless `isAwaited` holds for them. */
+  holdsBack(type: string): boolean {
+    return this.hasQueueForBytes && (this.#growingTypes.has(type) || isDurableType(this.#fleet.state, type));
+  }
+
+  /** Whether a cleanup, or a task that has had a turn, waits for this task. */
+  isAwaited(task: Task): boolean {
+    return this.#awaited.ownerOf(task) !== undefined;
+  }
+
   /** Whether there is no shortage, so that nothing is tracked. */
   get isIdle(): boolean {
     return this.#waiting.size + this.#called.size + this.#refused.size === 0 && this.#reserve.isUnused;
@@ -110,15 +141,20 @@ export class CapacityQueue implements CapacityKeeper {
     return this.#refused.get(id);
   }
 
-  admits(task: Task, lack: Shortfall, startsTasks: boolean, at: number): boolean {
+  admits(task: Task, lack: Shortfall, adds: AddedTasks, at: number): boolean {
     const { id } = task.spec;
     const reserve = this.#reserve;
+    if (this.#awaited.isOfCleanup(task)) return true;
     // The rest of the reserve is for the children that it has.
-    if (startsTasks && isReserveLow(this.#fleet) && hasChildTasks(task)) return false;
-    if (reserve.allows(task)) return true;
+    if (adds !== 'none' && isReserveLow(this.#fleet) && hasChildTasks(task)) return false;
+    if (adds === 'others' && !reserve.allowsStarts) {
+      this.#setAsideStarter(task);
+      return false;
+    }
+    if (reserve.allows(task) || this.#awaited.needsNoTurn(task)) return true;
     const isNext =
       (this.#first() === undefined || reserve.isInherited(task)) && reserve.nextTurnAt(task) <= at;
-    if (isNext) reserve.give(task, at);
+    if (isNext) this.#giveTurn(task, at);
     else if (task.status !== 'scheduled') this.#refused.set(id, lack);
     else if (lack === 'bytes' && this.#called.delete(id)) this.#awaitMemory(task);
     return isNext;
@@ -135,13 +171,22 @@ export class CapacityQueue implements CapacityKeeper {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
-    if (this.isIdle && event.type !== 'task.attemptFailed') return;
+    if (this.isIdle) {
+      if (this.#isInShortage) this.#endShortage();
+      if (event.type !== 'task.attemptFailed') return;
+    }
     if (this.#uploads.size > 0 && memberOf(event) !== null && taskOf(event) === null)
       this.#releaseLostUploads();
     const id = taskOf(event);
     const task = id === null ? undefined : this.#fleet.state.tasks.get(id);
     if (id === null || task === undefined) return;
-    if (isEnded(task)) this.#reserve.ended(task);
+    if (event.type === 'task.submitted') this.#reserve.submitted(task);
+    else if (event.type === 'task.suspended') this.#awaited.changed(id);
+    else if (event.type === 'task.cleanupStarted') this.#rankAgain(task);
+    else if (endings.has(event.type)) {
+      this.#reserve.ended(task);
+      this.#awaited.ended(id);
+    }
     const isRunning = task.status === 'assigned' || task.status === 'running';
     if (!isRunning || event.type === 'task.saved') this.#refused.delete(id);
     if (event.type === 'task.attemptFailed') {
@@ -149,7 +194,10 @@ export class CapacityQueue implements CapacityKeeper {
       this.#enqueue(task);
     } else if (capacityWaitOf(task) === null) {
       this.#dequeue(id);
-      if (!isRunning || event.type === 'task.saved') this.#called.delete(id);
+      if (!isRunning || event.type === 'task.saved') {
+        this.#called.delete(id);
+        this.#starters.delete(id);
+      }
     }
   }
 
@@ -158,11 +206,12 @@ export class CapacityQueue implements CapacityKeeper {
     const requests: OfferRequest[] = [];
     const { at } = context;
     this.#expireCalls(at);
+    this.#followAwaited();
     const next = (): Task | undefined => this.#next(at) ?? this.#nextForStream(at);
     for (let task = next(); task !== undefined; task = next()) {
       const { id } = task.spec;
       const request = this.#offerRequestOf(task);
-      for (const queue of ['bytes', 'stream', 'smallest', 'ending'] as const) this.#queues[queue].remove(id);
+      for (const queue of Object.values(this.#queues)) queue.remove(id);
       if (request === null) context.emit({ type: 'task.due', id });
       else requests.push(request);
       this.#called.set(id, at + CALL_MS);
@@ -174,6 +223,34 @@ export class CapacityQueue implements CapacityKeeper {
     const lookAt = this.#uploads.size > 0 && this.#streamLookAt > at ? this.#streamLookAt : Infinity;
     this.#nextAt = Math.min(firstCall, turnAt > at ? turnAt : Infinity, lookAt);
     return requests;
+  }
+
+  #giveTurn(task: Task, at: number): void {
+    this.#reserve.give(task, at);
+    this.#awaited.changed(task.spec.id);
+  }
+
+  #setAsideStarter(task: Task): void {
+    const { id } = task.spec;
+    this.#reserve.takeBack(this.#awaited.ownerOf(task) ?? task);
+    this.#reserve.takeBack(task);
+    this.#starters.add(id);
+    if (task.status !== 'scheduled') this.#refused.set(id, 'bytes');
+    else if (this.#called.delete(id)) this.#awaitMemory(task);
+  }
+
+  #followAwaited(): void {
+    if (!this.#isInShortage) for (const id of this.#scheduler.cleanups()) this.#awaited.changed(id);
+    this.#isInShortage = true;
+    for (const task of this.#awaited.follow()) {
+      this.#scheduler.requeue(task.spec.id);
+      this.#rankAgain(task);
+    }
+  }
+
+  #rankAgain(task: Task): void {
+    const { id } = task.spec;
+    if (this.#waiting.has(id) && !this.#called.has(id) && !this.#uploads.has(id)) this.#awaitMemory(task);
   }
 
   /** The task whose value the stream can take now, beside those of the tasks that have been called. */
@@ -225,21 +302,33 @@ export class CapacityQueue implements CapacityKeeper {
     }
     let isBlocked = false;
     for (const lack of ['tasks', 'bytes'] as const) {
-      const task = this.#queues[lack].peek()?.task;
+      const task = this.#firstIn(lack)?.task;
       if (task === undefined) continue;
       if (this.#reserve.allows(task)) return task;
+      if (this.#awaited.needsNoTurn(task)) return this.#called.size < CALLED_MAX ? task : undefined;
       const fitting = Math.min(CALLED_MAX, freeBytesOf(this.#fleet) / SAVED_VALUE_BYTES_MAX);
       if (shortfallOf(this.#fleet, lack === 'tasks') !== null) isBlocked ||= task === first;
       else if (this.#called.size < fitting) return task;
     }
     if (!isBlocked || this.#reserve.nextTurnAt(first) > at) return undefined;
-    this.#reserve.give(first, at);
+    this.#giveTurn(first, at);
     return first;
   }
 
   #first(): Task | undefined {
-    const [a, b] = [this.#queues.bytes.peek(), this.#queues.tasks.peek()];
+    const [a, b] = [this.#firstIn('bytes'), this.#firstIn('tasks')];
     return (a === undefined || (b !== undefined && goesFirst(b, a)) ? b : a)?.task;
+  }
+
+  #firstIn(lack: Shortfall): Place | undefined {
+    const first = this.#queues[lack].peek();
+    return lack === 'bytes' || this.#reserve.allowsStarts ? first : undefined;
+  }
+
+  #endShortage(): void {
+    this.#isInShortage = false;
+    this.#awaited.clear();
+    this.#growingTypes.clear();
   }
 
   #isShortageOver(): boolean {
@@ -268,12 +357,16 @@ export class CapacityQueue implements CapacityKeeper {
   #enqueue(task: Task): void {
     const wait = capacityWaitOf(task);
     if (wait === null) return;
-    const { id, parent } = task.spec;
+    const { id, type, parent } = task.spec;
     const { ordinal } = rootOf(this.#fleet.state, task);
-    const rank = [hasBegun(task) ? 0 : 1, ordinal, -(parent?.level ?? 0), task.ordinal];
+    const urgency = this.#awaited.needsNoTurn(task) ? 0 : !hasBegun(task) ? 3 : isInstance(task) ? 2 : 1;
+    const rank = [urgency, ordinal, -(parent?.level ?? 0), task.ordinal];
     const bytes = this.#uploads.get(id);
-    if (bytes === undefined) this.#queues[wait === 'tasks' ? wait : 'bytes'].set({ key: id, task, rank });
-    else if (freesStream(task)) this.#queues.ending.set({ key: id, task, rank: [bytes, ...rank] });
+    if (bytes === undefined) {
+      const startsTasks = (wait === 'tasks' || this.#starters.has(id)) && !this.#awaited.isOfCleanup(task);
+      this.#queues[startsTasks ? 'tasks' : 'bytes'].set({ key: id, task, rank });
+      if (!startsTasks) this.#growingTypes.add(type);
+    } else if (freesStream(task)) this.#queues.ending.set({ key: id, task, rank: [bytes, ...rank] });
     else {
       this.#queues.stream.set({ key: id, task, rank });
       this.#queues.smallest.set({ key: id, task, rank: [bytes, ...rank] });

@@ -59,7 +59,7 @@ export function capacityWaitOf(task: Task): CapacityWait | null {
 }
 
 /** What the task waited for after its latest attempt, even if it no longer does. */
-export function lastCapacityWaitOf(task: Task): CapacityWait | null {
-  const error = currentAttempt(task)?.error;
+export function lastCapacityWaitOf({ attempts }: Pick<Task, 'attempts'>): CapacityWait | null {
+  const error = attempts.at(-1)?.error;
   return error?.code === RETRY_LATER ? (waitsByName.get(error.name) ?? null) : null;
 }

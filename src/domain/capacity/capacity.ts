@@ -5,6 +5,7 @@
 import { bytesLimitOf, type DecisionContext, type Shortfall } from '../base/decision.ts';
 import { savedCountOf, type FleetState, type Task } from '../base/state.ts';
 import type { Settings } from '../settings/settings.ts';
+import { lastCapacityWaitOf } from './capacity-wait.ts';
 import { KEPT_BYTES_MAX } from './ledger-size.ts';
 
 /** The size of the reserve, as a share of `keptBytesMax`. */
@@ -47,7 +48,7 @@ export function isNearlyFull({ state, settings }: LimitedState): boolean {
   return usedBytesOf(state) >= NEARLY_FULL_SHARE * settings.keptBytesMax;
 }
 
-/** The share of the reserve that is in use: below 0 if the fleet is not full, and 1 or more if nothing can grow. */
+/** The share of the reserve that is in use: below 0 if the fleet is not full, and 1 or more if it is used up. */
 export function reserveUseOf(fleet: LimitedState): number {
   const { keptBytesMax } = fleet.settings;
   return (
@@ -93,5 +94,7 @@ export function shortfallText({ settings }: LimitedState, lack: Shortfall): stri
 export function hasBegun(task: Task): boolean {
   // A failure hook finishes the work of its task.
   if (task.spec.failure !== undefined) return true;
+  // Its first step has run, although nothing of it is stored.
+  if (lastCapacityWaitOf(task) === 'held') return true;
   return task.spec.parent !== undefined || savedCountOf(task) + (task.durable?.children.size ?? 0) > 0;
 }

@@ -111,6 +111,11 @@ export class Placement {
     this.#choice.slots.touch(id);
   }
 
+  /** Call when `isAwaited` has changed for the task. */
+  requeue(id: TaskId): void {
+    this.#order.requeue(id);
+  }
+
   /** Returns the tasks that are no longer unreadable to their queues, and tells whether there were any. */
   releaseUnreadable(): boolean {
     return this.#order.releaseUnreadable();

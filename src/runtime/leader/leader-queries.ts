@@ -17,7 +17,7 @@ interface QueriedLeader {
   readonly state: FleetState;
   readonly fault: string | null;
   readonly ledgerRoundTripMs: number | undefined;
-  readonly capacityWatch: { readonly capacity: Capacity };
+  readonly capacityWatch: { readonly capacity: Capacity; isHeldBack(task: Task): boolean };
   readonly liveness: Liveness;
   readonly placement: Placement;
   readonly workHealth: WorkHealth;
@@ -39,6 +39,7 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     archive: ownArchive(() => leader.state, leader.values.archive.reader),
     streamObstacleTo: (task) => leader.values.obstacleTo(task),
     awaitsTypes: () => leader.typeWatch.awaitsTypes?.() === true,
+    isHeldBack: (task) => leader.capacityWatch.isHeldBack(task),
     memberState: (id) => leader.liveness.stateOf(id),
     suspicionOf: (id) => leader.liveness.suspicionOf(id),
     roster,

@@ -354,6 +354,8 @@ export class Leader {
       ...placementSettings(options.settings),
       ...this.#announcements,
       ...this.values.recalls,
+      holdsBack: (type) => this.capacityWatch.queue.holdsBack(type),
+      isAwaited: (task) => this.capacityWatch.queue.isAwaited(task),
       isEligible: (id) => this.liveness.stateOf(id) === 'alive',
     });
   }

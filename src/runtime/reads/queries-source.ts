@@ -60,6 +60,8 @@ export interface QueriesSource {
   readonly streamObstacleTo?: (task: Task) => string | null;
   /** Whether placement waits for the agents to announce their types. Only the leader knows. */
   readonly awaitsTypes?: () => boolean;
+  /** Whether a full fleet keeps this pending task from starting. Only the leader knows. */
+  readonly isHeldBack?: (task: Task) => boolean;
   /** The state is historical. */
   readonly isPast?: true;
 }

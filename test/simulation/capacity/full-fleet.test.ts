@@ -1,6 +1,6 @@
 /** A full fleet always makes progress, stays bounded, computes each step once, and says that it is full. */
 import { describe, expect, test } from 'vitest';
-import type { Handler } from '../../../src/index.ts';
+import { defineActor, defineTask, defineWorkflow, type Handler } from '../../../src/index.ts';
 import { simulateFleet } from '../../../src/simulation/index.ts';
 import { DAY, HOUR, MINUTE, stage, type StageOptions } from '../support/workflow-stage.ts';
 import { read, remaining } from '../support/output.ts';
@@ -217,6 +217,83 @@ describe('access to the reserve', () => {
   });
 });
 
+describe('a fleet whose reserve is used up by a workflow that waits', () => {
+  async function exhausted() {
+    const effects: string[] = [];
+    const wallet = defineActor('wallet', {
+      state: () => ({ notes: [] as string[] }),
+      methods: { refund: ({ state }) => void state.notes.push(large) },
+    });
+    const order = defineWorkflow('order').handle(async (_, { step, receive, request, call }) => {
+      await step('charge', () => void effects.push('charge'));
+      try {
+        await receive('go');
+      } catch (error) {
+        await request('refund', { type: wallet, name: 'alice' }, { type: 'refund' });
+        await call('notify', { type: 'notice' });
+        throw error;
+      }
+      await step('label', () => (effects.push('label'), large));
+      await request('bonus', { type: wallet, name: 'bob' }, { type: 'refund' });
+      await step('ship', () => void effects.push('ship'));
+    });
+    const hoarder = defineWorkflow('hoarder').handle(async (_, { step, receive }) => {
+      await receive('go');
+      for (let i = 0; i < 130; i += 1) await step(`draft-${i}`, () => large);
+      await receive('bye');
+    });
+    const notice = defineWorkflow('notice').handle((_, { step }) =>
+      step('send', () => (effects.push('notice'), large)),
+    );
+    const ping = defineTask('ping').handle(() => 'pong');
+    const staged = await fullStage([order, hoarder, notice, ping, wallet.handle()] as never);
+    const [oldest, greedy, younger, newRun, plain] = await staged.fleet.submitMany([
+      { type: 'order' },
+      { type: 'hoarder' },
+      { type: 'order' },
+      { type: 'notice', delayMs: HOUR },
+      { type: 'ping', delayMs: HOUR },
+    ]);
+    await staged.pass(MINUTE);
+    await greedy!.send('go');
+    await staged.pass(MINUTE);
+    await younger!.send('go');
+    await staged.pass(HOUR);
+    expect(await staged.used()).toBeGreaterThan(1.75 * keptBytesMax);
+    expect(effects.splice(0)).toEqual(['charge', 'charge', 'label']);
+    return { ...staged, effects, oldest: oldest!, younger: younger!, newRun: newRun!, plain: plain! };
+  }
+
+  test('starts a plain task, but no new run while another waits for memory', async () => {
+    const { fleet, newRun, plain } = await exhausted();
+    expect(await fleet.task(newRun.id)).toMatchObject({ status: 'pending', attempt: 0 });
+    expect((await fleet.explain(newRun.id)).wait).toMatchObject({ code: 'capacity' });
+    expect((await fleet.task(plain.id)).status).toBe('completed');
+  });
+
+  test('lets the oldest run go on, with the new actor that it calls', async () => {
+    const { oldest, pass, effects } = await exhausted();
+    await oldest.send('go');
+    await pass(MINUTE);
+    expect(effects.slice(0, 2)).toEqual(['label', 'ship']);
+  });
+
+  test('runs a cleanup, with its new actor and its child', async () => {
+    const { fleet, oldest, pass, effects } = await exhausted();
+    await oldest.cancel();
+    await pass(MINUTE);
+    expect(effects).toEqual(['notice']);
+    expect((await fleet.task(oldest.id)).status).toBe('cancelled');
+  });
+
+  test('ends the cleanup of a run that waits for memory', async () => {
+    const { fleet, younger, pass } = await exhausted();
+    await younger.cancel();
+    await pass(MINUTE);
+    expect((await fleet.task(younger.id)).status).toBe('cancelled');
+  });
+});
+
 describe('a result that cannot be stored yet', () => {
   /** A fleet that waiting tasks have filled, and one task whose two results are held. */
   async function holding(options: StageOptions = {}) {
@@ -225,6 +302,12 @@ describe('a result that cannot be stored yet', () => {
       {
         filler: async (_, { save, receive }) => {
           await save('draft', large);
+          await receive('bye');
+        },
+        // It takes a turn, and keeps it.
+        hoarder: async ({ payload }, { sleep, save, receive }) => {
+          await sleep('until-full', MINUTE);
+          for (let i = 0; i < Number(payload); i += 1) await save(`draft-${i}`, large);
           await receive('bye');
         },
         order: async (_, context) =>
@@ -236,8 +319,10 @@ describe('a result that cannot be stored yet', () => {
     );
     const { fleet, pass } = staged;
     const tasks = await fleet.submitMany([
-      // They are older, so a new leader gives them its first turns.
-      ...list(80, 'filler'),
+      { type: 'hoarder', payload: 50 },
+      // It is older than the order, so a new leader gives it its first turn.
+      { type: 'hoarder', payload: 1 },
+      ...list(78, 'filler'),
       { type: 'order', delayMs: HOUR, maxRetries: 0 },
       { type: 'ping', delayMs: 2 * HOUR },
       { type: 'writer', delayMs: HOUR + 50_000 },

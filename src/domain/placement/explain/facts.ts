@@ -18,6 +18,7 @@ export interface TextFacts extends Pick<StandstillFacts, 'endedEarlier'> {
   readonly runningSteps?: Parameters<typeof runningStepsText>[0] | null;
   readonly streamWait?: StreamWait | null;
   readonly isFullOfResults?: boolean;
+  readonly isHeldBack?: boolean;
   readonly awaitsTypes?: boolean;
 }
 

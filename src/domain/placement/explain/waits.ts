@@ -80,6 +80,11 @@ export function placementWait(facts: Facts): WordedWait {
       'capacity',
       'outcomes that clients await fill keptBytesMax, so no task starts until some are fetched',
     );
+  if (facts.isHeldBack === true)
+    return waits(
+      'capacity',
+      'the fleet is full (keptBytesMax), and starts no new run while others wait for memory',
+    );
   const takers = verdicts.filter(({ canTake }) => canTake).map(({ id }) => id);
   if (takers.length > 0)
     return waitOf(

@@ -16,6 +16,7 @@ import { Backlogs } from './backlogs.ts';
 import { GroupLine, type InLine } from './group-line.ts';
 import { BucketTasks, type ReadyTask } from './bucket-tasks.ts';
 import type { LastRetry } from '../choice/failing/last-retry.ts';
+import type { PlacementOptions } from '../placement-options.ts';
 import { turnGroupOf } from './turn-groups.ts';
 
 /** The lane of every task that no failure has set apart. */
@@ -38,6 +39,8 @@ export interface QueueNeeds extends SignedRequirement, InLane {
 export interface Queue extends QueueNeeds {
   /** Highest priority first. */
   readonly levels: Level[];
+  /** Its tasks have not begun, but start even in a full fleet. */
+  readonly isAwaited: boolean;
   /** Cached by `scopesOfQueue`. */
   scopes: readonly string[] | null;
 }
@@ -95,7 +98,7 @@ export const SHARING_BUCKETS_MAX = 64;
 /** A bucket with this many entries keeps further tasks in a backlog (`backlogs.ts`). */
 export const BACKLOG_FROM = 128;
 
-export interface QueuesOptions {
+export interface QueuesOptions extends Pick<PlacementOptions, 'isAwaited'> {
   /** Default: the main lane. When the lane of a queued task changes, `add` it again. */
   readonly laneOf?: (task: Task) => InLane | undefined;
 }
@@ -263,10 +266,11 @@ export class Queues {
     const { requirement, signature } = signedRequirementOf(task);
     const { lane, lastRetry } = this.#options.laneOf?.(task) ?? inMainLane;
     const isAlone = mustRunAlone(task);
-    const key = keyOf(signature, lane, isAlone, lastRetry);
+    const isAwaited = requirement.continuesRun !== true && this.#options.isAwaited?.(task) === true;
+    const key = keyOf(signature, lane, isAlone, lastRetry, isAwaited);
     let queue = this.#queues.get(key);
     if (queue === undefined) {
-      queue = { signature, requirement, isAlone, lane, lastRetry, levels: [], scopes: null };
+      queue = { signature, requirement, isAlone, lane, lastRetry, isAwaited, levels: [], scopes: null };
       this.#queues.set(key, queue);
     }
     return queue;
@@ -359,9 +363,9 @@ export class Queues {
       level.line.compact(level.buckets.size);
       return;
     }
-    const { levels, isAlone, signature, lane, lastRetry } = level.queue;
+    const { levels, isAlone, signature, lane, lastRetry, isAwaited } = level.queue;
     levels.splice(levels.indexOf(level), 1);
-    if (levels.length === 0) this.#queues.delete(keyOf(signature, lane, isAlone, lastRetry));
+    if (levels.length === 0) this.#queues.delete(keyOf(signature, lane, isAlone, lastRetry, isAwaited));
   }
 }
 
@@ -394,9 +398,15 @@ export function scopesOfQueue(queue: Queue): readonly string[] {
   return (queue.scopes ??= sharedScopesOf(queue.requirement.type, queue.requirement.capabilities));
 }
 
-function keyOf(signature: string, lane: number, isAlone: boolean, lastRetry?: LastRetry): string {
-  const isPlain = lane === MAIN_LANE && !isAlone && lastRetry === undefined;
-  return isPlain ? signature : `${signature} ${lane} ${isAlone} ${lastRetry?.key ?? ''}`;
+function keyOf(
+  signature: string,
+  lane: number,
+  isAlone: boolean,
+  lastRetry?: LastRetry,
+  isAwaited = false,
+): string {
+  const isPlain = lane === MAIN_LANE && !isAlone && lastRetry === undefined && !isAwaited;
+  return isPlain ? signature : `${signature} ${lane} ${isAlone} ${isAwaited} ${lastRetry?.key ?? ''}`;
 }
 
 function levelOf(queue: Queue, priority: number): Level {

@@ -3,7 +3,9 @@ import { capacityOf, type Capacity } from '../../../domain/capacity/fullness.ts'
 import { CapacityQueue, type OfferRequest } from '../../../domain/capacity/capacity-queue.ts';
 import { lastCapacityWaitOf } from '../../../domain/capacity/capacity-wait.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
-import { currentAttempt } from '../../../domain/base/state.ts';
+import { currentAttempt, type Task } from '../../../domain/base/state.ts';
+import { continuesRun } from '../../../domain/capacity/new-runs.ts';
+import type { Placement } from '../../../domain/placement/placement.ts';
 import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
 import type { WorkMessage } from '../../../wire/messages/work.ts';
 import type { LeaderOptions } from '../options.ts';
@@ -12,6 +14,7 @@ import type { Uploads } from '../values/uploads.ts';
 
 type CallingLeader = Reconciler & {
   readonly options: LeaderOptions;
+  readonly placement: Pick<Placement, 'cleanupHolds' | 'requeue'>;
   readonly values: {
     readonly uploads: Pick<Uploads, 'hasCapacityForResult'>;
     willHaveCapacityForResult(bytes: number): boolean;
@@ -32,11 +35,17 @@ export class CapacityWatch {
         has: (bytes, isEnding) => leader.values.uploads.hasCapacityForResult(bytes, isEnding),
         willHave: (bytes) => leader.values.willHaveCapacityForResult(bytes),
       },
+      { cleanups: () => leader.placement.cleanupHolds.ids, requeue: (id) => leader.placement.requeue(id) },
     );
   }
 
   get capacity(): Capacity {
     return capacityOf(this.#leader.state, this.#leader.options.settings, this.queue.size);
+  }
+
+  /** Whether placement holds this pending task back, because others wait for memory. */
+  isHeldBack(task: Task): boolean {
+    return !continuesRun(task) && !this.queue.isAwaited(task) && this.queue.holdsBack(task.spec.type);
   }
 
   /** Call before placement. */

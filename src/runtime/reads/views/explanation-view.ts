@@ -59,6 +59,7 @@ export function explanationOf(
       streamWait: each.status === 'pending' ? streamWaitOf(state, each, source) : null,
       awaitsTypes: source.awaitsTypes?.() === true,
       isFullOfResults: settings !== undefined && isFullOfResults(state, settings),
+      isHeldBack: each.status === 'pending' && source.isHeldBack?.(each) === true,
       failingAgents: source.failingAgents?.(),
       withheldSlots: each.status === 'pending' ? source.withheldSlots?.() : undefined,
       endedEarlier: () => completedBy(catalog(), source.ledgerNow() - STANDSTILL_MS),
