@@ -14,7 +14,8 @@ const receipt = 'r'.repeat(100);
 async function shop(mode) {
   const runs = [];
   const buy = defineWorkflow('buy');
-  const handler = buy.handle(async ({ name, payload }, { step, continueAsNew }) => {
+  const handler = buy.handle(async ({ name, payload }, { step, call, continueAsNew }) => {
+    if (payload.child) return call('child', buy.task({}, { name: payload.child, once: true }));
     if (payload.laps > 0) return continueAsNew({ laps: payload.laps - 1 });
     await step('charge', () => void runs.push(name));
     if (payload.fails === true) throw new DoNotRetry('declined');
@@ -106,4 +107,13 @@ test('a chain, and a run that a message with once has started, keep their names 
   expect(await fleet.deleteMany({ tag: 'ann' })).toMatchObject({ count: 1 });
   await (await submit('chain')).result();
   expect(runs.filter((name) => name === 'chain')).toHaveLength(2);
+});
+
+test('a reduced child is still found by its parent', async () => {
+  const { fleet, fill, submit, reduced } = await shop({ endedRunsMax: 2 });
+  const parent = await submit('parent', { child: 'child' });
+  await parent.result();
+  await fill(12);
+  expect(reduced()).not.toEqual([]);
+  expect(await fleet.deleteMany({ parent: parent.id })).toMatchObject({ count: 1 });
 });

@@ -1,47 +1,26 @@
 /** `conclave schedule`, `schedules`, `unschedule` and `run-schedule`. `pause` and `resume` take `schedule:NAME`. */
 import type { Command } from 'commander';
 import { ConclaveError, renamed } from '../../domain/base/errors.ts';
-import { EVERY_MS_MIN, singleUseOptions, timingText } from '../../domain/schedules/schedule.ts';
-import { YEAR_MS, duration, fullDuration } from '../../lib/duration.ts';
+import { singleUseOptions, timingText } from '../../domain/schedules/schedule.ts';
+import { scheduleFacts, scheduleFields } from '../../domain/schedules/schedule-fields.ts';
+import { duration } from '../../lib/duration.ts';
 import type { ScheduleView } from '../../index.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { addPeopleOptions } from '../input/people-options.ts';
-import { addTaskFlags } from '../input/task-flags.ts';
+import { addFlag, addTaskFlags, flagValue } from '../input/task-flags.ts';
 import { taskOf, type TaskFlagValues } from '../input/task-input.ts';
 import { jsonOption } from '../input/json-input.ts';
-import { milliseconds, name, text } from '../input/values.ts';
+import { name } from '../input/values.ts';
 import { ago, brief, factsOf, tableOf, type Cell } from '../output/output.ts';
-
-interface Options extends TaskFlagValues {
-  readonly cron?: string;
-  readonly timezone?: string;
-  readonly every?: number;
-  readonly overlap?: boolean;
-  readonly late?: number;
-}
-
-const span = { min: EVERY_MS_MIN, max: YEAR_MS };
 
 export function addSchedule(program: Command): void {
   const command = program
     .command('schedule')
     .description('submit a task repeatedly; repeating the command changes nothing')
     .argument('<name>', 'name of the schedule', name('name', 'type'))
-    .argument('<type>', 'task type, which selects the handler', name('type', 'type'))
-    .option(
-      '--cron <expression>',
-      'minute, hour, day of month, month and day of week, optionally after the second; or a shorthand such as @daily',
-      text('cron', { max: 255 }),
-    )
-    .option('--timezone <zone>', 'IANA time zone of --cron (default: UTC)', text('timezone', { max: 64 }))
-    .option('--every <duration>', 'interval between ticks, instead of --cron', milliseconds('every', span))
-    .option('--overlap', 'also tick while one of its tasks is open')
-    .option(
-      '--late <duration>',
-      'do not run a tick whose task cannot start within this time',
-      milliseconds('late', span),
-    )
-    .option('--payload <json>', 'JSON, @file, or - for standard input', jsonOption('payload'));
+    .argument('<type>', 'task type, which selects the handler', name('type', 'type'));
+  for (const field of scheduleFields) addFlag(command, field);
+  command.option('--payload <json>', 'JSON, @file, or - for standard input', jsonOption('payload'));
   addTaskFlags(command, singleUseOptions).option(
     '--approval',
     'require approval of each task by a vote of the fleet',
@@ -77,12 +56,12 @@ async function set(
   { fleet, print }: Connected,
   named: string,
   type: string,
-  options: Options,
+  flags: TaskFlagValues,
 ): Promise<void> {
-  const { cron, timezone, every: everyMs, overlap, late: lateMs } = options;
-  const spec = { cron, timezone, everyMs, overlap, lateMs, task: taskOf(type, options) };
+  const fields = scheduleFields.map((field) => [field.name, flagValue(flags, field.flag)] as const);
+  const spec = { ...Object.fromEntries(fields), task: taskOf(type, flags) };
   const schedule = await fleet.schedule(named, spec).catch((error: unknown) => {
-    throw renamed(error, (field) => field.replace(/^(every|late)Ms$/, '$1'));
+    throw renamed(error, (field) => scheduleFields.find((each) => each.name === field)?.flag ?? field);
   });
   print(schedule, () => detailsOf(schedule));
 }
@@ -145,7 +124,7 @@ function rowOf(schedule: ScheduleView): Cell[] {
 }
 
 function detailsOf(schedule: ScheduleView) {
-  const { type, task, overlap, lateMs, paused, next, runs, ticks, skipped, timezone } = schedule;
+  const { type, task, paused, next, runs, ticks, skipped, timezone } = schedule;
   const last = runs.at(-1);
   const by = paused === null || paused.by === null ? '' : ` by ${paused.by}`;
   return factsOf([
@@ -154,8 +133,7 @@ function detailsOf(schedule: ScheduleView) {
     ['payload', (task?.payload ?? null) === null ? null : brief(task?.payload)],
     ['when', whenOf(schedule)],
     ['warning', schedule.warning ?? null],
-    ['overlap', overlap ? 'allowed' : 'ticks are skipped while one of its tasks is open'],
-    ['late', lateMs === null ? null : `skipped after ${fullDuration(lateMs)}`],
+    ...scheduleFacts(schedule).map(([label, text]) => [label.toLowerCase(), text] as const),
     [
       'paused',
       paused === null

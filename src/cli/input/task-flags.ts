@@ -16,7 +16,10 @@ export function addTaskFlags(command: Command, omitted: readonly string[] = []):
   return command;
 }
 
-function addFlag(command: Command, { flag, help, value }: OptionField): Command {
+export function addFlag(
+  command: Command,
+  { flag, help, value }: Pick<OptionField, 'flag' | 'help' | 'value'>,
+): Command {
   switch (value.kind) {
     case 'integer':
       return command.option(`--${flag} <n>`, help, integer(flag, value));
@@ -24,7 +27,7 @@ function addFlag(command: Command, { flag, help, value }: OptionField): Command 
       return command.option(
         `--${flag} <duration>`,
         help,
-        milliseconds(flag, { min: value.mayHavePassed ? -Infinity : 1, max: YEAR_MS }),
+        milliseconds(flag, { min: value.mayHavePassed ? -Infinity : (value.min ?? 1), max: YEAR_MS }),
       );
     case 'time':
       return command.option(`--${flag} <time>`, help, timestamp(flag));
@@ -50,6 +53,9 @@ function addFlag(command: Command, { flag, help, value }: OptionField): Command 
 
 /** The task options among a command's parsed flags. */
 export function taskOptionsOf(flags: object): TaskOptionValues {
-  const parsed = flags as Readonly<Record<string, unknown>>;
-  return optionsFrom(fields, ({ flag }) => parsed[camelCase(flag.replaceAll('-', '_'))]);
+  return optionsFrom(fields, ({ flag }) => flagValue(flags, flag));
+}
+
+export function flagValue(flags: object, flag: string): unknown {
+  return Reflect.get(flags, camelCase(flag.replaceAll('-', '_')));
 }

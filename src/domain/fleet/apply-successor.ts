@@ -8,6 +8,12 @@ import { chainOf, type TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { passRunOn } from '../schedules/apply-schedule.ts';
 import { moveRequest, moveOutcomeRequests } from '../answers/answer-tables.ts';
+import { fieldsWith, picked } from '../base/field-tables.ts';
+import { taskFields } from '../tasks/task-fields.ts';
+import { durableFields } from '../workflows/durable-fields.ts';
+
+const keptOfTask = fieldsWith(taskFields, 'successor', 'keep');
+const keptOfDurable = fieldsWith(durableFields, 'successor', 'keep');
 
 /** Call when the successor has been added to the state. */
 export function takeOver(state: FleetState, task: Task, predecessor: TaskId): void {
@@ -17,7 +23,7 @@ export function takeOver(state: FleetState, task: Task, predecessor: TaskId): vo
   const chain = chainOf(id);
   state.chains.set(chain, { first: state.chains.get(chain)?.first ?? predecessor, latest: id });
   if (options?.expiresMs !== undefined) task.retriedAt = previous.retriedAt ?? previous.submittedAt;
-  if (previous.defaultExpiresMs !== undefined) task.defaultExpiresMs = previous.defaultExpiresMs;
+  Object.assign(task, picked(previous, keptOfTask));
   takeMailbox(state, task, previous);
   moveOutcomeRequests(state, predecessor, id);
   takePlaceInParent(state, task, predecessor);
@@ -29,20 +35,12 @@ export function takeOver(state: FleetState, task: Task, predecessor: TaskId): vo
 
 /** Messages keep their numbers, so that their receipts stay true. */
 function takeMailbox(state: FleetState, task: Task, previous: Task): void {
-  const { mailbox, numbered, cleanupMs, hasMarks } = present(
-    previous.durable,
-    'state of task ',
-    previous.spec.id,
-  );
-  const unread = [...mailbox.values()].filter(({ kind }) => kind === 'sent');
+  const before = present(previous.durable, 'state of task ', previous.spec.id);
+  const unread = [...before.mailbox.values()].filter(({ kind }) => kind === 'sent');
   changeWorkflow(state, task, (durable) => {
     for (const message of unread) addMessage(durable, message);
-    durable.numbered = numbered;
+    Object.assign(durable, picked(before, keptOfDurable));
     durable.predecessor = previous.spec.id;
-    // The payload may stand for something to release, so the successor cleans up even if it has not run yet.
-    if (cleanupMs !== undefined) durable.cleanupMs = cleanupMs;
-    // Its payload may have marks.
-    if (hasMarks === true) durable.hasMarks = true;
   });
   for (const { number } of unread)
     moveRequest(state, { id: previous.spec.id, number }, { id: task.spec.id, number });

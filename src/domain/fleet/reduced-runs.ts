@@ -3,16 +3,21 @@ import { truncated } from '../../lib/cut-text.ts';
 import { utf8Length } from '../../lib/utf8-length.ts';
 import type { RunRow } from '../archive/rows.ts';
 import type { DecisionContext } from '../base/decision.ts';
+import { fieldsWith, picked } from '../base/field-tables.ts';
 import { given } from '../base/fields.ts';
 import type { Task } from '../base/state.ts';
 import { textIn } from '../base/stored-value.ts';
 import { isWorkflow, submittedDigestOf } from '../tasks/repeated-runs.ts';
+import { specFields, taskFields } from '../tasks/task-fields.ts';
 import { rowOfRun, taskOfRow } from './archived-runs.ts';
 import { taskRow } from './task-rows.ts';
 
 /** A longer result is given up, or the results of a few runs could take the space of many names. */
 export const KEPT_RESULT_BYTES_MAX = 4_096;
 const ERROR_LENGTH_MAX = 1_000;
+
+const keptOfTask = fieldsWith(taskFields, 'reduced', 'keep');
+const keptOfSpec = fieldsWith(specFields, 'reduced', 'keep');
 
 /** `result` is that of the task, read back if it was in a segment. */
 export function reducedRowOfRun(context: DecisionContext, task: Task, result: Task['result']): RunRow {
@@ -25,30 +30,19 @@ export function reducedRow(context: DecisionContext, row: RunRow): RunRow {
   return { ...row, task: taskRow(reduced(context, task, task.result)), isReduced: true };
 }
 
-/** It keeps what filters and permissions look at, so that a deletion still finds it. */
 function reduced(context: DecisionContext, task: Task, stored: Task['result']): Task {
-  const { id, type, priority, requiredCapabilities, target, maxRetries, runTimeoutMs, submitter } = task.spec;
   const { carried: _, propagated: __, ...options } = task.spec.options ?? {};
-  const { ordinal, submittedAt, status, attempt, failures, endedAt, changed } = task;
   const { message = '', name, code } = task.error ?? {};
   const error = task.error && { message: truncated(message, ERROR_LENGTH_MAX), ...given({ name, code }) };
   const text = textIn(stored);
   const result = text !== undefined && utf8Length(text) <= KEPT_RESULT_BYTES_MAX ? text : null;
   const lacksResult = result === null && (task.result ?? null) !== null;
   return {
-    spec: {
-      ...{ id, type, priority, requiredCapabilities, target, maxRetries, runTimeoutMs, options },
-      ...{ payload: 'null', notBefore: null, proposal: null },
-      ...given({ submitter }),
-    },
-    ...{ ordinal, submittedAt, status, attempt, failures, result, error, endedAt, changed },
-    ...{ dueAt: null, interruptions: 0, falseDeaths: 0, valueBytes: 0 },
+    ...picked(task, keptOfTask),
+    spec: { ...picked(task.spec, keptOfSpec), options, payload: 'null', notBefore: null, proposal: null },
+    ...{ result, error, dueAt: null, interruptions: 0, falseDeaths: 0, valueBytes: 0 },
     attempts: task.attempts.slice(-1).map((each) => ({ ...each, error: null })),
     reduced: lacksResult ? 'withoutResult' : (task.reduced ?? 'withOutcome'),
-    ...given({
-      addedTags: task.addedTags,
-      inheritedTags: task.inheritedTags,
-      payloadDigest: isWorkflow(context.state, task) ? submittedDigestOf(context, task) : undefined,
-    }),
+    ...(isWorkflow(context.state, task) && given({ payloadDigest: submittedDigestOf(context, task) })),
   };
 }

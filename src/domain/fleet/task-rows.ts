@@ -1,10 +1,11 @@
 /** The rows of tasks and their attempts, by the rules of `snapshot-rows.ts`. They are written out by hand, because tasks are the hot path. */
 import { valuesIn } from '../base/bytes.ts';
-import type { AttemptEnd, Loss, Parent, TaskError, TaskSpec } from '../base/events.ts';
+import type { AttemptEnd, Loss, Parent, TaskError } from '../base/events.ts';
 import { introducedIn } from '../../migrations/old-formats.ts';
 import { Fields } from '../base/fields.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../base/ids.ts';
 import type { StoredOptions } from '../tasks/stored-options.ts';
+import { addedSpecFields, addedTaskFields, specFields } from '../tasks/task-fields.ts';
 import { sharedOwnOptions } from '../base/own-options.ts';
 import type { Attempt, Task } from '../base/state.ts';
 import { taskStatuses } from '../base/statuses.ts';
@@ -14,94 +15,6 @@ import { outputRow } from '../output/records.ts';
 import { workflowRow, parentRow } from '../workflows/workflow-rows.ts';
 import type { Covers } from '../../lib/covers.ts';
 import type { Row } from './snapshot-rows.ts';
-
-/**
- * Where a task's row has each field. Snapshots, compressed tasks and the archive all use this row.
- * - `column`: at a fixed position. The released formats have closed the list of these.
- * - `added`: in one object at the end of the row, in the order of the table. The field must be optional and never changed in place.
- * - `derived`: nowhere, since `taskIn` computes it.
- */
-type Layout<T> = Readonly<Record<keyof T, 'column' | 'added' | 'derived'>>;
-
-const taskLayout: Layout<Task> = {
-  spec: 'column',
-  ordinal: 'column',
-  submittedAt: 'column',
-  status: 'column',
-  dueAt: 'column',
-  attempt: 'column',
-  failures: 'column',
-  attempts: 'column',
-  result: 'column',
-  error: 'column',
-  endedAt: 'column',
-  changed: 'column',
-  interruptions: 'column',
-  falseDeaths: 'column',
-  retriedAt: 'column',
-  output: 'column',
-  durable: 'column',
-  valueBytes: 'derived',
-  generation: 'added',
-  isRetriedWithParent: 'added',
-  versions: 'added',
-  storedOutput: 'added',
-  segments: 'added',
-  cold: 'added',
-  logs: 'added',
-  isSmallRun: 'added',
-  addedTags: 'added',
-  inheritedTags: 'added',
-  freshGeneration: 'added',
-  startAt: 'added',
-  keySeed: 'added',
-  payloadDigest: 'added',
-  reduced: 'added',
-  routedBy: 'added',
-  hookedFailures: 'added',
-  isDeletedAtEnd: 'added',
-  typeApproval: 'added',
-  daemon: 'added',
-  isOutdatedHook: 'added',
-  expiredVotes: 'added',
-  ownOptions: 'added',
-  defaultExpiresMs: 'added',
-  defaultedIn: 'added',
-  hasFreedName: 'added',
-  usedTries: 'added',
-};
-
-/** The added fields of a task and of its spec share one object, so no name may be in both. */
-const specLayout: Layout<Omit<TaskSpec, keyof Task>> = {
-  id: 'column',
-  type: 'column',
-  payload: 'column',
-  priority: 'column',
-  requiredCapabilities: 'column',
-  target: 'column',
-  maxRetries: 'column',
-  runTimeoutMs: 'column',
-  notBefore: 'column',
-  proposal: 'column',
-  traceparent: 'column',
-  options: 'column',
-  tick: 'column',
-  parent: 'column',
-  failure: 'added',
-  source: 'added',
-  refused: 'added',
-  isPatient: 'added',
-  submitter: 'added',
-  checksSnapshot: 'added',
-};
-true satisfies Covers<TaskSpec, keyof typeof specLayout>;
-
-const addedFields = addedIn(taskLayout);
-const addedSpecFields = addedIn(specLayout);
-
-function addedIn<Name extends string>(layout: Readonly<Record<Name, string>>): Name[] {
-  return (Object.keys(layout) as Name[]).filter((name) => layout[name] === 'added');
-}
 
 /** Number of fields in format 2. Format 3 appends fields to the rows of tasks and attempts. */
 const TASK_FIELDS = 22;
@@ -151,7 +64,7 @@ export function taskRow(task: Task): Row {
 
 function addedOf(task: Task): object | undefined {
   let added: Record<string, unknown> | undefined;
-  for (const name of addedFields) if (task[name] !== undefined) (added ??= {})[name] = task[name];
+  for (const name of addedTaskFields) if (task[name] !== undefined) (added ??= {})[name] = task[name];
   for (const name of addedSpecFields)
     if (task.spec[name] !== undefined) (added ??= {})[name] = task.spec[name];
   return added;
@@ -223,7 +136,7 @@ export function taskIn(row: unknown, format: number): Task {
   if (hasAdded) {
     const added = fields.record();
     for (const name in added) {
-      const owner: object = name in specLayout ? task.spec : task;
+      const owner: object = name in specFields ? task.spec : task;
       (owner as Record<string, unknown>)[name] = added[name];
     }
     if (task.ownOptions !== undefined)

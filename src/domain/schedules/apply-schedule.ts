@@ -1,6 +1,7 @@
 /** How ledger events change schedules. */
 import { present } from '../../lib/assert.ts';
 import type { Feature } from '../base/feature.ts';
+import { omitted } from '../base/field-tables.ts';
 import { introducedIn } from '../../migrations/old-formats.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { EndStatus, FleetState, Task } from '../base/state.ts';
@@ -8,6 +9,7 @@ import { indexRun } from './open-runs.ts';
 import { isCron, timeFor } from '../base/schedule-time.ts';
 import { largeValueNeededBy } from '../base/stored-value.ts';
 import { RECENT_MAX, SCHEDULE_PREFIX, type Schedule, type SkippedTicks } from './schedule.ts';
+import { scheduleOptionNames } from './schedule-fields.ts';
 import { holdValue, releaseValue } from '../values/apply-values.ts';
 import { scheduleHolder } from '../values/holders.ts';
 
@@ -32,7 +34,7 @@ export const applySchedule: Feature<'schedules'>['apply'] = {
     const { decidedUntil, busyUntil } = times;
     schedules.set(name, {
       ...unused,
-      ...known,
+      ...(known && omitted(known, scheduleOptionNames)),
       ...definition,
       // See `RecordedDefinition`.
       task: definition.task as Schedule['task'],

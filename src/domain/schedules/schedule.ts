@@ -10,9 +10,9 @@ import type { TaskId } from '../base/ids.ts';
 import type { endStatuses } from '../base/statuses.ts';
 import { type Timing, isCron } from '../base/schedule-time.ts';
 import type { LedgerValue } from '../base/stored-value.ts';
+import type { ScheduleOptions } from './schedule-fields.ts';
 
 export const SCHEDULES_MAX = 1_000;
-export const EVERY_MS_MIN = 1_000;
 /** Runs and skips retained per schedule. */
 export const RECENT_MAX = 50;
 /** A schedule is paused under its name with this prefix. */
@@ -28,10 +28,8 @@ export const singleUseOptions = [
   'maxDelayMs',
 ] as const;
 
-export interface ScheduleDefinition<Payload = LedgerValue> {
+export interface ScheduleDefinition<Payload = LedgerValue> extends ScheduleOptions {
   readonly timing: Timing;
-  readonly overlap: boolean;
-  readonly lateMs: number | null;
   readonly task: TaskRequest<Payload>;
   /** Size of `task`. */
   readonly bytes: number;

@@ -2,7 +2,8 @@
 import { counted } from '../../lib/counted.ts';
 import { duration } from '../../lib/duration.ts';
 import { defineModel } from '../base/feature-model.ts';
-import { column, rowOf, type Column } from '../base/rows.ts';
+import { recordOf } from '../base/field-tables.ts';
+import { column, rowOf, type Column, type Columns } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { Asked } from '../base/request-fields.ts';
@@ -15,6 +16,7 @@ import {
   type SkipCause,
   type SkippedTicks,
 } from './schedule.ts';
+import { optionsOf, scheduleOptionNames, type ScheduleOptions } from './schedule-fields.ts';
 import type { ServerClock, Timing } from '../base/schedule-time.ts';
 
 /** `id` is the name of the schedule. */
@@ -80,6 +82,7 @@ const skipRow = rowOf<SkippedTicks>('skipped ticks', {
 const scheduleRow = rowOf<Schedule>('a schedule', {
   name: column.text(),
   timing: timingColumn,
+  ...(recordOf(scheduleOptionNames, column.added) as Columns<ScheduleOptions>),
   overlap: column.flag,
   lateMs: column.numberOrNull,
   task: column.opaque(),
@@ -122,11 +125,10 @@ export const schedulesModel = defineModel<ScheduleEvents, ScheduleState>()({
         text: `schedule ${id} is set`,
         detail: `${task.type}, ${timingText(timing)}`,
       }),
-      publish: ({ definition: { task, timing, overlap, lateMs } }) => ({
-        ...timing,
-        overlap,
-        lateMs,
-        type: task.type,
+      publish: ({ definition }) => ({
+        ...definition.timing,
+        ...optionsOf(definition),
+        type: definition.task.type,
       }),
     },
     'schedule.removed': {

@@ -53,7 +53,7 @@ export function optionFieldsFor(surface: OptionSurface): readonly OptionField[] 
   });
 }
 
-function flagOf(name: string): string {
+export function flagOf(name: string): string {
   return kebabCase(name.replace(/Ms$/, ''));
 }
 

@@ -2,8 +2,8 @@
 
 type NumberKind =
   | { readonly kind: 'integer'; readonly min: number; readonly max: number }
-  /** Milliseconds above 0, up to a year; fractions are rounded. With `mayHavePassed`, 0 and below mean that it is not given. */
-  | { readonly kind: 'duration'; readonly mayHavePassed?: true };
+  /** Milliseconds above 0, up to a year; fractions are rounded. With `mayHavePassed`, 0 and below mean that it is not given. With `min`, only whole numbers. */
+  | { readonly kind: 'duration'; readonly mayHavePassed?: true; readonly min?: number };
 
 type TextKind =
   | {

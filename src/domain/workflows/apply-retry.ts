@@ -24,6 +24,8 @@ import {
 import { isOutdated, mayBeRunning } from './failed-children.ts';
 import { forgottenBy, isForgottenKey } from './forgetting.ts';
 import { overdueSleeps } from './rival-waits.ts';
+import { durableFields } from './durable-fields.ts';
+import { fieldsWith } from '../base/field-tables.ts';
 import { copiedFields } from '../base/message-fields.ts';
 
 /** Applies the options of a manual retry. `error` is the one with which the task failed. */
@@ -43,11 +45,9 @@ export function prepareRetry(
   }
   if (durable.call !== undefined && (fresh === true || !durable.mailbox.has(durable.call)))
     endCall(state, durable);
-  if (fresh === true || from !== undefined) delete durable.late;
+  if (from !== undefined) delete durable.late;
   if (fresh !== true) return;
-  delete durable.hasOnceStep;
-  delete durable.hasTypeMarks;
-  delete durable.hasExtendedMarks;
+  for (const name of fieldsWith(durableFields, 'fresh', 'drop')) Reflect.deleteProperty(durable, name);
   durable.note = null;
   durable.states = [];
 }

@@ -1,8 +1,10 @@
 /** The snapshot row of a task's durable state. It omits the totals, which follow from the rest. */
-import { column, rowOf, type Column, type RowCodec } from '../base/rows.ts';
+import { column, rowOf, type Column, type Columns, type RowCodec } from '../base/rows.ts';
 import type { Parent } from '../base/events.ts';
+import { fieldsWith, recordOf } from '../base/field-tables.ts';
 import { Fields } from '../base/fields.ts';
 import { endStatuses, proposalStatuses } from '../base/statuses.ts';
+import { durableFields } from './durable-fields.ts';
 import {
   emptyWorkflow,
   totalsOf,
@@ -61,6 +63,8 @@ function mapColumn<Key, T>(
   };
 }
 
+const addedFields = fieldsWith(durableFields, 'stored', 'added');
+
 const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>(
   'the durable state of a task',
   {
@@ -79,30 +83,7 @@ const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>(
     wake: column.opaque(),
     note: column.textOrNull(),
     states: column.texts,
-    visited: column.added(),
-    late: column.added(),
-    cleanupMs: column.added(),
-    cleanup: column.added(),
-    predecessor: column.added(),
-    successor: column.added(),
-    enteredAt: column.added(),
-    hasFreedSlot: column.added(),
-    call: column.added(),
-    isActor: column.added(),
-    divergence: column.added(),
-    hasMarks: column.added(),
-    window: column.added(),
-    idleUntil: column.added(),
-    callAt: column.added(),
-    droppedIn: column.added(),
-    assignedUpTo: column.added(),
-    repairs: column.added(),
-    effectCounts: column.added(),
-    hasOnceStep: column.added(),
-    hasTypeMarks: column.added(),
-    hasExtendedMarks: column.added(),
-    retry: column.added(),
-    hasHeldSends: column.added(),
+    ...(recordOf(addedFields, column.added) as Columns<Pick<WorkflowState, (typeof addedFields)[number]>>),
   },
   emptyWorkflow,
 );

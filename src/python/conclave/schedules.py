@@ -6,6 +6,8 @@ from datetime import UTC, datetime
 from typing import Any
 from zoneinfo import ZoneInfo
 
+from pydantic.alias_generators import to_camel
+
 from ._values import Json, plain
 from .errors import invalid, milliseconds
 from .tasks import Duration, TaskOptions, TaskType, task_fields
@@ -46,10 +48,10 @@ def schedule_fields(type: TaskType[Any, Any], payload: object, options: Mapping[
     fields: Json = {}
     for key in given.keys() & _OWN_OPTIONS:
         value = given.pop(key)
-        if key not in ("every", "late"):
-            fields[key] = value.key if isinstance(value, ZoneInfo) else plain.dump(value, key)
+        if ScheduleOptions.__annotations__[key] != Duration:
+            fields[to_camel(key)] = value.key if isinstance(value, ZoneInfo) else plain.dump(value, key)
         elif (length := milliseconds(value, key)) >= 1000:
-            fields[f"{key}Ms"] = length
+            fields[f"{to_camel(key)}Ms"] = length
         else:
             raise invalid(key, "must be at least one second")
     return fields | {"task": {"type": type.name} | task_fields(type, payload, given)}

@@ -1,6 +1,7 @@
 /** Calls that set, list and run schedules. */
 import { ConclaveError, invalidField, renamed } from '../../domain/base/errors.ts';
 import { isRecord, given } from '../../domain/base/fields.ts';
+import { scheduleFields, type ScheduleFieldValues } from '../../domain/schedules/schedule-fields.ts';
 import { removedSince, type ScheduleView } from '../../wire/messages/schedules.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { RequestBody } from '../../wire/operations.ts';
@@ -16,19 +17,9 @@ import { marksAfter } from '../../wire/encoding/marked-text.ts';
 import { checkedCopies, hasSchema, isTaskType, typeOf, untyped } from '../definition/typed-tasks.ts';
 
 /** When a schedule ticks, and what it submits. Give either `cron` or `everyMs`. */
-export interface ScheduleSpec {
+export interface ScheduleSpec extends ScheduleFieldValues {
   /** The task to submit at each tick, such as `backup.task({ full: true })`. It takes every option except `idempotencyKey`, `runAt`, `name`, `once`, `replaces` and `maxDelayMs`. */
   readonly task: TaskInput;
-  /** Minute, hour, day of month, month and day of week, optionally after the second; or a shorthand such as `@daily`. Follows the NATS server's clock. */
-  readonly cron?: string | undefined;
-  /** IANA time zone of `cron`. Default `UTC`. */
-  readonly timezone?: string | undefined;
-  /** Interval between ticks, at least 1,000. The first tick comes one interval after the schedule is set. */
-  readonly everyMs?: number | undefined;
-  /** Also tick while one of its tasks is open. Default false: such ticks are skipped and counted. */
-  readonly overlap?: boolean | undefined;
-  /** A tick whose task cannot start within this time does not run. At least 1,000. Default: the latest missed tick runs, however late. */
-  readonly lateMs?: number | undefined;
 }
 
 export interface ScheduleFilter {
@@ -70,14 +61,7 @@ function checkSpec(spec: ScheduleSpec): void {
       'spec',
       "must be an object such as { cron: '30 2 * * *', task }, or null to remove the schedule",
     );
-  checkNames<ScheduleSpec>(spec, {
-    task: true,
-    cron: true,
-    timezone: true,
-    everyMs: true,
-    overlap: true,
-    lateMs: true,
-  });
+  checkNames(spec, { task: true, ...Object.fromEntries(scheduleFields.map(({ name }) => [name, true])) });
   if (!isRecord(spec.task) || isTaskType(spec.task))
     throw invalidField('task', "must be a task, such as backup.task(payload) or { type: 'backup', payload }");
 }

@@ -1,9 +1,17 @@
 /** Schemas of the requests and views of schedules. `src/runtime/reads/views/schedule-views.ts` fills the views. */
+import { picked } from '../../domain/base/field-tables.ts';
 import { taskStatuses } from '../../domain/base/statuses.ts';
-import { EVERY_MS_MIN, RECENT_MAX, skipCauses } from '../../domain/schedules/schedule.ts';
-import { key, LONGEST_MS, page, reason, TypeName } from './fields.ts';
+import { RECENT_MAX, skipCauses } from '../../domain/schedules/schedule.ts';
+import {
+  scheduleFields,
+  scheduleOptionNames,
+  scheduleOptions,
+  type ScheduleFieldValues,
+} from '../../domain/schedules/schedule-fields.ts';
+import { key, page, reason, TypeName } from './fields.ts';
 import { SentTaskSchema, SubmittedTaskSchema, TaskSchema } from './submit.ts';
-import { Type, type Static } from '../validation/schema.ts';
+import { schemaOf } from './task-options.ts';
+import { Type, type OptionalSchemas, type Static } from '../validation/schema.ts';
 import {
   Closed,
   Count,
@@ -20,35 +28,19 @@ import {
 /** The default number of coming ticks in a view. */
 export const NEXT_TICKS = 5;
 
+const fieldSchemas = Object.fromEntries(
+  scheduleFields.map(({ name, value, help }) => [name, Type.Optional(schemaOf(value, help))]),
+) as OptionalSchemas<ScheduleFieldValues>;
+
+/** The fields that a leader of the previous release rejects. */
+export const newerScheduleFields = scheduleOptions.flatMap(({ name, format }) =>
+  format === null ? [] : { field: name, feature: `a schedule with ${name}` },
+);
+
 export const ScheduleSchema = Closed({
   name: TypeName,
-  cron: Type.Optional(
-    Type.String({
-      minLength: 1,
-      maxLength: 255,
-      description:
-        'minute, hour, day of month, month and day of week, optionally after the second; or a shorthand such as @daily',
-    }),
-  ),
-  timezone: Type.Optional(
-    Type.String({ minLength: 1, maxLength: 64, description: 'IANA time zone of cron; default UTC' }),
-  ),
-  everyMs: Type.Optional(
-    Type.Integer({
-      minimum: EVERY_MS_MIN,
-      maximum: LONGEST_MS,
-      description: 'interval between ticks, instead of cron',
-    }),
-  ),
   task: Type.Optional(TaskSchema),
-  overlap: Type.Optional(Flag('also tick while one of its tasks is open; default false')),
-  lateMs: Type.Optional(
-    Type.Integer({
-      minimum: EVERY_MS_MIN,
-      maximum: LONGEST_MS,
-      description: 'a tick whose task cannot start within this time does not run; default no limit',
-    }),
-  ),
+  ...fieldSchemas,
   remove: Type.Optional(Type.Literal(true, described('removes the schedule'))),
   reason,
   key,
@@ -103,6 +95,7 @@ export const ScheduleViewSchema = Closed({
   cron: Nullable(Type.String(), 'the cron expression, in its plain form; null for an interval'),
   timezone: Nullable(Type.String(), 'time zone of the expression; null for an interval'),
   everyMs: Nullable(Type.Integer(), 'the interval; null for cron'),
+  ...picked(fieldSchemas, scheduleOptionNames),
   overlap: Flag('it also ticks while one of its tasks is open'),
   lateMs: Nullable(
     Type.Integer(),

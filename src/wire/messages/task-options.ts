@@ -10,11 +10,12 @@ import { Type, type OptionalSchemas, type TSchema } from '../validation/schema.t
 import { TYPE_PATTERN } from '../../lib/parse/name.ts';
 import { OWN_TAGS_MAX, TAG_LENGTH_MAX, TAG_PATTERN } from '../../domain/base/tag-rules.ts';
 
-function schemaOf(value: ValueKind, description: string): TSchema {
+export function schemaOf(value: ValueKind, description: string): TSchema {
   switch (value.kind) {
     case 'integer':
       return Type.Integer({ minimum: value.min, maximum: value.max, description });
     case 'duration':
+      if (value.min !== undefined) return Type.Integer({ minimum: value.min, maximum: YEAR_MS, description });
       return Type.Number({
         ...(value.mayHavePassed ? {} : { exclusiveMinimum: 0 }),
         maximum: YEAR_MS,

@@ -1,5 +1,7 @@
 /** The detail panel of a schedule: its latest runs and skips, its next ticks, and buttons to run and pause it. */
 import { SCHEDULE_PREFIX, type SkipCause } from '../../../domain/schedules/schedule.ts';
+import { scheduleFacts } from '../../../domain/schedules/schedule-fields.ts';
+import { snakeCase } from '../../../lib/snake-case.ts';
 import type { Schedule } from '../../api/shapes.ts';
 import { ActButton } from '../../parts/act-button.tsx';
 import { Icon } from '../../parts/icon.tsx';
@@ -28,7 +30,7 @@ export function SchedulePanel({ name }: { readonly name: string }) {
   const path = `schedules/${encodeURIComponent(name)}`;
   const { data: schedule, problem } = useFetched<Schedule>(path);
   if (schedule === null || problem !== null) return <Panel title={name} state={problem ?? '…'} />;
-  const { task_type: type, paused, next, overlap, late_ms: lateMs } = schedule;
+  const { task_type: type, paused, next } = schedule;
   const now = shownAt.value;
   const ownZone = schedule.timezone ?? zone;
   const pause = SCHEDULE_PREFIX + name;
@@ -63,8 +65,7 @@ export function SchedulePanel({ name }: { readonly name: string }) {
       facts={[
         ['Ticks run', count(schedule.ticks)],
         ['Skipped', count(schedule.skipped)],
-        ['Overlap', overlap ? 'allowed' : 'skips the tick'],
-        ['May be late', lateMs === null ? 'no limit' : duration(lateMs)],
+        ...scheduleFacts(schedule, snakeCase),
       ]}
     >
       <PausesOfType type={type} />

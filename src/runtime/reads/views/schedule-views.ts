@@ -8,6 +8,7 @@ import {
   type Schedule,
   type SkippedTicks,
 } from '../../../domain/schedules/schedule.ts';
+import { optionsOf } from '../../../domain/schedules/schedule-fields.ts';
 import { isCron, timeFor } from '../../../domain/base/schedule-time.ts';
 import { zoneWarning } from '../../../lib/parse/zone-abbreviations.ts';
 import { failedInARow, skippedInARow, troubleOf } from '../../../domain/schedules/troubles.ts';
@@ -24,9 +25,10 @@ import { previewInPlaceOf } from './previews.ts';
 import type { Cut } from '../paging/cursor.ts';
 import { isBlocked } from '../../../domain/schedules/overlap.ts';
 import { hasMarks, marksAfter } from '../../../wire/encoding/marked-text.ts';
-import type { ProposalOptions } from '../../../domain/base/proposal.ts';
+import type { People, ProposalOptions } from '../../../domain/base/proposal.ts';
 import type { Covers } from '../../../lib/covers.ts';
-import type { People } from '../../../domain/base/proposal.ts';
+import { given } from '../../../domain/base/fields.ts';
+import { taskOptions } from '../../../domain/tasks/options.ts';
 
 /** Coming ticks per page. Evaluating cron blocks the leader, so a request for more gets a shorter page. */
 const PAGE_TICKS_MAX = 1_000;
@@ -63,7 +65,7 @@ export function scheduleView(
   at: number,
   ticks = NEXT_TICKS,
 ): ScheduleView {
-  const { name, timing, overlap, lateMs, since, by } = schedule;
+  const { name, timing, since, by } = schedule;
   const now = timeFor(timing, state.serverClock, at);
   const pause = state.pauses.get(SCHEDULE_PREFIX + name);
   const skipping = skippingNow(state, schedule, at);
@@ -73,8 +75,7 @@ export function scheduleView(
     name,
     type: schedule.task.type,
     ...(isCron(timing) ? { ...timing, everyMs: null } : { cron: null, timezone: null, ...timing }),
-    overlap,
-    lateMs,
+    ...optionsOf(schedule),
     since,
     by,
     paused:
@@ -128,16 +129,20 @@ function comingTicks({ timing }: Schedule, firstAt: number | null, count: number
 
 /** The task in the form of a submit. */
 function taskMessageOf(schedule: Schedule): NonNullable<ScheduleView['task']> {
-  const { digest: _, payload, approval, options, ...fields } = schedule.task;
+  const { type, payload, approval, options } = schedule.task;
+  // The stored request also has notes of the leader, which a submit would reject.
+  const fields = Object.entries(schedule.task).filter(
+    ([name, value]) => name in taskOptions && value !== null,
+  );
   const task = {
-    ...withoutNulls(fields),
+    type,
+    ...Object.fromEntries(fields),
     ...options,
-    type: fields.type,
     payload: encodedFor('json', payload) ?? null,
   };
   if (approval === null) return task;
   true satisfies Covers<ProposalOptions, 'panel' | 'distinct'>;
-  const { type, description, quorum, timeoutMs, people, hasFleet, panel, distinct } = approval;
+  const { description, quorum, timeoutMs, people, hasFleet, panel, distinct } = approval;
   const deciders =
     people === null ? {} : { ...peopleFields(people), agents: hasFleet || panel !== undefined };
   const seats = panel && {
@@ -145,18 +150,17 @@ function taskMessageOf(schedule: Schedule): NonNullable<ScheduleView['task']> {
     needs: panel.needs,
     ...(distinct !== undefined && { distinct }),
   };
-  return {
-    ...task,
-    approval: { type, description, ...withoutNulls({ quorum, timeoutMs }), ...deciders, ...seats },
-  };
+  const vote = given({
+    type: approval.type,
+    description,
+    quorum: quorum ?? undefined,
+    timeoutMs: timeoutMs ?? undefined,
+  });
+  return { ...task, approval: { ...vote, ...deciders, ...seats } };
 }
 
 /** As a request gives them. */
 function peopleFields({ names, approvals, teams }: People): object {
   if (teams === undefined) return { people: names, approvals };
   return { ...(names.length > 0 && { people: names }), teams, approvals: approvals - names.length };
-}
-
-function withoutNulls(fields: object): object {
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
 }
