@@ -1,7 +1,7 @@
 /** Copies that follow a table with one row for each field of a record. */
 
 /** The fields whose rows have this value in this column. */
-export type FieldsWith<Table, Column extends keyof Table[keyof Table], Value> = {
+type FieldsWith<Table, Column extends keyof Table[keyof Table], Value> = {
   [Name in keyof Table]: Table[Name][Column] extends Value ? Name : never;
 }[keyof Table];
 
