@@ -1,4 +1,4 @@
-/** The programs in the manual of the previous release compile and run in a project that has installed the working tree. Only `upgradeSteps` are applied. */
+/** The programs in the manual of the previous release compile and run in a project that has installed the working tree. */
 import { execa } from 'execa';
 import { cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -13,26 +13,6 @@ import { PATIENCE_MS } from '../support/until.ts';
 
 const release = await oldRelease();
 const server = withServer();
-
-/** The changelog's upgrade steps, for the examples that rely on a default which has changed. Each has a file, a text and its replacement. */
-const upgradeSteps = [
-  // An agent whose connection is open keeps its tasks through 30 s of silence.
-  ['daemons', "id: 'box-1',", "id: 'box-1', maxSilenceMs: 5_000,"],
-  // Work that finishes despite its cancellation is completed.
-  ['order-saga', "['kept', 'cancelled']", "['kept', 'completed']"],
-  // A machine accepts a snapshot only if its definition says so.
-  ['statecharts', "'shop.order', orderMachine, {", "'shop.order', orderMachine, { acceptSnapshots: true,"],
-  // A step without a count is tried for an hour.
-  ['workflow-patterns', 'steps: { retryAfter }', 'steps: { retryAfter, retries: 5 }'],
-  // `defineTask` has no steps or waits.
-  ['workflow-patterns', "defineTask('order')", "defineWorkflow('order')"],
-];
-
-function upgraded(path: string, text: string): string {
-  return upgradeSteps
-    .filter(([name]) => path === `examples/${name}.test.ts`)
-    .reduce((result, [, from, to]) => result.replace(from, to), text);
-}
 
 describe.skipIf(release === null)('the manual of the previous release', { timeout: 8 * PATIENCE_MS }, () => {
   test('its README and start pages work as printed, in order', async () => {
@@ -81,7 +61,7 @@ describe.skipIf(release === null)('the manual of the previous release', { timeou
     for (const path of quoted)
       writeFileSync(
         join(cwd, path),
-        upgraded(path, textOf(path))
+        textOf(path)
           .replace('../src/index.ts', 'conclave')
           .replace('../src/simulation/index.ts', 'conclave/testing'),
       );

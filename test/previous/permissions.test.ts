@@ -27,7 +27,6 @@ const releases = {
 
 function typesOf({ defineActor, defineWorkflow }: typeof current) {
   const counter = defineActor('counter', {
-    strict: true,
     state: () => ({ count: 0 }),
     methods: { add: ({ state }) => (state.count += 1) },
   });
@@ -44,18 +43,12 @@ function typesOf({ defineActor, defineWorkflow }: typeof current) {
 
 test.skipIf(release === null).each([
   { files: 'the previous release', leader: 'this release', others: 'this release' },
-  // That leader does not name the format when an agent joins, so the agent asks for the status, and goes on without it.
-  {
-    files: 'the previous release',
-    leader: 'the previous release',
-    others: 'this release',
-    refused: ['cas: Publish conclave.guarded.api.status'],
-  },
+  { files: 'the previous release', leader: 'the previous release', others: 'this release' },
   { files: 'the previous release', leader: 'this release', others: 'the previous release' },
   { files: 'this release', leader: 'the previous release', others: 'the previous release' },
 ])(
   'the files of $files allow all work, with a leader of $leader and other processes of $others',
-  async ({ files, leader, others, refused = [] }) => {
+  async ({ files, leader, others }) => {
     const { checkout } = releases[files];
     const { sdk } = releases[others];
     const server = await startPermittedServer(fleet, users, join(checkout, 'infra/nats/permissions'));
@@ -90,6 +83,6 @@ test.skipIf(release === null).each([
     expect(pieces).toMatchObject([{ value: 'measured' }]);
     expect(await shop.actor(counter, 'one').call('add')).toBe(1);
     expect((await olga.status()).format.current).toBe(releases[leader].format);
-    expect([server.refused(), warnings]).toEqual([refused, []]);
+    expect([server.refused(), warnings]).toEqual([[], []]);
   },
 );

@@ -1,4 +1,4 @@
-/** Agents of the previous release announce nothing. Those of this release announce their types once the format is raised. */
+/** What an agent of either release announces or stores holds under the other. */
 import { expect, onTestFinished, test } from 'vitest';
 import { FORMAT_LATEST } from '../../src/domain/base/format-table.ts';
 import * as current from '../../src/index.ts';
@@ -9,61 +9,60 @@ import { mixedFleet, old, previous, release, upgraded } from './support/mixed-fl
 
 const server = withServer();
 
-test.skipIf(release === null)(
-  'defaults and approvals begin when the format is raised, beside an old agent',
-  async () => {
+test.skipIf(release === null).each([
+  ['the previous release', old],
+  ['this release', current],
+])(
+  'the defaults and the approval that an agent of %s announces hold under a leader of either',
+  async (_, sdk) => {
     const { address, client, oldClient, start, replace, untilFormat } = await mixedFleet({
       servers: server().url,
-      fleet: 'types',
+      fleet: `types-${sdk.VERSION.replaceAll('.', '-')}`,
     });
     await start('a', previous);
-    const joining = {
+    const refunded: string[] = [];
+    const tasks = [
+      sdk.defineTask('payout', { defaults: () => ({ priority: 8 }) }).handle(({ priority }) => priority),
+      sdk.defineWorkflow('parent').handle((_, { call }) => call('pay', { type: 'payout' })),
+      sdk
+        .defineTask('refund', { approval: { people: ['alice'] } })
+        .handle(({ id }) => void refunded.push(id)),
+    ];
+    const settings = patientWith({});
+    const agent = await sdk.joinFleet({
       ...address,
+      id: 'worker',
       electable: false,
       handleSignals: false,
-      slots: 4,
-      settings: patientWith({}),
-    };
-    const refunded: string[] = [];
-    const payout = current.defineTask('payout', { defaults: () => ({ priority: 8 }) });
-    const parent = current.defineWorkflow('parent').handle((_, { call }) => call('pay', payout.task(null)));
-    const refund = current.defineTask('refund', { approval: { people: ['alice'] } });
-    const agents = [
-      await old.joinFleet({
-        ...joining,
-        id: 'old',
-        tasks: { payout: ({ priority }) => priority, refund: () => void refunded.push('old') },
-      }),
-      await current.joinFleet({
-        ...joining,
-        id: 'new',
-        tasks: [
-          payout.handle(({ priority }) => priority),
-          parent,
-          refund.handle(() => void refunded.push('new')),
-        ],
-      }),
-    ];
-    onTestFinished(async () => {
-      await Promise.all(agents.map((agent) => agent.leave()));
+      settings,
+      tasks,
     });
+    onTestFinished(() => agent.leave());
 
-    // The previous leader accepts the marks of typed submits and children, and adds no defaults.
-    expect(await (await client.submit(payout, null)).result()).toBe(8);
-    expect(await (await client.submit({ type: 'parent' })).result()).toBe(8);
-    expect(await (await client.submit({ type: 'payout' })).result()).toBe(5);
+    const expectAnnounced = async () => {
+      for (const fleet of [client, oldClient]) {
+        for (const type of ['payout', 'parent'])
+          expect(await (await fleet.submit({ type })).result()).toBe(8);
+        const refund = await fleet.submit({ type: 'refund' });
+        await expect.poll(() => fleet.task(refund.id)).toMatchObject({ proposal: expect.any(String) });
+        expect(refunded).toEqual([]);
+        await fleet.vote({
+          proposal: (await fleet.task(refund.id)).proposal,
+          person: 'alice',
+          decision: 'approve',
+        });
+        await refund.result();
+        expect(refunded.splice(0)).toEqual([refund.id]);
+        expect((await fleet.types({ type: 'refund' })).types).toMatchObject([
+          { agents: ['worker'], hasApproval: true },
+        ]);
+      }
+    };
 
+    await expectAnnounced();
     await replace('a', 'SIGTERM', upgraded);
     await untilFormat(FORMAT_LATEST);
-    const many = (type: string) => oldClient.submitMany(Array.from({ length: 10 }, () => ({ type })));
-    const [payouts, refunds] = [await many('payout'), await many('refund')];
-    expect(await Promise.all(payouts.map((task) => task.result()))).toEqual(payouts.map(() => 8));
-    await expect.poll(async () => (await client.proposals()).proposals.length).toBe(refunds.length);
-    expect(refunded).toEqual([]);
-    expect((await client.types({ type: 'refund' })).types).toMatchObject([
-      { agents: ['new', 'old'], hasApproval: true },
-    ]);
-    expect((await oldClient.types({ type: 'refund' })).types).toMatchObject([{ open: refunds.length }]);
+    await expectAnnounced();
   },
 );
 

@@ -3,9 +3,8 @@
 import asyncio
 import os
 from decimal import Decimal
-from typing import Annotated
 
-from pydantic import AfterValidator, BaseModel
+from pydantic import BaseModel
 
 import conclave
 
@@ -45,11 +44,3 @@ async def order(ctx: conclave.Context, price: Price) -> Price:
             assert error.status == 402
         await ctx.receive(f"go {turn}")
     return price
-
-
-@app.workflow()
-async def quote(ctx: conclave.Context) -> str:
-    try:
-        return await ctx.step("quote", str, "NOK", returns=Annotated[str, AfterValidator(lambda code: {}[code])])
-    except KeyError:
-        return await ctx.receive("rate")

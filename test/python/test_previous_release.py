@@ -6,7 +6,7 @@ from decimal import Decimal
 from pathlib import Path
 
 import pytest
-from mixed_releases import Price, app, order, quote
+from mixed_releases import Price, order
 from support import COMMAND, HERE, PATIENCE, ROOT, Cluster, result, until, until_status
 
 import conclave
@@ -52,14 +52,3 @@ def test_a_workflow_moves_between_releases(tmp_path, old_command, leader, worker
             run.send({"type": "go"})
         assert result(run) == Price(amount=Decimal("4.30"))
     assert effects.read_text().splitlines() == [f"{what} {turn}" for turn in range(3) for what in ("charge", "decline")]
-
-
-def test_a_run_that_has_caught_the_key_error_of_a_validator_finishes(cluster, fleet, old_command):
-    path = os.pathsep.join(map(str, [old_command.parents[2] / "src/python", HERE]))
-    old = cluster.worker_process("mixed_releases:app", PYTHONPATH=path)
-    until_status(run := fleet.submit(quote), "suspended")
-    old.terminate()
-    old.wait()
-    run.send("by hand")
-    with cluster.worker(app):
-        assert result(run) == "by hand"

@@ -8,10 +8,10 @@ import { makeOnce } from './make-once.ts';
 /** Found by the package's name, because the benchmark runs a copy of this file from `dist`. */
 const root = dirname(createRequire(import.meta.url).resolve('conclave/package.json'));
 
-export const PREVIOUS_RELEASE = '0.9.0';
+export const PREVIOUS_RELEASE = '0.10.0';
 /** The newest ledger format of that release. */
-export const PREVIOUS_FORMAT = 9;
-const COMMIT = '53f6dd4b';
+export const PREVIOUS_FORMAT = 10;
+const COMMIT = 'dc0e3f78';
 
 export interface OldRelease {
   /** Its checkout, which also has its manual, its permission files and its Python package. */
