@@ -56,8 +56,6 @@ export interface BusRequest extends Outgoing {
   readonly onLateReply?: (reply: Extract<RequestOutcome, { readonly kind: 'reply' }>) => void;
   /** A permission violation ends it at once, as a `timeout` with `why`. For a sender that does not then try again. Default false. */
   readonly endsIfForbidden?: boolean;
-  /** The sender can do without the permission, so a violation is not logged. Default false. */
-  readonly mayBeForbidden?: boolean;
   /** The request may bypass the broker if this process leads and is its receiver (`src/runtime/messaging/local-bus.ts`). Default false. */
   readonly mayStayLocal?: boolean;
 }

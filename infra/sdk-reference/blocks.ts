@@ -18,7 +18,7 @@ export function fieldList(fields: readonly (readonly [string, readonly MemberDec
     const code = valueCode(member);
     const type = evident.test(plainText(code)) ? '' : ` (${inline(code)})`;
     const meaning = firstDocOf(declarations).replaceAll(/\s+/g, ' ');
-    if (/^(Internal|Has no effect):/.test(meaning)) return [];
+    if (meaning.startsWith('Internal:')) return [];
     return `- **\`${labelOf(name, member)}\`**${type}${meaning === '' ? '' : `: ${meaning}`}`;
   });
   return items.join('\n');

@@ -136,8 +136,6 @@ export interface ActorDefinition<
   Caller = AnyCaller,
   Event = unknown,
 > {
-  /** Has no effect: every actor has the defaults of `defineWorkflow`. */
-  readonly strict?: true | undefined;
   /** Returns the state of a new actor. It keeps what the context of a machine keeps, such as a `Date` or a `Map`. */
   readonly state: (name: string) => State;
   /** Each gets a context and at most one argument. Its result reaches the caller as that of a step does. */

@@ -129,13 +129,10 @@ test.each([
   expect(report().problems).toEqual([]);
 });
 
-test.each([
-  [10, false],
-  [9, true],
-])('a proposal that is dropped in format %i', async (formatMax, stays) => {
-  const { fleet, holders, passEach } = await start({ formatMax, decidedProposalsMs: HOUR });
+test('a proposal that is dropped is erased', async () => {
+  const { fleet, holders, passEach } = await start({ decidedProposalsMs: HOUR });
   await fleet.submit({ type: 'order' });
   await fleet.propose({ type: 'ask', data: 'secret', people: ['ann'], timeoutMs: 1_000 });
   await passEach(50, HOUR);
-  expect(holders('secret').length > 0).toBe(stays);
+  expect(holders('secret')).toEqual([]);
 });

@@ -62,7 +62,6 @@ describe.each([
 
 test.each([
   ['with a given window', { idempotencyWindowMs: HOUR }, {}],
-  ['in format 9', { formatMax: 9 }, {}],
   ['from MCP', {}, { [REPEAT_HEADER]: 'true' }],
   ['from a page', {}, { [GENERATED_KEY_HEADER]: 'true' }],
 ])('%s, a key ends after an hour', async (_, settings, headers) => {

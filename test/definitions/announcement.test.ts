@@ -2,11 +2,9 @@
 import { expect, test } from 'vitest';
 import { createMachine, fromPromise } from 'xstate';
 import { z } from 'zod';
-import { FORMAT_FLOOR } from '../../src/domain/base/format-table.ts';
 import { declareActor, defineSource, defineTask, defineWorkflow } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { announcementOf, registryOf } from '../../src/sdk/definition/registry.ts';
-import { simulateFleet } from '../../src/simulation/index.ts';
 
 const announced = (tasks) => announcementOf(registryOf(tasks));
 const nothing = () => null;
@@ -77,19 +75,4 @@ test("a machine's input and events are its payload and messages", () => {
   expect(announced([defineMachine('door', machine, options).handle()])).toStrictEqual([
     { type: 'door', kind: 'machine', version: 1, schemas: { payload: of('number'), messages: of('object') } },
   ]);
-});
-
-test('explain names the wait for the announcement of an agent that is cut off at a raise of the format', async () => {
-  const simulation = simulateFleet({ seed: 1 });
-  const settings = { formatDelayMs: 60_000 };
-  const first = await simulation.joinFleet({ id: 'first', settings: { formatMax: FORMAT_FLOOR } });
-  const job = defineTask('job');
-  await simulation.joinFleet({ id: 'worker', electable: false, tasks: [job.handle(() => null)] });
-  const { fleet } = await simulation.joinFleet({ id: 'second', settings });
-  await first.leave();
-  await simulation.pass(59_000);
-  simulation.hostOf('worker').crash();
-  while ((await fleet.status()).format.current === FORMAT_FLOOR) await simulation.pass(100);
-  const task = await fleet.submit(job);
-  expect((await fleet.explain(task.id)).text).toContain('announced their types');
 });

@@ -1,6 +1,4 @@
 /** Pages that share an actor: who calls, and its events. */
-import { createHmac } from 'node:crypto';
-import { jwtVerify, SignJWT } from 'jose';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { remoteActor } from '../../src/browser/index.ts';
 import { makeToken } from '../../src/http/access/tokens.ts';
@@ -83,19 +81,6 @@ test('only a signed token or the scope operate sets the caller', async () => {
   await expect.poll(() => from).toEqual(['ada', null, 'bob', null, null]);
   expect((await post(backend.token, { as: 'bob' })).body.detail).toMatch('as must be an object');
   await expect(mint({ as: [] })).rejects.toThrow('as must be an object');
-});
-
-test('a token that a server of 0.9.0 has minted with `as` is accepted', async () => {
-  const { here, mint, post } = await start();
-  const { name, sha256, scopes } = backend.entry;
-  const about = JSON.stringify([here.fleet, name, sha256, scopes.toSorted()]);
-  const secret = createHmac('sha256', guarding.signingKeys[0]).update(`sign ${about}`).digest();
-  const [, prefix, jwt] = /^([^.]*\.)(.*)$/.exec(await mint({ as: { user: 'ada' } }));
-  const { payload, protectedHeader } = await jwtVerify(jwt, secret);
-  const withExtension = await new SignJWT(payload)
-    .setProtectedHeader({ ...protectedHeader, crit: ['caller'], caller: true })
-    .sign(secret, { crit: { caller: true } });
-  expect((await post(prefix + withExtension)).status).toBe(200);
 });
 
 test("a page's key and limits belong to its task and `as`, not to its token", async () => {

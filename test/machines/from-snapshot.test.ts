@@ -1,8 +1,9 @@
 /** An actor that has run elsewhere continues as an instance. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { assign, createActor, createMachine, fromPromise, fromTransition, sendParent, sendTo } from 'xstate';
 import { z } from 'zod';
 import { defineMachine, fromSnapshot } from '../../src/machines/index.ts';
+import { Committer } from '../../src/runtime/leader/committer.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { log, never, note, typeOf, withoutAgents } from './support/in-fleet.ts';
 
@@ -106,13 +107,16 @@ test('a machine takes a snapshot only if its definition says so, and a refused o
 test('a snapshot that was stored before format 10 starts in any machine', async () => {
   const sim = simulateFleet({ seed: 1 });
   const closed = defineMachine('thing', machine);
-  const old = await sim.joinFleet({ id: 'old', log, settings: { formatMax: 9 } });
-  const fleet = await sim.connectFleet({ log });
+  const { fleet } = await sim.joinFleet({ id: 'old', log });
+  const emit = Reflect.get(Committer.prototype, 'emit');
+  // Format 9 stored no `checksSnapshot`.
+  using spy = vi.spyOn(Committer.prototype, 'emit').mockImplementation(function (event) {
+    delete event.task?.checksSnapshot;
+    emit.call(this, event);
+  });
   await fleet.submit(fromSnapshot(thing, persisted(), { name: 'one' }));
-  await sim.joinFleet({ id: 'new', log });
-  await old.leave();
+  expect(spy).toHaveBeenCalledWith(expect.objectContaining({ type: 'task.submitted' }));
   await sim.pass(120_000);
-  expect((await fleet.status()).format.current).toBe(10);
   await sim.joinFleet({ id: 'ada', log, tasks: [closed.handle()] });
   await sim.pass(1_000);
   expect((await fleet.named(closed, 'one').snapshot()).value).toEqual({ open: 'b' });

@@ -162,7 +162,7 @@ function jsonRuns({ types, workflow }) {
 }
 
 function actors({ types, add, method }) {
-  const withTrail = { strict: true, state: () => ({ trail: [] }) };
+  const withTrail = { state: () => ({ trail: [] }) };
   const methods = {
     stamp: ({ state }) => {
       state.trail.push(DATE);

@@ -142,13 +142,6 @@ test('more sends than fit into one write are all held, and all leave', async () 
   expect(await count()).toBe(150);
 });
 
-test('until the format is raised, a send leaves at once', async () => {
-  const run = ({ send, step }) => send('credit', two, add(30)).then(() => step('book', refuse));
-  const { one, count } = await fleetWith(run, { settings: { formatMax: 9 } });
-  await expect(one.call('run')).rejects.toThrow('422');
-  expect(await count()).toBe(30);
-});
-
 test.each([1, 2, 3])(
   'wallets keep their sum through rejections, outages, crashes and cancellations; seed %i',
   async (seed) => {

@@ -27,7 +27,7 @@ describe.each([
   ['declareActor', declared],
 ])('%s', (_, make) => {
   test.each([
-    [{ strict: true, steps: { backoff: { firstMs: 1_000 } } }, 6],
+    [{ steps: { backoff: { firstMs: 1_000 } } }, 6],
     [{ steps: { retries: 1 } }, 2],
   ])('with %j, a failing step has %i tries', async (options, count) => {
     let tries = 0;
@@ -37,7 +37,7 @@ describe.each([
   });
 
   test.each([
-    [{ strict: true }, new Date(0)],
+    [{}, new Date(0)],
     [{ values: undefined }, new Date(0)],
     [{ values: 'json' }, new Date(0).toISOString()],
   ])('with %j, a date comes back as %o', async (options, result) => {
@@ -64,8 +64,8 @@ describe.each([
     expect(effects).toEqual(expected);
   });
 
-  test.each(['yes', false])('refuses strict: %j', (strict) => {
-    expect(() => make({ strict }, () => null)).toThrow(/^strict must be/);
+  test('refuses the former option strict', () => {
+    expect(() => make({ strict: true }, () => null)).toThrow(/^strict is unknown/);
   });
 });
 

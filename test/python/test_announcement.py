@@ -6,9 +6,8 @@ from typing import Annotated, Any
 
 import pytest
 from pydantic import BaseModel, Field, PlainValidator, create_model
-from support import PATIENCE, Cluster, ask_leader, result, until
+from support import ask_leader, result, until
 
-import conclave
 from conclave._announcement import Announcement
 from conclave._values import codec_for
 from conclave.errors import invalid
@@ -74,20 +73,6 @@ def test_a_worker_joins_with_the_deepest_schema_and_with_more_than_a_message_hol
     assert result(fleet.submit(deep, [])) == "ran"
     assert "payload" in announced(fleet, "deep")["schemas"]
     assert announced(fleet, "wide")["areSchemasLeftOut"]
-
-
-def test_a_worker_announces_when_the_format_is_raised(app, tmp_path):
-    app.task("waiting", defaults={"priority": 8})(nothing)
-    with Cluster(tmp_path) as cluster:
-        held = cluster.agent("leader", "held", program="types-agent.mjs")
-        fleet = cluster.enter_context(conclave.blocking.connect(cluster.url, timeout=PATIENCE))
-        cluster.enter_context(cluster.worker(app))
-        result(fleet.submit("waiting"))
-        assert announced(fleet, "waiting") is None
-        held.kill()
-        held.wait()
-        cluster.agent("leader", program="types-agent.mjs")
-        assert until(lambda: announced(fleet, "waiting"))["defaults"] == {"priority": 8}
 
 
 def test_a_leader_of_release_0_9_that_takes_over_gets_a_join_without_types(app):

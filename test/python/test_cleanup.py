@@ -4,7 +4,7 @@ import asyncio
 import threading
 
 import pytest
-from support import PATIENCE, Cluster, result, until, until_status
+from support import PATIENCE, result, until, until_status
 
 import conclave
 
@@ -145,35 +145,6 @@ def test_a_tree_cleans_up_from_the_inside_out(app, serve, fleet):
     run.cancel()
     until_cleaned_up(run)
     assert effects == ["in", 1, 0]
-
-
-def test_in_format_9_a_cleanup_that_is_given_repeats_a_step_that_was_cut_off(app, tmp_path):
-    effects = []
-
-    async def book():
-        effects.append(conclave.step_key())
-        await asyncio.sleep(3600 if len(effects) == 1 else 0)
-        return "room"
-
-    @app.workflow(cleanup=3600)
-    async def cut_off(ctx):
-        room = await ctx.step("book", book)
-        try:
-            return ctx.continue_as_new()
-        except asyncio.CancelledError:
-            await ctx.step("undo", effects.append, room)
-            raise
-
-    with Cluster(tmp_path) as cluster:
-        cluster.agent("leader", "held", program="types-agent.mjs")
-        fleet = cluster.enter_context(conclave.blocking.connect(cluster.url, timeout=PATIENCE))
-        with cluster.worker(app):
-            run = fleet.submit(cut_off)
-            until(lambda: effects)
-        run.cancel()
-        with cluster.worker(app):
-            until_cleaned_up(run)
-    assert effects[1:] == [effects[0], "room"]
 
 
 def test_only_messages_from_before_the_cancellation_come_first(app, cluster, fleet):

@@ -79,14 +79,6 @@ def test_typed_submits_children_and_starts_need_no_agent_to_evaluate_them(app, p
         assert payout not in evaluated
 
 
-def test_typed_submits_children_and_starts_in_format_9(app, payout, tmp_path):
-    with Cluster(tmp_path) as cluster:
-        cluster.agent("leader", "held", program="types-agent.mjs")
-        fleet = cluster.enter_context(conclave.blocking.connect(cluster.url, timeout=PATIENCE))
-        runs = submit_in_each_typed_way(app, payout, fleet, lambda: cluster.enter_context(cluster.worker(app)))
-        assert list(map(options_of, runs)) == [*[("tenant:acme", 0, 2)] * 4, ("tenant:acme", 0, 8)]
-
-
 def test_submits_by_name_from_both_languages(app, payout, fleet, serve, calls):
     @app.workflow()
     async def naming(ctx):

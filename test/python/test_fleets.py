@@ -7,7 +7,7 @@ import subprocess
 
 import nats
 import pytest
-from support import HERE, PATIENCE, Cluster, eventually, result, serving, shown, until, until_status
+from support import HERE, PATIENCE, Cluster, result, serving, shown, until, until_status
 
 import conclave
 
@@ -48,34 +48,30 @@ def test_a_full_fleet_drains_and_no_step_runs_twice(tmp_path, app):
 
 
 @pytest.mark.parametrize(
-    ("joined", "status", "assigned", "found"),
+    ("joined", "assigned", "found"),
     [
-        ({}, None, None, "a ledger format below 9"),
-        ({"terms": []}, {"format": {"current": 8}}, None, "ledger format 8"),
-        ({"terms": []}, None, {"format": 8}, "ledger format 8"),
+        ({"terms": []}, None, "a ledger format below 10"),
+        ({"terms": [], "format": 9}, None, "ledger format 9"),
+        (None, {"format": 9}, "ledger format 9"),
     ],
 )
-def test_a_worker_leaves_a_live_fleet_below_format_9(cluster, app, joined, status, assigned, found):
+def test_a_worker_leaves_a_live_fleet_below_format_10(cluster, app, joined, assigned, found):
     kinds, effects = [], []
     app.task("old")(lambda ctx: effects.append("ran"))
 
     async def on_join(message):
         request = json.loads(message.data)
         kinds.append(request["kind"])
-        await message.respond(json.dumps({"term": 1, "heartbeatIntervalMs": 1000} | joined).encode())
+        if joined or request["kind"] != "join":
+            await message.respond(json.dumps({"term": 1, "heartbeatIntervalMs": 1000} | (joined or {})).encode())
         if assigned and request["kind"] == "join":
             work = {"kind": "work", "term": 1, "to": request["incarnation"], "isUnknown": False} | assigned
             work |= {"assign": [{"id": "a", "type": "old", "attempt": 1}], "abort": [], "vote": []}
             await leader.publish("_conclave.old.inbox.worker", json.dumps(work).encode())
 
-    async def on_status(message):
-        if status:
-            await message.respond(json.dumps(status).encode())
-
     async def join():
         await leader.connect(cluster.url)
         await leader.subscribe("conclave.old.agent.join.worker", cb=on_join)
-        await leader.subscribe("conclave.old.api.status", cb=on_status)
         await leader.flush()
         async with leader, asyncio.timeout(PATIENCE):
             try:
@@ -84,35 +80,9 @@ def test_a_worker_leaves_a_live_fleet_below_format_9(cluster, app, joined, statu
                 worker.stop()
 
     leader, worker = nats.NATS(), conclave.Worker(app, cluster.url, fleet="old", id="worker")
-    with pytest.raises(conclave.ConclaveError, match=f"{found}.*roll to 0.9.0 first") as refusal:
+    with pytest.raises(conclave.ConclaveError, match=f"{found}.*roll to 0.10.0 first") as refusal:
         asyncio.run(join())
     assert (refusal.value.code, kinds, effects) == ("CONFLICT", ["join", "leave"], [])
-
-
-def test_a_worker_that_may_not_ask_for_the_format_joins_quietly(tmp_path, app, caplog):
-    app.task("any")(lambda ctx: None)
-    denied = 'permissions: {publish: {deny: "conclave.*.api.status"}}'
-    config = f"authorization {{users: [{{user: a, password: b, {denied}}}]}}\nno_auth_user: a"
-
-    async def on_join(message):
-        await message.respond(json.dumps({"term": 1, "heartbeatIntervalMs": 1000, "terms": []}).encode())
-
-    async def join():
-        await leader.connect(cluster.url)
-        await leader.subscribe("conclave.default.agent.join.*", cb=on_join)
-        await leader.flush()
-        async with leader:
-            running = asyncio.ensure_future(asyncio.to_thread(worker.run))
-            try:
-                await eventually(lambda: worker._agent and "violation" in str(worker._agent._connection._trouble))
-            finally:
-                worker.stop()
-            await running
-
-    with Cluster(tmp_path, config) as cluster:
-        leader, worker = nats.NATS(), conclave.Worker(app, cluster.url)
-        asyncio.run(join())
-    assert "violation" not in caplog.text
 
 
 def test_a_proposal_has_no_outside_voters(fleet):

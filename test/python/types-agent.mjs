@@ -1,7 +1,7 @@
-/** A leader whose types have defaults, and which submits by name for the tests. With `held`, it keeps the fleet in format 9. */
+/** A leader whose types have defaults, and which submits by name for the tests. */
 import { defineTask, joinFleet } from '../../src/index.ts';
 
-const [servers, id, mode] = process.argv.slice(2);
+const [servers, id] = process.argv.slice(2);
 const agent = await joinFleet({
   servers,
   id,
@@ -13,9 +13,6 @@ const agent = await joinFleet({
     appendTimeoutMs: 20_000,
     appendResignReplicatedMs: 60_000,
     retryBackoffMs: 10,
-    // Long enough for a worker to join this leader before it raises the format.
-    formatDelayMs: 3_000,
-    ...(mode === 'held' && { formatMax: 9 }),
   },
   tasks: [
     defineTask('ts-fixed', { defaults: { maxRetries: 0, priority: 8 } }).handle(() => null),

@@ -1,5 +1,6 @@
 /** After a restore, fencing tokens are above all that the lost history has given. */
 import { expect, test } from 'vitest';
+import { FORMAT_FLOOR } from '../../src/domain/base/format-table.ts';
 import { tokenOffsetOf } from '../../src/domain/restores/tokens.ts';
 import { defineTask } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
@@ -9,7 +10,7 @@ const job = defineTask('job');
 test.each([
   [true, {}],
   [false, {}],
-  [true, { formatMax: 9 }],
+  [true, { formatMax: FORMAT_FLOOR }],
 ])('tokens grow across restores of one backup, with hold %s and %o', async (hold, settings) => {
   const { joinFleet, connectFleet, hostOf, pass, world } = simulateFleet({ seed: 1 });
   const [ofLeaders, ofAttempts] = [[], []];

@@ -266,16 +266,6 @@ test.each([
   expect([await site.got(), (await site.fleet.status()).health]).toEqual([[1, 3], 'healthy']);
 });
 
-test('the wait also holds before the format is raised', async () => {
-  const site = await takenOver({ formatMax: 9 });
-  await site.canary.leave();
-  site.trade(3);
-  await site.pass(150_000);
-  expect(await site.got()).toEqual([1]);
-  await site.fleet.retire('source:readings');
-  await site.reaches(4);
-});
-
 test('an unknown source cannot be retired', async () => {
   const { fleet } = await sourceSite();
   await expect(fleet.retire('source:readings')).rejects.toMatchObject({ code: 'NOT_FOUND' });

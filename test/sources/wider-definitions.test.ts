@@ -111,9 +111,3 @@ test('the wait holds when a still wider definition from before has gone too', as
   await site.reader(wide, { id: 'middle' });
   expect(await site.got('dev.b')).toEqual([3]);
 });
-
-test('the order of the definitions is not stored before the format is raised', async () => {
-  const site = await deployed(narrow, wide, { formatMax: 9 });
-  await site.pass(1_000);
-  expect(site.source().definitions).toBeUndefined();
-});

@@ -1,7 +1,7 @@
 /** A pause between tries is logged and explained, and ends for `retry` with `now` or for new code. */
 import { describe, expect, test } from 'vitest';
 import { defineActor, defineTask, defineWorkflow } from '../../src/index.ts';
-import { HOUR, MINUTE, outage, previousFormat, SECOND } from './outage.ts';
+import { HOUR, MINUTE, outage, SECOND } from './outage.ts';
 
 const flow = (body, options = {}) => defineWorkflow('work', options).handle((_, context) => body(context));
 const withStep = (options?, type?) => (use) => [flow(({ step }) => step('mail', use, options), type)];
@@ -113,11 +113,6 @@ test('a restart ends the pause of a cold run', async () => {
   await worker.leave();
   await join('next');
   expect(await newTries()).toBe(1);
-});
-
-test('the previous format has the default tries of steps, and no early ones', async () => {
-  const { fleet, task } = await paused(withStep(), previousFormat);
-  await expect(fleet.retry(task.id, { now: true })).rejects.toMatchObject({ code: 'CONFLICT' });
 });
 
 test('the log has first tries, and summaries of the others', async () => {

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { defaultSettings, defineActor, defineTask, defineWorkflow, DoNotRetry } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { workflowOf } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
-import { HOUR, MINUTE, outage, previousFormat, SECOND } from './outage.ts';
+import { HOUR, MINUTE, outage, SECOND } from './outage.ts';
 
 class Declined extends Error {}
 const work = defineWorkflow('work', { errors: { Declined } });
@@ -83,7 +83,6 @@ test.each([
   ['a child whose type has a count', child({}, defineTask('job', { defaults: { maxRetries: 1 } })), 2],
   ['one whose type computes it', child({}, defineTask('job', { defaults: () => ({ maxRetries: 1 }) })), 2],
   ['a child in a fleet with a count', child({}), 2, { maxRetries: 1 }],
-  ['a child in the previous format', child({}), 4, previousFormat],
   ['a promise with onError', (use) => [machineOf(use, { onError: 'done' })], 1],
 ])('%s has a fixed number of tries', async (_, tasksOf, count, settings?) => {
   expect((await played(tasksOf, settings)).times).toHaveLength(count);

@@ -91,7 +91,7 @@ test('the values of an actor are inferred through a wrapper, and must agree with
   const [state, methods] = [() => ({}), { read: () => new Date(0) }];
   type Methods = typeof methods;
   const define = (fleet: Fleet) => {
-    const wrapped = logged(defineActor)('a', { strict: true, state, methods });
+    const wrapped = logged(defineActor)('a', { state, methods });
     const exact = defineActor<object, Methods>('a', { state, methods });
     const json = defineActor<object, Methods, 'json'>('a', { values: 'json', state, methods });
     expectTypeOf(fleet.actor(wrapped, 'one').call('read')).resolves.toEqualTypeOf<Date>();

@@ -30,12 +30,8 @@ const order =
   };
 
 /** The first version has the effect of the step `last`, and then hangs in it unless `throws` is given. `how` is what ends its agent. */
-async function deployedDuring(
-  last,
-  handler,
-  { how, cleanupMs, answer = 'no', throws, next = 2, changed, formatMax },
-) {
-  const { fleet, deploy, pass, sleep, hostOf } = await deployedFleet(formatMax && { formatMax });
+async function deployedDuring(last, handler, { how, cleanupMs, answer = 'no', throws, next = 2, changed }) {
+  const { fleet, deploy, pass, sleep, hostOf } = await deployedFleet();
   const effects = new Set();
   const code = (version, isNew) => {
     const act = (name) => () => {
@@ -67,7 +63,6 @@ async function deployedDuring(
 }
 
 describe.each([
-  { how: 'crash', cleanupMs: HOUR, formatMax: 9 },
   { how: 'leave', cleanupMs: HOUR },
   { how: 'leave', cleanupMs: undefined },
 ])('a payment that a $how has cut off (cleanupMs $cleanupMs)', (options) => {

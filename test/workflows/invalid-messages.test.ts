@@ -1,7 +1,6 @@
 /** A message that its schema refuses is kept as a failed task, and the wait goes on. */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { FORMAT_FLOOR } from '../../src/domain/base/format-table.ts';
 import { REFUSED_KEPT_MAX } from '../../src/domain/base/workflow-bounds.ts';
 import { defineWorkflow, RetryLater } from '../../src/index.ts';
 import { workflowOf } from '../../src/runtime/agent/workflows/workflow-attempt.ts';
@@ -200,14 +199,6 @@ test('a stored run that has caught a refusal gets that error again, although the
   correct();
   await pass(MINUTE);
   expect(await task.result()).toBe('INVALID');
-});
-
-test('in the previous format it stays unread, and the handler still gets only the valid one', async () => {
-  const { task, send, kept, caught, state } = await order(pay, { formatMax: FORMAT_FLOOR });
-  await send(bad);
-  await send(good);
-  expect(await task.outcome()).toMatchObject({ result: good, unread: 1 });
-  expect([await kept(), caught, state.format]).toEqual([[], [], FORMAT_FLOOR]);
 });
 
 test('the explanations of the run and of the kept message tell of each other', async () => {

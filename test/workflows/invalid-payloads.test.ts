@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { createMachine } from 'xstate';
 import { z } from 'zod';
-import { FORMAT_FLOOR } from '../../src/domain/base/format-table.ts';
 import { defineTask, defineWorkflow } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { MINUTE, SECOND, valueFleet } from '../simulation/support/value-fleet.ts';
@@ -122,10 +121,4 @@ test.for([1, 2])('an agent with other code gets the task before it fails (versio
     (await fleet.submit({ type: 'alert', payload, maxRetries: 0 })).outcome();
   for (const payload of ['a', 1, 2, 'b']) expect(await outcomeOf(payload)).toMatchObject({ result: 'done' });
   expect(await outcomeOf(true)).toMatchObject({ status: 'failed', attempt: 2 });
-});
-
-test('in the previous format it uses its retries and keeps its name', async () => {
-  const { submit } = await alerts({ settings: { formatMax: FORMAT_FLOOR } });
-  expect(await (await submit(1)).outcome()).toMatchObject({ status: 'failed', attempt: 3 });
-  await expect(submit('db')).rejects.toMatchObject({ code: 'CONFLICT' });
 });

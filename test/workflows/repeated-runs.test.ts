@@ -9,7 +9,6 @@ const name = 'purchase';
 
 test.each([
   ['in memory', {}, 1],
-  ['in format 9', { formatMax: 9 }, 100],
   ['cold', { coldAfterMs: SECOND, warmBytes: 1 }, 3_000],
   ['large', {}, 20_000],
   ['archived', eager, 100],

@@ -3,7 +3,6 @@ import type { Command } from 'commander';
 import { settingText } from '../../lib/setting-text.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { tableOf } from '../output/output.ts';
-import { printWarnings } from '../output/terminal.ts';
 import { invalidField } from '../../domain/base/errors.ts';
 import { oneOf } from '../input/values.ts';
 
@@ -29,7 +28,7 @@ export function addSettings(program: Command): void {
     );
 }
 
-async function list({ fleet, print, shared }: Connected): Promise<void> {
+async function list({ fleet, print }: Connected): Promise<void> {
   const view = await fleet.settings();
   const rows = view.settings.map((each) => [
     each.name,
@@ -38,10 +37,6 @@ async function list({ fleet, print, shared }: Connected): Promise<void> {
     each.since === null ? null : new Date(each.since).toISOString(),
   ]);
   print(view, () => tableOf(['setting', 'value', 'set by', 'since'], rows));
-  if (!view.areStored)
-    printWarnings(shared.isJson, [
-      "these are the leader's own: the fleet stores settings once its format is raised",
-    ]);
 }
 
 async function reset(

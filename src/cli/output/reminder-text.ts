@@ -21,8 +21,7 @@ export async function remindersOf(
     return reminders.total === 0 ? undefined : reminders;
   } catch (error) {
     if (!(error instanceof ConclaveError)) throw error;
-    // A leader that does not know the request has no reminders either.
-    if (error.code !== 'INVALID') remark(`its reminders could not be read: ${error.message}`);
+    remark(`its reminders could not be read: ${error.message}`);
     return undefined;
   }
 }

@@ -39,8 +39,6 @@ export interface DecisionContext extends Announcements {
   isAccepted?(agent: AgentId, task: TaskId): boolean;
   /** The highest ledger format in the member's last heartbeat, or null if none has arrived. Default: null. */
   readonly announcedFormat?: (member: Member) => number | null;
-  /** Whether the format has just been raised, and an agent has yet to announce its types. Default: false. */
-  readonly awaitsTypes?: (() => boolean) | undefined;
   /** Whether a client waits for the outcome of this task and has not been sent it. Default: none does. */
   readonly isAwaited?: (id: TaskId) => boolean;
   /** The payload of a task that has only its stub, or null if it is lost. Undefined while it is being read; the leader then decides again. */

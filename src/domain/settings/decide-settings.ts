@@ -9,19 +9,18 @@ import { isFleetSetting, storedValuesOf } from './stored-settings.ts';
 export interface SettingsOffer {
   readonly values: SettingValues;
   readonly by: string;
-  /** Ledger time of the agent's join, if the fleet admitted it before it could store settings. */
-  readonly joinedAt?: number | undefined;
+  /** The process has joined before, so a stored value may be newer than its own, and stays. */
+  readonly isRepeat: boolean;
 }
 
 /** Stores the values, or refuses them all. */
 export function decideSettings(context: DecisionContext, offer: SettingsOffer): Verdict<null> {
   const { state, at } = context;
-  const { by, joinedAt } = offer;
+  const { by, isRepeat } = offer;
   const stored = storedValuesOf(state);
-  const values =
-    joinedAt === undefined
-      ? Object.fromEntries(Object.entries(offer.values).filter(([name, value]) => stored[name] !== value))
-      : valuesOfMember(context, offer.values, joinedAt);
+  const isNew = ([name, value]: [string, number]): boolean =>
+    isRepeat ? stored[name] === undefined : stored[name] !== value;
+  const values = Object.fromEntries(Object.entries(offer.values).filter(isNew));
   if (Object.keys(values).length === 0) return accepted(null);
   const problems = problemsOf(context, { ...stored, ...values });
   if (problems.length > 0) {
@@ -33,30 +32,8 @@ export function decideSettings(context: DecisionContext, offer: SettingsOffer): 
         : `; the fleet has stored ${listed}: give other values, or use \`conclave settings reset\``;
     return refused('INVALID', invalid(problems).message + remedy, problems);
   }
-  context.emit({ type: 'settings.given', settings: values, by, since: joinedAt ?? at });
+  context.emit({ type: 'settings.given', settings: values, by, since: at });
   return accepted(null);
-}
-
-/**
- * The members of an upgraded fleet send their settings in any order, so the value of the one that joined last wins. A member cannot be
- * refused any more, and loses only the values that contradict the stored ones.
- */
-function valuesOfMember(context: DecisionContext, given: SettingValues, joinedAt: number): SettingValues {
-  const { settings } = context.state;
-  const isNewest = ([name, value]: [string, number]): boolean => {
-    const known = settings.find((each) => each.name === name);
-    return (
-      known === undefined || known.since < joinedAt || (known.since === joinedAt && known.value !== value)
-    );
-  };
-  const newest = Object.entries(given).filter(isNewest);
-  const stored = storedValuesOf(context.state);
-  const isValid = (values: SettingValues): boolean =>
-    problemsOf(context, { ...stored, ...values }).length === 0;
-  if (isValid(Object.fromEntries(newest))) return Object.fromEntries(newest);
-  const kept: Record<string, number> = {};
-  for (const [name, value] of newest) if (isValid({ ...kept, [name]: value })) kept[name] = value;
-  return kept;
 }
 
 /** The default then holds until a process joins that gives a value. */

@@ -40,8 +40,6 @@ export interface SourceVersions {
 /** The source skips no message of `subjects`, which this agent has read. */
 export interface DepartureWait {
   readonly agent: AgentId;
-  /** Ledger time. Only a leader of the previous release ends a wait then. */
-  readonly until: number;
   readonly subjects: readonly string[];
 }
 

@@ -4,7 +4,6 @@
  */
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { given } from '../base/fields.ts';
-import type { DecisionContext } from '../base/decision.ts';
 import type { FleetState } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { currentAnnouncement } from '../types/known-types.ts';
@@ -17,9 +16,6 @@ import type { CarriedFields } from '../base/carried.ts';
 
 /** They decide whether a submit creates a task, so they cannot be added to one that exists. */
 const identityOptions = ['name', 'once', 'replaces', 'idempotencyKey'] as const;
-
-/** What decides which defaults a submit gets. */
-export type TypeKnowledge = Pick<DecisionContext, 'state' | 'awaitsTypes'>;
 
 type AnyRequest = TaskRequest<unknown>;
 
@@ -46,14 +42,11 @@ const nullableOptions = [
 ] as const;
 
 /** Null if there are none to add, and `computed` if only an agent can tell. */
-export function defaultsFor(
-  { state, awaitsTypes }: TypeKnowledge,
-  request: AnyRequest,
-): TaskOptionValues | 'computed' | null {
+export function defaultsFor(state: FleetState, request: AnyRequest): TaskOptionValues | 'computed' | null {
   if (request.own === 'all') return null;
   // The leader submits hooks and the tasks of sources by itself, and a statechart decides the options of its actors.
   if ((request.failure ?? request.source ?? request.parent?.actor) !== undefined) return null;
-  const current = awaitsTypes?.() === true ? undefined : state.types.get(request.type)?.announcements.at(-1);
+  const current = state.types.get(request.type)?.announcements.at(-1);
   // A bare function may be a wrapper around a handler that has defaults.
   return current === undefined || current.definition.kind === 'handler'
     ? 'computed'
@@ -65,10 +58,10 @@ export function defaultsFor(
  * looked up yet. A request that cannot take the defaults is left to its agent, and then fails with the reason.
  */
 export function withDefaults<Request extends AnyRequest>(
-  knowledge: TypeKnowledge,
+  state: FleetState,
   request: Request,
   { mayIdentify }: { readonly mayIdentify: boolean },
-  defaults = defaultsFor(knowledge, request),
+  defaults = defaultsFor(state, request),
 ): Request {
   if (defaults === null) return request;
   const own = ownOptionsOf(request);

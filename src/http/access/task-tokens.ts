@@ -40,8 +40,6 @@ interface Signer {
 const ALGORITHM = 'HS256';
 const KEY_ID_LENGTH = 16;
 const TOKEN_ID_BYTES = 12;
-/** A server of 0.9.0 lists this extension in the header of a token that has `as`. */
-const extensions = { crit: { caller: true } };
 
 export class TaskTokens {
   readonly #fleet: string;
@@ -103,7 +101,6 @@ export class TaskTokens {
     >(jwt, ({ kid }) => this.#signerWith(kid).secret, {
       algorithms: [ALGORITHM],
       requiredClaims: ['exp', 'jti'],
-      ...extensions,
     }).catch((error: unknown) => {
       if (!(error instanceof errors.JWTExpired)) throw notValid();
       throw new HttpError('UNAUTHENTICATED', 'the task token has expired');

@@ -22,7 +22,6 @@ interface PendingRequest {
   readonly timing: RequestTiming;
   readonly onLateReply: BusRequest['onLateReply'];
   readonly endsIfForbidden: boolean;
-  readonly mayBeForbidden: boolean;
   timer: NodeJS.Timeout;
   /** The reason that no reply will come, if the broker has reported one. */
   why?: string;
@@ -91,7 +90,6 @@ export class RequestMux {
       timer,
       onLateReply,
       endsIfForbidden: message.endsIfForbidden === true,
-      mayBeForbidden: message.mayBeForbidden === true,
       timing: this.timings.start(message),
     });
     return () => {
@@ -103,20 +101,16 @@ export class RequestMux {
   /**
    * Records a publish permission violation. Pending requests on the subject report it when they time out. The broker does not say which
    * one it means, and an earlier one may have passed before the permissions changed. So only the latest ends at once, if it wants to.
-   * Returns whether one of them has `mayBeForbidden`.
    */
-  refused(subject: string): boolean {
+  refused(subject: string): void {
     const why = `these credentials may not publish to ${subject}; allow it for this user`;
     let latest: string | undefined;
-    let isExpected = false;
     for (const [token, waiting] of this.#waiting) {
       if (waiting.subject !== subject) continue;
       waiting.why = why;
-      isExpected ||= waiting.mayBeForbidden;
       latest = waiting.endsIfForbidden ? token : undefined;
     }
     if (latest !== undefined) this.#end(latest, { kind: 'timeout', why });
-    return isExpected;
   }
 
   /** Like `refused`, but ends the requests on this subject now, as if they had timed out. */

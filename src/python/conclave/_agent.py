@@ -35,7 +35,6 @@ from ._announcement import Announcement
 from ._attempt import Attempt, Stale
 from ._ballots import Ballots
 from ._connection import Connection, log, random_id, retried
-from ._defaults_mark import TYPES_FORMAT
 from ._held import Held
 from ._output import Output
 from ._reports import Reports
@@ -53,8 +52,6 @@ _FEATURES = [
     "output",
     "largeValues",
     "exactValues",
-    "wideNames",
-    "anyKeys",
     "causalKeys",
     "typeMarks",
     "extendedMarks",
@@ -66,9 +63,7 @@ _FEATURES = [
 _STARTED_AFTER = 0.25
 _OUTPUT_KEPT = 60
 #: The oldest ledger format of a fleet that a worker joins: `FORMAT_FLOOR` in `src/domain/base/format-table.ts`.
-_FORMAT_FLOOR = 9
-#: In seconds: how long the worker waits for a status that names the format.
-_STATUS_TIMEOUT = 1
+_FORMAT_FLOOR = 10
 #: After the time for draining, cancelled handlers and the last request each get this long.
 _LAST_CHANCE = 2
 #: In seconds: how long no leader is heard before the agent warns. A leader may also miss this many of its directives.
@@ -114,18 +109,11 @@ class Agent:
         self._held = Held(self.reports)
         self.is_draining = False
         self._is_member = False
-        #: The ledger lacks this agent's types, because its format was too low for them at the last join.
-        self._owes_types = False
-        self._has_checked_format = False
         self._is_fleet_too_old = False
         self._joining: asyncio.Task[None] | None = None
         self._inbox: Subscription | None = None
         self._ballots = Ballots(self._vote, lambda ballot: self._ask("ballot", encode(ballot)))
-        self._features = [
-            *_FEATURES,
-            "noVote" if app.voter is None else "panels",
-            *([] if options.announcement.is_empty else ["types"]),
-        ]
+        self._features = [*_FEATURES, "noVote" if app.voter is None else "panels"]
         self._term = 0
         self._interval = 1.0
         #: Monotonic time from which the agent warns that it reaches no leader.
@@ -300,33 +288,21 @@ class Agent:
     async def _join(self) -> None:
         try:
             reply = await retried(self._ask_to_join, None)
-            if "terms" not in reply:
-                return self._refuse_old_fleet(None)
-            if "format" not in reply and not self._has_checked_format:
-                self._has_checked_format = True
-                self._spawn(self._check_format())
+            if reply.get("format", 0) < _FORMAT_FLOOR:
+                return self._refuse_old_fleet(reply.get("format"))
             self._heed(cast(Directives, reply))
             self._is_member = True
-            self._owes_types = not (reply.get("hasTypes") or self._options.announcement.is_empty)
             await self._open_inbox()
             if self.is_draining:
                 await self._ask("join", self._membership("drain"))
         except ConclaveError as error:
             self._end(error)
 
-    async def _check_format(self) -> None:
-        """A leader of 0.9.0 names no format at a join. If the status is forbidden, the first assignment names it."""
-        subject = self._connection.optional_subject = f"{self._prefix}.api.status"
-        with contextlib.suppress(ConclaveError):
-            status = await self._connection.request(subject, b"{}", timeout=_STATUS_TIMEOUT)
-            if (format := status.get("format", {}).get("current", _FORMAT_FLOOR)) < _FORMAT_FLOOR:
-                self._refuse_old_fleet(format)
-
     def _refuse_old_fleet(self, format: int | None) -> None:
         self._is_fleet_too_old = True
         found = f"a ledger format below {_FORMAT_FLOOR}" if format is None else f"ledger format {format}"
         what = f"fleet {self._connection.fleet} is live in {found}, and this release needs format {_FORMAT_FLOOR}"
-        self._end(ConclaveError("CONFLICT", f"{what}: roll to 0.9.0 first, or stop everything and start this release"))
+        self._end(ConclaveError("CONFLICT", f"{what}: roll to 0.10.0 first, or stop everything and start this release"))
 
     async def _ask_to_join(self) -> Json:
         subject, announcement = f"{self._prefix}.agent.join.{self._id}", self._options.announcement
@@ -342,10 +318,6 @@ class Agent:
                 inbox, self._inbox = self._inbox, None
                 await inbox.unsubscribe()
             raise
-
-    def _announce_if_due(self, format: int) -> None:
-        if self._owes_types and format >= TYPES_FORMAT and not (self.is_draining or self._refused.done()):
-            self._rejoin()
 
     def _end(self, error: ConclaveError) -> None:
         if not self._refused.done():
@@ -491,7 +463,6 @@ class Agent:
         self._expect_directives(directives["repeatMs"])
         if directives["term"] >= self._term:
             self._heed(directives)
-            self._announce_if_due(directives.get("format", 0))
         # The reply to a join tells whether the ledger of a new leader has everything that this agent has seen.
         if "terms" in directives and self._is_member and not (self.is_draining or self._refused.done()):
             latest = directives["terms"][-1]
@@ -517,7 +488,6 @@ class Agent:
             return self._refuse_old_fleet(work.get("format"))
         if work["isUnknown"]:
             self._rejoin()
-        self._announce_if_due(work.get("format", 0))
         attempts = []
         for assignment in work["assign"]:
             key = (assignment["id"], assignment["attempt"])

@@ -29,10 +29,6 @@ class Announcement:
         if app.failure_hooks:
             self.headers["Conclave-Failure-Hooks"] = ",".join(app.failure_hooks.values())
 
-    @property
-    def is_empty(self) -> bool:
-        return not self._types
-
     async def join(self, profile: object, ask: Callable[[Json], Awaitable[Json]]) -> Json:
         """`ask` sends a join with these fields. Returns the reply that accepts it."""
         fields: Json = {"profile": profile}
@@ -44,13 +40,7 @@ class Announcement:
             wanted.update(reply["wantedTypes"])
             capacity = reply["bytesMax"] - len(encode([fields, self.headers])) - _ENVELOPE_BYTES
             types = _within([each for name, each in self._types.items() if name in wanted], capacity)
-            try:
-                reply = await ask(fields | {"types": types})
-            except ConclaveError as error:
-                if error.code != "INVALID" or all(each.get("field") != "types" for each in error.fields):
-                    raise
-                # A leader of 0.9.0 has taken over.
-                reply = await ask(fields)
+            reply = await ask(fields | {"types": types})
         return reply
 
 

@@ -1,14 +1,13 @@
 """Traces an error that has left a handler to the operation or message that caused it, which a repair needs."""
 
-from ._attempt import Attempt, final, leaves_of
+from ._attempt import final, leaves_of
 from ._open_work import Ordered
 from ._wire import Blame
 from .errors import RetryLater
 
 
 class Causes:
-    def __init__(self, attempt: Attempt) -> None:
-        self._attempt = attempt
+    def __init__(self) -> None:
         #: The outcomes whose errors the handler has got, by the id of the error.
         self._errors: dict[int, Ordered] = {}
         #: The number of the latest message, while nothing has come of it.
@@ -26,12 +25,12 @@ class Causes:
         given = [self._errors[id(each)] for each in _chain_of(error) if id(each) in self._errors]
         # An error that is not stored may not come again, so it decides.
         if culprit := next((each for each in given if not each.is_stored), given[0] if given else None):
-            if culprit.operation.is_cleanup and self._attempt.knows_cancellation:
+            if culprit.operation.is_cleanup:
                 blame["isCleanup"] = True
             blame["step"] = culprit.operation.name
             if culprit.is_stored:
                 blame["isStored"] = True
-            if culprit.operation.is_exhausted and self._attempt.knows_patience:
+            if culprit.operation.is_exhausted:
                 blame["isExhausted"] = True
         return blame
 

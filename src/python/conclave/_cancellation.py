@@ -44,7 +44,7 @@ class Cancellation:
         handler: Handler[Any, Any],
     ) -> None:
         self.has_cleanup = handler.has_cleanup
-        #: The workflow gives `cleanup` a time. Below format 10, only such a one has a cleanup.
+        #: The workflow gives `cleanup` a time.
         self.has_own_time = handler.cleanup_ms is not None
         self.compensations = Compensations()
         #: The ledger has this as the part `CANCELLATION`, or gets it before the next outcome.
@@ -113,7 +113,7 @@ class Cancellation:
         """Decides what a cancellation means for the operation."""
         if is_replaying and not self._is_marked and self._attempt.assignment.get("followsLoss"):
             operation.note_loss(self._attempt.now())
-        if not (self.has_own_time or (self.has_cleanup and self._attempt.knows_cancellation)):
+        if not self.has_cleanup:
             return
         if self.is_delivered:
             operation.is_cleanup = True
@@ -200,7 +200,7 @@ class Cancellation:
         return any(self._branches.cancel_outermost(each.owner) for each in open)
 
     def before_successor(self) -> None:
-        """A successor inherits the cancellation. Below format 10 there is none, so the handler must clean up here."""
+        """A successor inherits the cancellation. One from before format 10 has none, and cleans up here."""
         if self.is_pending and not self._attempt.awaits_children and (task := asyncio.current_task()) is not None:
             self.deliver()
             branch = self._branches.of(task)

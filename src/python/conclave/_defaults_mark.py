@@ -1,14 +1,12 @@
 """
-The mark of a task whose submitter has called its type's `defaults` function, so that no agent needs to. A leader of
-0.9.0 refuses the field. So a client sends a header instead, and a report has the field only from format 10.
+The mark of a task whose submitter has called its type's `defaults` function, so that no agent needs to. A report has
+the field, and a client's request has a header instead.
 """
 
 from ._values import Json
 
 _FIELD = "defaultsMark"
 APPLIED = {_FIELD: "applied"}
-#: The ledger format from which the fleet knows its types.
-TYPES_FORMAT = 10
 
 
 def with_mark_in_header(request: Json) -> tuple[Json, dict[str, str] | None]:
@@ -19,12 +17,6 @@ def with_mark_in_header(request: Json) -> tuple[Json, dict[str, str] | None]:
     else:
         task, unmarked = request.get("task") or request.get("orStart", {}), _with_unmarked_task(request)
     return unmarked, {"Conclave-Defaults": "a"} if _FIELD in task else None
-
-
-def without_marks(changes: Json) -> Json:
-    """The changes of a report."""
-    lists = changes.keys() & {"children", "starts", "sends"}
-    return changes | {name: [_with_unmarked_task(each) for each in changes[name]] for name in lists}
 
 
 def _with_unmarked_task(holder: Json) -> Json:

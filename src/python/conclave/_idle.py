@@ -117,7 +117,7 @@ def _suspension(journal: _Resting, until: float) -> Suspended:
     }
     if until < math.inf:
         wake["at"] = until
-    if journal.attempt.knows_patience and any(each.can_wake_early for each in waiting):
+    if any(each.can_wake_early for each in waiting):
         wake["isRetry"] = True
     notes = [each.note for each in itertools.islice(waiting, 5)]
     more = [f"and {len(waiting) - 5} more"] if len(waiting) > 5 else []

@@ -69,7 +69,7 @@ class Journal:
         )
         self._due_waits = DueWaits(self.work, self.mailbox, self.cancellation)
         self.saves = WorkflowSaves(self)
-        self._causes = Causes(attempt)
+        self._causes = Causes()
         #: The names of the operations that the handler has begun.
         self.names: set[str] = set()
         #: The latest recorded time among the start and the outcomes that the handler has got, and the highest order.

@@ -32,6 +32,8 @@ export interface WorkerOptions extends WorkOptions, HeartbeatSource {
   readonly machine: typeof agentMachine;
   readonly inspector: Inspector;
   readonly nodeSettings: MemberRequestsOptions['nodeSettings'];
+  readonly ownTypes: MemberRequestsOptions['ownTypes'];
+  readonly onBelowFloor: MemberRequestsOptions['onBelowFloor'];
   /** Counts the heartbeats of the process, from 1. */
   readonly nextHeartbeatNumber: () => number;
   /** Timeout for joining, or null to wait indefinitely. */

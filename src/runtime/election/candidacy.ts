@@ -136,13 +136,13 @@ export class Candidacy {
 
   /**
    * A term of this process raises an old ledger's format, which stops every standby that cannot read it. So it leaves the election to
-   * those, and to the fleet that has admitted it.
+   * those.
    */
   #isOldFleetLive(): boolean {
     const { roster, state } = this.#options;
     if (state().format >= FORMAT_FLOOR) return false;
     const isOld = ({ id }: Candidate): boolean => (roster.get(id)?.format ?? FORMAT_FLOOR) < FORMAT_FLOOR;
-    return this.#isMember() || roster.candidates().some(isOld);
+    return roster.candidates().some(isOld);
   }
 
   #hasLeaderWork(agent: AgentId): boolean {

@@ -18,8 +18,7 @@ import type { LedgerTime } from '../ledger/ledger-time.ts';
 import type { Leader } from '../leader/leader.ts';
 import type { DirectiveWatch } from '../heartbeats/directive-watch.ts';
 import type { Replica } from '../ledger/replica.ts';
-import { FORMAT_FLOOR } from '../../domain/base/format-table.ts';
-import { presentMember, type FleetState } from '../../domain/base/state.ts';
+import type { FleetState } from '../../domain/base/state.ts';
 import { serveLeaderless } from './leaderless-endpoints.ts';
 import { Appender } from '../ledger/appender.ts';
 import { Nearness } from '../ledger/nearness.ts';
@@ -38,8 +37,6 @@ export interface ElectorOptions extends CoordinatorParts {
   readonly onLiveEntry: (state: FleetState) => void;
   /** The process became leader, so others will probe it from now on. */
   readonly onLeading: () => void;
-  /** The agent has joined a fleet in this format, which is below `FORMAT_FLOOR`. */
-  readonly onBelowFloor: (format: number) => void;
 }
 
 export class Elector {
@@ -213,13 +210,6 @@ export class Elector {
     return this.#coordinator.leader === null || this.#coordinator.leader.committer.isSettled;
   }
 
-  /** A leader of this release raises the format before it admits anyone, so an old leader has admitted this process. */
-  #checkFloor(): void {
-    const { state } = this.replica;
-    if (state.format < FORMAT_FLOOR && presentMember(state, this.#options) !== undefined)
-      this.#options.onBelowFloor(state.format);
-  }
-
   #createFollowing(): Following {
     return new Following({
       ...this.#options,
@@ -230,7 +220,6 @@ export class Elector {
         this.#options.nodeSettings.follow(storedValuesOf(this.replica.state));
         this.#directoryLoader.update();
         this.#options.onStandby();
-        this.#checkFloor();
       },
       onApplied: (events) => {
         for (const event of events) this.#directoryLoader.directory.observe(event);
@@ -240,7 +229,6 @@ export class Elector {
       onWritten: () => {
         this.#appender.looked(null);
         this.#options.onLiveEntry(this.replica.state);
-        this.#checkFloor();
       },
       onTermStarted: (term, isOwn) => this.#termStarted(term, isOwn),
       onProgress: () => this.#watch.entered(),

@@ -21,7 +21,6 @@ interface QueriedLeader {
   readonly liveness: Liveness;
   readonly placement: Placement;
   readonly workHealth: WorkHealth;
-  readonly typeWatch: { readonly awaitsTypes: (() => boolean) | undefined };
   readonly values: {
     readonly keeper: { readonly segments: SegmentReader; readonly capacity: StreamCapacity | null };
     readonly archive: { readonly reader: ArchiveReader };
@@ -38,7 +37,6 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     segments: leader.values.keeper.segments,
     archive: ownArchive(() => leader.state, leader.values.archive.reader),
     streamObstacleTo: (task) => leader.values.obstacleTo(task),
-    awaitsTypes: () => leader.typeWatch.awaitsTypes?.() === true,
     isHeldBack: (task) => leader.capacityWatch.isHeldBack(task),
     memberState: (id) => leader.liveness.stateOf(id),
     suspicionOf: (id) => leader.liveness.suspicionOf(id),

@@ -51,7 +51,6 @@ import { digestOfJson, seedingOf } from './seeding.ts';
 import { Gate } from './gate/gate.ts';
 import { errorText } from '../../domain/base/error-text.ts';
 import { LeaderSources } from './watches/sources.ts';
-import { TypeWatch } from './watches/type-watch.ts';
 import { hasSameFields } from '../../lib/same-fields.ts';
 import { replaceSettings } from '../../domain/settings/settings.ts';
 import { leaderSettingsOf } from './leader-settings.ts';
@@ -70,7 +69,6 @@ export class Leader {
   readonly #announcements: ReturnType<typeof announcementsIn>;
   readonly requestQueue: RequestQueue;
   readonly gate: Gate;
-  readonly typeWatch: TypeWatch;
   readonly samples: SampleWatch;
   readonly retention: LeaderRetention;
   readonly archiver: Archiver;
@@ -102,7 +100,6 @@ export class Leader {
     this.options = options;
     this.#announcements = announcementsIn(options.roster);
     const { state } = options.replica;
-    this.typeWatch = new TypeWatch(options);
     this.samples = new SampleWatch(this, state);
     this.committer = new Committer({
       ...options,
@@ -218,7 +215,6 @@ export class Leader {
       randomness: () => random.next(),
       healthOf: (id) => roster.healthOf(id),
       announcedFormat: (member) => roster.formatOf(member),
-      awaitsTypes: this.typeWatch.awaitsTypes,
       emit: this.gate.check.emit,
       refusalOfArchived: this.gate.refusalOf,
       isAccepted: (agent, task) => this.dispatch.isDelivered(agent, task),
@@ -403,7 +399,6 @@ export class Leader {
       const task = this.state.tasks.get(event.id);
       if (task?.spec.failure !== undefined) this.#reportUnfinished('hook', task, errorText(event.error));
     }
-    if (event.type === 'format.raised') this.typeWatch.begin();
     if (changesSettings(event)) this.reviewSettings();
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
     if (eventTable[event.type].about === 'member') this.liveness.observe(event as MemberEvent);
@@ -458,10 +453,6 @@ export class Leader {
       this.#sources.review(context);
       this.#electorates.review(context);
       if (this.retention.isFull) return;
-      if (this.typeWatch.awaitsTypes?.() === true) {
-        this.committer.pokeAt(this.typeWatch.until);
-        return;
-      }
       if (this.state.hold !== null) {
         placePending(this.context(), this.placement, () => this.committer.capacity);
         return;

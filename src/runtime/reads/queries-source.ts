@@ -58,15 +58,13 @@ export interface QueriesSource {
   readonly archive?: RunArchive | undefined;
   /** Why the task waits for the value stream, or null. Only the leader knows. */
   readonly streamObstacleTo?: (task: Task) => string | null;
-  /** Whether placement waits for the agents to announce their types. Only the leader knows. */
-  readonly awaitsTypes?: () => boolean;
   /** Whether a full fleet keeps this pending task from starting. Only the leader knows. */
   readonly isHeldBack?: (task: Task) => boolean;
   /** The state is historical. */
   readonly isPast?: true;
 }
 
-/** The fleet's settings in force. Undefined if only the leader knows them, as before the format is raised. */
+/** The fleet's settings in force. Undefined for a state of a format that does not store them. */
 export function settingsKnownTo(
   source: Pick<QueriesSource, 'settings' | 'state' | 'broker'>,
 ): Settings | undefined {

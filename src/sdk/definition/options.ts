@@ -170,13 +170,6 @@ const rows = {
   errors: { kinds: withTasks, check: classesCheck },
   events: { kinds: ['actor', 'machine'], check: schema },
 
-  strict: {
-    kinds: ['actor'],
-    check: (value) =>
-      value === true
-        ? null
-        : "must be left out: choose with replay: 'lenient', values: 'json' and steps: { retries: 0 }",
-  },
   // `defineActor` checks these three together.
   state: { kinds: ['actor'] },
   methods: { kinds: ['actor'] },

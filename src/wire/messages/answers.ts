@@ -24,17 +24,11 @@ export const JoinReplySchema = Type.Object({
   heartbeatIntervalMs: Type.Integer({ minimum: 1, maximum: 3_600_000 }),
   /** Ledger time of the leader. */
   ledgerAt: Type.Number({ minimum: 0 }),
-  /** The fleet's ledger format. A leader of 0.9.0 omits it. */
-  format: Type.Optional(Count),
-  /** The ledger has stored the failure hooks that the agent announced. An agent of 0.9.0 repeats its join until then. */
-  hasFailureHooks: Type.Optional(Type.Boolean()),
-  /** Likewise, its sources. */
-  hasSources: Type.Optional(Type.Boolean()),
-  /** Likewise, their versions and subjects. */
-  hasSourceCode: Type.Optional(Type.Boolean()),
-  /** The ledger has stored the types that the agent announced. If not, the agent joins again once the format is raised. */
+  /** The fleet's ledger format. */
+  format: Count,
+  /** The ledger has stored the types that the agent announced. */
   hasTypes: Type.Optional(Type.Boolean()),
-  /** The leader has decided on the settings that the join gave. If not, the agent sends them again once the format is raised. */
+  /** The leader has decided on the settings that the join gave. */
   hasSettings: Type.Optional(Type.Boolean()),
   /** The fleet's stored settings, if it has any. */
   settings: Type.Optional(SettingValuesSchema),

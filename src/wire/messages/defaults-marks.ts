@@ -4,8 +4,7 @@
  * - `applied`: the submitter has evaluated the type's function, so neither the leader nor an agent adds anything.
  * - `settings`: its `maxRetries` is only its client's setting, over which the type's default wins.
  *
- * A leader of 0.9.0 refuses the field, and a client cannot know who will lead when it repeats a request. So a request has its marks in a
- * header, as one letter for each task or message, of which the last repeats. A report has the field, once the fleet's format allows it.
+ * A report has the field. A client's request has its marks in a header, as one letter for each task or message, of which the last repeats.
  */
 import { isRecord } from '../../domain/base/fields.ts';
 

@@ -230,7 +230,7 @@ export const DirectivesSchema = Type.Object({
   entryBytesMax: Count,
   /** With `leadNearLedger`: the setbacks in a row (`src/domain/leadership/preemption.ts`), for the next leader. Default 0. */
   setbacks: Type.Optional(Count),
-  /** The fleet's ledger format. A leader of 0.9.0 omits it. */
+  /** The fleet's ledger format. */
   format: Type.Optional(Count),
   /** The fleet's stored settings, if it has any. */
   settings: Type.Optional(SettingValuesSchema),

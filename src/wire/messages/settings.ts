@@ -25,8 +25,7 @@ export const SettingsViewSchema = Closed({
     description: 'those meant for users, and any other that is stored',
   }),
   areStored: Type.Boolean({
-    description:
-      "false until the ledger's format is raised: each leader then applies its own, which only it knows",
+    description: 'false for a ledger from before format 10, which stores none',
   }),
 });
 export type SettingsView = Shown<typeof SettingsViewSchema>;

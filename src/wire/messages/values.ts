@@ -6,7 +6,7 @@ import { Type, type Static } from '../validation/schema.ts';
 import { Closed } from '../views/views.ts';
 import { Count, Id } from './fields.ts';
 
-/** Request header. Its value is `upload` or `read`; `probe` on `api.barrier` asks whether the leader can reach the stream; `accept` says that the sender of another request repeats it with uploads if it is too large. A leader of 0.9.0 shows large values only with `accept`. */
+/** Request header. Its value is `upload` or `read`; `probe` on `api.barrier` asks whether the leader can reach the stream; `accept` says that the sender of another request repeats it with uploads if it is too large. */
 export const VALUE_HEADER = 'Conclave-Value';
 
 /** Chosen at random by the uploader. */

@@ -294,7 +294,7 @@ export const ChangesSchema = Closed({
   ),
   /** The requests in `read` that will be answered later. Any other that has no answer gets null. */
   accepted: Type.Optional(Type.Array(Count)),
-  /** The messages in `read` that the schema has refused. Each is kept in a failed task with this error. Only in ledger format 10 or later. */
+  /** The messages in `read` that the schema has refused. Each is kept in a failed task with this error. */
   refused: Type.Optional(Type.Array(Closed({ number: Count, error: Closed(rejectionFields) }))),
   /** For a plain actor: the number of the unread message whose method is about to begin its first step. */
   call: Type.Optional(Count),
@@ -343,11 +343,11 @@ export const BlameSchema = Closed({
   message: Type.Optional(Count),
   /** A stored failure ended the handler, so the failure is final, and only a retry with `from` or `fresh` can help. */
   isStored: Type.Optional(Type.Literal(true)),
-  /** The schema has refused the payload. If the task has recorded nothing, the failure is final and frees its name. Only in ledger format 10 or later. */
+  /** The schema has refused the payload. If the task has recorded nothing, the failure is final and frees its name. */
   isPayload: Type.Optional(Type.Literal(true)),
-  /** The step or child belongs to a cleanup, so the task fails, and a retry continues the cleanup. Only in ledger format 10 or later. */
+  /** The step or child belongs to a cleanup, so the task fails, and a retry continues the cleanup. */
   isCleanup: Type.Optional(Type.Literal(true)),
-  /** The default tries of a step or child have run out. Only in ledger format 10 or later. */
+  /** The default tries of a step or child have run out. */
   isExhausted: Type.Optional(Type.Literal(true)),
 });
 

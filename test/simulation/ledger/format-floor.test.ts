@@ -9,7 +9,7 @@ import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
 import { oldLeader, oldLedger, type OldLeaderOptions } from '../support/old-fleet.ts';
 
 const OLD = FORMAT_FLOOR - 1;
-const refusal = { code: 'CONFLICT', message: expect.stringContaining('roll to 0.9.0 first') as string };
+const refusal = { code: 'CONFLICT', message: expect.stringContaining('roll to 0.10.0 first') as string };
 
 function site() {
   const simulation = simulateFleet({ seed: 1 });
@@ -75,9 +75,8 @@ describe('a term-start', () => {
 
 describe.each([true, false])('an agent with electable: %s', (electable) => {
   test.each<[string, OldLeaderOptions]>([
-    ['the status names an old format', { format: OLD }],
-    ['the reply to its join has no terms', { format: 6, hasTerms: false, hasStatus: false }],
-    ['its profile is refused in an old format', { format: 6, refusal: 'INVALID' }],
+    ['the reply to its join names an old format', { format: OLD }],
+    ['the reply to its join names no format', { format: OLD, namesFormat: false }],
   ])('is refused if %s', async (_, options) => {
     const { join, pass, runs, leader, termStarts } = liveSite(options);
     await expect(join({ electable, priority: 9 })).rejects.toMatchObject(refusal);
@@ -91,39 +90,12 @@ describe.each([true, false])('an agent with electable: %s', (electable) => {
     await expect(join({ electable })).rejects.toMatchObject({ code: 'INVALID' });
   });
 
-  test.each([true, false])('works for a leader at the floor (status: %s)', async (hasStatus) => {
-    const { join, pass, runs, complaints } = liveSite({ format: FORMAT_FLOOR, hasStatus });
+  test('works for a leader at the floor', async () => {
+    const { join, pass, runs, complaints } = liveSite({ format: FORMAT_FLOOR });
     await join({ electable });
     await pass(10_000);
     expect([runs, complaints]).toEqual([['task'], []]);
   });
-
-  test('that gets no status leaves at its first assignment, which it does not run', async () => {
-    const { join, settled, runs, leader } = liveSite({ format: OLD, hasStatus: false });
-    const agent = await join({ electable });
-    await expect(settled(agent.ended)).rejects.toMatchObject(refusal);
-    expect([runs, leader.reports, leader.requests.at(-1)]).toEqual([[], [], 'leave']);
-  });
-});
-
-test('an idle standby that gets no status leaves once it has read the ledger', async () => {
-  const { join, settled, termStarts } = liveSite({
-    format: OLD,
-    hasStatus: false,
-    isIdle: true,
-    namesStandby: true,
-  });
-  const agent = await join({ priority: 9 });
-  await expect(settled(agent.ended)).rejects.toMatchObject(refusal);
-  expect(termStarts()).toHaveLength(1);
-});
-
-test('a sleeping member that gets no status does not succeed the old leader', async () => {
-  const { join, settled, world, termStarts } = liveSite({ format: OLD, hasStatus: false, isIdle: true });
-  const agent = await join();
-  world.host('old').crash();
-  await expect(settled(agent.ended)).rejects.toMatchObject(refusal);
-  expect(termStarts()).toHaveLength(1);
 });
 
 test('an agent leaves the election of an old fleet to its standby, and leads once that has stopped', async () => {
@@ -142,16 +114,4 @@ test('an agent leaves the election of an old fleet to its standby, and leads onc
   expect(termStarts()).toHaveLength(1);
   world.host('standby').crash();
   expect((await joining).isLeader).toBe(true);
-});
-
-test('an agent does not ask a leader of this release for the status', async () => {
-  const { world, join } = site();
-  const asked: string[] = [];
-  world
-    .host('listener')
-    .ports('default')
-    .bus.subscribe('conclave.default.api.status', ({ subject }) => asked.push(subject));
-  await join({ id: 'first' });
-  await join({ electable: false });
-  expect(asked).toEqual([]);
 });

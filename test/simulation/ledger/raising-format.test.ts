@@ -112,7 +112,7 @@ test('a request that needs the next format raises it at once, or is refused with
   expect([refusal, state.format]).toEqual([undefined, FORMAT_LATEST]);
   const after = snapshotOf(state, { lastHash: '' });
   expect([before, after].map((each) => [each.v, restore(each).state.format])).toEqual([
-    [13, 9],
     [14, 10],
+    [15, 11],
   ]);
 });

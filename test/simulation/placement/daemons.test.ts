@@ -681,14 +681,10 @@ describe('a higher version', () => {
   const savesAndThrows = (_, { save }) => save('opened', 1).then(offline);
 
   test.each([
-    ['throws after a save', savesAndThrows, {}],
-    ['throws before the format is raised', offline, { formatMax: 9 }],
-    ['fails for good', gone, {}],
-  ])('that %s takes down one daemon, also under a new leader', async (_, fail, settings) => {
-    const { submit, pass, join, spread, fleet, events } = await scene('a', {
-      settings,
-      hubs: ['hub', 'spare'],
-    });
+    ['throws after a save', savesAndThrows],
+    ['fails for good', gone],
+  ])('that %s takes down one daemon, also under a new leader', async (_, fail) => {
+    const { submit, pass, join, spread, fleet, events } = await scene('a', { hubs: ['hub', 'spare'] });
     await submit(12, { backoff: { firstMs: 120_000 } });
     await join('new', { tasks: [second.handle(fail)] });
     await pass(900_000);

@@ -1,7 +1,6 @@
 /** An agent without `slots` has one slot for plain tasks, ten for workflows, and ten for actors and machines. */
 import { describe, expect, test } from 'vitest';
 import { createMachine, fromPromise } from 'xstate';
-import { FORMAT_FLOOR, FORMAT_LATEST } from '../../../src/domain/base/format-table.ts';
 import { defineActor, defineTask, defineWorkflow } from '../../../src/index.ts';
 import { defineMachine } from '../../../src/machines/index.ts';
 import { silentLog } from '../../../src/runtime/messaging/log.ts';
@@ -12,7 +11,7 @@ const numbers = (length) => Array.from({ length }, (_, i) => i);
 const HOUR_MS = 3_600_000;
 
 /** Each handler works for as many milliseconds as its payload says, and ignores its signal. */
-async function shop({ slots = undefined as number | undefined, formatMax = FORMAT_LATEST } = {}) {
+async function shop({ slots = undefined as number | undefined } = {}) {
   const sim = simulateFleet({ seed: 1 });
   const running = { tasks: 0, workflows: 0, actors: 0 };
   const most = { ...running };
@@ -48,7 +47,7 @@ async function shop({ slots = undefined as number | undefined, formatMax = FORMA
   ];
   const shared = { log: silentLog, settings: fewProbes };
   const leaders = [
-    await sim.joinFleet({ id: 'first', ...shared, settings: { ...fewProbes, formatMax } }),
+    await sim.joinFleet({ id: 'first', ...shared }),
     await sim.joinFleet({ id: 'second', ...shared }),
   ];
   const agent = await sim.joinFleet({ id: 'shop', electable: false, slots, tasks, ...shared });
@@ -131,16 +130,6 @@ describe('an agent without slots', () => {
     await sim.pass(30_000);
     expect(running.tasks + running.workflows + running.actors).toBe(1);
     expect(await view()).not.toHaveProperty('pools');
-  });
-
-  test('has one slot until the format is raised', async () => {
-    const { sim, leaders, submit, view, running } = await shop({ formatMax: FORMAT_FLOOR });
-    await submit(12, 'flow', HOUR_MS);
-    await sim.pass(5_000);
-    expect(await view()).toMatchObject({ slots: 1, running: 1 });
-    await leaders[0].leave();
-    await sim.pass(90_000);
-    expect(running.workflows).toBe(10);
   });
 });
 

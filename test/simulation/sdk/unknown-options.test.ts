@@ -1,4 +1,4 @@
-/** Options that a program of 0.9.0 may still have. Each is refused by name, since ignoring it could let a task run without its approval. */
+/** Options that an old program may still have. Each is refused by name, since ignoring it could let a task run without its approval. */
 import { describe, expect, test } from 'vitest';
 import { createMachine } from 'xstate';
 import {
@@ -32,6 +32,7 @@ test.each([
   'handoverPatienceMs',
   'inboxSilenceMs',
   'resendMs',
+  'carefulBalance',
   'cleanupsWait',
   'unlistedAgentsResume',
 ])('the setting %s is refused for an agent and a client', async (name) => {
@@ -114,7 +115,6 @@ describe.each([
   test('is refused for a workflow, a machine, an actor and the function of a type', async () => {
     const ran: string[] = [];
     const actor = defineActor('actor', {
-      strict: true,
       state: () => ({}),
       methods: { wipe: ({ call }) => call('child', task) },
     });

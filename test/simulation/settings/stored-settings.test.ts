@@ -1,6 +1,5 @@
 /** A setting that an electable agent gives is stored, and holds for the fleet whoever leads. */
 import { describe, expect, test } from 'vitest';
-import { FORMAT_FLOOR } from '../../../src/domain/base/format-table.ts';
 import { defaultSettings, defineTask, type GivenSettings } from '../../../src/index.ts';
 import { silentLog as log } from '../../../src/runtime/messaging/log.ts';
 import { simulateFleet } from '../../../src/simulation/sdk.ts';
@@ -154,18 +153,4 @@ test('a reset is refused if the default contradicts another value, or the fleet 
       code: 'INVALID',
       fields: [{ field: 'setting' }],
     });
-});
-
-test('agents that joined before the format was raised store theirs then, and the latest wins', async () => {
-  const { sim, fleet, join, stored } = await site();
-  const old = await join('old', { formatMax: FORMAT_FLOOR });
-  for (const [i, id] of ['c', 'b', 'a'].entries()) {
-    await sim.pass(1_000);
-    await join(id, { maxRetries: i, formatDelayMs: 2_000, ...(i === 0 && { quorum: 0.9 }) }, { tasks: [] });
-  }
-  expect([(await fleet.settings()).areStored, await stored()]).toEqual([false, {}]);
-  await expect(fleet.resetSetting('quorum')).rejects.toMatchObject({ code: 'CONFLICT' });
-  await old.leave();
-  await sim.pass(10_000);
-  expect(await stored()).toEqual({ maxRetries: [2, 'a'], formatDelayMs: [2_000, 'a'], quorum: [0.9, 'c'] });
 });

@@ -1,4 +1,4 @@
-/** A hand-written ledger in any format, and a stub of its leader, whose reply to a join names no format. */
+/** A hand-written ledger in any format, and a stub of its leader. */
 import type { Entry, LedgerEvent } from '../../../src/domain/base/events.ts';
 import { problem, type ErrorCode } from '../../../src/domain/base/errors.ts';
 import type { Incoming } from '../../../src/ports.ts';
@@ -39,27 +39,15 @@ export function oldLedger(world: SimulatedWorld, format: number): (...events: Le
 
 export interface OldLeaderOptions {
   readonly format: number;
-  /** Its reply to a join and its directives list the terms. Default true. */
-  readonly hasTerms?: boolean;
-  /** It answers `api.status`. Without that, an agent learns as little as if it might not ask. Default true. */
-  readonly hasStatus?: boolean;
+  /** Its reply to a join names the format. Default true. */
+  readonly namesFormat?: boolean;
   /** It refuses every join with this code. */
   readonly refusal?: ErrorCode;
-  /** It assigns no task. By default it keeps sending the task `task`. */
-  readonly isIdle?: boolean;
-  readonly namesStandby?: boolean;
 }
 
-/** Leads for the agent `new`. Returns the kinds of that agent's membership requests and of its reports. */
+/** Leads for the agent `new`, and keeps sending it the task `task`. Returns the kinds of that agent's membership requests and of its reports. */
 export function oldLeader(world: SimulatedWorld, options: OldLeaderOptions) {
-  const {
-    format,
-    hasTerms = true,
-    hasStatus = true,
-    refusal,
-    isIdle = false,
-    namesStandby = false,
-  } = options;
+  const { format, namesFormat = true, refusal } = options;
   const append = oldLedger(world, format);
   const { bus, clock } = world.host('old').ports('default');
   const [subjects, id] = [subjectsOf('default'), agent('new')];
@@ -71,7 +59,8 @@ export function oldLeader(world: SimulatedWorld, options: OldLeaderOptions) {
     ledgerAt: clock.wallNow(),
     incarnation: author.incarnation,
     fencingToken: 1,
-    ...(hasTerms && { terms }),
+    terms,
+    ...(namesFormat && { format }),
   });
   const heard = { requests: [] as string[], reports: [] as string[] };
   let member: string | null = null;
@@ -101,10 +90,9 @@ export function oldLeader(world: SimulatedWorld, options: OldLeaderOptions) {
     isLeading: true,
     ...position,
   }));
-  if (hasStatus) serve(subjects.api('status'), () => ({ format: { current: format } }));
 
   function assign(): void {
-    if (member === null || isIdle || heard.reports.length > 0) return;
+    if (member === null || heard.reports.length > 0) return;
     const task = { id: 'task', attempt: 1, fencingToken: 1, attemptToken: 1, type: 'work', payload: null };
     const work = { kind: 'work', term: 1, to: member, at: clock.wallNow(), format, isUnknown: false };
     const data = encode(
@@ -116,8 +104,7 @@ export function oldLeader(world: SimulatedWorld, options: OldLeaderOptions) {
   const repeat = (): void => {
     clock.setTimeout(repeat, 500);
     assign();
-    const standbys = namesStandby && member !== null ? [id] : [];
-    const directives = { ...ownTerm(), repeatMs: 500, standbys, hasRoom: false, entryBytesMax: 1_024 };
+    const directives = { ...ownTerm(), repeatMs: 500, standbys: [], hasRoom: false, entryBytesMax: 1_024 };
     bus.publish({ subject: subjects.agent('orders', author.leader), data: encode(directives, 'json') });
   };
   repeat();

@@ -20,10 +20,9 @@ export function wastedSlots({ nodes }: SimulatedFleet): string[] {
 }
 
 /** Whether the leader has finished a pass of placement since anything last changed, including the time that a limit waits for. */
-function isAtRest({ phase, committer, requestQueue, placement, typeWatch }: Leader): boolean {
+function isAtRest({ phase, committer, requestQueue, placement }: Leader): boolean {
   if (phase !== 'leading' || !committer.isAtRest || requestQueue.isSettling) return false;
   // After a raise of the format, placement waits a bounded time for the agents' types.
-  if (typeWatch.awaitsTypes !== undefined) return false;
   return (placement.roomAt ?? Infinity) > committer.at;
 }
 

@@ -88,19 +88,6 @@ test("the task that a message starts has its sender, and a schedule's task has n
   expect(tasks.map(({ submitter }) => submitter)).toEqual([undefined, undefined]);
 });
 
-test('the previous format stores none', async () => {
-  const counter = defineActor('counter', {
-    state: () => ({}),
-    methods: { who: ({ submitter }) => submitter ?? null },
-  });
-  const { alice } = await fleetWith([counter.handle()], { settings: { formatMax: 9 } });
-  const task = await alice.submit({ type: 'who', approval: { people: ['bob'] } });
-  const view = await alice.task(task.id);
-  expect(view).not.toHaveProperty('submitter');
-  expect(await alice.proposal(view.proposal)).not.toHaveProperty('submitter');
-  expect(await alice.actor(counter, 'one').call('who')).toBeNull();
-});
-
 test('the archive keeps it', async () => {
   const stage = await archiveFleet();
   const { fleet, order, place, archived } = stage;
@@ -108,15 +95,4 @@ test('the archive keeps it', async () => {
   await archived(task.id, await place(2));
   expect(await fleet.task(task.id)).toMatchObject({ submitter: of('alice') });
   expect((await fleet.tasks({ archived: true, submitter: 'alice' })).tasks).toMatchObject([{ id: task.id }]);
-});
-
-test('the previous format refuses teams', async () => {
-  const { alice } = await fleetWith([], { settings: { formatMax: 9 } });
-  const task = { type: 'who', approval: { teams: ['oncall'] } };
-  const calls = [
-    () => alice.submit(task),
-    () => alice.openProposal({ type: 'wipe', ...task.approval }),
-    () => alice.schedule('often', { everyMs: 60_000, task }),
-  ];
-  for (const call of calls) await expect(call()).rejects.toMatchObject({ code: 'CONFLICT' });
 });

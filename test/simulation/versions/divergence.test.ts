@@ -386,9 +386,9 @@ describe('an actor that diverges within a call', () => {
 });
 
 describe('an agent in another language', () => {
-  async function foreign(settings, features = ['durable']) {
-    const simulation = await deployedFleet(settings);
-    const agent = foreignAgent(simulation.world, 'python-agent', {}, features);
+  async function foreign() {
+    const simulation = await deployedFleet();
+    const agent = foreignAgent(simulation.world, 'python-agent', {}, ['durable']);
     const task = await simulation.fleet.submit({ type: 'work', maxRetries: 0 });
     await simulation.pass(2 * SECOND);
     const answer = async (report) => {
@@ -407,21 +407,12 @@ describe('an agent in another language', () => {
     expect(events('task.suspended')).toHaveLength(1);
   });
 
-  const older = {
-    name: 'ConclaveError',
-    code: 'CONFLICT',
-    message: 'keep the earlier code, as with startVersion',
-  };
-
-  test.each([
-    ['stays diverged after the refusal of an earlier release', ['durable'], older, 'suspended'],
-    ['fails with any other error', ['durable'], { message: 'card declined' }, 'failed'],
-    ['fails if an agent that could report a divergence does not', ['durable', 'divergence'], older, 'failed'],
-  ])('an offered task %s', async (_, features, error, status) => {
-    const { answer, pass } = await foreign({}, features);
+  test('fails an offered task with an error', async () => {
+    const { answer, pass } = await foreign();
     await answer(report);
     await pass(10 * SECOND);
-    expect((await answer({ kind: 'failed', error, isFinal: false })).status).toBe(status);
+    const error = { message: 'card declined' };
+    expect((await answer({ kind: 'failed', error, isFinal: false })).status).toBe('failed');
   });
 });
 

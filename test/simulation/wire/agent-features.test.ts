@@ -1,7 +1,6 @@
-/** What an agent gets without announcing any feature, and what processes of this release tell a leader of 0.9.0. */
+/** What an agent gets without announcing any feature. */
 import { expect, test } from 'vitest';
 import { simulateFleet } from '../../../src/simulation/index.ts';
-import { decode } from '../../../src/wire/encoding/codec.ts';
 import { foreignAgent } from '../support/foreign-agent.ts';
 
 test.each([
@@ -17,19 +16,4 @@ test.each([
   const proposal = await fleet.openProposal({ type, data: payload, quorum: 1 });
   await pass(500);
   expect([agent.running, agent.proposals]).toEqual([[{ id, attempt: 1 }], [proposal]]);
-});
-
-test('an agent announces the features, and a client the format, that a leader of 0.9.0 asks for', async () => {
-  const { joinFleet, connectFleet, world, pass } = simulateFleet({ seed: 1 });
-  const { bus } = world.host('listener').ports('default');
-  const heard = { features: [] as unknown, headers: {} };
-  bus.subscribe('conclave.default.agent.heartbeat.*', ({ data, headers }) => {
-    heard.features = (decode(data, headers) as { features: unknown }).features;
-  });
-  bus.subscribe('conclave.default.api.tasks', ({ headers }) => Object.assign(heard, { headers }));
-  await joinFleet({ id: 'ada' });
-  await (await connectFleet()).tasks();
-  await pass(1_000);
-  expect(heard.features).toEqual(expect.arrayContaining(['anyKeys', 'wideNames']));
-  expect(heard.headers).toHaveProperty('Conclave-Client-Format');
 });

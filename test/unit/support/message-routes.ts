@@ -45,7 +45,7 @@ class RoutingFleet extends WaitingHarness {
   outgoing;
 
   constructor() {
-    super({ formatMax: 9 });
+    super({ formatMax: 10 });
   }
 
   recipient() {

@@ -26,7 +26,7 @@ const kept = {
   snapshot: ofRequest,
 };
 
-/** Written by release 0.9.0. Never record it again: a difference is a change of a released format. */
+/** Written by release 0.10.0. Never record it again: a difference is a change of a released format. */
 const recorded = JSON.parse(readFileSync(new URL('message-routes.json', import.meta.url), 'utf8'));
 
 describe.each(Object.keys(routes))('%s', (route) => {
@@ -39,7 +39,7 @@ describe.each(Object.keys(routes))('%s', (route) => {
     fleet.verify();
   });
 
-  test('has the recorded bytes and sizes in format 9', () => {
+  test('has the recorded bytes and sizes in format 10', () => {
     expect(traceOf(route)).toEqual(recorded[route]);
   });
 });

@@ -29,7 +29,7 @@ export function Settings() {
         <ReportTable<Setting>
           title="In force"
           note="A value holds until an electable agent gives another, or until the command “conclave settings reset” removes it."
-          empty="Only the leader knows them until the ledger's format is raised."
+          empty="The ledger has not stored them yet."
           columns={columns}
           rows={data.settings}
           keyOf={({ name }) => name}

@@ -6,7 +6,7 @@ import { countdown, duration, plural } from '../../parts/wording.ts';
 type Wait = NonNullable<Explanation['wait']>;
 
 /** The causes that say themselves that the task waits. */
-const wholeSentences: ReadonlySet<Wait['code']> = new Set(['hook', 'types', 'data', 'alone', 'name']);
+const wholeSentences: ReadonlySet<Wait['code']> = new Set(['hook', 'data', 'alone', 'name']);
 
 /** Such as `pending: no agent has …` or `running on ada for 3.0 s`. `now` is ledger time. */
 export function statusLineOf({ status, wait, run, proposal, until }: Explanation, now: number): string {

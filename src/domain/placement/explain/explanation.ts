@@ -71,7 +71,6 @@ export const waitCodes = [
   'held',
   'diverged',
   'hook',
-  'types',
   'data',
   'paused',
   'limit',

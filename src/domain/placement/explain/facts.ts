@@ -19,7 +19,6 @@ export interface TextFacts extends Pick<StandstillFacts, 'endedEarlier'> {
   readonly streamWait?: StreamWait | null;
   readonly isFullOfResults?: boolean;
   readonly isHeldBack?: boolean;
-  readonly awaitsTypes?: boolean;
 }
 
 /** The input for the text. `verdicts` covers all agents, not only the listed ones. */

@@ -34,12 +34,6 @@ export function pendingWait(facts: Facts): WordedWait {
   const { state, task } = facts;
   if (waitsForHook(state, task.spec))
     return waitOf('hook', '', 'waits for the end of its failure hook', hookText(facts));
-  if (facts.awaitsTypes === true)
-    return waitOf(
-      'types',
-      '',
-      'waits until the agents have announced their types, which takes at most three heartbeats after a raise of the format',
-    );
   const { why, isCertain } = facts.streamWait ?? {};
   if (isCertain === true)
     return waitOf(

@@ -19,7 +19,6 @@ import type { ReplicatedTasks } from '../payloads/replicated-payloads.ts';
 import type { Holding } from '../../../domain/capacity/holding.ts';
 import type { Capacity } from '../../../domain/capacity/fullness.ts';
 import type { StreamCapacity } from '../../../domain/values/stream-capacity.ts';
-import type { OwnTypes } from './own-types.ts';
 
 /** The health and load that an agent reports. */
 export interface Condition {
@@ -46,7 +45,6 @@ export interface HeartbeatSource extends AgentDependencies {
   readonly settings: Settings;
   readonly profile: () => Profile;
   readonly versions?: TypeVersions;
-  readonly ownTypes: OwnTypes;
   readonly hasWhileLeading?: boolean;
   readonly condition: Condition;
   /** The process's role in the fleet. Also used to answer probes. */
@@ -87,8 +85,6 @@ type Present = Required<
 /** Maximum number of unresponsive members listed in one heartbeat. */
 const UNRESPONSIVE_REPORTED_MAX = 256;
 const FAULT_CHARS_MAX = 512;
-/** A leader of 0.9.0 gives some types and payloads only to an agent that announces the first two. */
-const announcedFeatures = ['wideNames', 'anyKeys', ...agentFeatures];
 
 export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const { incarnation, profile, condition, standing, term } = source;
@@ -122,10 +118,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ledgerAt,
     term: term(),
     format: supportedFormat(source.settings),
-    features: [
-      ...announcedFeatures.map((each) => (each === 'panels' && now.voting === null ? NO_VOTE : each)),
-      ...(source.ownTypes.header === null ? [] : ['types']),
-    ],
+    features: [...agentFeatures.map((each) => (each === 'panels' && now.voting === null ? NO_VOTE : each))],
     versions: (source.versions ?? []).map(({ higher, ...each }) =>
       higher === undefined ? each : { ...each, higher: [...higher] },
     ),

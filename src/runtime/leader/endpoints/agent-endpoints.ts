@@ -283,9 +283,6 @@ function joined(leader: Leader, id: AgentId): JoinReply {
     heartbeatIntervalMs,
     ledgerAt: ledgerNow(),
     format,
-    ...(profile?.failureHooks !== undefined && { hasFailureHooks: true }),
-    ...(profile?.sources !== undefined && { hasSources: true }),
-    ...(profile?.sources?.[0]?.code !== undefined && { hasSourceCode: true }),
     ...(profile?.types !== undefined && { hasTypes: true }),
     ...(leader.state.settings.length > 0 && { settings: storedValuesOf(leader.state) }),
   };

@@ -1,5 +1,5 @@
 /** Handles an operator's request to reset a stored setting. It shares the subject of `remove`. */
-import { type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
+import type { DecisionContext, Verdict } from '../../../domain/base/decision.ts';
 import { given } from '../../../domain/base/fields.ts';
 import { decideResetSetting } from '../../../domain/settings/decide-settings.ts';
 import { decideOnce } from '../../../domain/tasks/decide-tasks.ts';

@@ -52,7 +52,7 @@ import {
 import { inheritedCarriedBytes } from '../../../domain/reports/carried-changes.ts';
 import { fieldBytes, type Attachments } from '../../../domain/base/message-fields.ts';
 import { hasOnlyValues } from '../../../domain/workflows/plain-steps.ts';
-import { defaultsBytesOf, fixedDefaultsOf, type TypeKnowledge } from '../../../domain/tasks/type-defaults.ts';
+import { defaultsBytesOf, fixedDefaultsOf } from '../../../domain/tasks/type-defaults.ts';
 import { submitterBytes } from '../../../domain/base/submitter.ts';
 import { inheritedSubmitterBytes } from '../../../domain/reports/submitted-changes.ts';
 
@@ -60,7 +60,7 @@ import { inheritedSubmitterBytes } from '../../../domain/reports/submitted-chang
 interface Reading {
   readonly message: Incoming;
   readonly settings: Settings;
-  readonly types: TypeKnowledge;
+  readonly state: FleetState;
   /** The sender's finished upload with this id, or null. */
   readonly upload: (id: string) => UploadedValue | null;
 }
@@ -124,10 +124,10 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
   const tasksOf = (list: typeof children, field: string): ChildRequest[] =>
     list.map(({ task: sent, ...others }, i) => {
       const own = readTask(sent as TaskMessage, `${field}.${i}.task`, proposer, source);
-      const task = others.actor === undefined ? defaulted(source.types, own) : own;
+      const task = others.actor === undefined ? defaulted(source.state, own) : own;
       const hasPriority =
         sent.priority !== undefined ||
-        (task.own === 'all' && own.own !== 'all' && givesPriority(source.types.state, task.type));
+        (task.own === 'all' && own.own !== 'all' && givesPriority(source.state, task.type));
       return { ...others, task, inheritsPriority: !hasPriority };
     });
   const payload =

@@ -22,8 +22,7 @@ export class SampleWatch {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     if (event.type === 'member.joined') this.#hasSamples ||= isSample(event.profile);
-    if (event.type === 'member.joined' || event.type === 'member.updated' || event.type === 'format.raised')
-      this.#isDue = true;
+    if (event.type === 'member.joined' || event.type === 'member.updated') this.#isDue = true;
   }
 
   /** Call when an agent has announced its features. A proposal may be the next message. */

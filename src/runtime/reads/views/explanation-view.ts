@@ -57,7 +57,6 @@ export function explanationOf(
         : runningStepsOf(each, source.roster),
       pending: each.status === 'pending' ? catalog().tasks({ status: 'pending' }, examined).items : [],
       streamWait: each.status === 'pending' ? streamWaitOf(state, each, source) : null,
-      awaitsTypes: source.awaitsTypes?.() === true,
       isFullOfResults: settings !== undefined && isFullOfResults(state, settings),
       isHeldBack: each.status === 'pending' && source.isHeldBack?.(each) === true,
       failingAgents: source.failingAgents?.(),
