@@ -59,6 +59,19 @@ async def except_cancelled_error_around_a_group(ctx, do):
         raise
 
 
+@has("refund")
+async def except_around_a_cleanup_whose_group_fails(ctx, do):
+    try:
+        try:
+            await hold(ctx)
+        except Exception:
+            await in_group(ctx.step("release", decline))
+            raise
+    except Exception:
+        await do("refund")
+    raise conclave.Cancelled
+
+
 async def in_group(work):
     async with asyncio.TaskGroup() as group:
         group.create_task(work)
