@@ -6,6 +6,15 @@ import { simulateFleet } from '../../src/simulation/index.ts';
 
 export const [SECOND, MINUTE, HOUR, DAY] = [1_000, 60_000, 3_600_000, 86_400_000];
 
+/** As `fetch` and HTTP clients throw them. */
+export const errors = {
+  refused: () =>
+    new TypeError('fetch failed', { cause: Object.assign(new Error('connect'), { code: 'ECONNREFUSED' }) }),
+  unavailable: () => Object.assign(new Error('unavailable'), { status: 503 }),
+  invalid: () => Object.assign(new Error('invalid'), { status: 422 }),
+  timeout: () => new DOMException('The operation was aborted due to timeout', 'TimeoutError'),
+};
+
 export async function shop({ seed = 1, settings = {} } = {}) {
   const sim = simulateFleet({ seed });
   const effects: string[] = [];

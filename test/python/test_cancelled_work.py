@@ -9,7 +9,7 @@ import pytest
 from support import PATIENCE, result, until, until_status
 
 import conclave
-from conclave import _step, _tries
+from conclave import _cancellation, _step, _tries
 
 NUMBERS = itertools.count()
 
@@ -102,6 +102,32 @@ def test_a_paused_step_gets_one_last_try(saga, shop, serve, fleet, failures, sta
     run.cancel()
     until_status(run, status)
     assert shop.calls.count("ship") == 2
+
+
+@pytest.mark.parametrize(
+    ("errors", "status", "calls"),
+    [
+        ([ConnectionRefusedError], "cancelled", "charge ship refund"),
+        ([TimeoutError, ConnectionRefusedError, ConnectionRefusedError], "completed", "charge ship ship ship ship"),
+    ],
+)
+def test_the_worst_try_decides_about_further_ones(saga, shop, serve, fleet, errors, status, calls):
+    shop.errors, shop.slow = {"ship": list(errors)}, {"ship"}
+    serve()
+    shop.cancel_during(run := fleet.submit(saga, None), "ship")
+    until_status(run, status)
+    assert shop.calls == calls.split()
+
+
+def test_an_outcome_that_stays_unknown_fails_the_run_at_its_step(saga, shop, serve, fleet, monkeypatch):
+    monkeypatch.setattr(_cancellation, "_OUTCOME_MS", 0)
+    shop.errors, shop.slow = {"ship": [TimeoutError]}, {"ship"}
+    serve()
+    shop.cancel_during(run := fleet.submit(saga, None), "ship")
+    assert "outcome of step ship is still unknown" in until_status(run, "failed")["error"]["message"]
+    assert shop.calls == ["charge", "ship"]
+    run.retry()
+    assert result(run) == "shipped"
 
 
 def test_an_expiry_grants_no_last_try(saga, shop, serve, fleet):

@@ -24,3 +24,8 @@ const byRisk: readonly FailureClass[] = [
 export function worseOf(earlier: FailureClass | undefined, latest: FailureClass): FailureClass {
   return byRisk.find((each) => each === earlier || each === latest) ?? latest;
 }
+
+/** Whether a step with this worst class of its failed tries may have had its side effect. Without a class, no try has failed. */
+export function mayHaveActed(worst: string | undefined): boolean {
+  return worst !== undefined && worst !== 'notReached' && worst !== 'invalidRequest';
+}

@@ -12,7 +12,7 @@ import { currentAnnouncement, findAnnouncement } from '../types/known-types.ts';
 import { pausedStepsOf } from '../workflows/failing-steps.ts';
 import { lacksItsName } from '../workflows/names.ts';
 import { hasRecordedWork } from '../workflows/recorded-work.ts';
-import { isAskedPause, NO_CLEANUP_RECORD, recordKinds } from '../workflows/step-kinds.ts';
+import { getsLastTry, NO_CLEANUP_RECORD, recordKinds } from '../workflows/step-kinds.ts';
 import type { TaskId } from '../base/ids.ts';
 import { stopOf } from '../workflows/stops.ts';
 import { isActive } from './end-task.ts';
@@ -80,7 +80,7 @@ export function lastTriesOf(state: FleetState, task: Task): number {
   if (task.endedAt !== null || task.durable?.cleanup !== undefined) return 0;
   const paused = task.cold?.failing === undefined ? pausedStepsOf(task) : [task.cold.failing];
   if (paused.length === 0 || cleanupTermsOf(state, task) === null) return 0;
-  return paused.filter(({ step }) => !isAskedPause(task.durable?.saved.get(step)?.value)).length;
+  return paused.filter(({ step }) => getsLastTry(task.durable?.saved.get(step)?.value)).length;
 }
 
 /** The attempts that only requested an approval or evaluated the defaults. */

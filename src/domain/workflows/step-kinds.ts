@@ -1,6 +1,6 @@
 /** The kinds of step. The SDK, the outline, the command and the console all follow this table. */
 import { counted } from '../../lib/counted.ts';
-import type { FailureClass } from '../base/failure-class.ts';
+import { mayHaveActed, type FailureClass } from '../base/failure-class.ts';
 import { isRecord } from '../base/fields.ts';
 
 /** A saved record as a reader has it. Any task may save other shapes, so none is trusted. */
@@ -171,7 +171,7 @@ export interface TryRecord {
   readonly isAsked?: true;
   /** A try has begun, and has not failed. If a later attempt finds this, that try was cut off, and may have had its effect. */
   readonly isRunning?: true;
-  /** An earlier try was cut off, so a cancellation lets the step go on until its outcome is known. */
+  /** An earlier try was cut off, or has left its outcome unknown, so a cancellation lets the step go on until its outcome is known. */
   readonly isCutOff?: true;
   /** The step has `atMostOnce`. */
   readonly isOnce?: true;
@@ -197,9 +197,11 @@ export function retriesLeftIn(value: unknown): number {
   return typeof value === 'string' ? Number(/"retriesLeft":(\d+)/.exec(value)?.[1] ?? 0) : 0;
 }
 
-/** Whether this stored record of tries is in a pause that `retryAfter` has asked for. */
-export function isAskedPause(value: unknown): boolean {
-  return typeof value === 'string' && value.includes('"isAsked":true');
+/** Whether a cancellation gives a further try to the step with this stored record of a pause. True if the record is not in memory. */
+export function getsLastTry(value: unknown): boolean {
+  if (typeof value !== 'string' || value.includes('"isCutOff":true')) return true;
+  const worst = /"worst":"(\w+)"/.exec(value)?.[1] ?? 'other';
+  return worst === 'outcomeUnknown' || (mayHaveActed(worst) && !value.includes('"isAsked":true'));
 }
 
 export function isRunningTry(value: unknown): boolean {

@@ -31,6 +31,8 @@ from .errors import Cancelled
 OUTSIDE_OPERATIONS = "(outside steps)"
 #: A step that is between two tries gets a last one, if that can begin this soon after the cancellation.
 _LAST_TRY_MS = 60_000
+#: How long a step whose outcome is unknown keeps its tries.
+_OUTCOME_MS = 3_600_000
 
 
 class Cancellation:
@@ -47,6 +49,7 @@ class Cancellation:
         #: The workflow gives `cleanup` a time.
         self.has_own_time = handler.cleanup_ms is not None
         self.compensations = Compensations()
+        self._cleanup_ms = math.inf if handler.cleanup_ms is None else handler.cleanup_ms
         #: The ledger has this as the part `CANCELLATION`, or gets it before the next outcome.
         self._mark = history.parts.get(CANCELLATION)
         self._journal = journal
@@ -87,6 +90,14 @@ class Cancellation:
     @property
     def allows_last_try(self) -> bool:
         return not self._is_expiry and self._attempt.now() - self._at <= _LAST_TRY_MS
+
+    def wants_outcome(self, step: Operation) -> bool:
+        """Whether the cancellation must know if this step has had its effect."""
+        return self.concerns(step) and not self._is_expiry and not self._has_failed_at(step)
+
+    def outcome_deadline(self, since: float) -> float:
+        """Ledger time until which a step keeps its tries, if the first of them that counts has failed at `since`."""
+        return min(max(self._at, since) + _OUTCOME_MS, self._at + self._cleanup_ms / 2)
 
     def error(self) -> Cancelled:
         return Cancelled(self._is_expiry)

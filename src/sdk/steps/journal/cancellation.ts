@@ -4,6 +4,8 @@
  * outcome that led to it.
  */
 import { CLEANUP_MS, LAST_TRY_WITHIN_MS } from '../../../domain/base/workflow-bounds.ts';
+import { mayHaveActed } from '../../../domain/base/failure-class.ts';
+import { PATIENCE_MS } from '../../../domain/base/patience.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import { hasEffect, isWait, waitOf } from '../../../domain/workflows/step-kinds.ts';
 import type { SavedValue, WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
@@ -64,9 +66,24 @@ export class GracefulCancellation {
   }
 
   /** Whether a step between two tries may have another, which would show if an earlier one has had its effect. */
-  get allowsLastTry(): boolean {
+  allowsLastTry({ worstClass }: Operation): boolean {
     const { at = 0, isExpiry = true } = this.#attempt.cancellation ?? {};
-    return !isExpiry && this.#attempt.now() - at <= LAST_TRY_WITHIN_MS;
+    return !isExpiry && mayHaveActed(worstClass) && this.#attempt.now() - at <= LAST_TRY_WITHIN_MS;
+  }
+
+  /** Whether a try has left the outcome of this cancelled step unknown, so that it keeps its tries. */
+  seeksOutcome(operation: Operation): boolean {
+    const { worstClass, behaviour } = operation;
+    if (worstClass !== 'outcomeUnknown' || this.#attempt.cancellation?.isExpiry !== false) return false;
+    return (
+      this.timeFor(operation) !== null && behaviour.stopsAtOnce !== true && behaviour.atMostOnce !== true
+    );
+  }
+
+  /** Ledger time until which a step `seeksOutcome`. A manual retry starts its count, and so its hour, again. */
+  outcomeDeadline({ tryCount }: Operation): number {
+    const since = Math.max(this.#attempt.cancellation?.at ?? 0, tryCount?.since ?? this.#attempt.now());
+    return Math.min(since + PATIENCE_MS, this.#stepsEndAt);
   }
 
   /** Ledger time of the cancellation, if it concerns this operation. An inner step follows its outer one. */
@@ -103,6 +120,8 @@ export class GracefulCancellation {
     for (const each of this.#open) {
       if (each.scope !== null || this.#informed?.has(each) === true) continue;
       const isUnderWay = isRunningStep(each) || (each.wait?.isPause === true && this.timeFor(each) !== null);
+      // Such a step has a deadline of its own, at which the run fails.
+      if (isUnderWay && this.seeksOutcome(each)) return Infinity;
       stoppedAt = Math.max(stoppedAt, each.wait?.stoppedAt?.() ?? 0, isUnderWay ? this.#stepsEndAt : 0);
     }
     return stoppedAt;

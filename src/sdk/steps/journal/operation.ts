@@ -176,7 +176,7 @@ export class Operation implements PromiseUse {
   isCompensation = false;
   /** It is the next effect after such a one, and is not spared. */
   followsCompensation = false;
-  /** A try of this step may have had its effect without an outcome. See `cut-off-steps.ts`. */
+  /** A try of this step may have had its effect without an outcome. See `cut-off-steps.ts`, and `seeksOutcome`. */
   isCutOff = false;
   /** A lost attempt cannot have got past it: this one has stored its outcome, or an outcome that has led to it. */
   isPastLoss = false;

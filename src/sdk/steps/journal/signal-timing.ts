@@ -54,11 +54,15 @@ export class SignalTiming {
     const abort = (): void => {
       if (current.state === 'running') current.abort(cancellation.error());
     };
-    if (current.operation.behaviour.stopsAtOnce === true) abort();
+    const { operation } = current;
+    const leftMs = cancellation.seeksOutcome(operation)
+      ? cancellation.outcomeDeadline(operation) - attempt.now()
+      : 0;
+    if (operation.behaviour.stopsAtOnce === true) abort();
     else
       (this.#timers ??= new Map<StepTry, () => void>()).set(
         current,
-        attempt.setTimer(CANCEL_GRACE_MS, 'ledger', abort),
+        attempt.setTimer(Math.max(CANCEL_GRACE_MS, leftMs), 'ledger', abort),
       );
   }
 
