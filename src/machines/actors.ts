@@ -19,6 +19,7 @@ import { defineTask } from '../sdk/definition/task.ts';
 import type { TaskType } from '../sdk/definition/types.ts';
 import { definitionKey } from '../sdk/definition/keys.ts';
 import { removeDefaultsMark } from '../wire/messages/defaults-marks.ts';
+import { recogniseAcrossCopies } from '../lib/across-copies.ts';
 
 /** The same symbol in every copy of this package. */
 const workKey = Symbol.for('conclave.actor');
@@ -154,6 +155,10 @@ function taskTypeOf(type: unknown): TaskType {
 
 /** `event.error` in `onError` when a task or vote has ended without a result. Its `cause` has the `name` of what the task threw. */
 export class ActorError extends Error {
+  static {
+    recogniseAcrossCopies(this, 'ActorError');
+  }
+
   override readonly name = 'ActorError';
   /** Id of the task or proposal. */
   readonly id: string;

@@ -5,6 +5,7 @@
 import { isRecord } from '../domain/base/fields.ts';
 import { fieldNamesOf, isFieldName } from './array-names.ts';
 import { isJsonPrimitive } from '../wire/encoding/plain.ts';
+import { processWide } from '../lib/process-wide.ts';
 
 /** The names and the values that are kept of one array, as JSON. */
 const FIELDS_BYTES_MAX = 1_024;
@@ -22,7 +23,7 @@ type EncodedField =
 type StoredField = readonly [name: string, value?: EncodedField, isEnumerable?: boolean];
 
 /** The getters that stand for fields which were not kept. Storing such an array again must not call them. */
-const droppedGetters = new WeakSet<object>();
+const droppedGetters = processWide('droppedGetters', () => new WeakSet<object>());
 
 /** As JSON text, which can hold any string and adds no levels to the record around it. */
 export function storedFieldsOf(array: readonly unknown[]): string {

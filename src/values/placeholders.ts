@@ -1,4 +1,5 @@
 /** Objects that stand for a value which could not be stored whole. They can be passed on and stored again, but most use is refused. */
+import { processWide } from '../lib/process-wide.ts';
 
 /** An instance of a class with its own `valueOf`, such as a decimal or a date of a library. */
 export interface Convertible {
@@ -14,7 +15,7 @@ export interface OmittedValue {
   readonly name: string;
 }
 
-const placeholders = new WeakMap<object, Convertible | OmittedValue>();
+const placeholders = processWide('placeholders', () => new WeakMap<object, Convertible | OmittedValue>());
 
 /** What the placeholder stands for, or undefined for any other value. */
 export function behind(value: object): Convertible | OmittedValue | undefined {
@@ -66,7 +67,7 @@ function isProbe(key: string | symbol): boolean {
 }
 
 /** The objects that stand for instances of classes, each with its mark's data. */
-export const flattened = new WeakMap<object, readonly string[]>();
+export const flattened = processWide('flattened', () => new WeakMap<object, readonly string[]>());
 
 /** Makes reading these members call `refuse`. They are not enumerable, so copying the object does not read them. */
 export function withoutMembers<T extends object>(

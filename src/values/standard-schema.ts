@@ -5,6 +5,7 @@
 import { invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/base/errors.ts';
 import { plain, VALUE_DEPTH_MAX, type PlainOptions, copyOfPlain } from '../wire/encoding/plain.ts';
 import { isRecord } from '../domain/base/fields.ts';
+import { processWide } from '../lib/process-wide.ts';
 
 /** `Input` and `Output` differ only if the schema converts values or fills in defaults. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -28,7 +29,7 @@ export interface SchemaIssue {
 /** The upper bound of a NATS message's size. */
 const BYTES_MAX = 64 * 1024 ** 2;
 
-const mismatches = new WeakSet<Error>();
+const mismatches = processWide('mismatches', () => new WeakSet<Error>());
 
 /** The schema itself may be a function, as those of arktype are. */
 export function isStandardSchema(value: unknown): value is StandardSchema {

@@ -1,5 +1,4 @@
 /** A wrapper that has lost what its agent must announce is refused before the handler runs. */
-import { simulateFleet } from '../../src/simulation/index.ts';
 import { expect, test } from 'vitest';
 import { createMachine, fromPromise } from 'xstate';
 import { defineActor, defineTask, defineWorkflow } from '../../src/index.ts';
@@ -64,16 +63,4 @@ test('a run that has begun waits for the corrected code', async () => {
   await site.agentOf('wrapped').leave();
   await site.worker([item], { id: 'corrected' });
   expect(await task.result()).toBe('done');
-});
-
-test('a handler from a copy of 0.9.0 is refused at the join', async () => {
-  const handler = Object.assign(() => null, { [Symbol.for('conclave.version')]: { version: 1 } });
-  for (const [tasks, field] of [
-    [[{ type: 'job', handler }], 'tasks.0'],
-    [{ job: handler }, 'tasks.job'],
-  ])
-    await expect(simulateFleet({ seed: 1 }).joinFleet({ id: 'ada', tasks })).rejects.toMatchObject({
-      code: 'INVALID',
-      fields: [{ field }],
-    });
 });

@@ -56,6 +56,7 @@ const command = [
     'ledger/replay-entries',
     'ledger/verify',
     'agent/signals',
+    'definition/releases',
     'options/load-pino',
   ].map((name) => `src/sdk/${name}.ts`),
   // For the same reason: what handlers use, and the texts of events.

@@ -410,3 +410,13 @@ describe.each([
     expect(await fleet.check(code(strict))).toMatchObject({ ok: false, counts: { ...none, diverges: 1 } });
   });
 });
+
+test.each([
+  ['lists its types', z.literal('go'), 'follows'],
+  ['lists none', z.string().startsWith('go'), 'refused'],
+])('an unread message of a removed type, if the schema %s', async (_name, type, verdict) => {
+  const { fleet, tasks, code } = await opened(({ wait }) => wait());
+  await tasks[0].send({ type: 'removed' });
+  const { counts } = await fleet.check([code({ messages: z.object({ type }) })]);
+  expect(counts).toEqual({ ...none, [verdict]: 1 });
+});

@@ -1,4 +1,6 @@
 /** Handlers from a user's module. */
+import { realpathSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { invalidField } from '../../domain/base/errors.ts';
@@ -7,6 +9,8 @@ import { errorMessage } from '../../lib/error-message.ts';
 import { oneLine } from '../input/values.ts';
 import { isTypeName, nameRules } from '../../lib/parse/name.ts';
 import { optionsOfModule, type ModuleOptions } from './module-options.ts';
+import { mixedReleasesText } from '../../sdk/definition/releases.ts';
+import { VERSION } from '../../sdk/version.ts';
 
 /** The functions that an agent runs. */
 export interface HandlerSet extends ModuleOptions {
@@ -15,7 +19,10 @@ export interface HandlerSet extends ModuleOptions {
 
 /** Throws `INVALID` if the module cannot be loaded or its exports are not valid handlers. */
 export async function handlersOfModule(path: string): Promise<HandlerSet> {
-  const options = optionsOfModule(exportsOf(await load(path)));
+  const exported = await load(path);
+  const release = releaseLoadedBy(path) ?? VERSION;
+  if (release !== VERSION) throw invalidField('module', `${mixedReleasesText(release, VERSION)} (${path})`);
+  const options = optionsOfModule(exportsOf(exported));
   const { tasks, vote, whileLeading } = options;
   // An agent may vote or do leader-only work, and nothing else.
   const which = tasks === undefined && (vote ?? whileLeading) !== undefined ? null : wrongIn(tasks);
@@ -52,6 +59,17 @@ async function load(path: string): Promise<Exports> {
       ? "; for TypeScript that Node cannot run, set NODE_OPTIONS='--import tsx'"
       : '';
     throw invalidField('module', `must be a JavaScript module that can be loaded: ${reason}${advice}`, error);
+  }
+}
+
+/** The release of the project's copy of this package, if that has been loaded. A bare handler does not tell the join which one it uses. */
+function releaseLoadedBy(path: string): string | undefined {
+  try {
+    const require = createRequire(realpathSync(path));
+    return (require.cache[require.resolve('conclave')]?.exports as { VERSION?: string } | undefined)?.VERSION;
+  } catch {
+    // The project has no copy.
+    return undefined;
   }
 }
 

@@ -4,6 +4,7 @@
  * and the command each map the codes in one table.
  */
 import { errorMessage } from '../../lib/error-message.ts';
+import { recogniseAcrossCopies } from '../../lib/across-copies.ts';
 
 export interface ErrorKind {
   /** HTTP-like number, also sent in `Nats-Service-Error-Code`. */
@@ -60,6 +61,10 @@ export interface ErrorDetails {
 
 /** An error with a stable code. `fields` lists every bad field of an `INVALID` one. */
 export class ConclaveError extends Error {
+  static {
+    recogniseAcrossCopies(this, 'ConclaveError');
+  }
+
   override readonly name = 'ConclaveError';
   /** The kind of error. Unlike the message, it is stable across releases. */
   readonly code: ErrorCode;

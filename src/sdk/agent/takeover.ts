@@ -44,7 +44,7 @@ export class Takeover {
    * be retried. Throws `REPLACED` if a later agent holds the id.
    */
   async freesCapacity(error: unknown): Promise<boolean> {
-    if (!isIdTaken(error)) return false;
+    if (!(error instanceof ConclaveError) || error.code !== 'ID_TAKEN') return false;
     // The refusal names the incarnation that holds the id (docs/reference/errors.md).
     const holder = [...this.#locals.running].find(({ incarnation }) => error.message.includes(incarnation));
     if (holder === undefined) return false;
@@ -54,12 +54,4 @@ export class Takeover {
     await holder.ended.catch(() => undefined);
     return true;
   }
-}
-
-/**
- * Does not test the class. A join imports the agent's code after it has connected, so a reload in between gives it the code of a
- * later copy of the package, which has a `ConclaveError` of its own.
- */
-function isIdTaken(error: unknown): error is Error {
-  return error instanceof Error && 'code' in error && error.code === 'ID_TAKEN';
 }

@@ -6,17 +6,11 @@ import { positiveNumber } from '../options/option-values.ts';
 import type { Handler } from '../tasks/handler.ts';
 import { hasInstances, newDefinition, untypedRules, type Definition } from './definition.ts';
 import { bindingKey } from './keys.ts';
+import { isOfUnnamedRelease, mixedReleasesText, UNNAMED_RELEASE } from './releases.ts';
+import { VERSION } from '../version.ts';
 
 /** The name of the handler of all other types. */
 export const ANY_TYPE = '*';
-
-/** Whether `handle` of 0.9.0 or before has made it. Such a handler cannot give its rules to this agent's context. */
-function isOfOlderCopy(handler: Handler): boolean {
-  return Object.getOwnPropertySymbols(handler).some(({ description }) => description === 'conclave.version');
-}
-
-const OLD_HANDLER =
-  'comes from a copy of conclave before 0.10.0: upgrade all copies in this process together';
 
 export interface Binding {
   /** The name under which an agent lists it. That may differ from the definition's, and so may `version`. */
@@ -61,11 +55,24 @@ export function isTaskHandler(given: unknown): given is TaskHandler {
   return isRecord(given) && typeof given['type'] === 'string' && typeof given['handler'] === 'function';
 }
 
-function bindingOf(item: TaskHandler): Binding {
+function declaredIn(item: TaskHandler): Binding | undefined {
   const declaredBy = (holder: object): Binding | undefined =>
     (holder as { readonly [bindingKey]?: Binding })[bindingKey];
+  return declaredBy(item.handler) ?? declaredBy(item);
+}
+
+function releaseOf(item: TaskHandler): string {
+  if (isOfUnnamedRelease(item.handler) || isOfUnnamedRelease(item)) return UNNAMED_RELEASE;
+  return declaredIn(item)?.definition.release ?? VERSION;
+}
+
+function otherRelease(field: string, item: TaskHandler): FieldProblem {
+  return { field, message: mixedReleasesText(releaseOf(item), VERSION) };
+}
+
+function bindingOf(item: TaskHandler): Binding {
   const { type, handler } = item;
-  const declared = declaredBy(handler) ?? declaredBy(item);
+  const declared = declaredIn(item);
   const definition = declared?.definition ?? newDefinition('handler', type, untypedRules);
   const version = item.version ?? declared?.version ?? definition.version;
   return { ...declared, type, version, definition, handler };
@@ -81,7 +88,8 @@ export function bindingsIn(tasks: Listed = {}, fields: FieldProblem[]): Binding[
   const bindings: Binding[] = [];
   for (const [type, handler] of Object.entries(tasks))
     if (typeof handler !== 'function') fields.push({ field: `tasks.${type}`, message: 'must be a function' });
-    else if (isOfOlderCopy(handler)) fields.push({ field: `tasks.${type}`, message: OLD_HANDLER });
+    else if (releaseOf({ type, handler }) !== VERSION)
+      fields.push(otherRelease(`tasks.${type}`, { type, handler }));
     else bindings.push(bindingOf({ type, handler }));
   for (const type of inheritedNames(tasks))
     fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
@@ -101,7 +109,7 @@ function bindingsInList(items: readonly unknown[], fields: FieldProblem[]): Bind
   for (const [i, item] of items.entries()) {
     const field = `tasks.${i}`;
     if (!isTaskHandler(item)) fields.push({ field, message: "must be the result of a task type's `handle`" });
-    else if (isOfOlderCopy(item.handler)) fields.push({ field, message: OLD_HANDLER });
+    else if (releaseOf(item) !== VERSION) fields.push(otherRelease(field, item));
     else if (item.version !== undefined && positiveNumber(item.version) !== null)
       fields.push({ field: `${field}.version`, message: 'must be a whole number, 1 or more' });
     else {

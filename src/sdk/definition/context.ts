@@ -35,6 +35,8 @@ export interface StepsAccess {
   followPlain<Context extends object>(definition: Definition, context: Context): Context;
   /** Returns the attempt's `Journal`. The first call creates it. */
   journal(): unknown;
+  /** Returns the journal's `LibraryJournal`. The agent makes it, because it uses state that the journal's modules keep. */
+  libraryJournal(): unknown;
   /** Whether a step or wait of this name has begun in this attempt. */
   hasBegun(name: string): boolean;
   /** Undefined if the task gets the `values` of these rules. */

@@ -10,6 +10,7 @@ import type { TaskApproval, TaskDefaults } from '../tasks/task.ts';
 import { definitionKey } from './keys.ts';
 import { defaultOptionsOf } from './options.ts';
 import type { TypeKind } from '../../domain/types/announced-type.ts';
+import { VERSION } from '../version.ts';
 
 /** How the open tasks of a type meet changed code. */
 export interface ChangedCodeOptions {
@@ -51,6 +52,8 @@ export interface PayloadFunctions<Payload = unknown> {
 export interface Definition extends Omit<StepRules, 'keyPrefix'> {
   readonly kind: TypeKind;
   readonly type: string;
+  /** The release of the copy of this package that has made it. */
+  readonly release: string;
   /** A machine may have version 0, which placement treats as the first. */
   readonly version: number;
   readonly payload: StandardSchema | null;
@@ -84,7 +87,15 @@ export function newDefinition<Fields extends Partial<Definition>>(
   type: string,
   fields?: Fields,
 ): Definition & Fields {
-  const open = { kind, type, version: FIRST_VERSION, payload: null, result: null, messages: null };
+  const open = {
+    kind,
+    type,
+    release: VERSION,
+    version: FIRST_VERSION,
+    payload: null,
+    result: null,
+    messages: null,
+  };
   return { ...open, ...fields } as Definition & Fields;
 }
 

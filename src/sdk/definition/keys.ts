@@ -4,4 +4,4 @@
 export const definitionKey: unique symbol = Symbol.for('conclave.typeDefinition');
 
 /** On a handler that `handle` has made, and on the item of `tasks` that has it. */
-export const bindingKey: unique symbol = Symbol.for('conclave.binding');
+export const bindingKey: unique symbol = Symbol.for('conclave.handlerBinding');

@@ -20,6 +20,7 @@ import type { RunningTask } from '../../runtime/agent/attempts/running-task.ts';
 import { copyOfPlain } from '../../wire/encoding/plain.ts';
 import type { TaskDefaults } from '../tasks/task.ts';
 import { markIfListed } from '../../values/errors/answers.ts';
+import { mixedReleasesText, refuseUnnamedAgent, UNNAMED_RELEASE } from './releases.ts';
 
 /** `run` is the driver of the definition's kind. */
 export function bind(
@@ -30,6 +31,12 @@ export function bind(
   const handler: Handler = (task, context) => {
     const listed = accessOf(context).steps?.listed;
     if (listed?.handler === handler && listed.type === task.type) return run(task, context);
+    // A wrapper has hidden this handler from the join.
+    const { release = UNNAMED_RELEASE } = (listed?.definition ?? definition) as Partial<Definition>;
+    if (release !== definition.release)
+      return accessOf(context).steps?.diverge?.(
+        invalidField(`tasks.${task.type}`, mixedReleasesText(definition.release, release)),
+      );
     const lost = listed === undefined ? null : lostIn(listed, binding);
     if (lost !== null) return refuseWrapper(task.type, lost, context);
     // The agent has seen to the defaults, unless it does not know this definition as that of the task.
@@ -40,6 +47,7 @@ export function bind(
   const binding: Binding = { type: definition.type, version, definition, handler, ...more };
   const runAfterDefaults = afterDefaults(binding, run);
   Object.assign(handler, { [bindingKey]: binding });
+  refuseUnnamedAgent(handler);
   return binding;
 }
 

@@ -22,6 +22,7 @@ import { keyIdOf } from './key-scope.ts';
 import type { ModeFor } from './replay-modes.ts';
 import type { StepName } from './steps.ts';
 import { typeWarnings } from './warnings/typed-handler.ts';
+import { JournalAdapter } from './library/adapter.ts';
 
 /** One for each listed handler. */
 export interface SharedByAttempts {
@@ -50,6 +51,7 @@ export class AttemptSteps implements StepsAccess {
   readonly #context: AttemptContext;
   readonly #shared: SharedByAttempts;
   #journal: Journal | undefined;
+  #adapter: JournalAdapter | undefined;
   #mode: ReplayMode | undefined;
   #keyId: string | undefined;
 
@@ -73,6 +75,10 @@ export class AttemptSteps implements StepsAccess {
 
   journal(): Journal {
     return this.#openJournal();
+  }
+
+  libraryJournal(): JournalAdapter {
+    return (this.#adapter ??= new JournalAdapter(this.#openJournal()));
   }
 
   follow(rules: StepRules, handed: object): void {

@@ -1,5 +1,11 @@
+import { recogniseAcrossCopies } from '../../lib/across-copies.ts';
+
 /** What `continueAsNew` returns. A handler that returns it ends its task, and starts the successor. */
 export class Continuation {
+  static {
+    recogniseAcrossCopies(this, 'Continuation');
+  }
+
   /** @internal */
   readonly payload: unknown;
   /** @internal */

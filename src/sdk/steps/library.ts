@@ -5,9 +5,6 @@
  *
  * `library/contract.ts` has the interface, and `test/support/import-rules.ts` keeps libraries from importing anything behind it.
  */
-import { getOrMake } from '../../lib/get-or-make.ts';
-import type { Journal } from './journal/journal.ts';
-import { JournalAdapter } from './library/adapter.ts';
 import type { LibraryJournal } from './library/contract.ts';
 import type { StepRules } from '../definition/definition.ts';
 import { accessOf, followRules } from '../definition/context.ts';
@@ -35,15 +32,12 @@ export { derivedUuid } from './uuid.ts';
 export { bytesOf } from './kinds/parts.ts';
 export { inBackground } from './kinds/waits.ts';
 
-const adapters = new WeakMap<Journal, LibraryJournal>();
-
 /**
  * Returns the same object throughout an attempt, so a library may use it as the key of its own state. The first call creates the journal,
  * unless a step has. A library that is itself the task's handler gives `rules` with that call.
  */
 export function journalOf(context: object, rules?: StepRules): LibraryJournal {
   if (rules !== undefined) followRules(context, rules);
-  const journal = accessOf(context).steps?.journal?.() as Journal;
-  return getOrMake(adapters, journal, () => new JournalAdapter(journal));
+  return accessOf(context).steps?.libraryJournal?.() as LibraryJournal;
 }
 export { inOwnContext } from '../tasks/own-context.ts';

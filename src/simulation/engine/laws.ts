@@ -4,9 +4,14 @@ import type { Faults } from './faults.ts';
 import type { Range, SeededRandom } from './random.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { Trace } from './trace.ts';
+import { recogniseAcrossCopies } from '../../lib/across-copies.ts';
 
 /** Simulated code threw, or a condition was not reached in time. The message gives the virtual time and the seed. */
 export class SimulationFailed extends Error {
+  static {
+    recogniseAcrossCopies(this, 'SimulationFailed');
+  }
+
   override readonly name = 'SimulationFailed';
 }
 

@@ -1,10 +1,15 @@
 import { chainOf } from './error-chain.ts';
+import { recogniseAcrossCopies } from '../../lib/across-copies.ts';
 
 /**
  * What a step or wait throws when its workflow is cancelled or expires. `catch` and `finally` may then run further steps and
  * waits. The task then ends as cancelled or expired, unless the failure of such a step or child leaves the handler, which fails it.
  */
 export class Cancelled extends Error {
+  static {
+    recogniseAcrossCopies(this, 'Cancelled');
+  }
+
   override readonly name = 'Cancelled';
   /** The task's `expiresMs` has passed. Otherwise somebody cancelled it. */
   readonly isExpiry: boolean;

@@ -1,12 +1,17 @@
 import { CHILD_FAILED, type TaskError } from '../../domain/base/events.ts';
 import { errorText } from '../../domain/base/error-text.ts';
 import { DoNotRetry } from './do-not-retry.ts';
+import { recogniseAcrossCopies } from '../../lib/across-copies.ts';
 
 /**
  * What `call` throws if a child failed or was cancelled. Unless it is caught, the parent fails at once, since a retry would get the same
  * outcome.
  */
 export class ChildFailed extends DoNotRetry {
+  static {
+    recogniseAcrossCopies(this, 'ChildFailed');
+  }
+
   override readonly name: 'ChildFailed' = CHILD_FAILED;
   /** Id of the child. */
   readonly id: string;

@@ -16,8 +16,8 @@ import { defineHidden, prototypesFrom } from './prototypes.ts';
 /** For each restored error that lacks a class: takes the class with this prototype if it is a missing one, and says whether it did. */
 type Matchers = WeakMap<object, (prototype: object) => boolean>;
 
-const unmatched = new WeakMap<object, string>();
-const standIns = new WeakSet();
+const unmatched = processWide('unmatchedClasses', () => new WeakMap<object, string>());
+const standIns = processWide('standInClasses', () => new WeakSet());
 
 /**
  * The name of the class that the thrown error had and this restored one lacks. Null if none was lost, and once an `instanceof` has

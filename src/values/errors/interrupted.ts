@@ -1,5 +1,11 @@
+import { recogniseAcrossCopies } from '../../lib/across-copies.ts';
+
 /** What a step with `atMostOnce` throws if it was cut off, as by a crash. Its effect may or may not have happened. */
 export class Interrupted extends Error {
+  static {
+    recogniseAcrossCopies(this, 'Interrupted');
+  }
+
   override readonly name = 'Interrupted';
   /** The name of the step. */
   readonly step: string;

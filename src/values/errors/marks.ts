@@ -4,6 +4,7 @@ import { defineHidden } from './prototypes.ts';
 import { kinds, type KindName } from '../kinds.ts';
 import { isTemporalTag, type TemporalTag } from '../temporal-classes.ts';
 import { parsedTemporal } from '../temporal.ts';
+import { processWide } from '../../lib/process-wide.ts';
 
 /** The field of a stored error that lists the names of its classes, the most specific first. */
 export const CLASSES = '$classes';
@@ -47,7 +48,7 @@ function withLookup(headers: Record<string, unknown>): object {
   return headers;
 }
 
-const storedMethods = new WeakSet<object>();
+const storedMethods = processWide('storedMethods', () => new WeakSet<object>());
 
 /** Stands for a method whose result, without a callback, was stored. */
 export function methodReturning(result: unknown): (argument?: unknown) => unknown {

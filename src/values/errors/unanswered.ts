@@ -1,6 +1,7 @@
 /** What a request throws if its task gives no answer. */
 import type { UnansweredReason } from '../../domain/answers/answers-model.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
+import { recogniseAcrossCopies } from '../../lib/across-copies.ts';
 
 const texts: Readonly<Record<UnansweredReason, string>> = {
   completed: 'has completed without answering the request',
@@ -12,6 +13,10 @@ const texts: Readonly<Record<UnansweredReason, string>> = {
 
 /** Thrown by a request whose task has ended or failed without answering it. Its code is `ALREADY_ENDED`. */
 export class Unanswered extends ConclaveError {
+  static {
+    recogniseAcrossCopies(this, 'Unanswered');
+  }
+
   /** Id of the task that had the request last. */
   readonly task: string;
   /** Only after `failed` can the request still take effect, if the task is retried. */

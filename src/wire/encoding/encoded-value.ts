@@ -1,4 +1,5 @@
 /** A payload or message that is checked and encoded already, by another thread or because it has marks. A request carries it to the leader without looking at its parts. */
+import { recogniseAcrossCopies } from '../../lib/across-copies.ts';
 
 /** What the senders of a message must know of it. */
 export interface ValueSummary {
@@ -10,6 +11,10 @@ export interface ValueSummary {
 
 /** The fields are private, so code that walks a request finds nothing inside. */
 export class EncodedValue {
+  static {
+    recogniseAcrossCopies(this, 'EncodedValue');
+  }
+
   readonly #text: Uint8Array;
   readonly #summary: ValueSummary;
 

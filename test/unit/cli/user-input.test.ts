@@ -1,7 +1,7 @@
 /** Variables, files and requests as people write them: each gives the value of clean input, or an error that names the cause. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
 import { handlersOfModule } from '../../../src/cli/agent/handler-module.ts';
@@ -214,6 +214,19 @@ describe('flags and files', () => {
     ['h.mjs', 'export default { tasks: { c: () => 1 } };'],
   ])('parses --module %s', async (base, source) => {
     expect(Object.keys((await handlersOfModule(file(base, source))).tasks)).toEqual(['c']);
+  });
+
+  test('refuses a --module that has loaded another release, also with bare handlers', async () => {
+    const bare = 'export const tasks = { c: () => 1 };';
+    const [alone, mixed] = [file('alone.mjs', bare), file('mixed.mjs', `import 'conclave'; ${bare}`)];
+    const copy = join(dirname(mixed), 'node_modules/conclave');
+    mkdirSync(copy, { recursive: true });
+    writeFileSync(join(copy, 'index.js'), "exports.VERSION = '0.10.0';");
+    await handlersOfModule(alone);
+    await expect(handlersOfModule(mixed)).rejects.toMatchObject({
+      code: 'INVALID',
+      fields: [{ field: 'module', message: expect.stringContaining('0.10.0') }],
+    });
   });
 });
 

@@ -6,6 +6,7 @@ import { given } from '../../../domain/base/fields.ts';
 import { NAME_LENGTH_MAX } from '../../../domain/base/workflow-bounds.ts';
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { NamedOperation } from '../../../domain/workflows/workflows-model.ts';
+import { processWide } from '../../../lib/process-wide.ts';
 
 export type { NamedOperation };
 
@@ -16,7 +17,7 @@ export interface Divergence {
   readonly instead: NamedOperation | null;
 }
 
-const marks = new WeakMap<object, Divergence>();
+const marks = processWide('divergences', () => new WeakMap<object, Divergence>());
 
 export function markDivergence<E extends Error>(error: E, divergence: Divergence): E {
   marks.set(error, divergence);

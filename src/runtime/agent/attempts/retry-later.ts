@@ -4,6 +4,7 @@ import { YEAR_MS, fullDuration } from '../../../lib/duration.ts';
 import type { Deferral } from '../../../domain/reports/retry-later.ts';
 import { PAUSE_NAME_LENGTH_MAX } from '../../../wire/messages/work.ts';
 import { checkNames } from '../../../wire/validation/unknown-name.ts';
+import { recogniseAcrossCopies } from '../../../lib/across-copies.ts';
 
 export interface RetryLaterOptions {
   /** Time until the next attempt, at most a year. A negative time means now. */
@@ -19,6 +20,10 @@ export interface RetryLaterOptions {
 
 /** Throw this from a handler to run the task again after `afterMs`, without using a retry. The constructor throws `INVALID`. */
 export class RetryLater extends Error {
+  static {
+    recogniseAcrossCopies(this, 'RetryLater');
+  }
+
   override readonly name = 'RetryLater';
   /** Time until the next attempt, rounded and at least 0. */
   readonly afterMs: number;
