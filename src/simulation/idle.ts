@@ -15,6 +15,7 @@ import { counted } from '../lib/counted.ts';
 import type { Leader } from '../runtime/leader/leader.ts';
 import type { AgentHost, SimulatedHosts } from './hosts.ts';
 import type { IdlePolicy, SimulatedWorld } from './world.ts';
+import { noteOf } from '../domain/workflows/stored-waits.ts';
 
 /** How long nothing but heartbeats and probes must have happened before a skip, in a healthy fleet. Clients poll every second. */
 const QUIET_MS = 1_200;
@@ -125,6 +126,6 @@ function lineOf(task: Task): string {
   const { spec, status, durable } = task;
   if (durable?.divergence !== undefined && isDiverged(task))
     return `${spec.type} ${spec.id} has diverged (${departureText(durable.divergence)})`;
-  const reason = status === 'pending' ? 'no agent takes it' : (durable?.note ?? null);
+  const reason = status === 'pending' ? 'no agent takes it' : noteOf(durable);
   return `${spec.type} ${spec.id} is ${status}${reason === null ? '' : ` (${reason})`}`;
 }

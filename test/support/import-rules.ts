@@ -143,7 +143,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/lib/state-paths.ts': ['type:xstate'],
   'src/lib/parse/command-line.ts': ['npm:shlex'],
   'src/lib/parse/json.ts': ['npm:lossless-json'],
-  ...inOrder('src/domain/', ['src/migrations/old-formats.ts'], domainOrder),
+  ...inOrder('src/domain/', ['src/migrations/old-formats.ts', 'src/migrations/wait-notes.ts'], domainOrder),
   'src/domain/types/announced-type.ts': ['type:src/domain/tasks/options.ts'],
   'src/domain/fleet/apply-format.ts': ['src/domain/', 'src/migrations/conversions.ts'],
   ...Object.fromEntries(assembledTypes.map((file) => [file, ['src/domain/base/', 'type:src/domain/']])),

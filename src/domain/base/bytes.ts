@@ -55,6 +55,7 @@ export function taskBytes(task: Task): number {
     bytes += valueBytes(task.addedTags) + valueBytes(task.inheritedTags);
   if (task.logs !== undefined) bytes += logBytes(task);
   if (task.cold?.failing !== undefined) bytes += valueBytes(task.cold.failing);
+  if (task.cold?.unlistedSteps !== undefined) bytes += valueBytes(task.cold.unlistedSteps);
   if (task.segments !== undefined)
     bytes += bytesInPage.part * sumOf(task.segments, ({ parts }) => parts.length);
   if ((task.cold ?? task.isSmallRun) !== undefined && isCompressible(task))
@@ -96,8 +97,9 @@ function savedByCompression({ spec, attempts, result, durable }: Task): number {
   if (durable === undefined) return bytes;
   if (segmentNeededBy(durable.saved.get('machine')?.value) !== undefined) bytes += savedValue;
   if (durable.enteredAt !== undefined) bytes += bytesInSnapshot.enteredAt;
-  const { wake, note, states, visited } = durable;
-  return bytes + workflow + Math.min(bytesInPage.shared, sumOf([wake, note, states, visited], valueBytes));
+  const { wake, note, waits, states, visited } = durable;
+  const shared = sumOf([wake, note, waits, states, visited], valueBytes);
+  return bytes + workflow + Math.min(bytesInPage.shared, shared);
 }
 
 function attemptBytes({ agent, error, blame }: Attempt): number {
@@ -156,7 +158,16 @@ export function workflowBytes(durable: Workflow): number {
 /** What a workflow's size depends on. The fields are replaced and never changed in place, so one that is the same needs no measuring. */
 type WorkflowMeasure = { readonly counted: number } & {
   readonly [
-    Field in 'wake' | 'note' | 'states' | 'visited' | 'cleanup' | 'predecessor' | 'successor' | 'divergence'
+    Field in
+      | 'wake'
+      | 'note'
+      | 'waits'
+      | 'states'
+      | 'visited'
+      | 'cleanup'
+      | 'predecessor'
+      | 'successor'
+      | 'divergence'
   ]?: unknown;
 };
 
@@ -165,11 +176,12 @@ const unmeasured: WorkflowMeasure = { counted: 0 };
 /** Take it before a change, for `workflowGrowth`. */
 export function measureWorkflow(durable: Workflow | undefined): WorkflowMeasure {
   if (durable === undefined) return unmeasured;
-  const { wake, note, states, visited, cleanup, predecessor, successor, divergence } = durable;
+  const { wake, note, waits, states, visited, cleanup, predecessor, successor, divergence } = durable;
   return {
     counted: countedBytes(durable),
     wake,
     note,
+    waits,
     states,
     visited,
     cleanup,
@@ -185,6 +197,7 @@ export function workflowGrowth(before: WorkflowMeasure, durable: Workflow): numb
     before.counted +
     growthOf(before.wake, durable.wake) +
     growthOf(before.note, durable.note) +
+    growthOf(before.waits, durable.waits) +
     growthOf(before.states, durable.states) +
     growthOf(before.visited, durable.visited) +
     rareGrowth(before, durable)

@@ -19,6 +19,8 @@ export interface Cold {
   readonly isCached?: true;
   /** The step that has been failing longest. */
   readonly failing?: FailingStep;
+  /** The open waits that its suspension has left to the journal. */
+  readonly unlistedSteps?: readonly string[];
 }
 
 /** What leaves the memory of one task. */

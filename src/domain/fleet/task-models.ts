@@ -48,7 +48,7 @@ export function isAnonymous({ known }: Sample): boolean {
 }
 
 function sharedStringsOf({ spec, status, attempts, segments = [], durable }: Task): unknown[] {
-  const { states = [], visited = [], saved, mailbox, children, past = [] } = durable ?? {};
+  const { states = [], visited = [], saved, mailbox, children, past = [], waits = [] } = durable ?? {};
   const relatives = [...(children?.values() ?? []), ...past];
   return [
     ...commonStrings,
@@ -59,7 +59,9 @@ function sharedStringsOf({ spec, status, attempts, segments = [], durable }: Tas
     ...states,
     ...visited,
     ...attempts.flatMap(({ agent, incarnation, end }) => [agent, incarnation, end]),
-    ...[...segments, ...(saved?.values() ?? []), ...(mailbox?.values() ?? [])].map(({ kind }) => kind),
+    ...[...segments, ...(saved?.values() ?? []), ...(mailbox?.values() ?? []), ...waits].map(
+      ({ kind }) => kind,
+    ),
     ...relatives.flatMap((child) => [child.kind, child.status, child.kind === 'child' ? child.type : null]),
   ];
 }

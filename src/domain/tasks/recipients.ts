@@ -8,6 +8,7 @@ import {
   addressedThrough,
   failedHolderText,
   hasReleasedName,
+  holderOf,
   lacksItsName,
   latestNamed,
   leavesNameUnused,
@@ -34,6 +35,12 @@ export function recipientOf(state: FleetState, outgoing: Addressing): Verdict<Ta
   const { to, start, once } = outgoing;
   const task = requestedTaskAt(state, outgoing);
   if (task === undefined) return (start ?? null) === null ? noRecipient(state, to) : accepted(null);
+  // Only a task that waits for its name is suspended before its first attempt.
+  if (task.status === 'suspended' && task.attempt === 0 && !('id' in to)) {
+    const holder = holderOf(state, task.spec);
+    if (holder !== undefined && isForCleanup(holder, outgoing) === 'unknown')
+      return unknownRecipient(holder, task);
+  }
   if (!isEnded(task)) return accepted(startsBehind(state, task, outgoing) ? null : task);
   if (isFailedActor(task) && outgoing.request === undefined) return accepted(task);
   const keepsName =
@@ -58,18 +65,28 @@ export function requestedTaskAt(state: FleetState, outgoing: Addressing): Task |
   return 'id' in outgoing.to ? requestedTask(state, outgoing.to.id, latestOf) : taskAt(state, outgoing);
 }
 
-export function taskAt(state: FleetState, { to, type, once, start, delayMs }: Addressing): Task | undefined {
+export function taskAt(state: FleetState, outgoing: Addressing): Task | undefined {
+  const { to, once, start, delayMs } = outgoing;
   if ('id' in to) return latestOf(state, to.id);
   const holder = latestNamed(state, to.type, to.name);
   if (holder === undefined || (once === true ? leavesNameUnused(state, holder) : hasReleasedName(holder)))
     return undefined;
   const task = addressedThrough(state, holder);
   if (once === true) return task;
-  const isPlain = (start ?? null) === null && delayMs === undefined;
-  if (isPlain && typeof type === 'string' && cleanupAwaits(holder, type)) return holder;
+  if (isForCleanup(holder, outgoing) === true) return holder;
   // The holder passes its messages with `orStart` on when it ends, and a further one must not overtake those.
   const mayFollow = task !== holder && (start ?? null) !== null && delayMs === undefined;
   return mayFollow && messagesToPassOn(holder.durable).length > 0 ? holder : task;
+}
+
+function isForCleanup(holder: Task, { type, start, delayMs }: Addressing): boolean | 'unknown' {
+  const isPlain = (start ?? null) === null && delayMs === undefined;
+  return isPlain && typeof type === 'string' && cleanupAwaits(holder, type);
+}
+
+function unknownRecipient({ spec: holder }: Task, { spec: next }: Task): Refusal {
+  const doubt = `the cleanup of task ${holder.id} has more waits than its agent has listed, and task ${next.id} waits for its name`;
+  return refused('CONFLICT', `${doubt}; send the message to one of them by its id`);
 }
 
 function noRecipient(state: FleetState, to: Address): Refusal {

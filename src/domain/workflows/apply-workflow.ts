@@ -305,6 +305,8 @@ export function suspend(state: FleetState, task: Task, event: EventOf<'task.susp
   const durable = (task.durable ??= emptyWorkflow());
   durable.wake = wake;
   durable.note = note ?? null;
+  if (event.waits !== undefined) durable.waits = event.waits;
+  if (event.unlistedWaits !== undefined) durable.unlistedWaits = event.unlistedWaits;
   if (event.divergence !== undefined) return;
   forgetUsedTries(task);
   if (durable.retry !== undefined) durable.retry = undefined;
@@ -321,6 +323,8 @@ export function endSuspension(state: FleetState, task: Task): void {
   task.dueAt = null;
   if (task.durable === undefined) return;
   task.durable.wake = task.durable.note = null;
+  if (task.durable.waits !== undefined) task.durable.waits = undefined;
+  if (task.durable.unlistedWaits !== undefined) task.durable.unlistedWaits = undefined;
   if (task.durable.idleUntil !== undefined) task.durable.idleUntil = undefined;
 }
 

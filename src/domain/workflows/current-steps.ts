@@ -1,10 +1,9 @@
-/**
- * The steps that a workflow is at, as far as the ledger tells. The records of its open waits leave memory when it goes cold, but the
- * note with which it suspended stays, and names them.
- */
+/** The steps that a workflow is at, as far as the ledger tells. */
 import { currentAttempt, type Task } from '../base/state.ts';
-import { waitsIn } from './wait-notes.ts';
 import { kindOf } from '../base/task-kind.ts';
+import { pausedStepsOf } from './failing-steps.ts';
+import { isOpenWait } from './rival-waits.ts';
+import { hasUnlistedWaits, listedNamesOf } from './stored-waits.ts';
 
 const none: readonly string[] = [];
 
@@ -15,14 +14,31 @@ export function recordedStepsOf(task: Task): readonly string[] {
     const step = currentAttempt(task)?.blame?.step;
     return step === undefined ? none : [step];
   }
-  const note = status === 'suspended' ? (durable?.note ?? null) : null;
-  if (note === null) return none;
+  if (status !== 'suspended' || durable === undefined) return none;
   switch (kindOf(task)) {
     case 'workflow':
     case 'actor':
-      return waitsIn(note);
+      return [...listedNamesOf(durable), ...(unlistedStepsOf(task) ?? none)];
     case 'plain':
     case 'machine':
       return none;
   }
+}
+
+/**
+ * The open waits that the task's suspension has left to its journal, if any. A cold task keeps the result, so a change to this function
+ * needs a new ledger format.
+ */
+export function unlistedStepsOf(task: Task): readonly string[] | undefined {
+  const { status, durable, cold } = task;
+  if (status !== 'suspended' || durable === undefined || !hasUnlistedWaits(durable)) return undefined;
+  if (cold?.unlistedSteps !== undefined) return cold.unlistedSteps;
+  const names = new Set([
+    ...durable.saved
+      .values()
+      .filter(isOpenWait)
+      .map(({ name }) => name),
+    ...(cold?.failing === undefined ? pausedStepsOf(task) : [cold.failing]).map(({ step }) => step),
+  ]);
+  return [...names.difference(new Set(listedNamesOf(durable)))];
 }

@@ -47,4 +47,6 @@ export const durableFields = {
   hasExtendedMarks: { stored: 'added', successor: 'drop', fresh: 'drop' },
   retry: { stored: 'added', successor: 'drop', fresh: 'keep' },
   hasHeldSends: { stored: 'added', successor: 'drop', fresh: 'keep' },
+  waits: { stored: 'added', successor: 'drop', fresh: 'keep' },
+  unlistedWaits: { stored: 'added', successor: 'drop', fresh: 'keep' },
 } as const satisfies { [Name in keyof Stored]-?: Row<Stored[Name]> };

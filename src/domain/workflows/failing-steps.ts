@@ -5,8 +5,8 @@
  * A cold task keeps the first result of `pausedStepsOf`, so a change to that function needs a new ledger format.
  */
 import type { Task } from '../base/state.ts';
-import { failureName, recordKinds } from './step-kinds.ts';
-import { waitsIn } from './wait-notes.ts';
+import { failureName, nextTryIn, recordKinds } from './step-kinds.ts';
+import { hasUnlistedWaits, listedNamesOf } from './stored-waits.ts';
 import type { DurableValue, WorkflowState } from './workflow-state.ts';
 import type { FailingStep } from './workflows-model.ts';
 
@@ -42,6 +42,7 @@ const byFirstTry = (a: FailingStep, b: FailingStep): number => a.since - b.since
 export function pausedStepsOf({ durable, status, generation = 0 }: Task): FailingStep[] {
   const steps: FailingStep[] = [];
   if (durable === undefined) return steps;
+  let isAwaited: ((record: DurableValue) => boolean) | undefined;
   for (const record of durable.saved.values()) {
     if (record.kind !== recordKinds.try) continue;
     const { name: step, journal } = record;
@@ -51,10 +52,17 @@ export function pausedStepsOf({ durable, status, generation = 0 }: Task): Failin
     if (!isOfGeneration(record, generation) || hasEnded(durable, step, last.at)) continue;
     if (journal?.of !== undefined && hasEnded(durable, journal.of, last.at)) continue;
     // The record stays if a deployment has removed its step.
-    if (status === 'suspended' && !waitsIn(durable.note ?? '').includes(step)) continue;
+    if (status === 'suspended' && !(isAwaited ??= awaitedTriesOf(durable))(record)) continue;
     steps.push({ step, since, error: last.message, failedAt: last.at });
   }
   return steps.sort(byFirstTry);
+}
+
+/** Tests whether a suspended task waits for the next try of a record. Of an unlisted step, it does if it wakes in time for that. */
+function awaitedTriesOf(durable: WorkflowState): (record: DurableValue) => boolean {
+  const listed = new Set(listedNamesOf(durable));
+  const wakeAt = hasUnlistedWaits(durable) ? durable.wake?.at : undefined;
+  return ({ name, value }) => listed.has(name) || (wakeAt !== undefined && wakeAt <= nextTryIn(value));
 }
 
 /** A repair begins the tries afresh, but may leave their record. A quote within a JSON string is escaped, so an error cannot match. */

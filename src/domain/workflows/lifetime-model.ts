@@ -4,7 +4,7 @@ import { column, rowOf } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import { chainOf, type TaskId } from '../base/ids.ts';
 import type { Asked } from '../base/request-fields.ts';
-import type { TypedWait } from './wait-notes.ts';
+import type { TypedWait } from './stored-waits.ts';
 
 /** Why a task is cleaning up. */
 export interface CleanupCause extends Asked {
@@ -18,6 +18,12 @@ export interface CleanupCause extends Asked {
 
 export type CleanupHoldCause = 'pause' | 'limit';
 
+/** The waits for messages that a cleanup's last suspension has not listed, and the types of message that wake the task. */
+export interface UnlistedReceives {
+  readonly names: readonly string[];
+  readonly types: 'any' | readonly string[];
+}
+
 export interface Cleanup extends CleanupCause {
   /** Ledger time and sequence of the entry that began it. */
   readonly at: number;
@@ -28,6 +34,7 @@ export interface Cleanup extends CleanupCause {
   readonly countsFrom?: number | null;
   /** The waits for messages that the cleanup had open when it last suspended. */
   readonly waits?: readonly TypedWait[];
+  readonly unlisted?: UnlistedReceives;
   /** What keeps it from going on, and since which ledger time. */
   readonly hold?: { readonly cause: CleanupHoldCause; readonly since: number };
   /** How long limits have held it, apart from the current hold. */

@@ -197,6 +197,11 @@ export function retriesLeftIn(value: unknown): number {
   return typeof value === 'string' ? Number(/"retriesLeft":(\d+)/.exec(value)?.[1] ?? 0) : 0;
 }
 
+/** The `until` of a stored record of tries, or 0. */
+export function nextTryIn(value: unknown): number {
+  return typeof value === 'string' ? Number(/"until":([\d.]+)/.exec(value)?.[1] ?? 0) : 0;
+}
+
 /** Whether a cancellation gives a further try to the step with this stored record of a pause. True if the record is not in memory. */
 export function getsLastTry(value: unknown): boolean {
   if (typeof value !== 'string' || value.includes('"isCutOff":true')) return true;

@@ -11,6 +11,7 @@ import type { LoggedCall } from '../base/ended-calls.ts';
 import type { Emitted, Series } from '../rooms/rooms-model.ts';
 import type { GivenAnswer, RequestFields } from '../answers/answers-model.ts';
 import type { Attachments, CallSeed } from '../base/message-fields.ts';
+import type { OpenWait } from './waits.ts';
 
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */
 export interface WakeCondition {
@@ -242,7 +243,11 @@ export interface WorkflowEvents {
   };
   'task.suspended': OfAttempt & {
     readonly wake: WakeCondition;
+    /** Never beside `waits`. */
     readonly note?: string;
+    /** See `WaitList`. */
+    readonly waits?: readonly OpenWait[];
+    readonly unlistedWaits?: number;
     /** The task began to clean up during this attempt, which did not learn of it. */
     readonly missedCleanup?: true;
     /** The attempt could not follow the task's records. `wake` is then met by nothing. */

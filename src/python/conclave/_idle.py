@@ -1,6 +1,5 @@
 """Decides what an attempt does when it can deliver no end: it waits in its slot, suspends, or diverges."""
 
-import itertools
 import math
 from typing import Protocol
 
@@ -10,8 +9,8 @@ from ._history import Recorded
 from ._loop import Activity
 from ._open_work import OpenWork
 from ._operations import Keyed, Operation, Receive, Scheduler
-from ._stored_errors import cut
 from ._turns import Turns
+from ._waits import OPEN_WAITS_FORMAT, list_of, note_in_place_of
 from ._wire import Changes, Completed, Outcome, Suspended, Wake
 
 _WAKE_TYPES_MAX = 64
@@ -119,9 +118,21 @@ def _suspension(journal: _Resting, until: float) -> Suspended:
         wake["at"] = until
     if any(each.can_wake_early for each in waiting):
         wake["isRetry"] = True
-    notes = [each.note for each in itertools.islice(waiting, 5)]
-    more = [f"and {len(waiting) - 5} more"] if len(waiting) > 5 else []
-    changes: Changes = {"note": cut("; ".join(notes + more), 255)}
+    changes = _described_waits(journal)
     if journal.attempt.cancellation is not None:
         changes["isCancelSeen"] = True
     return {"kind": "suspended", "wake": wake, "changes": changes}
+
+
+def _described_waits(journal: _Resting) -> Changes:
+    """
+    A journal entry tells that a wait is open. A postponed operation has none yet, and none tells the types of a
+    `receive`, by which a message finds a cleanup.
+    """
+    work, is_cancelled = journal.work, journal.attempt.cancellation is not None
+    postponed = (each for each in work.postponed if isinstance(each, Keyed) and not journal.cancellation.concerns(each))
+    operations = [*work.waiting, *postponed]
+    waits = [each.open_wait for each in operations]
+    if journal.attempt.format < OPEN_WAITS_FORMAT:
+        return note_in_place_of(waits)
+    return list_of(waits, lambda i: i >= len(work.waiting) or (is_cancelled and isinstance(operations[i], Receive)))

@@ -168,6 +168,13 @@ class Assignment(TypedDict, total=False):
     durable: Durable
 
 
+class OpenWait(TypedDict):
+    kind: Literal["sleep", "retry", "vote", "message", "answer", "children"]
+    name: str
+    #: The types of its messages, unless any will do, or that of its child.
+    types: NotRequired[list[str]]
+
+
 class Changes(TypedDict, total=False):
     """What one entry of the ledger stores, all or nothing."""
 
@@ -184,6 +191,8 @@ class Changes(TypedDict, total=False):
     successor: Json
     shown: int
     note: str
+    waits: list[OpenWait]
+    unlistedWaits: int
     cleanupMs: int
     isCancelSeen: Literal[True]
 

@@ -23,6 +23,7 @@ from ._stored_errors import reported_error, restored_error, stored_error
 from ._submitter import Submitter
 from ._tries import is_answer
 from ._values import Json, Mismatch, plain
+from ._waits import phrase_of
 from ._wire import Assignment
 from .app import Handler
 from .context import Context, completion
@@ -268,7 +269,7 @@ class FakeContext[P, R]:
     async def _other_task(self, operation: Call | Request) -> Any:
         if operation.name not in self._results:
             until = self._deadline(operation.timeout_ms if isinstance(operation, Request) else None)
-            await self._order.wait(until, f"{operation.note}; give its outcome in results")
+            await self._order.wait(until, f"{phrase_of(operation.open_wait)}; give its outcome in results")
             return operation.result(None, {"mark": "timedOut"})
         sent = operation.task["payload"] if isinstance(operation, Call) else operation.send["message"]
         try:
@@ -283,7 +284,7 @@ class FakeContext[P, R]:
 
     async def _vote(self, ask: Ask) -> ProposalResult:
         if ask.name not in self._results:
-            await self._order.wait(math.inf, f"{ask.note}; give its outcome in results")
+            await self._order.wait(math.inf, f"{phrase_of(ask.open_wait)}; give its outcome in results")
         given = await self._order.work(self._given(ask.name, ask.proposal["data"]))
         if isinstance(given, ProposalResult):
             return given
@@ -296,7 +297,7 @@ class FakeContext[P, R]:
             data = json_of(message)
             return receive.types is None or (isinstance(data, dict) and data.get("type") in receive.types)
 
-        until, advice = self._deadline(receive.timeout_ms), f"{receive.note}; give one in messages"
+        until, advice = self._deadline(receive.timeout_ms), f"{phrase_of(receive.open_wait)}; give one in messages"
         while (message := await self._order.wait(until, advice, takes)) is not TIMED_OUT:
             try:
                 return receive.result(message, {"message": {"number": 0, "at": self.time, "type": None}})

@@ -98,6 +98,7 @@ const literals: readonly RowBuilder[] = [
   }),
   (v) => ({ name: v[0], kind: v[1], value: v[2] }),
   (v) => ({ type: v[0], id: v[1], attempt: v[2], wake: v[3], note: v[4] }),
+  (v) => ({ type: v[0], id: v[1], attempt: v[2], wake: v[3], waits: v[4] }),
   // The assignment of a resident actor with its call, the report, and the answer and duration in `task.saved`.
   (v) => ({
     id: v[0],

@@ -31,6 +31,7 @@ import { answerStatuses } from '../../domain/answers/answers-model.ts';
 import { SourceAdvanceSchema } from './source-work.ts';
 import type { CopiedOn } from '../../domain/base/message-fields.ts';
 import { submitter } from './submitter.ts';
+import { waitKinds } from '../../domain/workflows/waits.ts';
 
 /** The name of a task or a saved value, or the key of a child. */
 export const Label = Type.String({ minLength: 1, maxLength: NAME_LENGTH_MAX });
@@ -191,6 +192,14 @@ const EndedCallSchema = Closed({
 /** From a source: the task keeps a refused message, and fails at once with this error. */
 const refusal = EndedCallSchema.properties.error;
 
+/** See `OpenWait`. */
+const OpenWaitSchema = Closed({
+  kind: Type.Enum([...waitKinds]),
+  name: Type.Optional(Label),
+  types: Type.Optional(Type.Array(Type.String())),
+  count: Type.Optional(Count),
+});
+
 /** Applied in one entry, all or nothing. Counts that exceed a limit are refused for this report alone, not by the schema. */
 export const ChangesSchema = Closed({
   /** A value replaces the one of the same name. `kind` and `tookMs` are for display. */
@@ -314,8 +323,12 @@ export const ChangesSchema = Closed({
   freesSlot: Type.Optional(Type.Literal(true)),
   /** Tags to add to the task. Those beyond its limit are left out. */
   tags: TaskSchema.properties.tags,
-  /** Where the task stands, such as "waits for 20 children of scan". */
+  /** Where the task stands, such as "in state packing". It is not stored beside `waits`. */
   note: Type.Optional(Text(NOTE_LENGTH_MAX)),
+  /** Only with a suspension: the open waits, from which the leader renders the note. Only in ledger format 11 or later. */
+  waits: Type.Optional(Type.Array(OpenWaitSchema)),
+  /** How many open waits `waits` leaves out. Each must have an open journal entry. */
+  unlistedWaits: Type.Optional(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER })),
   /** The active leaf states of a statechart, as dotted paths. */
   states: Type.Optional(States),
   /** For the history of a statechart's instance, oldest first. */

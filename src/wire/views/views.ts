@@ -253,7 +253,10 @@ const taskFields = {
   ),
   runningSteps: Type.Optional(RunningStepsSchema),
   atSteps: Type.Optional(
-    Type.Array(Type.String(), described('the steps that a workflow waits at, is running, or has failed at')),
+    Type.Array(
+      Type.String(),
+      described('the steps that a workflow waits at (the first five), is running, or has failed at'),
+    ),
   ),
   attempts: Type.Array(AttemptViewSchema, described('its latest attempts, oldest first')),
   output: Type.Optional(

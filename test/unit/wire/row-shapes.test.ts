@@ -40,9 +40,16 @@ test('each object literal matches the rows that a fleet sends for plain tasks, s
   await simulation.joinFleet({
     id: 'cyd',
     slots: 10,
-    tasks: [plain.handle(() => 1), counter.handle(), flow.handle((_, { step }) => step('one', () => 1))],
+    tasks: [
+      plain.handle(() => 1),
+      counter.handle(),
+      flow.handle((_, { step, sleep }) => step('one', () => 1).then(() => sleep('nap', 5_000))),
+    ],
   });
-  await (await fleet.submit(flow)).result();
+  await simulation.settled(
+    Promise.all((await fleet.submitMany(flow, [1, 2, 3, 4])).map((run) => run.result())),
+  );
+  await simulation.settled((await fleet.submit(flow)).result());
   for (const handle of await fleet.submitMany(plain, [1, 2, 3, 4])) await handle.result();
   // The first calls create the actors.
   for (let i = 0; i < 2; i += 1)

@@ -39,6 +39,7 @@ import {
   type WordedWait,
 } from './waits.ts';
 import type { Facts } from './facts.ts';
+import { noteOf } from '../../workflows/stored-waits.ts';
 
 export function explanationText(facts: Facts): string {
   return [situationText(facts), ...notesOn(facts)].join('; ');
@@ -117,11 +118,15 @@ function refusedText({ state, task }: Facts): string {
   return length === 0 ? '' : `its schema has refused ${counted(length, 'message')}, listed under failures`;
 }
 
+function noteText(durable: Task['durable']): string {
+  const note = noteOf(durable);
+  return note === null ? '' : ` (${note})`;
+}
+
 function heldText({ status, durable }: Task): string {
-  const { note = null, sent = 0 } = durable ?? {};
-  const wait = note === null ? '' : ` (${note})`;
+  const sent = durable?.sent ?? 0;
   const unread = sent === 0 ? '' : `, with ${counted(sent, 'unread message')}`;
-  return `is ${status.replace('_', ' ')}${wait}${unread}: ${HELD}; to go on: conclave resume '*'`;
+  return `is ${status.replace('_', ' ')}${noteText(durable)}${unread}: ${HELD}; to go on: conclave resume '*'`;
 }
 
 /** The clause for the call that an actor is in, or an empty string. */
@@ -293,7 +298,7 @@ function suspensionWait(facts: Facts): WordedWait {
     return waitOf('name', '', `waits for the end of task ${record.latest}, which has its name`);
   if ((durable?.wake ?? null) === null || durable === undefined)
     return waitOf('delay', 'is delayed; it is ', `due in ${dueIn ?? '0 ms'}`);
-  const note = durable.note === null ? '' : ` (${durable.note})`;
+  const note = noteText(durable);
   if (until !== null && now - until >= OVERDUE_MS && facts.task.cold !== undefined)
     return waitOf(
       'wake',

@@ -161,6 +161,8 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       cleanupMs,
       isCancelSeen,
       note,
+      waits: changes.waits,
+      unlistedWaits: changes.unlistedWaits,
       states,
       moves: changes.moves,
       chart: changes.chart,
@@ -310,6 +312,7 @@ const ROUTED_BYTES = 120;
 export function bytesOfChanges(changes: TaskChanges, state: FleetState): number {
   const { values, read, cancel, votes, sends, note, states, starts = [], successor } = changes;
   let bytes = bytesInEntry.event + valueBytes(read) + valueBytes(note) + valueBytes(states);
+  if (changes.waits !== undefined) bytes += bytesInEntry.field + valueBytes(changes.waits);
   for (const each of loggedValues(values, changes.edits))
     bytes +=
       bytesInEntry.item +

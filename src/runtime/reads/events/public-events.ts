@@ -26,6 +26,7 @@ import { encodedFor } from '../../../wire/encoding/json-text.ts';
 import { unreadOf } from '../../../domain/workflows/workflow-state.ts';
 import { previewInPlaceOf } from '../views/previews.ts';
 import { hasAllowList, publicFieldsOfProposal, withPublicFields } from './public-fields.ts';
+import { noteOf } from '../../../domain/workflows/stored-waits.ts';
 
 /** A public event. Its index is its position in the list that `tell` returns. */
 export interface PublicEvent {
@@ -152,6 +153,7 @@ function tellTask(event: TaskEvent, state: FleetState, at: number): PublicEvent 
   const agent = agentOf(event, task);
   const item = withPublicFields({ type }, event);
   if (kind === 'task.saved') addSummary(item, event);
+  if (kind === 'task.suspended' && event.waits !== undefined) item['note'] = noteOf(event);
   if (agent !== null) item['agent'] = agent;
   return { kind, item, agent, type };
 }

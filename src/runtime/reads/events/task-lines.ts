@@ -15,6 +15,7 @@ import { addressText, dropText } from '../../../domain/messages/messages-model.t
 import { triesOf } from '../../../domain/workflows/workflow-outline.ts';
 import { namesAndRest } from '../../../lib/name-list.ts';
 import { moveReasons } from '../../../domain/base/daemon.ts';
+import { noteOf } from '../../../domain/workflows/stored-waits.ts';
 
 /** A line without its sequence, time and kind. */
 export type LineText = Pick<LineView, 'tone' | 'text' | 'detail' | 'about' | 'outcome'>;
@@ -121,7 +122,8 @@ export function taskLine(
       if (event.divergence !== undefined)
         return plain(`${what} has diverged from its code`, clipped(departureText(event.divergence)));
       const until = event.wake.at === undefined ? null : `for ${duration(Math.max(0, event.wake.at - at))}`;
-      return plain(`${what} was suspended`, event.note === undefined ? until : clipped(event.note));
+      const note = noteOf(event);
+      return plain(`${what} was suspended`, note === null ? until : clipped(note));
     }
     case 'task.woken':
       return plain(`${what} was woken`, wakeWords[event.cause]);

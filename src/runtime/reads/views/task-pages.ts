@@ -22,6 +22,7 @@ import { failingWorkOf } from '../../../domain/workflows/failing-steps.ts';
 import type { ListedRun } from '../archive/archive-page.ts';
 import { archivedByName, mergedPage } from '../archive/named-runs.ts';
 import { mayTryEarly } from '../../../domain/tasks/early-tries.ts';
+import { WAITS_SHOWN } from '../../../domain/workflows/waits.ts';
 
 interface PageParts {
   readonly source: QueriesSource;
@@ -44,7 +45,8 @@ export function shownTask(stored: Task, source: QueriesSource, cold: ColdReader,
   if (task.cold !== undefined || needsRead(task.spec.payload))
     Object.assign(view, { incomplete: problem?.message ?? 'the value stream was not read' });
   const runningSteps = runningStepsOf(task, source.roster);
-  const steps = runningSteps === null ? recordedStepsOf(task) : unfinishedSteps(task, runningSteps);
+  const steps =
+    runningSteps === null ? recordedStepsOf(task).slice(0, WAITS_SHOWN) : unfinishedSteps(task, runningSteps);
   if (steps.length > 0) Object.assign(view, { atSteps: steps });
   const [failing] = failingWorkOf(task);
   if (failing !== undefined) Object.assign(view, { failingSince: failing.since });

@@ -40,6 +40,7 @@ import { kindOf } from '../../../domain/base/task-kind.ts';
 import type { KeptTasks } from '../../values/kept-tasks.ts';
 import { votersOf } from '../../../domain/votes/panel.ts';
 import { owesCleanup } from '../../../domain/tasks/cleanup-terms.ts';
+import { noteOf } from '../../../domain/workflows/stored-waits.ts';
 
 const DETAIL_LENGTH_MAX = 200;
 const AWAITED_MAX = 10;
@@ -64,7 +65,7 @@ export function waitingView(task: Task): NonNullable<TaskView['waiting']> {
   const kind = kindOf(task);
   return {
     kind,
-    note: durable?.note ?? null,
+    note: noteOf(durable),
     wakeAt: status === 'suspended' ? dueAt : null,
     unread: durable?.sent ?? 0,
     openChildren: durable?.open ?? 0,
@@ -130,7 +131,7 @@ export function workflowView(
     name: spec.options?.name ?? null,
     parent: spec.parent?.id ?? null,
     status,
-    note: durable?.note ?? null,
+    note: noteOf(durable),
     wake: durable?.wake ?? null,
     states: durable?.states ?? [],
     totals: {
@@ -282,7 +283,7 @@ function taskDetails(task: Task): Details {
   const { spec, status, submittedAt, endedAt, durable, error } = task;
   const attempt = currentAttempt(task);
   const note =
-    status === 'suspended' ? durable?.note : (status === 'scheduled' ? attempt?.error : error)?.message;
+    status === 'suspended' ? noteOf(durable) : (status === 'scheduled' ? attempt?.error : error)?.message;
   return {
     name: spec.options?.name ?? null,
     startedAt: submittedAt,

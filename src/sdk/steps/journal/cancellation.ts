@@ -16,11 +16,10 @@ import { chainOf } from '../../../values/errors/error-chain.ts';
 import { warningOfHiddenEffects } from '../warnings/hidden-effects.ts';
 import { Loops, mayCompensate } from './loops.ts';
 import type { Mailbox } from './mailbox.ts';
-import type { OpenWait, Operation } from './operation.ts';
-import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
+import type { PendingWait, Operation } from './operation.ts';
 
 /** The wait of an operation that began after the cancellation. It does nothing but throw in its turn. */
-export const notBegun: OpenWait = { note: waitNotes.cancelled };
+export const notBegun: PendingWait = { listed: { kind: 'cancelled' } };
 
 /** An endless loop that swallows `Cancelled` never waits for anything. */
 const REPEATS_MAX = 10_000;
@@ -177,13 +176,13 @@ export class GracefulCancellation {
    * The wait of an operation whose fate only a replay can decide, or null. The task suspends for it, and wakes at once. Only if a step
    * keeps the attempt from suspending for too long does the wait end, and the operation run.
    */
-  waitForReplay(operation: Operation): OpenWait | null {
+  waitForReplay(operation: Operation): PendingWait | null {
     if (!this.#undecided.delete(operation) || operation.behaviour.cancellable === false || operation.isCutOff)
       return null;
     const isHeldUp = this.#runningBeside(operation) !== undefined;
     if (isHeldUp && this.#attempt.now() >= this.#stepsEndAt) return null;
     return {
-      note: waitNotes.cancelled,
+      listed: notBegun.listed,
       isPause: true,
       isForReplay: true,
       ...(isHeldUp && { until: this.#stepsEndAt }),

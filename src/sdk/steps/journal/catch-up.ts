@@ -16,7 +16,7 @@ import {
 import type { Mailbox } from './mailbox.ts';
 import type { DueWait } from './open-waits.ts';
 import type { OpenWork } from './open-work.ts';
-import type { OpenWait, Operation } from './operation.ts';
+import type { PendingWait, Operation } from './operation.ts';
 
 /** Every waking is a little late. That much is no outage. */
 const LAG_MS_MIN = 1_000;
@@ -33,7 +33,7 @@ export class LateWork {
   heldUntil: number | null = null;
   readonly #parts: Parts;
   /** The types that the latest `receive` took, and the ledger time until which sleeps after it count as pauses. */
-  #backlog: { readonly types: NonNullable<OpenWait['types']>; readonly until: number } | undefined;
+  #backlog: { readonly types: NonNullable<PendingWait['types']>; readonly until: number } | undefined;
   #unreadTypes: ReadonlySet<string | null> | undefined;
 
   constructor(parts: Parts) {

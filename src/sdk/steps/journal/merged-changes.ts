@@ -35,6 +35,8 @@ const rules: Rules = {
   freesSlot: latest,
   tags: joined,
   note: latest,
+  waits: latest,
+  unlistedWaits: latest,
   states: latest,
   moves: joined,
   calls: joined,

@@ -11,6 +11,7 @@ import { TrackedPromise, type PromiseUse } from './tracked-promise.ts';
 import type { ErrorClass } from '../steps.ts';
 import type { ValueToSave } from '../../../runtime/agent/reports/stored-changes.ts';
 import type { AsyncContext } from '../../tasks/own-context.ts';
+import type { OpenWait } from '../../../domain/workflows/waits.ts';
 
 /** One call of a step's function. */
 export type StepTry = StepScope<Operation>;
@@ -54,9 +55,9 @@ export interface EndRecord extends Pick<JournalEntry, 'message' | 'tries' | 'mar
 }
 
 /** What an operation waits for while it runs no code. */
-export interface OpenWait {
-  /** Completes "the task …". Lists find the step's name in it, by the wordings in `src/domain/workflows/wait-notes.ts`. */
-  readonly note: string;
+export interface PendingWait {
+  /** What a suspension stores of it. */
+  readonly listed: OpenWait;
   /** Ledger time at which it ends if nothing else has ended it. */
   readonly until?: number | undefined;
   /** The handler has given `until` itself, so it does not depend on when the wait began. */
@@ -183,7 +184,7 @@ export class Operation implements PromiseUse {
   /** Only if the task was cancelled when it began. */
   place: CodePlace | undefined;
   /** Null unless it is `waiting`. */
-  wait: OpenWait | null = null;
+  wait: PendingWait | null = null;
   /** The latest call of a step's function. */
   running: StepTry | null = null;
   /** Stops its timer. */

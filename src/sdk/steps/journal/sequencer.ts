@@ -17,7 +17,7 @@ import {
   forever,
   type End,
   type EndRecord,
-  type OpenWait,
+  type PendingWait,
   type Operation,
   type StepOutcome,
   type StepTry,
@@ -26,7 +26,6 @@ import { GRACE_MS, UNPROMPTED_GRACE_MS, type ReplayMode, type ReplayRule } from 
 import type { HeldSends } from './held-sends.ts';
 import { History } from './history.ts';
 import type { NamedOperation } from '../../../runtime/agent/attempts/divergence.ts';
-import { waitNotes } from '../../../domain/workflows/wait-notes.ts';
 import { currentContext } from '../../tasks/own-context.ts';
 
 export interface JournalParts extends AttemptParts {
@@ -53,7 +52,7 @@ export interface ScopeListener {
   /** The outcome has been given, and the scope's code has yet to react. */
   delivered(delivery: Delivery): void;
   /** Nothing runs, and nothing can happen before one of these waits ends. */
-  idle?(waits: readonly OpenWait[]): void;
+  idle?(waits: readonly PendingWait[]): void;
 }
 
 /** Why the scope's code is running. */
@@ -219,7 +218,7 @@ export class ScopeSequencer {
   }
 
   /** Resolves when the wait is due, and never if it is withdrawn or cancelled. */
-  park(operation: Operation, wait: OpenWait): Promise<void> {
+  park(operation: Operation, wait: PendingWait): Promise<void> {
     this.#parts.work.executing.delete(operation);
     if (!operation.isOpen) {
       this.#giveUp(wait);
@@ -407,7 +406,7 @@ export class ScopeSequencer {
       this.#watch();
     } else {
       const added = this.openWaits().conditions(blocked);
-      this.#listener.idle?.([...added, { until: stall.until, note: waitNotes.replay }]);
+      this.#listener.idle?.([...added, { until: stall.until, listed: { kind: 'replay' } }]);
     }
   }
 
@@ -537,7 +536,7 @@ export class ScopeSequencer {
     this.#listener.delivered(delivery);
   }
 
-  #giveUp({ keys }: OpenWait): void {
+  #giveUp({ keys }: PendingWait): void {
     const cancel = keys?.() ?? [];
     for (const key of cancel) this.waits?.mailbox.open.delete(key);
     if (cancel.length > 0) this.#parts.outbox.add({ cancel }, 'soon');
