@@ -45,6 +45,7 @@ export const applySchedule: Feature<'schedules'>['apply'] = {
       decidedUntil,
       busyUntil,
     });
+    if (nextAt !== known?.nextAt) endWait(state, name);
   },
   'schedule.removed': (state, { id }) => {
     const { schedules, pauses, format } = state;
@@ -53,11 +54,13 @@ export const applySchedule: Feature<'schedules'>['apply'] = {
     if (format < introducedIn.keptSchedulePauses) pauses.delete(SCHEDULE_PREFIX + id);
   },
   'schedule.ticked': (state, { id, tickAt, task, nextAt }) => {
+    endWait(state, id);
     change(state, id, ({ ticks }) => ({ nextAt, decidedUntil: tickAt, ticks: ticks + 1 }));
     addRun(state, id, task);
   },
   'schedule.triggered': (state, { id, task }) => addRun(state, id, task),
   'schedule.skipped': (state, { id, nextAt, cause, count, firstAt, lastAt }) => {
+    endWait(state, id);
     change(state, id, (schedule) => ({
       nextAt,
       decidedUntil: lastAt,
@@ -65,8 +68,11 @@ export const applySchedule: Feature<'schedules'>['apply'] = {
       skips: skipsWith(state, schedule, { cause, count, firstAt, lastAt }),
     }));
   },
-  'schedule.moved': (state, { id, nextAt, from }) =>
-    change(state, id, () => ({ nextAt, decidedUntil: from })),
+  'schedule.deferred': (state, { id }) => change(state, id, () => ({ hasWaitingTick: true })),
+  'schedule.moved': (state, { id, nextAt, from }) => {
+    endWait(state, id);
+    change(state, id, () => ({ nextAt, decidedUntil: from }));
+  },
   'clock.read': (state, { offsetMs, wentBackMs }) => {
     const { serverClock: before, term, at } = state;
     const readAt = at + offsetMs;
@@ -89,6 +95,7 @@ export function noteScheduledTask(state: FleetState, task: Task): void {
   const { spec, status, endedAt } = task;
   const name = spec.tick?.schedule;
   if (name === undefined || !state.schedules.has(name)) return;
+  if (status === 'cancelled' && state.schedules.get(name)?.lastTask === spec.id) endWait(state, name);
   const outcome = endedAt === null ? null : (status as EndStatus);
   change(state, name, ({ runs, lastTask, timing }) => {
     const updated = { runs: runs.map((run) => (run.task === spec.id ? { ...run, endedAt, outcome } : run)) };
@@ -135,6 +142,11 @@ function skipsWith(
   if (format < introducedIn.mergedSkips || last?.cause !== added.cause || last.lastAt !== decidedUntil)
     return [...skips.slice(1 - RECENT_MAX), added];
   return [...skips.slice(0, -1), { ...last, count: last.count + added.count, lastAt: added.lastAt }];
+}
+
+function endWait({ schedules }: FleetState, name: string): void {
+  const schedule = schedules.get(name);
+  if (schedule?.hasWaitingTick === true) schedules.set(name, omitted(schedule, ['hasWaitingTick']));
 }
 
 function change(

@@ -13,6 +13,7 @@ import type { Tick } from '../base/request-fields.ts';
 import { given } from '../base/fields.ts';
 import { seedOfTick } from '../step-keys/seeds.ts';
 import { isBlocked, passableRunOf, wouldOverlap } from './overlap.ts';
+import { betweenTriesSince, mayBeBetweenTries } from './retried-runs.ts';
 import { defaultsBytesOf } from '../tasks/type-defaults.ts';
 
 export function isPaused({ pauses }: FleetState, { name }: Schedule): boolean {
@@ -21,11 +22,12 @@ export function isPaused({ pauses }: FleetState, { name }: Schedule): boolean {
 
 /**
  * Ledger time at which the schedule has a tick to decide, or null if it waits for something else. It has no timer while its last
- * task is open, so all the ticks that it skips meanwhile become one event.
+ * task is open, so all the ticks that it skips meanwhile become one event. The exception is a task that may be between tries.
  */
 export function tickDueAt(state: FleetState, schedule: Schedule): number | null {
   const { nextAt, timing } = schedule;
-  if (nextAt === null || isPaused(state, schedule) || isBlocked(state, schedule)) return null;
+  if (nextAt === null || isPaused(state, schedule)) return null;
+  if (isBlocked(state, schedule) && !mayBeBetweenTries(state, schedule)) return null;
   if (isCron(timing) && !isClockCurrent(state)) return null;
   return nextAt - timeFor(timing, state.serverClock, 0);
 }
@@ -39,13 +41,18 @@ export function decideTicks(context: DecisionContext, name: string): void {
   const calendar = calendarOf(context);
   if (isCron(timing) && calendar.problemsOf(timing).length > 0) return;
   const now = timeFor(timing, state.serverClock, at);
+  if (isBlocked(state, schedule)) {
+    skipOrDefer(context, schedule, now);
+    return;
+  }
   // The end of a task other than the last does not set `busyUntil`, so these ticks are skipped as they come.
   if (wouldOverlap(state, schedule)) {
     skipUntil(context, name, now, 'overlap');
     return;
   }
   // A tick at the very moment of the end finds the task ended.
-  if (!schedule.overlap) skipUntil(context, name, Math.min(now, busyUntil(state, schedule) - 1), 'overlap');
+  if (!schedule.overlap && schedule.hasWaitingTick !== true)
+    skipUntil(context, name, Math.min(now, busyUntil(state, schedule) - 1), 'overlap');
   const firstAt = state.schedules.get(name)?.nextAt ?? Infinity;
   if (firstAt > now) return;
   const tickAt = ticksFrom(calendar, timing, firstAt, now).lastAt;
@@ -54,10 +61,20 @@ export function decideTicks(context: DecisionContext, name: string): void {
     return;
   }
   if (refusalOfTask(context, schedule.task) !== null) return;
-  skipUntil(context, name, tickAt - 1, 'missed');
+  skipUntil(context, name, tickAt - 1, schedule.hasWaitingTick === true ? 'overlap' : 'missed');
   const task = submitFor(context, schedule, { schedule: name, at: tickAt, isManual: false });
   const nextAt = tickAfter(calendar, timing, tickAt, tickAt);
   context.emit({ type: 'schedule.ticked', id: name, tickAt, task, nextAt });
+}
+
+/** Skips the due ticks that came before the open run was between tries. Any later one waits. */
+function skipOrDefer(context: DecisionContext, schedule: Schedule, now: number): void {
+  const { state } = context;
+  const { name, timing } = schedule;
+  const since = timeFor(timing, state.serverClock, betweenTriesSince(state, schedule));
+  skipUntil(context, name, Math.min(now, since - 1), 'overlap');
+  if ((state.schedules.get(name)?.nextAt ?? Infinity) <= now)
+    context.emit({ type: 'schedule.deferred', id: name });
 }
 
 /** When the last run ended or diverged, in the clock of the ticks. */

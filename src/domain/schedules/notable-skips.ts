@@ -25,6 +25,9 @@ export function notableSkipOf(
   const { timing } = schedule;
   if (skip === null || (isCron(timing) && calendar.problemsOf(timing).length > 0)) return null;
   const nextAt = tickAfter(calendar, timing, skip.tickAt, skip.tickAt) ?? Infinity;
+  // A waiting tick is lost only when the next one takes its place.
+  const isWaiting = schedule.hasWaitingTick === true && skip.tickAt === schedule.nextAt;
+  if (isWaiting && nextAt > timeFor(timing, state.serverClock, at)) return null;
   return nextAt - skip.tickAt >= HOUR_MS ? skip : null;
 }
 

@@ -79,6 +79,8 @@ export interface Schedule extends ScheduleDefinition {
   readonly lastTask: TaskId | null;
   /** When its last task ended, or 0. */
   readonly busyUntil: number;
+  /** A tick came while its last run was between tries, so the latest due tick runs when that run ends. */
+  readonly hasWaitingTick?: true;
   /** Lifetime counts of ticks with and without a task. */
   readonly ticks: number;
   readonly skipped: number;

@@ -10,7 +10,7 @@ const named = ({ id }: { readonly id: string }): string => id;
 const paused = ({ id }: { readonly id: string }): string | null =>
   id.startsWith(SCHEDULE_PREFIX) ? id.slice(SCHEDULE_PREFIX.length) : null;
 
-/** The events with which a run can diverge, be offered, or go on. */
+/** The events with which a run can diverge, be offered, fail a try, or go on. */
 const divergenceEvents = new Set<EventType>([
   'task.suspended',
   'task.woken',
@@ -28,6 +28,7 @@ const ticks: TimerSource = {
     'schedule.ticked': named,
     'schedule.triggered': named,
     'schedule.skipped': named,
+    'schedule.deferred': named,
     'schedule.moved': named,
     'work.paused': paused,
     'work.resumed': paused,

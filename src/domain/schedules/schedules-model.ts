@@ -3,6 +3,7 @@ import { counted } from '../../lib/counted.ts';
 import { duration } from '../../lib/duration.ts';
 import { defineModel } from '../base/feature-model.ts';
 import { recordOf } from '../base/field-tables.ts';
+import { formatFor } from '../base/format-table.ts';
 import { column, rowOf, type Column, type Columns } from '../base/rows.ts';
 import { recordMap } from '../base/state-parts.ts';
 import type { TaskId } from '../base/ids.ts';
@@ -37,6 +38,8 @@ export interface ScheduleEvents {
   /** A manual run. Follows the `task.submitted` of its task, in the same entry. */
   'schedule.triggered': OfSchedule & Asked & { readonly task: TaskId };
   'schedule.skipped': WithNext & SkippedTicks;
+  /** Its next tick is due, and waits for the end of a run that is between tries. */
+  'schedule.deferred': OfSchedule;
   /** The schedule continues from `from`, after a pause or because the clock went back. No tick is counted. */
   'schedule.moved': WithNext & { readonly from: number };
   /** `wentBackMs` is set if the clock went back by more than a day. */
@@ -95,6 +98,7 @@ const scheduleRow = rowOf<Schedule>('a schedule', {
   openTask: column.textOrNull(),
   lastTask: column.textOrNull(),
   busyUntil: column.number,
+  hasWaitingTick: column.added(),
   ticks: column.count,
   skipped: column.count,
   runs: column.rows(runRow),
@@ -157,6 +161,16 @@ export const schedulesModel = defineModel<ScheduleEvents, ScheduleState>()({
         tone: 'warn',
         text: `schedule ${id} skipped ${counted(count, 'tick')}`,
         detail: skipReasons[cause],
+      }),
+    },
+    'schedule.deferred': {
+      about: 'schedule',
+      kind: null,
+      format: formatFor.waitingTicks,
+      describe: ({ id }) => ({
+        tone: 'plain',
+        text: `a tick of schedule ${id} waits`,
+        detail: 'its last run is between tries',
       }),
     },
     'schedule.moved': {
