@@ -86,6 +86,7 @@ export function checkedAttemptOf({ assignment, durable, format }: CheckedInput, 
     failingPlace: null,
     runningSteps: null,
     // The rule of the check holds every step. Even a step that it did not hold would not call its function.
+    isLeaving: false,
     shouldHandBack: true,
     handBack: forever,
     commit: forever,

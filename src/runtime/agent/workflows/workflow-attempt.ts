@@ -179,6 +179,8 @@ export interface WorkflowAttempt {
   fail(error: unknown, blame?: AttemptBlame): Promise<never>;
   /** Says what is at fault, for a handler that is about to throw. */
   blame(blame: AttemptBlame): void;
+  /** The agent is leaving, so its program may have closed what a step needs. */
+  readonly isLeaving: boolean;
   /** The agent is leaving, and a step that starts now might not be saved in time. */
   readonly shouldHandBack: boolean;
   /** Ends the attempt without using a retry, so that another agent continues. Never settles. */

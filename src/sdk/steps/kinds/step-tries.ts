@@ -86,6 +86,7 @@ export function afterFailure(failed: ThrownTry): TryPause | LastTry {
   if (asked !== undefined && asked !== false)
     return { until: now + waitMs(asked, 'result of retryAfter'), isFixed: true, isAsked: true };
   if (asked === false || isAnswered) return last('answer');
+  if (attempt.isLeaving) return afterFailureWhileLeaving(failed);
   const isPatient = defaults !== undefined && (retries ?? backoff) === undefined;
   if (isPatient && inner === 'counted') return last(inner);
   const { since = now, uncounted = 0 } = operation.tryCount ?? {};
@@ -118,4 +119,12 @@ export function afterFailure(failed: ThrownTry): TryPause | LastTry {
     });
   }
   return { until, retriesLeft, ...((backoff !== undefined || isOfLibrary) && { isFixed: true }) };
+}
+
+/** The try is not counted. The next one is left to another agent, except in an inner step, which cannot end its attempt. */
+function afterFailureWhileLeaving({ journal: { attempt }, operation, number }: ThrownTry): TryPause {
+  operation.tryCount = { ...operation.tryCount, uncounted: (operation.tryCount?.uncounted ?? 0) + 1 };
+  if (operation.scope === null) return { until: attempt.now() };
+  const pause = { failures: number, baseMs: FIRST_PAUSE_MS, maxMs: PATIENT_PAUSE_MS_MAX };
+  return { until: attempt.now() + backoffMs({ ...pause, randomness: attempt.randomness() }) };
 }
