@@ -7,7 +7,7 @@ import Fastify, { type FastifyError, type FastifyInstance, type FastifyRequest }
 import type { Socket } from 'node:net';
 import { guardOrigin, guardScopes, type Access } from './access/auth.ts';
 import { guardTaskTokens } from './access/task-access.ts';
-import { kindOfRequest, PageLimit } from './access/task-limits.ts';
+import { kindOfRequest } from './access/task-limits.ts';
 import type { TaskTokens } from './access/task-tokens.ts';
 import { errorFor } from './access/task-views.ts';
 import type { AuditLog } from './audit/audit-log.ts';
@@ -31,7 +31,7 @@ import {
 import type { Metrics } from './metrics/metrics.ts';
 import { entryIn } from './schemas/moment-query.ts';
 import { describeApi } from './schemas/openapi.ts';
-import { documentOf, HttpError, PROBLEM_TYPE, sendProblem } from './requests/problem.ts';
+import { RateLimit, documentOf, HttpError, PROBLEM_TYPE, sendProblem } from './requests/problem.ts';
 import { publishBelow, withoutPublicPath } from './access/public-url.ts';
 import { lineUp, requestIdOf } from './requests/request-line.ts';
 import { addHistoryRoutes } from './routes/history.ts';
@@ -263,10 +263,8 @@ async function limitRate(app: FastifyInstance, options: AppOptions): Promise<voi
   });
 }
 
-function rateExceeded({ taskToken }: FastifyRequest, max: number): PageLimit {
-  return new PageLimit(
-    `rate limit exceeded: at most ${max} requests per second per ${taskToken === null ? 'client' : 'visitor'}`,
-  );
+function rateExceeded({ taskToken }: FastifyRequest, max: number): RateLimit {
+  return new RateLimit(max, `per ${taskToken === null ? 'client' : 'visitor'}`);
 }
 
 /** Assembles the server's WebSocket routes: the overview, recent activity, and events. */

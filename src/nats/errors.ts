@@ -4,7 +4,7 @@
  */
 import { ErrorCode, NatsError } from 'nats';
 import { ConclaveError, invalidField } from '../domain/base/errors.ts';
-import { CONNECTIONS_REMEDY } from './connection/connection-limits.ts';
+import { ConnectionLimit, CONNECTIONS_REMEDY } from './connection/connection-limits.ts';
 
 /** The kinds of JetStream API error that Conclave distinguishes. */
 export type JetStreamFault =
@@ -124,7 +124,11 @@ export function closeReasonOf(error: unknown): string | null {
   const words = error.message.replaceAll("'", '').toLowerCase();
   // Errors about subjects and subscriptions leave the connection open.
   if (/subject|subscription/.test(words)) return null;
-  return /^maximum .*connections/.test(words) ? `${words}; ${CONNECTIONS_REMEDY}` : words;
+  return isOverConnections(error) ? `${words}; ${CONNECTIONS_REMEDY}` : words;
+}
+
+function isOverConnections(error: unknown): boolean {
+  return error instanceof Error && /^'?maximum .*connections/i.test(error.message);
 }
 
 /** The peer accepted the connection and closed it during the handshake. */
@@ -171,11 +175,13 @@ export function connectError(cause: unknown, servers: readonly string[]): Concla
     });
   }
   const farewell = closeReasonOf(cause);
-  if (farewell !== null)
-    return new ConclaveError('NO_NATS', `${where} closed the connection: ${farewell}`, { cause });
+  if (farewell !== null) {
+    const Kind = isOverConnections(cause) ? ConnectionLimit : ConclaveError;
+    return new Kind('NO_NATS', `${where} closed the connection: ${farewell}`, { cause });
+  }
   if (cutOffs.has(code)) {
     const help = `that it is a NATS server; if it is, ${CONNECTIONS_REMEDY}`;
-    return new ConclaveError(
+    return new ConnectionLimit(
       'NO_NATS',
       `${where} closed the connection immediately (${code}); check ${help}`,
       {

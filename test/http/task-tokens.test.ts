@@ -467,12 +467,13 @@ test("a visitor above its rate uses up none of its task's, and can still open a 
   holdWallClock();
   // Equal grants, minted in the same second.
   const [greedy, second, third] = await Promise.all([mint(own), mint(own), mint(own)]);
-  const details = [];
-  for (const token of [greedy, greedy, greedy, second, third])
-    details.push((await call(token, path)).body.detail);
+  const bodies = [];
+  for (const token of [greedy, greedy, greedy, second, third]) bodies.push((await call(token, path)).body);
+  const details = bodies.map(({ detail }) => detail);
   const ofVisitor = 'rate limit exceeded: at most 1 requests per second per visitor';
   const ofTask = 'rate limit exceeded: at most 2 requests per second for this task';
   expect(details).toEqual([undefined, ofVisitor, ofVisitor, undefined, ofTask]);
+  expect(bodies.map(({ reason }) => reason)).toEqual([undefined, 'rate', 'rate', undefined, 'rate']);
   expect((await stream(greedy)).status).toBe(200);
 });
 

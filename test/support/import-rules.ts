@@ -143,7 +143,11 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/lib/state-paths.ts': ['type:xstate'],
   'src/lib/parse/command-line.ts': ['npm:shlex'],
   'src/lib/parse/json.ts': ['npm:lossless-json'],
-  ...inOrder('src/domain/', ['src/migrations/old-formats.ts', 'src/migrations/wait-notes.ts'], domainOrder),
+  ...inOrder(
+    'src/domain/',
+    ['src/migrations/old-formats.ts', 'src/migrations/wait-notes.ts', 'src/migrations/error-ballots.ts'],
+    domainOrder,
+  ),
   'src/domain/types/announced-type.ts': ['type:src/domain/tasks/options.ts'],
   'src/domain/fleet/apply-format.ts': ['src/domain/', 'src/migrations/conversions.ts'],
   ...Object.fromEntries(assembledTypes.map((file) => [file, ['src/domain/base/', 'type:src/domain/']])),
@@ -228,7 +232,15 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   // The worker thread loads only what rebuilds historical state.
   'src/http/past/': [...http, 'src/runtime/reads/past/'],
   // In a browser: of the project's own it takes types, the pure rules of votes, and what draws the charts when it is built.
-  'src/console/': ['src/lib/', 'src/domain/', 'src/wire/', 'actors/', 'npm:', 'node:'],
+  'src/console/': [
+    'src/lib/',
+    'src/domain/',
+    'src/migrations/error-ballots.ts',
+    'src/wire/',
+    'actors/',
+    'npm:',
+    'node:',
+  ],
   'src/cli/': command,
   // It creates the streams, before there is a leader to ask.
   'src/cli/init/': anything,

@@ -1,6 +1,6 @@
 /** `conclave submit --jsonl`: one task for each line of a JSON Lines file, stored in order, in atomic batches. */
 import { statSync } from 'node:fs';
-import { ConclaveError, errorKinds, NOT_DONE, problemOf } from '../../domain/base/errors.ts';
+import { ConclaveError, errorKinds, isNotApplied, problemOf } from '../../domain/base/errors.ts';
 import { fileBytesMax, STANDARD_INPUT, type InputFile } from '../../files/read-file.ts';
 import type { Fleet, TaskHandle, TaskInput } from '../../index.ts';
 import { counted } from '../../lib/counted.ts';
@@ -143,7 +143,7 @@ function withPosition(error: unknown, { stored, lastLine, inFlight }: Position):
   const lines = first === last ? `line ${first ?? 0}` : `lines ${first ?? 0} to ${last ?? 0}`;
   // Without a reply, the leader may have stored the batch.
   const isUnanswered = errorKinds[code].status >= 500 || code === 'CLOSED';
-  const isUnknown = first !== undefined && isUnanswered && !message.includes(NOT_DONE);
+  const isUnknown = first !== undefined && isUnanswered && !isNotApplied(error);
   const parts = [
     first === undefined ? message : `${lines}: ${message}`,
     stored === 0

@@ -226,10 +226,7 @@ function divergedFacts({ diverged }: TaskView, now: number): Fact[] {
 function waitingFacts(task: TaskView, now: number): Fact[] {
   const { parent, messageFor, predecessor, successor, cleanup, waiting, endedAt, runningSteps } = task;
   // An instance's note repeats its states.
-  const note =
-    endedAt === null && !isDiverged(task) && waiting?.note?.startsWith('in state ') !== true
-      ? waiting?.note
-      : null;
+  const note = endedAt === null && !isDiverged(task) && waiting?.states.length === 0 ? waiting.note : null;
   const facts = [
     ['cleaning up', cleanup === undefined ? null : cleanupText(cleanup, now, isDiverged(task))],
     ['continued by', successor],

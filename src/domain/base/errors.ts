@@ -155,5 +155,20 @@ export function problemOf(error: unknown): Problem {
   return problem('INTERNAL', errorMessage(error));
 }
 
-/** Suffix for error messages about a write that certainly had no effect. */
-export const NOT_DONE = '; the request was not applied';
+const unapplied = new WeakSet<object>();
+
+/** The error of a write that certainly had no effect. */
+export function notApplied(why: Problem): ConclaveError {
+  const error = errorOf({ ...why, message: `${why.message}; the request was not applied` });
+  unapplied.add(error);
+  return error;
+}
+
+/** The error of a write that was sent, and got no reply. */
+export function inDoubt(why: Problem): ConclaveError {
+  return errorOf({ ...why, message: `${why.message}; the request may or may not have been applied` });
+}
+
+export function isNotApplied(error: unknown): boolean {
+  return error instanceof ConclaveError && unapplied.has(error);
+}

@@ -1,5 +1,6 @@
 /** Recognises a task that a vote has stopped. No retry may run it without a new vote. */
-import { isErrorBallot, type Proposal } from './proposal.ts';
+import type { Proposal } from './proposal.ts';
+import { isErrorBallot } from '../../migrations/error-ballots.ts';
 import type { FleetState, Task } from './state.ts';
 
 /** The `name` of the error of a task whose vote expired. Its code is `NOT_APPROVED`, as after a rejection. */

@@ -128,20 +128,6 @@ export function originOf(
 }
 
 export const REASON_LENGTH_MAX = 1_024;
-/** Marks the error of an agent that does not send `isError`, and a stored abstention that was an error. */
-const ERROR_PREFIX = 'error: ';
-
-export function errorReason(message: string): string {
-  return ERROR_PREFIX + message;
-}
-
-export function errorIn(reason: string | null): string {
-  return reason?.startsWith(ERROR_PREFIX) === true ? reason.slice(ERROR_PREFIX.length) : (reason ?? '');
-}
-
-export function isErrorBallot({ decision, reason }: Pick<Ballot, 'decision' | 'reason'>): boolean {
-  return decision === 'abstain' && reason?.startsWith(ERROR_PREFIX) === true;
-}
 
 /** The task that a proposer such as `task:01M…` stands for, or null. */
 export function proposingTask(proposer: string): TaskId | null {

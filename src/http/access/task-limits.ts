@@ -4,16 +4,9 @@
  * and a task's streams in `server-sent-events.ts`.
  */
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { ConclaveError } from '../../domain/base/errors.ts';
 import { TASK_OPEN_CALLS_MAX, VISITOR_OPEN_REQUESTS_MAX } from '../requests/limits.ts';
+import { PageLimit, RateLimit } from '../requests/problem.ts';
 import type { TaskToken } from './task-tokens.ts';
-
-/** Its text tells nothing of other work, so the holder of a task token may see it. */
-export class PageLimit extends ConclaveError {
-  constructor(message: string) {
-    super('LIMIT_REACHED', message);
-  }
-}
 
 /** The number of open responses for each key. */
 export class OpenCounts {
@@ -57,8 +50,7 @@ export function taskLimiter(perSecond: number): (token: TaskToken, reply: Fastif
       recent.clear();
     }
     const count = recent.get(shared) ?? 0;
-    if (count >= perSecond)
-      throw new PageLimit(`rate limit exceeded: at most ${perSecond} requests per second for this task`);
+    if (count >= perSecond) throw new RateLimit(perSecond, 'for this task');
     recent.set(shared, count + 1);
     open.add(own, reply);
     if (kind === 'calls') open.add(shared, reply);

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { isRecord } from '../../domain/base/fields.ts';
-import { PageLimit } from '../access/task-limits.ts';
+import { PageLimit } from '../requests/problem.ts';
 import type { ProblemDocument } from '../requests/problem.ts';
 import type { AuditLog } from './audit-log.ts';
 import { callerOf, pathOf, targetOf } from './audited-fields.ts';

@@ -18,7 +18,7 @@ import { SCHEDULE_PREFIX } from '../../domain/schedules/schedule.ts';
 import { timeFor } from '../../domain/base/schedule-time.ts';
 import { sumOf } from '../../lib/sum.ts';
 import { isOfReminders } from '../../domain/messages/messages-model.ts';
-import { isErrorBallot } from '../../domain/base/proposal.ts';
+import { isErrorBallot } from '../../migrations/error-ballots.ts';
 
 export interface FigureSources {
   readonly readReplica: Pick<

@@ -63,7 +63,7 @@ export interface ProblemDocument {
   readonly errors: readonly FieldProblem[];
   readonly request_id: string;
   readonly error?: RejectionView;
-  readonly reason?: Unanswered['reason'];
+  readonly reason?: Unanswered['reason'] | 'rate';
 }
 
 /** An error with an HTTP-specific code. */
@@ -87,6 +87,20 @@ export class Rejected extends HttpError {
   }
 }
 
+/** Its text tells nothing of other work, so the holder of a task token may see it. */
+export class PageLimit extends ConclaveError {
+  constructor(message: string) {
+    super('LIMIT_REACHED', message);
+  }
+}
+
+/** A refusal before the request was read, so that nothing of it is stored. */
+export class RateLimit extends PageLimit {
+  constructor(perSecond: number, scope: string) {
+    super(`rate limit exceeded: at most ${perSecond} requests per second ${scope}`);
+  }
+}
+
 export function statusOf(code: HttpCode): number {
   if (code in httpKinds) return httpKinds[code as keyof typeof httpKinds].status;
   return statuses[code as ErrorCode] ?? errorKinds[code as ErrorCode].status;
@@ -105,6 +119,7 @@ export function documentOf(error: unknown, requestId: string): ProblemDocument {
     request_id: requestId,
     ...(error instanceof Rejected && { error: error.error }),
     ...(error instanceof Unanswered && { reason: error.reason }),
+    ...(error instanceof RateLimit && { reason: 'rate' }),
   };
 }
 

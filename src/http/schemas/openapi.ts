@@ -49,7 +49,8 @@ const problemSchema: JsonSchema = {
     },
     reason: {
       type: 'string',
-      description: 'why a request has no answer: completed, continued, cancelled, failed or skipped',
+      description:
+        'why a request has no answer: completed, continued, cancelled, failed or skipped; or rate, if a rate limit has refused it',
     },
   },
   additionalProperties: false,

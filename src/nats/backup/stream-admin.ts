@@ -126,6 +126,6 @@ export function errorFor(
   const why = whyNot(outcome);
   if (isForbidden(outcome)) return forbidden(`${what}: ${why}`);
   // 10008: the cluster has no leader yet.
-  const mayPass = outcome.kind !== 'fault' || outcome.fault === 'peerOffline' || why.includes('error 10008');
+  const mayPass = outcome.kind !== 'fault' || outcome.fault === 'peerOffline' || outcome.code === 10_008;
   return new ConclaveError(mayPass ? 'NO_NATS' : 'CONFLICT', `${what}: ${why}`);
 }

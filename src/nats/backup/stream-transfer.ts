@@ -110,7 +110,7 @@ async function askForSnapshot(access: StreamAccess, stream: string, inbox: strin
     { beginsTransfer: true },
   );
   // 10025: an older server has a fixed window, and refuses a field that it does not know.
-  const isOlder = outcome.kind === 'fault' && outcome.reason.includes('error 10025');
+  const isOlder = outcome.kind === 'fault' && outcome.code === 10_025;
   return isOlder ? ask(access, verb, request, { beginsTransfer: true }) : outcome;
 }
 

@@ -7,10 +7,8 @@ export const SUBSCRIPTIONS_NEEDED = 50;
 export const CONNECTIONS_REMEDY =
   'raise max_connections of the account or server: an electable agent needs up to 3 connections, an HTTP server 2, any other process 1';
 
-/** Whether this is the error of a dial that the server refused for its limit on connections. */
-export function isConnectionLimit(error: unknown): boolean {
-  return error instanceof ConclaveError && error.message.endsWith(CONNECTIONS_REMEDY);
-}
+/** The error of a dial that the server has refused for its limit on connections, or cut off as it does then. */
+export class ConnectionLimit extends ConclaveError {}
 
 export const SUBSCRIPTIONS_REMEDY = `raise max_subscriptions of the account, user or server to ${SUBSCRIPTIONS_NEEDED} or more`;
 

@@ -20,7 +20,7 @@ import { brokerOf, lacksJetStream } from './broker.ts';
 import type { NatsBus } from '../bus/bus.ts';
 import type { NatsConnection } from '../connection/client.ts';
 import { connectNats, type ReadyAddress, type RefusalHandler } from '../connection/connection.ts';
-import { isConnectionLimit } from '../connection/connection-limits.ts';
+import { ConnectionLimit } from '../connection/connection-limits.ts';
 import { DuplicateWatch } from '../topology/duplicate-watch.ts';
 import { jetStreamMissing, reasonOf } from '../errors.ts';
 import { Follower, type FollowerHost } from './follower.ts';
@@ -209,9 +209,8 @@ export class NatsLedger implements Ledger {
   /** Whether a connection limit has kept a starting process out for a while. A process that has connected before keeps retrying. */
   #isLockedOut(error: unknown): error is ConclaveError {
     const now = this.#options.clock.now();
-    this.#overLimit = isConnectionLimit(error)
-      ? found(this.#overLimit, { now, gapMsMax: reportAfterMs })
-      : null;
+    this.#overLimit =
+      error instanceof ConnectionLimit ? found(this.#overLimit, { now, gapMsMax: reportAfterMs }) : null;
     const isStarting = !this.#hasOpened && now - this.#createdAt < startingMs;
     return isStarting && this.#overLimit !== null && now - this.#overLimit.since >= reportAfterMs;
   }

@@ -16,7 +16,7 @@ import { RequestMux } from '../bus/request-mux.ts';
 import type { ServerAddress } from '../connection/addresses.ts';
 import type { NatsConnection } from '../connection/client.ts';
 import { connectNats, type ReadyAddress } from '../connection/connection.ts';
-import { isConnectionLimit } from '../connection/connection-limits.ts';
+import { ConnectionLimit } from '../connection/connection-limits.ts';
 import type { ServerPool } from '../connection/server-pool.ts';
 import type { NatsLedger } from '../ledger/ledger.ts';
 import type { NatsLog } from '../log.ts';
@@ -140,7 +140,7 @@ export class ServerSearch {
         if (!nc.isClosed() && nc.info?.server_id !== bus.serverId) return { nc, server };
         await nc.close();
       } catch (error) {
-        if (signal.aborted || isConnectionLimit(error)) break;
+        if (signal.aborted || error instanceof ConnectionLimit) break;
       }
       dials += 1;
       if (dials === dialsMax) break;

@@ -14,6 +14,8 @@ export type Json = Readonly<Record<string, unknown>>;
 export interface ApiFault {
   readonly kind: 'fault';
   readonly fault: JetStreamFault;
+  /** The server's number of the error, if it has answered with one. */
+  readonly code?: number;
   readonly reason: string;
 }
 
@@ -80,7 +82,7 @@ export function readOutcome(outcome: RequestOutcome): ApiOutcome {
       if (body === null) return { kind: 'noAnswer', reason: "the broker's reply is not JSON" };
       const error = body['error'];
       if (isJetStreamError(error)) {
-        return { kind: 'fault', fault: faultOf(error), reason: jetStreamReason(error) };
+        return { kind: 'fault', fault: faultOf(error), code: error.err_code, reason: jetStreamReason(error) };
       }
       if (split === null) return { kind: 'answer', body };
       return {

@@ -4,7 +4,7 @@
  * that need the same capacity wait in line, since thousands of retries would flood the leader.
  */
 import { valueBytes } from '../../domain/base/value-bytes.ts';
-import { errorOf, NOT_DONE, problemOf, type ErrorCode, type Problem } from '../../domain/base/errors.ts';
+import { errorOf, notApplied, problemOf, type ErrorCode, type Problem } from '../../domain/base/errors.ts';
 import type { Clock } from '../../ports.ts';
 import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
 import { plain } from '../../wire/encoding/plain.ts';
@@ -78,8 +78,7 @@ export class Batcher<Item, Result> {
   /** Rejects unsent and future items with this problem. */
   close(why: Problem): void {
     this.#end = why;
-    for (const { reject } of this.#waiting.splice(0))
-      reject(errorOf({ ...why, message: why.message + NOT_DONE }));
+    for (const { reject } of this.#waiting.splice(0)) reject(notApplied(why));
   }
 
   async #ask(singles: readonly Single<Item, Result>[]): Promise<void> {

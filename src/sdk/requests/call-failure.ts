@@ -4,7 +4,8 @@ import {
   errorKinds,
   errorOf,
   namingFleet,
-  NOT_DONE,
+  inDoubt,
+  notApplied,
   type Problem,
 } from '../../domain/base/errors.ts';
 import type { Answered } from '../../runtime/messaging/answered.ts';
@@ -22,10 +23,10 @@ export function mayPass({ code, isLasting }: Problem): boolean {
   return errorKinds[code].isRetryable && isLasting !== true;
 }
 
-/** Suffix for an error message that says whether an unanswered write may have taken effect. */
-export function fateOf({ operation, triesInDoubt }: Call): string {
-  if (isRead(operation)) return '';
-  return triesInDoubt > 0 ? '; the request may or may not have been applied' : NOT_DONE;
+/** The error says whether an unanswered write may have taken effect. */
+export function withFate(why: Problem, { operation, triesInDoubt }: Call): ConclaveError {
+  if (isRead(operation)) return errorOf(why);
+  return triesInDoubt > 0 ? inDoubt(why) : notApplied(why);
 }
 
 export function failure(outcome: Unanswered, call: Call, fleet: string, fault: string | null): ConclaveError {
@@ -34,12 +35,11 @@ export function failure(outcome: Unanswered, call: Call, fleet: string, fault: s
     case 'refused': {
       const { code, message } = outcome.problem;
       // A permission may have been withdrawn after an earlier try.
-      if (code === 'FORBIDDEN' && call.triesInDoubt > 0)
-        return errorOf({ ...outcome.problem, message: message + fateOf(call) });
+      if (code === 'FORBIDDEN' && call.triesInDoubt > 0) return withFate(outcome.problem, call);
       // A retryable refusal does not reveal whether an earlier try took effect, so a write in doubt reports `TIMEOUT`.
       if (call.triesInDoubt === 0 || isRead(operation) || !mayPass(outcome.problem))
         return errorOf(namingFleet(outcome.problem, fleet));
-      return new ConclaveError('TIMEOUT', message + fateOf(call));
+      return withFate({ code: 'TIMEOUT', message }, call);
     }
     case 'noResponders': {
       // Standbys also answer `trigger`, so no responders means no electable agent.
@@ -48,20 +48,18 @@ export function failure(outcome: Unanswered, call: Call, fleet: string, fault: s
         return new ConclaveError('NOBODY_ELECTABLE', message);
       }
       const why = fault ?? 'is an electable agent running? If one has exited, its log says why';
-      return new ConclaveError('NO_LEADER', `fleet ${fleet} has no leader: ${why}${fateOf(call)}`);
+      return withFate({ code: 'NO_LEADER', message: `fleet ${fleet} has no leader: ${why}` }, call);
     }
     case 'offline':
-      return new ConclaveError('NO_NATS', `the connection to NATS is down${fateOf(call)}`);
+      return withFate({ code: 'NO_NATS', message: 'the connection to NATS is down' }, call);
     case 'unusable': {
       const message = `the reply to ${subjectOf(operation)} from fleet ${fleet} is not from a compatible leader: ${outcome.why.message}`;
       return new ConclaveError('TIMEOUT', message);
     }
     case 'timeout': {
       const why = fault === null ? '' : `, since ${fault}`;
-      return new ConclaveError(
-        'TIMEOUT',
-        `timed out waiting for a reply to ${subjectOf(operation)} from fleet ${fleet}${why}${fateOf(call)}`,
-      );
+      const message = `timed out waiting for a reply to ${subjectOf(operation)} from fleet ${fleet}${why}`;
+      return withFate({ code: 'TIMEOUT', message }, call);
     }
   }
 }

@@ -1,5 +1,5 @@
 /** A client's side of large values: it uploads the payloads and messages that a request cannot carry, and fetches values that a view leaves out. */
-import { ConclaveError, errorOf, NOT_DONE, problemOf } from '../../domain/base/errors.ts';
+import { ConclaveError, errorOf, inDoubt, notApplied, problem, problemOf } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { VALUE_BYTES_MAX } from '../../domain/values/references.ts';
@@ -141,7 +141,7 @@ async function uploadAll(
     const code = outcome.kind === 'failed' ? outcome.problem.code : null;
     // The leader takes this value as it is, and so all smaller ones.
     if (code === 'INVALID' || (isOverflow && code === 'TOO_LARGE')) break;
-    valueOf(outcome, NOT_DONE);
+    valueOf(outcome, notApplied);
     const { message } = owner;
     if (field === 'payload') delete Object.assign(owner, { payloadUpload: id })['payload'];
     else
@@ -167,12 +167,10 @@ async function sendWith<Answer>(
       if (!isUploadGone(problemOf(error))) throw error;
     }
     // The leader has changed. Its predecessor may have applied the request, which the same key then finds.
-    for (const { to, text } of uploads) valueOf(await settled(upload(how.channel, to, text)), IN_DOUBT);
+    for (const { to, text } of uploads) valueOf(await settled(upload(how.channel, to, text)), inDoubt);
   }
-  throw new ConclaveError('TIMEOUT', `timed out while uploading large values again${IN_DOUBT}`);
+  throw inDoubt(problem('TIMEOUT', 'timed out while uploading large values again'));
 }
-
-const IN_DOUBT = '; the request may or may not have been applied';
 
 /** Largest first. */
 function textsOf(body: Record<string, unknown>): Text[] {
@@ -200,7 +198,7 @@ export interface ValueReader {
 
 export async function readValue(channel: Channel, address: ValueAddress, range?: ByteRange): Promise<Buffer> {
   const { task, field } = address;
-  return valueOf(await settled(download(channel, { task, field }, address, range)), '');
+  return valueOf(await settled(download(channel, { task, field }, address, range)), errorOf);
 }
 
 type WithPreviews = Pick<TaskView, 'id' | 'payloadPreview' | 'resultPreview'>;
@@ -291,8 +289,7 @@ export async function withLargeValues(reader: ValueReader, task: TaskView): Prom
   return whole;
 }
 
-function valueOf<T>(outcome: Transferred<T>, fate: string): T {
+function valueOf<T>(outcome: Transferred<T>, withFate: typeof inDoubt): T {
   if (outcome.kind === 'done') return outcome.value;
-  const { problem } = outcome;
-  throw errorOf(problem.code === 'TOO_LARGE' ? problem : { ...problem, message: problem.message + fate });
+  throw (outcome.problem.code === 'TOO_LARGE' ? errorOf : withFate)(outcome.problem);
 }

@@ -1,5 +1,5 @@
 /** The rows of a vote's ballots: its people, then its seats or its electorate. */
-import { errorIn, isErrorBallot } from '../../../domain/base/proposal.ts';
+import { errorIn, isErrorBallot } from '../../../migrations/error-ballots.ts';
 import type { Overview, Proposal } from '../../api/shapes.ts';
 import { count, plural } from '../../parts/wording.ts';
 import type { Decision } from './ballot.ts';

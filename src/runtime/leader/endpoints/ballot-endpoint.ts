@@ -7,7 +7,7 @@ import { decideSeat } from '../../../domain/votes/decide-seats.ts';
 import type { Incoming } from '../../../ports.ts';
 import type { AgentBallot, BallotList } from '../../../wire/messages/votes.ts';
 import type { Leader } from '../leader.ts';
-import { isErrorBallot } from '../../../domain/base/proposal.ts';
+import { isErrorBallot } from '../../../migrations/error-ballots.ts';
 
 /** The ballot, the decision that it may complete, and the release or failure of the task that awaited it. */
 const EVENTS_PER_BALLOT = 3;

@@ -1,5 +1,6 @@
 /** Finds voters that throw, and votes that keep expiring or are about to, by proposal type. */
-import { errorIn, isErrorBallot, type Proposal } from '../../../domain/base/proposal.ts';
+import type { Proposal } from '../../../domain/base/proposal.ts';
+import { errorIn, isErrorBallot } from '../../../migrations/error-ballots.ts';
 import { isRecord } from '../../../domain/base/fields.ts';
 import { nameList } from '../../../domain/base/work-problems.ts';
 import { APPROVAL_TYPE, headingOf } from '../../../domain/votes/vote-title.ts';

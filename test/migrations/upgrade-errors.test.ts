@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { invalidField } from '../../../src/domain/base/errors.ts';
-import { upgradeErrorFor } from '../../../src/wire/upgrade-errors.ts';
+import { invalidField } from '../../src/domain/base/errors.ts';
+import { upgradeErrorFor } from '../../src/migrations/upgrade-errors.ts';
 
 const newerFields = [{ field: 'backoff.shape', feature: 'a backoff with a shape' }];
 

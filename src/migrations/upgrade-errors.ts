@@ -1,6 +1,6 @@
-/** The error for a request that needs this release, while a leader of the previous one leads. */
+/** The error for a request that needs this release, while a leader of the previous one leads. That leader says only in words that a field is unknown. */
 import { ConclaveError } from '../domain/base/errors.ts';
-import type { NewerField } from './operations.ts';
+import type { NewerField } from '../wire/operations.ts';
 
 /** The `CONFLICT` that replaces the leader's rejection of one of these fields as unknown. Null for any other error. */
 export function upgradeErrorFor(newerFields: readonly NewerField[], error: unknown): ConclaveError | null {
