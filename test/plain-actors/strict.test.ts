@@ -27,7 +27,7 @@ describe.each([
   ['declareActor', declared],
 ])('%s', (_, make) => {
   test.each([
-    [{ steps: { backoff: { firstMs: 1_000 } } }, 6],
+    [{ steps: { retries: 5, backoff: { firstMs: 1_000 } } }, 6],
     [{ steps: { retries: 1 } }, 2],
   ])('with %j, a failing step has %i tries', async (options, count) => {
     let tries = 0;

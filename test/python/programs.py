@@ -130,7 +130,7 @@ async def child(ctx, arguments):
     return await slow_effect(*arguments)
 
 
-@app.workflow(errors=[Failed], step_backoff=0.01)
+@app.workflow(errors=[Failed], step_backoff=0.01, step_retries=5)
 async def program(ctx, seed: int):
     async def perform(leaf, trace):
         kind, name, seconds = leaf

@@ -36,7 +36,7 @@ def test_around_sees_each_attempt_and_try_and_lends_its_context(app, serve, flee
         assert ended
         return path.get()
 
-    @app.workflow(step_backoff=0)
+    @app.workflow(step_backoff=0, step_retries=5)
     async def traced(ctx):
         paths = [await ctx.step("flaky", flaky), await ctx.step("plain", path.get)]
         paths.append(await ctx.step("lambda", lambda: flaky()))

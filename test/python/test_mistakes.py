@@ -231,7 +231,7 @@ def test_a_refusal_from_a_task_group_inside_a_step_is_not_retried(app, serve, fl
         async with asyncio.TaskGroup() as group:
             group.create_task(charge())
 
-    @app.workflow(step_backoff=0)
+    @app.workflow(step_backoff=0, step_retries=5)
     async def grouped(ctx):
         await ctx.step("charge", charge_in_group)
 

@@ -39,13 +39,13 @@ def pauses_of(tries):
     return pauses
 
 
-def test_the_default_lasts_an_hour_and_twenty_tries_and_a_given_option_ends_that():
+def test_the_default_lasts_an_hour_and_twenty_tries_and_a_given_count_ends_that():
     for _ in range(50):
         pauses = pauses_of(Tries())
         assert pauses[0] <= 4000 and max(pauses) <= 300_000 and sum(pauses) >= 3_600_000 and len(pauses) >= 19
     assert Tries().retries_left(19, 10**9) == 1 and Tries().retries_left(20, 10**9) == 0
     assert len(counted := pauses_of(Tries(retries=30))) == 30 and max(counted) <= 60_000
-    assert len(pauses_of(Tries(backoff_ms=1))) == 5
+    assert sum(pauses_of(Tries(backoff_ms=1))) >= 3_600_000
 
 
 def test_default_tries_end_the_task_and_a_manual_retry_begins_them_afresh(app, serve, fleet, down, calls, monkeypatch):
@@ -69,7 +69,6 @@ def test_default_tries_end_the_task_and_a_manual_retry_begins_them_afresh(app, s
     [
         (OSError, {"retries": 0}, 1),
         (OSError, {"retries": 2, "backoff": 0}, 3),
-        (OSError, {"backoff": 0}, 6),
         (Declined, {}, 1),
         (Declined, {"retries": 3}, 1),
         (conclave.DoNotRetry, {}, 1),

@@ -42,7 +42,7 @@ def test_an_agent_goes_on_after_an_approval_on_another_worker(app, cluster, flee
         calls.append(f"refund {order}")
         return "refunded"
 
-    @app.workflow(errors=[ModelRetry], step_backoff=0)
+    @app.workflow(errors=[ModelRetry], step_backoff=0, step_retries=5)
     async def support(ctx, question: str) -> str:
         return (await agent.run(question, capabilities=[Durable(ctx)])).output
 

@@ -32,7 +32,6 @@ describe('the tries of a step', () => {
   const errors = { CardDeclined };
   const declined = () => new CardDeclined();
   test.each([
-    ['a backoff without retries', defineWorkflow('a'), { backoff: { firstMs: 100 } }, reset, 6],
     [
       'a lenient workflow with steps',
       defineWorkflow('a', { ...lenient, steps: { retries: 2 } }),

@@ -43,7 +43,7 @@ export function taskBytes(task: Task): number {
   if (task.typeApproval !== undefined) bytes += valueBytes({ typeApproval: task.typeApproval });
   if (task.ownOptions !== undefined) bytes += OWN_OPTIONS_BYTES + valueBytes(task.ownOptions);
   if (task.defaultedIn !== undefined) bytes += valueBytes({ defaultedIn: task.defaultedIn });
-  if (spec.isPatient === true) bytes += PATIENT_BYTES;
+  if (spec.isPatient !== undefined) bytes += PATIENT_BYTES;
   if (spec.checksSnapshot === true) bytes += valueBytes({ checksSnapshot: true });
   if (task.expiredVotes !== undefined) bytes += valueBytes({ expiredVotes: task.expiredVotes });
   if (task.daemon !== undefined) bytes += valueBytes({ daemon: task.daemon });

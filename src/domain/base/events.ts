@@ -128,7 +128,7 @@ export interface Blame {
   readonly isPayload?: true;
   /** The step or child belongs to a cleanup, which a retry continues. */
   readonly isCleanup?: true;
-  /** The default tries of the task, of a step or of a child have run out, so the error is an outage and no answer. */
+  /** The default tries of the task, of a step or of a child have run out, so the error is no answer. */
   readonly isExhausted?: true;
 }
 
@@ -249,6 +249,8 @@ interface EventFields extends FeatureEventFields {
     readonly isDeferred?: true;
     /** The attempt uses one of the task's default tries, and none of its `maxRetries`. */
     readonly isPatient?: true;
+    /** With `isPatient`: the error is an invalid request. */
+    readonly isInvalid?: true;
     /** The handler has not returned yet and keeps its slot. */
     readonly lingers: boolean;
   };

@@ -2,9 +2,11 @@
 import { valuesIn } from '../base/bytes.ts';
 import { isDaemon } from '../base/daemon.ts';
 import type { EventOf } from '../base/events.ts';
+import { given } from '../base/fields.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { noteNotBegun } from '../versions/apply-versions.ts';
 import { expectDaemon } from './apply-daemon.ts';
+import { patienceWith } from './patient-tasks.ts';
 import { forgetUsedTries } from '../workflows/used-tries.ts';
 
 export function applyDefaults(
@@ -12,11 +14,11 @@ export function applyDefaults(
   task: Task,
   { changes, notBefore }: EventOf<'task.defaulted'>,
 ): void {
-  const { backoff, daemon } = changes.options ?? {};
   task.spec = { ...task.spec, ...changes, notBefore: notBefore ?? task.spec.notBefore };
-  if (task.spec.isPatient === true && (changes.maxRetries ?? backoff ?? daemon) !== undefined) {
+  const isPatient = patienceWith(state, task.spec.isPatient, changes);
+  if (isPatient !== task.spec.isPatient) {
     const { isPatient: _, ...spec } = task.spec;
-    task.spec = spec;
+    task.spec = { ...spec, ...given({ isPatient }) };
   }
   forgetUsedTries(task);
   task.valueBytes = valuesIn(task);

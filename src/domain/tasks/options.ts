@@ -17,7 +17,7 @@ export interface TaskOptionValues {
   readonly requiredCapabilities?: readonly string[] | undefined;
   /** Free text, such as the address that the task concerns. The `text` filter searches it. Default none. */
   readonly target?: string | undefined;
-  /** Maximum number of retries after failed attempts. Default: this client's `settings.maxRetries`, else the leader's (3). A task that another task begins is tried for an hour instead. */
+  /** Maximum number of retries after failed attempts. Default: this client's `settings.maxRetries`, else the leader's (3). Without a count, a task is tried for an hour if its service is down, or if another task has begun it. */
   readonly maxRetries?: number | undefined;
   /** An attempt that runs longer is aborted and counts as failed. Default: no limit. */
   readonly runTimeoutMs?: number | undefined;

@@ -1,6 +1,6 @@
 /**
- * Keeps the messages that a workflow's schema has refused, each in a failed task, and delivers them again at a retry. They take no place in
- * the mailbox, and are listed, retried and dropped like other failed tasks. No agent runs such a task.
+ * Keeps the messages that a workflow's schema has refused, and an actor's one-way calls that an invalid request has ended, each in a failed
+ * task. A retry delivers them again. They take no place in the mailbox, and are listed and dropped like other failed tasks. No agent runs one.
  */
 import { assert, present } from '../../lib/assert.ts';
 import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';

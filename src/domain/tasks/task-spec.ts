@@ -40,8 +40,11 @@ export interface TaskSpec<Payload = StoredValue | null> {
   readonly submitter?: Submitter;
   /** Set if it keeps a message that another task has refused. */
   readonly refused?: KeptMessage;
-  /** Its errors use the default tries in place of `maxRetries`: see `patient-tasks.ts`. In a request: unless its options say otherwise. */
-  readonly isPatient?: true | undefined;
+  /**
+   * Its errors use the default tries in place of `maxRetries`: see `patient-tasks.ts`. In a request: unless its options say otherwise.
+   * False if it was given a `maxRetries` that equals the default, and so could not be told from that.
+   */
+  readonly isPatient?: boolean | undefined;
   /** With `fromSnapshot`: its machine must accept snapshots. A task that was stored before that rule lacks it, and starts in any case. */
   readonly checksSnapshot?: true;
 }

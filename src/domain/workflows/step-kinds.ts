@@ -165,6 +165,8 @@ export interface TryRecord {
   readonly since?: number | undefined;
   /** How many of the failed tries do not count: the extra ones, and those before a manual retry. */
   readonly uncounted?: number | undefined;
+  /** How many of the latest tries, in a row, were invalid requests. */
+  readonly invalid?: number | undefined;
   /** The pause is from `retryAfter` or a given backoff, and so does not end early. */
   readonly isFixed?: true;
   /** The pause is from `retryAfter`. */

@@ -1,4 +1,5 @@
 /** How events change what a task has of its tries. */
+import { withFailedTry } from '../base/patience.ts';
 import type { Task } from '../base/state.ts';
 import type { WakeCause } from './workflows-model.ts';
 
@@ -7,16 +8,19 @@ export function forgetUsedTries(task: Task): void {
   if (task.usedTries !== undefined) task.usedTries = undefined;
 }
 
-export function useTry(task: Task, at: number): void {
-  const { tries = 0, since = at } = task.usedTries ?? {};
-  task.usedTries = { tries: tries + 1, since };
+export function useTry(task: Task, at: number, isInvalid: boolean): void {
+  task.usedTries = withFailedTry(task.usedTries, at, isInvalid);
 }
 
 /** Makes the next attempt an extra one, by taking back the try or the retry that the last one has used. */
 export function refundTry(task: Task): void {
   const { usedTries } = task;
   if (usedTries !== undefined && usedTries.tries > 0)
-    task.usedTries = { ...usedTries, tries: usedTries.tries - 1 };
+    task.usedTries = {
+      ...usedTries,
+      tries: usedTries.tries - 1,
+      ...(usedTries.invalid !== undefined && { invalid: Math.max(0, usedTries.invalid - 1) }),
+    };
   else task.failures = Math.max(0, task.failures - 1);
 }
 

@@ -4,10 +4,12 @@ import errno
 import re
 from typing import Any, Literal
 
-from .errors import ConclaveError
+from .errors import ConclaveError, RetryLater
 
 type FailureClass = Literal["outcomeUnknown", "unavailable", "notReached", "other", "invalidRequest"]
 
+#: `formatFor.failureClasses` in `src/domain/base/format-table.ts`.
+CLASSES_FORMAT = 11
 #: An error with several classes has the one that comes first here.
 _CLASSES: tuple[FailureClass, ...] = ("outcomeUnknown", "unavailable", "notReached", "other", "invalidRequest")
 #: From the class whose try is the most likely to have had its side effect.
@@ -45,6 +47,19 @@ def classify(error: BaseException) -> FailureClass:
 def worse_of(earlier: FailureClass | None, latest: FailureClass) -> FailureClass:
     """The worst class of a step's tries, once `latest` has failed too."""
     return next(each for each in _BY_RISK if each in (earlier, latest))
+
+
+def is_or_wraps(error: BaseException, classes: tuple[type[Exception], ...], above: tuple[int, ...] = ()) -> bool:
+    """Whether the error has one of these classes: itself, in a `__cause__`, or in all members of a group."""
+    if isinstance(error, classes):
+        return True
+    # A `RetryLater` asks for another try, whatever has caused it.
+    if isinstance(error, RetryLater) or id(error) in above or len(above) > _CAUSES_MAX:
+        return False
+    above += (id(error),)
+    if error.__cause__ is not None and is_or_wraps(error.__cause__, classes, above):
+        return True
+    return isinstance(error, BaseExceptionGroup) and all(is_or_wraps(each, classes, above) for each in error.exceptions)
 
 
 def _class_in(error: BaseException, seen: dict[int, FailureClass | None]) -> FailureClass | None:

@@ -242,6 +242,7 @@ class Failed(TypedDict):
     retryLater: NotRequired[Json]
     blame: NotRequired[Blame]
     thrown: NotRequired[str]
+    failureClass: NotRequired[str]
 
 
 class Diverged(TypedDict):

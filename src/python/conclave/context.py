@@ -38,9 +38,9 @@ _NAME_LENGTH_MAX = 200
 
 
 class _UntypedStepOptions(TypedDict, total=False):
-    #: Tries after the first. `math.inf` has no limit. Default: for an hour, or 5 if `backoff` is given.
+    #: Tries after the first. `math.inf` has no limit. Default: for an hour, or 3 for an invalid request.
     retries: float | None
-    #: The longest pause before the second try. Each later one is twice as long, up to a minute.
+    #: The longest pause before the second try. Each later one is twice as long, up to 280 s, or 60 s with `retries`.
     backoff: Duration | None
     #: The time limit of each try.
     timeout: Duration | None

@@ -12,6 +12,7 @@ from typing import Any
 from . import _loop
 from ._ask import Ask
 from ._carried import Carried, carried_field
+from ._classify import classify
 from ._effects import Send, Start
 from ._fake_cancellation import Cancellation
 from ._fake_order import TIMED_OUT, Order
@@ -242,6 +243,7 @@ class FakeContext[P, R]:
         return await result if inspect.isawaitable(result) else result
 
     async def _step(self, step: Step) -> Any:
+        invalid = 0
         for number in itertools.count(1):
             current = Try(step.name, f"TEST/{step.name}", number, round(self.time))
             context = contextvars.copy_context()
@@ -254,7 +256,8 @@ class FakeContext[P, R]:
                 if isinstance(error, RetryLater) and not step.tries.is_once:
                     raise
                 # A step without a limit of tries must not hang the test.
-                is_last = step.tries.retries_left(number, math.inf) == 0
+                invalid = step.tries.invalid_after(invalid, classify(error))
+                is_last = step.tries.retries_left(number, math.inf, invalid) == 0
                 if is_last or is_answer(error, step.errors) or (step.tries.retries == math.inf and number == 100):
                     raise restored_error(stored_error(error), step.errors).with_traceback(error.__traceback__) from None
             current.is_withdrawn = True

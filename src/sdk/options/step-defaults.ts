@@ -4,7 +4,7 @@ import { WAIT_MS_MAX } from '../../domain/base/workflow-bounds.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { StepDefaults, StepOptions } from '../steps/steps.ts';
 
-/** Without `retries` and `backoff`, a step has the default tries: see `steps/kinds/step-tries.ts`. */
+/** Without `retries`, a step has the default tries: see `steps/kinds/step-tries.ts`. */
 export const workflowStepDefaults: StepDefaults = {};
 
 const isDuration = (ms: unknown): boolean => typeof ms === 'number' && ms > 0 && ms <= WAIT_MS_MAX;

@@ -16,6 +16,7 @@ import {
 import { YEAR_MS } from '../../lib/duration.ts';
 import { ChunkReportSchema, ReportedOutputSchema } from './output.ts';
 import { typeMarks, UploadId, LargeSchema } from './values.ts';
+import { failureClasses } from '../../domain/base/failure-class.ts';
 import type { JsonText } from '../../domain/base/stored-value.ts';
 import { AssignedSourceSchema } from './source-work.ts';
 import { ApprovalSchema } from './submit.ts';
@@ -76,6 +77,8 @@ const OneReportSchema = Type.Union([
     isFinal: Type.Boolean(),
     retryLater: Type.Optional(RetryLaterSchema),
     blame: Type.Optional(BlameSchema),
+    /** Default `other`. Only in ledger format 11 or later. */
+    failureClass: Type.Optional(Type.Enum([...failureClasses])),
     /** A child's whole error, which its parent gets as the `result` of the failure. */
     thrown: Type.Optional(Text(THROWN_BYTES_MAX)),
     output,

@@ -303,7 +303,7 @@ export const ChangesSchema = Closed({
   ),
   /** The requests in `read` that will be answered later. Any other that has no answer gets null. */
   accepted: Type.Optional(Type.Array(Count)),
-  /** The messages in `read` that the schema has refused. Each is kept in a failed task with this error. */
+  /** The messages in `read` that the schema has refused, and the one-way calls that an invalid request has ended. Each is kept in a failed task with this error. */
   refused: Type.Optional(Type.Array(Closed({ number: Count, error: Closed(rejectionFields) }))),
   /** For a plain actor: the number of the unread message whose method is about to begin its first step. */
   call: Type.Optional(Count),

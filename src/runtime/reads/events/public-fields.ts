@@ -64,6 +64,7 @@ const allowLists: { readonly [Type in ListedType]: AllowList<Omit<EventOf<Type>,
   'task.started': { ...ofAttempt, since: true },
   'task.attemptFailed': {
     isPatient: false,
+    isInvalid: false,
     ...ofAttempt,
     end: true,
     error: true,

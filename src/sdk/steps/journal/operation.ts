@@ -192,7 +192,7 @@ export class Operation implements PromiseUse {
   /** Removes the listener from its signal. */
   stopListening: (() => void) | undefined;
   /** Of a step that has failed before: what each record of its tries passes on. */
-  tryCount: Pick<TryRecord, 'since' | 'uncounted'> | undefined;
+  tryCount: Pick<TryRecord, 'since' | 'uncounted' | 'invalid'> | undefined;
   /** The worst class of a step's failed tries, including those of earlier attempts once it runs. A try that was cut off has none. */
   worstClass: FailureClass | undefined;
   /** Set if it has failed, and no retry of its task may run it again. */

@@ -1,10 +1,17 @@
 /** The policy of a step's tries: whether another follows a failed one, and when. */
-import { isExhausted, PATIENT_PAUSE_MS_MAX, PATIENT_TRIES } from '../../../domain/base/patience.ts';
+import type { FailureClass } from '../../../domain/base/failure-class.ts';
+import {
+  FIRST_PAUSE_MS,
+  isExhausted,
+  PATIENT_PAUSE_MS_MAX,
+  retriesAfterNext,
+  withFailedTry,
+} from '../../../domain/base/patience.ts';
 import { defaultSettings } from '../../../domain/settings/settings.ts';
 import { worstClassIn, type TryRecord } from '../../../domain/workflows/step-kinds.ts';
 import { backoffMs } from '../../../lib/backoff.ts';
 import type { WorkflowAttempt } from '../../../runtime/agent/workflows/workflow-attempt.ts';
-import { isAnswer } from '../../../values/errors/answers.ts';
+import { isAnswer, isOrWraps } from '../../../values/errors/answers.ts';
 import { DoNotRetry } from '../../../values/errors/do-not-retry.ts';
 import { isLibraryStep, mergedDefaults } from '../../options/step-defaults.ts';
 import type { Journal } from '../journal/journal.ts';
@@ -13,9 +20,6 @@ import type { ErrorClass, StepDefaults, StepOptions } from '../steps.ts';
 import { waitMs } from './options.ts';
 import { taskErrorOf } from '../../../runtime/agent/attempts/task-error.ts';
 
-/** For a step that is given a backoff, and no count. */
-const RETRIES_WITH_BACKOFF = 5;
-const FIRST_PAUSE_MS = 4_000;
 /** JSON has no infinity. */
 const RETRIES_LEFT_MAX = 99;
 
@@ -35,6 +39,7 @@ interface ThrownTry {
   /** The `steps` of its type, if they are meant for this step. */
   readonly defaults: StepDefaults | undefined;
   readonly error: unknown;
+  readonly failureClass: FailureClass;
   readonly number: number;
   /** If the try has come early: the pause that it has interrupted. */
   readonly interrupted: TryPause | undefined;
@@ -51,8 +56,8 @@ export function resumeTries(
   operation: Operation,
 ): { readonly pause?: TryPause; readonly isEarly?: boolean } {
   const { value, journal } = operation.saved ?? {};
-  const { until, retriesLeft = 0, isFixed, isAsked, since, uncounted } = value as TryRecord;
-  operation.tryCount = { since, uncounted };
+  const { until, retriesLeft = 0, isFixed, isAsked, since, uncounted, invalid } = value as TryRecord;
+  operation.tryCount = { since, uncounted, invalid };
   operation.worstClass = worstClassIn(value, journal?.tries);
   const pause =
     until === undefined
@@ -69,7 +74,7 @@ export function resumeTries(
 
 /** Counts the try, and decides what follows it. Throws what `retryAfter` throws. */
 export function afterFailure(failed: ThrownTry): TryPause | LastTry {
-  const { journal, operation, own, defaults, error, number, interrupted } = failed;
+  const { journal, operation, own, defaults, error, failureClass, number, interrupted } = failed;
   const { attempt, failures } = journal;
   const now = attempt.now();
   const options = defaults === undefined ? own : mergedDefaults(defaults, own);
@@ -78,7 +83,8 @@ export function afterFailure(failed: ThrownTry): TryPause | LastTry {
   const last = (finality: Finality | undefined): LastTry => ({
     finality: isOfLibrary ? undefined : finality,
   });
-  if (error instanceof DoNotRetry || failures.blame(error)?.isStored === true) return last('answer');
+  const isForbidden = isOfLibrary ? error instanceof DoNotRetry : isOrWraps(error, [DoNotRetry]);
+  if (isForbidden || failures.blame(error)?.isStored === true) return last('answer');
   const inner = failures.finalityOf(error);
   const isAnswered = !isOfLibrary && (inner === 'answer' || isAnswer(error, own.errors));
   // Only the step's own `retryAfter` knows better than `errors`.
@@ -87,27 +93,27 @@ export function afterFailure(failed: ThrownTry): TryPause | LastTry {
     return { until: now + waitMs(asked, 'result of retryAfter'), isFixed: true, isAsked: true };
   if (asked === false || isAnswered) return last('answer');
   if (attempt.isLeaving) return afterFailureWhileLeaving(failed);
-  const isPatient = defaults !== undefined && (retries ?? backoff) === undefined;
+  const isPatient = defaults !== undefined && retries === undefined;
   if (isPatient && inner === 'counted') return last(inner);
-  const { since = now, uncounted = 0 } = operation.tryCount ?? {};
+  const { since = now, uncounted = 0, invalid } = operation.tryCount ?? {};
   if (interrupted !== undefined && attempt.retry === 'now') {
-    operation.tryCount = { since, uncounted: uncounted + 1 };
+    operation.tryCount = { since, uncounted: uncounted + 1, invalid };
     return interrupted;
   }
   const tries = number - uncounted;
-  const count = retries ?? (defaults === undefined ? 0 : RETRIES_WITH_BACKOFF);
-  if (isPatient && isExhausted({ tries, since }, now)) return last('exhausted');
+  const count = retries ?? 0;
+  const isInvalid = isPatient && failureClass === 'invalidRequest';
+  const used = withFailedTry({ tries: tries - 1, since, invalid }, now, isInvalid);
+  if (isPatient && isExhausted(used, now)) return last('exhausted');
   if (!isPatient && tries > count) return last((defaults ?? retries) === undefined ? inner : 'counted');
-  operation.tryCount = { ...operation.tryCount, since };
+  operation.tryCount = { ...operation.tryCount, since, invalid: used.invalid };
   const { firstMs: baseMs = defaults === undefined ? defaultSettings.retryBackoffMs : FIRST_PAUSE_MS } =
     backoff ?? {};
-  const { maxMs = isPatient ? PATIENT_PAUSE_MS_MAX : Math.max(baseMs, defaultSettings.retryBackoffMsMax) } =
+  const { maxMs = Math.max(baseMs, isPatient ? PATIENT_PAUSE_MS_MAX : defaultSettings.retryBackoffMsMax) } =
     backoff ?? {};
-  const until = now + backoffMs({ failures: tries, baseMs, maxMs, randomness: attempt.randomness() });
-  const patientLeft = isExhausted({ tries: tries + 1, since }, until)
-    ? 0
-    : Math.max(1, PATIENT_TRIES - tries - 1);
-  const retriesLeft = isPatient ? patientLeft : Math.min(count - tries, RETRIES_LEFT_MAX);
+  const until =
+    now + backoffMs({ failures: used.invalid ?? tries, baseMs, maxMs, randomness: attempt.randomness() });
+  const retriesLeft = isPatient ? retriesAfterNext(used, until) : Math.min(count - tries, RETRIES_LEFT_MAX);
   if (!isOfLibrary) {
     const { message } = taskErrorOf(error);
     attempt.logFailedTry({
