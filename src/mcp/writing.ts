@@ -146,19 +146,29 @@ export const cancelTool = toolOf({
   name: 'cancel_task',
   description: 'Cancels a task after a person confirms. An actor needs force, and loses its state.',
   hints: { readOnlyHint: false, destructiveHint: true, idempotentHint: true },
-  takes: Closed(pick(CancelSchema.properties, 'id', 'force')),
-  says: { id: 'task id', force: 'skip its cleanup and last tries' },
+  takes: Closed(pick(CancelSchema.properties, 'id', 'force', 'cleanup')),
+  says: {
+    id: 'task id',
+    force: 'skip its cleanup and last tries',
+    cleanup: 'after a restore: undo its work',
+  },
   gives: shapeOf(Closed({ ...changedFields, lastTries: Type.Optional(Type.Integer()) }), new Map()),
-  question: async ({ ask }, { id, force = false }) => {
+  question: async ({ ask }, { id, force = false, cleanup = false }) => {
     const { type, name, target, agent, waiting } = await latestTask(ask, id);
     const about = target === null ? '' : `, about ${quoted(target)}`;
     const where = agent === null ? '' : ` It is assigned to ${agent}.`;
-    const how = force ? ' at once, without its cleanup' : '';
+    const how = force ? ' at once, without its cleanup' : cleanup ? ' and undo its work' : '';
     const actor = `It is ${name === undefined ? 'an actor' : `the actor ${quoted(name)}`}`;
     const loss = waiting?.actor === undefined ? '' : ` ${actor}, and its state will be discarded for good.`;
     return { about: `${id}${how}`, text: `Cancel task ${id} (${type}${about})${how}?${loss}${where}` };
   },
-  run: ({ ask }, { id, force }) => ask('cancel', { id, ...(force === true && { force }), key: randomUUID() }),
+  run: ({ ask }, { id, force, cleanup }) =>
+    ask('cancel', {
+      id,
+      ...(force === true && { force }),
+      ...(cleanup === true && { cleanup }),
+      key: randomUUID(),
+    }),
 });
 
 function quoted(text: string): string {

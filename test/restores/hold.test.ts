@@ -69,6 +69,60 @@ test('a daemon starts again only when the hold ends', async () => {
   expect(starts).toBe(2);
 });
 
+describe('cancelling a run that has begun', () => {
+  async function restoredOrder() {
+    const refunds = [];
+    const refunding = (type, wait) =>
+      defineWorkflow(type).handle(async (_, context) => {
+        await context.step('charge', () => 'charged');
+        try {
+          await wait(context);
+        } catch (error) {
+          await context.step('refund', () => void refunds.push(type));
+          throw error;
+        }
+      });
+    const tasks = [
+      refunding('order', ({ call }) => call('parcel', { type: 'parcel' })),
+      refunding('parcel', ({ call }) => call('label', { type: 'label' })),
+      refunding('label', ({ receive }) => receive('printed')),
+    ];
+    const site = await siteOf({ tasks });
+    const { id } = await site.fleet.submit({ type: 'order' });
+    await site.restore();
+    return { site, id, refunds };
+  }
+
+  test('is refused without a choice, also in bulk, while one that has not begun needs none', async () => {
+    const { site, id } = await restoredOrder();
+    const fresh = await site.fleet.submit({ type: 'order' });
+    const refusal = { code: 'CONFLICT', message: expect.stringMatching(/`force`.*`cleanup`/) };
+    await expect(site.fleet.cancel(id)).rejects.toMatchObject(refusal);
+    for (const dryRun of [true, false])
+      await expect(site.fleet.cancelMany({ type: 'order' }, { dryRun })).rejects.toMatchObject(refusal);
+    await expect(site.fleet.cancel(id, { force: true, cleanup: true })).rejects.toThrow('must not be given');
+    expect(await fresh.cancel()).toBe('cancelled');
+    await site.resume();
+    expect(await site.fleet.cancel(id)).toBe('cancelling');
+  });
+
+  test.each([
+    ['force', 'one', []],
+    ['force', 'many', []],
+    ['cleanup', 'one', ['label', 'parcel', 'order']],
+    ['cleanup', 'many', ['label', 'parcel', 'order']],
+  ])('with %s, of %s, refunds %j', async (option, how, expected) => {
+    const { site, id, refunds } = await restoredOrder();
+    const options = { [option]: true };
+    await (how === 'one'
+      ? site.fleet.cancel(id, options)
+      : site.fleet.cancelMany({ type: 'order' }, options));
+    await site.resume();
+    await site.pass(HOUR);
+    expect([refunds, (await site.fleet.tasks({ status: 'cancelled' })).total]).toEqual([expected, 3]);
+  });
+});
+
 const workflowOf = (replay, run) => defineWorkflow('order', replay === 'strict' ? {} : lenient).handle(run);
 const withTimeout = async (_, { receive }) =>
   (await receive('payment', { timeoutMs: HOUR })) === null ? 'cancelled' : 'shipped';
@@ -182,7 +236,7 @@ describe('what arrives during a hold', () => {
       const site = await siteOf({ tasks: [trial] });
       const { id } = await site.fleet.submit({ type: 'trial' });
       await site.restore();
-      await site.fleet.cancel(id);
+      await site.fleet.cancel(id, { cleanup: true });
       await site.pass(HOUR);
       await site.resume();
       expect((await site.fleet.handle(id).outcome()).status).toBe('cancelled');

@@ -21,6 +21,7 @@ interface Options extends Omit<TaskSelection, 'ids'> {
   readonly dryRun?: true;
   readonly yes?: true;
   readonly force?: true;
+  readonly cleanup?: true;
   readonly fresh?: true;
   readonly from?: string;
   readonly only?: string;
@@ -47,9 +48,13 @@ export function addCancel(program: Command): void {
     program,
     'cancel',
     'cancel one task, or all that match a filter',
-    async ({ fleet, print }, id, { force }) => {
+    async ({ fleet, print }, id, { force, cleanup }) => {
       const tried: { lastTries?: number } = {};
-      const status = await fleet.cancel(id, { force, onLastTries: (count) => (tried.lastTries = count) });
+      const status = await fleet.cancel(id, {
+        force,
+        cleanup,
+        onLastTries: (count) => (tried.lastTries = count),
+      });
       // The command has succeeded even if this client may not read the task.
       const task = await fleet.task(id, { previews: true }).catch(() => null);
       print(
@@ -58,10 +63,12 @@ export function addCancel(program: Command): void {
           `task ${id} ${status === 'cancelled' ? 'is cancelled' : cancellingText(task)}${task?.waiting?.actor === undefined ? '' : ENDED_ACTOR}${lastTriesText(tried, 'will')}`,
       );
     },
-  ).option(
-    '--force',
-    'end tasks now, without a cleanup or a last try; also end actors, and discard their state',
-  );
+  )
+    .option(
+      '--force',
+      'end tasks now, without a cleanup or a last try; also end actors, and discard their state',
+    )
+    .option('--cleanup', 'in a fleet that a restore holds: let runs that have begun clean up');
 }
 
 function lastTriesText({ lastTries }: Pick<BulkResult, 'lastTries'>, verb: 'would' | 'will'): string {
@@ -205,13 +212,13 @@ async function changeMany(
   options: Options,
   ids?: readonly [string],
 ): Promise<void> {
-  const { yes, dryRun, askAgain, now, force, before: since, ...rest } = options;
+  const { yes, dryRun, askAgain, now, force, cleanup, before: since, ...rest } = options;
   const selection: TaskSelection = given({
     ids,
     ...Object.fromEntries(filters.map((filter) => [filter, rest[filter]])),
   });
   const act = (how: BulkOptions): Promise<BulkResult> =>
-    fleet[`${change}Many`](selection, { ...how, ...given({ askAgain, now, force }) });
+    fleet[`${change}Many`](selection, { ...how, ...given({ askAgain, now, force, cleanup }) });
   const found = await act({ dryRun: true, ...given({ before: since }) });
   if (found.count === 0 && ids !== undefined && found.skippedActors === undefined) {
     const task = await fleet.task(ids[0], { previews: true });

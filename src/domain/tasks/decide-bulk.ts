@@ -18,6 +18,7 @@ import { keptSuccessorOf } from '../workflows/chains.ts';
 import { messagesToPassOn } from '../workflows/workflow-state.ts';
 import { remindersKeyOf } from './reminders.ts';
 import { owesCleanup } from './cleanup-terms.ts';
+import { refusalOfChoice, type CleanupChoice } from './held-cancellations.ts';
 import { tryEarly } from './early-tries.ts';
 
 /** Maximum number of tasks per step. Together with their proposals, they fit in one entry. */
@@ -54,10 +55,7 @@ export function losesMessages({ status, durable }: Task, change: BulkChange): bo
   }
 }
 
-interface BulkMode extends AskAgain {
-  /** A cancellation ends the tasks where they are. */
-  readonly force?: boolean | undefined;
-}
+type BulkMode = AskAgain & CleanupChoice;
 
 /** Whether the change applies to a task with a matching status. */
 export function canBeChanged(state: FleetState, task: Task, change: BulkChange, how: BulkMode = {}): boolean {
@@ -128,7 +126,7 @@ function keepsMessage({ tasks }: FleetState, id: TaskId): boolean {
 export function decideBulk(
   context: DecisionContext,
   request: NamedRequest,
-  { change, askAgain, now, force = false, find, deleteArchived }: BulkStep,
+  { change, askAgain, now, force, cleanup, find, deleteArchived }: BulkStep,
 ): Verdict<number> {
   const repeat = repeatOf(context, request);
   if (repeat !== undefined) return 'kind' in repeat ? repeat : accepted(idsIn(repeat.tasks).length);
@@ -147,7 +145,12 @@ export function decideBulk(
       tasks.flatMap((id) => context.state.tasks.get(id) ?? []),
     );
     if (refusal !== null) return refusal;
-  } else if (change === 'cancel') for (const id of tasks) decideCancel(context, id, { force });
+  } else if (change === 'cancel') {
+    const found = tasks.values().map((id) => present(context.state.tasks.peek(id), 'task ', id));
+    const refusal = refusalOfChoice(context.state, found, { force, cleanup });
+    if (refusal !== null) return refusal;
+    for (const id of tasks) decideCancel(context, id, { force, cleanup });
+  }
   // A refused message stays failed while the mailbox of its recipient is full.
   else
     tasks = tasks.filter(

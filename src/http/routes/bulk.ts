@@ -2,7 +2,12 @@
 import type { FastifyInstance } from 'fastify';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { given } from '../../domain/base/fields.ts';
-import { inSteps, type BulkOptions, type BulkRetryOptions, type TaskSelection } from '../../sdk/client.ts';
+import {
+  inSteps,
+  type BulkCancelOptions,
+  type BulkRetryOptions,
+  type TaskSelection,
+} from '../../sdk/client.ts';
 import { checkMaySearch } from '../access/write-only.ts';
 import type { Backend } from '../backend.ts';
 import { fieldPath } from '../../wire/validation/naming.ts';
@@ -91,7 +96,9 @@ export const addBulkRetry = bulkRoute(
 );
 
 function bulkRoute(change: BulkChange, operationId: string, summary: string) {
-  const input = change === 'retry' ? shapes.bulkRetryInput : shapes.bulkInput;
+  const input = { cancel: shapes.bulkInput, delete: shapes.bulkDeleteInput, retry: shapes.bulkRetryInput }[
+    change
+  ];
   return (app: FastifyInstance, { writes, reads, freshKey }: Backend): void => {
     app.post<{ Body: object }>(
       `/coordination/tasks/${change}`,
@@ -104,9 +111,9 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
         response: { 200: answers('the number of tasks', changed) },
       }),
       async (request, reply) => {
-        const { dryRun, before, askAgain, now, force, ...selection } = input.inward(
+        const { dryRun, before, askAgain, now, force, cleanup, ...selection } = input.inward(
           request.body,
-        ) as BulkOptions & BulkRetryOptions & TaskSelection;
+        ) as BulkCancelOptions & BulkRetryOptions & TaskSelection;
         checkMaySearch(request, selection);
         const fieldOf = (field: string): string => fieldPath(input, field);
         const { skippedActors, skippedHooks, expiredVotes, withUnread, lastTries, types, ...result } =
@@ -115,7 +122,7 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
               writes.write({ request, reply }, operation, { ...body, key: freshKey() }, fieldOf),
             change,
             selection,
-            given({ dryRun, before, askAgain, now, force }),
+            given({ dryRun, before, askAgain, now, force, cleanup }),
           );
         return reads.answer(reply, {
           ...result,

@@ -204,7 +204,7 @@ function pageBody({ tasks, total, next, byStatus, byType, archivedRuns }: TasksP
 }
 
 export function addCancel(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
-  app.delete<ById & { Querystring: { readonly force?: boolean } }>(
+  app.delete<ById & { Querystring: { readonly force?: boolean; readonly cleanup?: boolean } }>(
     `${path}/:task_id`,
     writing('operate', {
       operationId: 'cancelTask',
@@ -213,7 +213,10 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
       description:
         'A workflow that has begun cleans up first, also if it has failed. Any other task ends at once, or when its handler has stopped. Of a task that stays failed, the open descendants are cancelled.',
       params: byId('task_id'),
-      querystring: someOf({ force: { ...CancelSchema.properties.force } }),
+      querystring: someOf({
+        force: { ...CancelSchema.properties.force },
+        cleanup: { ...CancelSchema.properties.cleanup },
+      }),
       response: {
         200: answers('cancelled', changed),
         202: answers('being cancelled', cancelling),
@@ -226,6 +229,7 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
       const { status, lastTries } = await writes.write({ request, reply }, 'cancel', {
         id,
         ...force,
+        ...(request.query.cleanup === true && { cleanup: true }),
         key: freshKey(),
       });
       const task = await writtenTask(queries, id, { latest: true });

@@ -13,7 +13,7 @@ import {
   RecentViewSchema,
   TermViewSchema,
 } from '../../wire/views/history.ts';
-import { BulkRetrySchema, BulkSchema } from '../../wire/messages/tasks.ts';
+import { BulkDeleteInputSchema, BulkRetrySchema, BulkSchema } from '../../wire/messages/tasks.ts';
 import { ProposeSchema, VoteSchema } from '../../wire/messages/votes.ts';
 import { ApprovalSchema, TaskSchema } from '../../wire/messages/submit.ts';
 import { FailureGroupSchema, FailuresViewSchema, RejectedActorSchema } from '../../wire/views/failures.ts';
@@ -133,6 +133,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
     },
   ],
   [BulkSchema, bulkFields],
+  [BulkDeleteInputSchema, bulkFields],
   [BulkRetrySchema, bulkFields],
   [
     TaskViewSchema,
@@ -269,6 +270,7 @@ export const shapes = {
   proposalInput: shape(ProposeSchema),
   ballotInput: shape(VoteSchema),
   bulkInput: shape(BulkSchema),
+  bulkDeleteInput: shape(BulkDeleteInputSchema),
   bulkRetryInput: shape(BulkRetrySchema),
   lowering: shape(LowerSchema),
   taskToken: shape(TaskTokenSchema),

@@ -31,6 +31,11 @@ export interface BulkOptions {
   readonly force?: boolean | undefined;
 }
 
+export interface BulkCancelOptions extends BulkOptions {
+  /** In a fleet that a restore holds, a run that has begun needs either `force` or this, which lets it clean up. Default false. */
+  readonly cleanup?: boolean | undefined;
+}
+
 export interface BulkRetryOptions extends Omit<BulkOptions, 'force'> {
   /** Also takes the tasks whose vote expired without a rejecting ballot, and opens a new vote for each. Default false. */
   readonly askAgain?: boolean | undefined;
@@ -78,7 +83,7 @@ export async function inSteps(
   ask: (step: BulkStep) => Promise<BulkAnswer>,
   change: BulkChange,
   selection: TaskSelection,
-  options: BulkOptions & BulkRetryOptions,
+  options: BulkCancelOptions & BulkRetryOptions,
 ): Promise<BulkResult> {
   // Copy the arguments: the caller may mutate them between batches.
   const request: Sendable<AnyBulkMessage> = { ...selection, ...options };

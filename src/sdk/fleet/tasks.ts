@@ -6,7 +6,7 @@ import { isRecord } from '../../domain/base/fields.ts';
 import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import {
   inSteps,
-  type BulkOptions,
+  type BulkCancelOptions,
   type BulkRetryOptions,
   type BulkResult,
   type TaskSelection,
@@ -122,7 +122,7 @@ export async function cancelTask(
   id: string,
   options: CancelOptions,
 ): Promise<'cancelled' | 'cancelling'> {
-  checkNames<CancelOptions>(options, { force: flag, onLastTries: callback });
+  checkNames<CancelOptions>(options, { force: flag, cleanup: flag, onLastTries: callback });
   const {
     force,
     onLastTries = (count: number) =>
@@ -133,7 +133,12 @@ export async function cancelTask(
   } = options;
   const sent = sends.flushRequests();
   if (sent !== null) await wait(sent);
-  const answer = await caller.call('cancel', { id, key: random.id(), force });
+  const answer = await caller.call('cancel', {
+    id,
+    key: random.id(),
+    force,
+    cleanup: options.cleanup || undefined,
+  });
   if (answer.lastTries !== undefined) onLastTries(answer.lastTries);
   return answer.status;
 }
@@ -236,7 +241,7 @@ export function changeTasks(
   session: FleetSession,
   change: BulkChange,
   tasks: TaskSelection,
-  options: BulkOptions & BulkRetryOptions,
+  options: BulkCancelOptions & BulkRetryOptions,
 ): Promise<BulkResult> {
   return inSteps(
     ({ operation, body }) => {

@@ -127,6 +127,8 @@ export interface CancelOptions {
    * Default false.
    */
   readonly force?: boolean | undefined;
+  /** In a fleet that a restore holds, a run that has begun needs either `force` or this, which lets it clean up. Default false. */
+  readonly cleanup?: boolean | undefined;
   /** Is told how many steps between two tries get a last one, if any do. Default: a warning in the log. */
   readonly onLastTries?: ((count: number) => void) | undefined;
 }

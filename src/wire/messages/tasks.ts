@@ -51,8 +51,12 @@ const bulkFields = {
   before: Type.Optional(Count),
   key,
 };
+const cleanup = Type.Optional(
+  Type.Boolean({ description: 'in a fleet that a restore holds: let runs that have begun clean up' }),
+);
 export const BulkSchema = Closed({
   ...bulkFields,
+  cleanup,
   force: Type.Optional(
     Type.Boolean({
       description:
@@ -72,9 +76,11 @@ export const BulkRetrySchema = Closed({
   ),
 });
 export type AnyBulkMessage = BulkMessage & Static<typeof BulkRetrySchema>;
-export const BulkDeleteSchema = Closed({ ...BulkSchema.properties, delete: Type.Literal(true) });
+export const BulkDeleteInputSchema = Closed({ ...bulkFields, force: BulkSchema.properties.force });
+export const BulkDeleteSchema = Closed({ ...BulkDeleteInputSchema.properties, delete: Type.Literal(true) });
 export const CancelSchema = Closed({
   ...ChangeSchema.properties,
+  cleanup,
   force: Type.Optional(
     Type.Boolean({
       description:

@@ -211,6 +211,9 @@ export function Actions({ task, why, workflow }: ActionsProps) {
   const { isBusy, problem, act } = useActing();
   const path = `tasks/${task.task_id}`;
   const [flag, query] = isActor(task) ? [' --force', '?force=true'] : ['', ''];
+  // After a restore, a run may have finished since the backup, so the operator chooses whether it cleans up.
+  const isHeld = overview.value?.status.hold !== undefined && !isActor(task);
+  const [cancelFlag, cancelQuery] = isHeld ? [' --cleanup', '?cleanup=true'] : [flag, query];
   const prepareCancel = async (): Promise<void> => {
     const { cleanup } = await read<Explanation>(`${path}/explanation`);
     const impact = {
@@ -218,7 +221,7 @@ export function Actions({ task, why, workflow }: ActionsProps) {
       ...impactOf([task], shownAt.value),
       cleanups: cleanup === undefined ? ('none' as const) : ('all' as const),
     };
-    const command = `conclave cancel ${task.task_id}${flag}`;
+    const command = `conclave cancel ${task.task_id}${cancelFlag}`;
     ask({
       ...questionOf('cancel', {
         impact,
@@ -228,13 +231,17 @@ export function Actions({ task, why, workflow }: ActionsProps) {
       }),
       title: `Cancel ${titleOf(task)}?`,
       yes: 'Cancel the task',
+      ...(isHeld && {
+        detail:
+          'The fleet is held after a restore. If this task finished after the backup, its cleanup undoes finished work: use “Force cancel” instead.',
+      }),
       ...(isActor(task) && {
         title: `End ${titleOf(task)}?`,
         yes: END_ACTOR,
         no: 'Keep the actor',
         detail: 'Calls that have not begun a step go to a new actor of its name.',
       }),
-      act: (change) => change('DELETE', `${path}${query}`),
+      act: (change) => change('DELETE', `${path}${cancelQuery}`),
     });
   };
   const cancel = (): void => act(prepareCancel);
@@ -252,7 +259,11 @@ export function Actions({ task, why, workflow }: ActionsProps) {
       title: `End ${titleOf(task)} now?`,
       points: [
         task.cleanup === undefined
-          ? { glyph: 'cancelled', tone: 'warn', text: 'Its handler may still be running' }
+          ? {
+              glyph: 'cancelled',
+              tone: 'warn',
+              text: isStopping ? 'Its handler may still be running' : 'Nothing is undone',
+            }
           : {
               glyph: 'cancelled',
               tone: 'warn',
@@ -261,7 +272,7 @@ export function Actions({ task, why, workflow }: ActionsProps) {
             },
       ],
       yes: 'End it now',
-      no: 'Keep waiting',
+      no: isStopping ? 'Keep waiting' : 'Keep the task',
       command: `conclave cancel ${task.task_id} --force`,
       act: (change) => change('DELETE', `${path}?force=true`),
     });
@@ -302,12 +313,12 @@ export function Actions({ task, why, workflow }: ActionsProps) {
           Open the parent
         </a>
       )}
-      {isStopping ? (
+      {!isStopping &&
+        button('cancel', isActor(task) ? END_ACTOR : isHeld ? 'Cancel and clean up' : 'Cancel', cancel)}
+      {(isStopping || (isHeld && canChange('cancel', task.status))) && (
         <ActButton why={whyNot.value} isBusy={isBusy} tone="danger" onPress={force}>
           Force cancel
         </ActButton>
-      ) : (
-        button('cancel', isActor(task) ? END_ACTOR : 'Cancel', cancel)
       )}
       {task.status === 'failed' &&
         why !== null &&

@@ -31,6 +31,7 @@ import { given } from '../../../domain/base/fields.ts';
 import { votesToAskAgain } from '../../../domain/tasks/retry-advice.ts';
 import { BulkHooks, hookRisksOf } from '../../../domain/tasks/hook-retries.ts';
 import { lastTriesOf } from '../../../domain/tasks/cleanup-terms.ts';
+import { refusalOfChoice } from '../../../domain/tasks/held-cancellations.ts';
 import { pausedFor } from '../../../domain/tasks/early-tries.ts';
 
 export type Selection = Resolved<Omit<AnyBulkMessage, 'dryRun' | 'key'>>;
@@ -42,7 +43,14 @@ const BULK_CHARACTERS_MAX = 4 * SEARCHED_CHARACTERS_MAX;
 
 /** Checks the combination of fields in a request that has passed its schema. Returns null if it is valid. */
 export function wrongSelection(message: AnyBulkMessage, change: BulkChange): Problem | null {
-  const { before: _before, dryRun: _dryRun, key: _key, force: _force, ...choice } = message;
+  const {
+    before: _before,
+    dryRun: _dryRun,
+    key: _key,
+    force: _force,
+    cleanup: _cleanup,
+    ...choice
+  } = message;
   const { all, ids, askAgain, now, ...filter } = choice;
   const { status } = filter;
   const hasFilter = Object.keys(filter).length > 0;
@@ -76,6 +84,8 @@ interface TypeCounts {
 export interface SelectedTasks {
   /** Refuses a text search that would keep the leader busy for too long. Returns null otherwise. */
   readonly oversizedSearch: () => Problem | null;
+  /** Refuses a cancellation that must say whether its tasks clean up. Returns null otherwise. */
+  readonly missingChoice: () => Problem | null;
   /** The tasks that the change would affect. `archived`: how many more of each type are in the archive. */
   readonly counts: (archived?: ReadonlyMap<string, number>) => SelectedCounts;
   /** The matching tasks that it leaves out. */
@@ -93,6 +103,11 @@ export function selectedTasks(
 ): SelectedTasks {
   return {
     oversizedSearch: () => oversizedSearch(catalog(), selection, change),
+    missingChoice: () =>
+      change === 'cancel'
+        ? (refusalOfChoice(catalog().state, selected(catalog(), selection, change), selection)?.problem ??
+          null)
+        : null,
     counts: (archived = new Map()) => countSelected(catalog(), selection, change, { archived, read }),
     leftOut: () => countLeftOut(catalog(), selection, change),
     next: () => nextSelected(catalog(), selection, change),
@@ -321,6 +336,7 @@ function* candidates(
     ids,
     all: _all,
     force = false,
+    cleanup: _cleanup,
     before: _before,
     askAgain: _askAgain,
     now = false,
