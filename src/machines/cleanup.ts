@@ -1,7 +1,8 @@
-/** The graceful cancellation of an instance with `cleanupMs`: it reaches the machine as an event, and ends the actors that are cancellable. */
+/** The graceful cancellation of an instance with `cancelEvent`: it reaches the machine as an event, and ends the actors that are cancellable. */
 import type { AnyEventObject, AnyMachineSnapshot } from 'xstate';
 import { invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
+import { CLEANUP_MS } from '../domain/base/workflow-bounds.ts';
 import type { WorkflowAttempt } from '../runtime/agent/workflows/workflow-attempt.ts';
 import { Cancelled } from '../values/errors/cancelled.ts';
 import type { CleanupSettings } from './chart.ts';
@@ -21,11 +22,10 @@ interface CleanupOptions {
   readonly cancelEvent?: unknown;
 }
 
-/** Undefined without the two options. Throws `INVALID`. */
+/** Undefined without `cancelEvent`. Throws `INVALID`. */
 export function cleanupOf(tables: MachineTables, options: CleanupOptions): CleanupSettings | undefined {
   const { cleanupMs, cancelEvent } = options;
   if (cleanupMs === undefined && cancelEvent === undefined) return undefined;
-  if (cleanupMs === undefined) throw invalidField('cancelEvent', 'requires cleanupMs');
   if (cancelEvent === undefined) throw invalidField('cleanupMs', 'requires cancelEvent');
   const event = typeof cancelEvent === 'string' ? { type: cancelEvent } : cancelEvent;
   const type = isRecord(event) ? event['type'] : undefined;
@@ -36,7 +36,7 @@ export function cleanupOf(tables: MachineTables, options: CleanupOptions): Clean
       'cancelEvent',
       `must be an event of the machine, but no state has a transition for ${type}`,
     );
-  return { ms: Math.ceil(cleanupMs), event: event as AnyEventObject };
+  return { ms: Math.ceil(cleanupMs ?? CLEANUP_MS), event: event as AnyEventObject };
 }
 
 export function takeCancellation({ event }: CleanupSettings, isExpiry: boolean, attempt: Assigned): Input {

@@ -80,12 +80,12 @@ export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, O
   readonly systemId?: string | undefined;
   /** Classes of answers, such as `{ CardDeclined }`. No promise is retried for them, and stored errors get them at once. Any other class comes back at the first `instanceof` with it. Default: the built-in ones. */
   readonly errors?: ErrorClasses | undefined;
-  /**
-   * Makes a cancellation or expiry graceful: the machine gets `cancelEvent`, and has this long to reach a final state, at most a year.
-   * Default: an instance ends at once.
-   */
+  /** With `cancelEvent`: how long the machine has to reach a final state, at most a year. Default seven days. */
   readonly cleanupMs?: number | undefined;
-  /** With `cleanupMs`: the event, or only its type. The `events` schema does not apply to it. Default none. */
+  /**
+   * The event that the machine gets when it is cancelled or expires, or only its type. The `events` schema does not apply to it.
+   * Default: an instance ends at once, and cancelling one that has begun a promise needs `force`.
+   */
   readonly cancelEvent?: EventFromLogic<Machine> | EventFromLogic<Machine>['type'] | undefined;
 }
 

@@ -55,6 +55,65 @@ test('a cancellation reaches the machine once, after earlier events, and the tas
   expect(log).toEqual(['used', 'cancelled', 'released', 'done']);
 });
 
+test('cancelEvent needs no cleanupMs', async () => {
+  const { type, log } = rental({ cancelEvent: 'cancel' });
+  const { fleet, pass } = await fleetWith(type.handle());
+  const task = await fleet.submit(type);
+  await pass(1_000);
+  await task.cancel();
+  expect([(await task.outcome()).status, log]).toEqual(['cancelled', ['cancelled', 'released', 'done']]);
+});
+
+const paying = defineMachine(
+  'paying',
+  setup({ actors: { charge: fromPromise(async () => 'charged') } }).createMachine({
+    initial: 'open',
+    states: {
+      open: { on: { pay: 'charging' } },
+      charging: { invoke: { src: 'charge', onDone: 'paid' } },
+      paid: {},
+    },
+  }),
+);
+
+test.each([1_000, 24 * HOUR])(
+  'without cancelEvent, an instance that began a promise %d ms ago needs force',
+  async (ms) => {
+    const { fleet, pass } = await fleetWith(paying.handle());
+    const [first, second, unpaid] = await fleet.submitMany(paying, [null, null, null]);
+    for (const each of [first, second]) await each.send({ type: 'pay' });
+    await pass(ms);
+    const counts = { count: 1, skipped: 2, skippedInstances: 2 };
+    for (const dryRun of [true, false])
+      expect(await fleet.cancelMany({ type: 'paying' }, { dryRun })).toMatchObject(counts);
+    expect([await unpaid.status(), await first.status()]).toEqual(['cancelled', 'suspended']);
+    await expect(first.cancel()).rejects.toMatchObject({
+      code: 'CONFLICT',
+      message: expect.stringMatching(/`cancelEvent`.*`force`/),
+    });
+    expect(await first.cancel({ force: true })).toBe('cancelled');
+    expect((await fleet.cancelMany({ type: 'paying' }, { force: true })).count).toBe(1);
+  },
+);
+
+test('the cancellation of a parent ends such an instance, and the step cancel needs force', async () => {
+  const parent = defineWorkflow('parent').handle((_, { call }) =>
+    call('pay', paying.task(null, { name: 'p' })),
+  );
+  const other = defineWorkflow('other').handle((_, { cancel }) =>
+    cancel('stop', { type: 'paying', name: 'p' }).catch((error: unknown) => (error as { code: string }).code),
+  );
+  const { fleet, pass } = await fleetWith(paying.handle(), parent, other);
+  const task = await fleet.submit({ type: 'parent' });
+  await pass(1_000);
+  await fleet.named(paying, 'p').send({ type: 'pay' });
+  await pass(1_000);
+  expect(await (await fleet.submit({ type: 'other' })).result()).toBe('CONFLICT');
+  await task.cancel();
+  await task.outcome();
+  expect((await fleet.tasks({ type: 'paying', status: 'cancelled' })).total).toBe(1);
+});
+
 test('an ignored cancelEvent comes again in each state that has a transition for it, until one takes it', async () => {
   const log: string[] = [];
   const refund = { target: 'done', actions: () => void log.push('refunded') };
@@ -225,7 +284,6 @@ test('a machine without the options is cancelled at once', async () => {
 
 test.each([
   [{ cleanupMs: HOUR }, 'cleanupMs requires cancelEvent'],
-  [{ cancelEvent: 'cancel' }, 'cancelEvent requires cleanupMs'],
   [{ ...graceful, cleanupMs: 0 }, 'cleanupMs must be a number'],
   [{ ...graceful, cancelEvent: 'cancle' }, 'no state has a transition for cancle'],
   [{ ...graceful, cancelEvent: { type: 'xstate.stop' } }, 'cancelEvent must be an event'],

@@ -30,7 +30,7 @@ const order = (src: unknown, saving = {}, unpaid = {}) =>
   });
 
 async function finalLogOf(instance) {
-  await instance.cancel();
+  await instance.cancel({ force: true });
   return logOf(instance);
 }
 

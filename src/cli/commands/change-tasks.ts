@@ -220,7 +220,11 @@ async function changeMany(
   const act = (how: BulkOptions): Promise<BulkResult> =>
     fleet[`${change}Many`](selection, { ...how, ...given({ askAgain, now, force, cleanup }) });
   const found = await act({ dryRun: true, ...given({ before: since }) });
-  if (found.count === 0 && ids !== undefined && found.skippedActors === undefined) {
+  if (
+    found.count === 0 &&
+    ids !== undefined &&
+    (found.skippedActors ?? found.skippedInstances) === undefined
+  ) {
     const task = await fleet.task(ids[0], { previews: true });
     const [answer, text] = unselected(change, task, found, force);
     print(answer, () => text);
@@ -307,11 +311,15 @@ function lossText(
 
 function skippedText(
   change: BulkChange,
-  { skipped = 0, skippedActors = 0, skippedHooks = 0 }: BulkResult,
+  { skipped = 0, skippedActors = 0, skippedInstances = 0, skippedHooks = 0 }: BulkResult,
 ): string {
   const why = change === 'delete' ? 'whose successor is still open' : 'and `conclave task` tells why';
-  const rest = skipped - skippedActors - skippedHooks;
-  const others = rest === 0 ? '' : `; ${tasksOf(rest)} skipped, ${why}`;
+  const rest = skipped - skippedActors - skippedInstances - skippedHooks;
+  const instances =
+    skippedInstances === 0
+      ? ''
+      : `; ${counted(skippedInstances, 'instance')} left out, because nothing would undo the promises that have begun: give the machine a cancelEvent, or add --force`;
+  const others = `${rest === 0 ? '' : `; ${tasksOf(rest)} skipped, ${why}`}${instances}`;
   if (skippedHooks > 0) return `${others}; ${tasksOf(skippedHooks)} of failure hooks left out`;
   if (skippedActors === 0) return others;
   return `${others}; ${counted(skippedActors, 'actor')} left out, because that would discard state or calls: to include actors, give --force with an id, --type, --name, --tag, --group or --all`;

@@ -9,6 +9,7 @@ import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { isStub, type JsonText } from '../base/stored-value.ts';
 import { cancelOpen } from '../tasks/cancel-task.ts';
 import { requestedTaskAt, taskAt } from '../tasks/recipients.ts';
+import { refusalToEndInstance } from '../tasks/spared-instances.ts';
 import { refusalToDiscard } from '../tasks/spared-actors.ts';
 import { noTask } from '../tasks/missing-task.ts';
 import { cycleThrough } from '../workflows/call-cycles.ts';
@@ -74,7 +75,7 @@ export function refusalOfCancel(
     return owesCleanup(state, task)
       ? null
       : refused('ALREADY_ENDED', `task ${task.spec.id} is ${task.status}`);
-  return isForced ? null : refusalToDiscard(task, 'cancel');
+  return isForced ? null : (refusalToDiscard(task, 'cancel') ?? refusalToEndInstance(task));
 }
 
 /** Earlier changes of the same report may have ended the task. */

@@ -24,6 +24,7 @@ import {
   type WorkflowState,
 } from './workflow-state.ts';
 import { holderOf, leavesNameUnused, nameKeyOf, nameRecordOf } from './names.ts';
+import { formatFor } from '../base/format-table.ts';
 import { given } from '../base/fields.ts';
 import {
   isLargeValue,
@@ -74,6 +75,8 @@ export function relateNew(
         type,
         ...given({ cancellable: parent.cancellable }),
       });
+      if (parent.actor === 'promise' && state.format >= formatFor.begunPromises)
+        durable.hasBegunPromise = true;
     });
     // The parent's attempt had not heard of the cancellation yet.
     if (isAwaitedBy(owner.durable?.cleanup, parent)) awaitChild(state, owner, { id, key: parent.key });

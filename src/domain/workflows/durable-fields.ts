@@ -49,4 +49,5 @@ export const durableFields = {
   hasHeldSends: { stored: 'added', successor: 'drop', fresh: 'keep' },
   waits: { stored: 'added', successor: 'drop', fresh: 'keep' },
   unlistedWaits: { stored: 'added', successor: 'drop', fresh: 'keep' },
+  hasBegunPromise: { stored: 'added', successor: 'drop', fresh: 'keep' },
 } as const satisfies { [Name in keyof Stored]-?: Row<Stored[Name]> };

@@ -44,6 +44,12 @@ const changed = {
       description:
         'those of them that are actors, which keep their state and calls unless force includes them',
     },
+    skipped_instances: {
+      type: 'integer',
+      minimum: 1,
+      description:
+        'those of them that are instances which have begun a promise and have no cancelEvent; force includes them',
+    },
     skipped_hooks: {
       type: 'integer',
       minimum: 1,
@@ -116,18 +122,27 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
         ) as BulkCancelOptions & BulkRetryOptions & TaskSelection;
         checkMaySearch(request, selection);
         const fieldOf = (field: string): string => fieldPath(input, field);
-        const { skippedActors, skippedHooks, expiredVotes, withUnread, lastTries, types, ...result } =
-          await inSteps(
-            ({ operation, body }) =>
-              writes.write({ request, reply }, operation, { ...body, key: freshKey() }, fieldOf),
-            change,
-            selection,
-            given({ dryRun, before, askAgain, now, force, cleanup }),
-          );
+        const {
+          skippedActors,
+          skippedInstances,
+          skippedHooks,
+          expiredVotes,
+          withUnread,
+          lastTries,
+          types,
+          ...result
+        } = await inSteps(
+          ({ operation, body }) =>
+            writes.write({ request, reply }, operation, { ...body, key: freshKey() }, fieldOf),
+          change,
+          selection,
+          given({ dryRun, before, askAgain, now, force, cleanup }),
+        );
         return reads.answer(reply, {
           ...result,
           ...given({
             skipped_actors: skippedActors,
+            skipped_instances: skippedInstances,
             skipped_hooks: skippedHooks,
             expired_votes: expiredVotes,
             with_unread: withUnread,

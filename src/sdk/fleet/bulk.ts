@@ -48,10 +48,12 @@ export interface BulkResult {
   readonly count: number;
   /** The ledger sequence at which the tasks were selected. Pass a dry run's value as `before` to the real call. */
   readonly before: number;
-  /** Number of matching tasks that were left out: by a retry, such as children whose parent has gone on; by a deletion, since an open task continues them; `skippedActors` and `skippedHooks`. Absent if there are none. */
+  /** Number of matching tasks that were left out: by a retry, such as children whose parent has gone on; by a deletion, since an open task continues them; and those that the next fields count. Absent if there are none. */
   readonly skipped?: number;
   /** Number of actors that keep their state and calls: see the option `force`. Absent if there are none. */
   readonly skippedActors?: number;
+  /** Number of instances that a cancellation without `force` leaves out, because they have begun a promise and have no `cancelEvent`. Absent if there are none. */
+  readonly skippedInstances?: number;
   /** Number of failure hooks, with their descendants, that a retry leaves out because their task is retried too, or was retried since. Absent if there are none. */
   readonly skippedHooks?: number;
   /** Only from a retry: how many matching tasks need `askAgain`, because their vote or that of a descendant expired. Absent if there are none. */
@@ -115,12 +117,30 @@ export async function inSteps(
     before = answer.before;
     risks = addHookRisks(risks, answer.hookRisks);
     if (!answer.isDone) continue;
-    const { skipped, skippedActors, skippedHooks, expiredVotes, actors, withUnread, types } = answer;
+    const {
+      skipped,
+      skippedActors,
+      skippedInstances,
+      skippedHooks,
+      expiredVotes,
+      actors,
+      withUnread,
+      types,
+    } = answer;
     const warnings = bulkHookWarnings(risks, skippedHooks);
     return {
       count,
       before,
-      ...given({ skipped, skippedActors, skippedHooks, expiredVotes, actors, withUnread, types }),
+      ...given({
+        skipped,
+        skippedActors,
+        skippedInstances,
+        skippedHooks,
+        expiredVotes,
+        actors,
+        withUnread,
+        types,
+      }),
       ...(lastTries > 0 && { lastTries }),
       ...(warnings.length > 0 && { warnings }),
     };

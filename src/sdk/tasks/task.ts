@@ -123,8 +123,8 @@ export interface TaskViewOptions {
 
 export interface CancelOptions {
   /**
-   * Ends the task now, without a cleanup or a last try, and without waiting for its handler to stop. An actor that has a state needs it.
-   * Default false.
+   * Ends the task now, without a cleanup or a last try, and without waiting for its handler to stop. An actor that has a state needs it,
+   * and so does an instance that has begun a promise and has no `cancelEvent`. Default false.
    */
   readonly force?: boolean | undefined;
   /** In a fleet that a restore holds, a run that has begun needs either `force` or this, which lets it clean up. Default false. */

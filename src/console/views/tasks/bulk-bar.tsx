@@ -16,6 +16,7 @@ import {
   past,
   questionOf,
   questionOfRetryNow,
+  sparedInstancesText,
   sparedText,
   warningsIn,
   type Impact,
@@ -60,6 +61,8 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
     if (found.count === 0 && isNow) throw new Error('None of the selected tasks pauses between two tries.');
     if (found.count === 0 && found.skipped_actors !== undefined)
       throw new Error(sparedText(found.skipped_actors));
+    if (found.count === 0 && found.skipped_instances !== undefined)
+      throw new Error(sparedInstancesText(found.skipped_instances));
     if (found.count === 0 && found.skipped_hooks !== undefined) throw new Error(warningsIn(found).join(' '));
     if (found.count === 0) throw new Error(`None of the selected tasks can be ${past[how]}.`);
     const impact =

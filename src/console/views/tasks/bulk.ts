@@ -34,6 +34,7 @@ export interface Found {
   readonly before: number;
   readonly skipped?: number;
   readonly skipped_actors?: number;
+  readonly skipped_instances?: number;
   readonly skipped_hooks?: number;
   readonly expired_votes?: number;
   readonly warnings?: readonly string[];
@@ -71,6 +72,10 @@ export function sparedText(actors: number): string {
   return `${plural(actors, 'actor')} ${actors === 1 ? 'is left out, and keeps its' : 'are left out, and keep their'} state and calls. To include actors, select only them, or filter by type, name, tag or group.`;
 }
 
+export function sparedInstancesText(instances: number): string {
+  return `${plural(instances, 'instance')} ${instances === 1 ? 'is' : 'are'} left out, because nothing would undo the promises that have begun. To end such an instance, open it and choose “Force cancel”.`;
+}
+
 interface Asked {
   readonly impact: Impact;
   readonly selected: number | null;
@@ -80,14 +85,16 @@ interface Asked {
 
 export function questionOf(change: Change, { impact, selected, command, found = {} }: Asked): Question {
   const { types = [], actors = 0, skipped_actors: spared = 0, skipped_hooks: hooks = 0 } = found;
+  const { skipped_instances: instances = 0 } = found;
   const { total, running } = impact;
   const tasks = plural(total, 'task');
-  const rest = selected === null ? 0 : selected - total - spared - hooks;
+  const rest = selected === null ? 0 : selected - total - spared - instances - hooks;
   const isOne = total === 1;
   const byType = types.map((each) => ({ type: each.task_type, count: each.count }));
   const detail = [
     byType.length === 0 ? [] : `By type: ${countsByType(byType, total)}.`,
     spared === 0 ? [] : sparedText(spared),
+    instances === 0 ? [] : sparedInstancesText(instances),
     rest > 0 ? `${count(rest)} of the selected tasks cannot be ${past[change]}.` : [],
     rest < 0 && change === 'delete'
       ? `That is ${count(-rest)} more than the list shows: the filter also selects archived runs and tasks that have just ended.`

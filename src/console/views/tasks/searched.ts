@@ -34,6 +34,7 @@ export async function listedBy(
 const counts = [
   'skipped',
   'skipped_actors',
+  'skipped_instances',
   'skipped_hooks',
   'expired_votes',
   'actors',

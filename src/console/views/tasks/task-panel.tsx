@@ -285,6 +285,7 @@ export function Actions({ task, why, workflow }: ActionsProps) {
       command: `conclave delete ${task.task_id}${flag}`,
       act: (change) => change('POST', `${path}/delete${query}`).then(() => go({ id: null })),
     });
+  const isInstance = (task.waiting?.states.length ?? 0) > 0;
   const isStopping = task.cleanup !== undefined || task.status === 'cancelling';
   const advice = task.retry_advice;
   const isPaused = task.can_retry_now === true;
@@ -315,7 +316,7 @@ export function Actions({ task, why, workflow }: ActionsProps) {
       )}
       {!isStopping &&
         button('cancel', isActor(task) ? END_ACTOR : isHeld ? 'Cancel and clean up' : 'Cancel', cancel)}
-      {(isStopping || (isHeld && canChange('cancel', task.status))) && (
+      {(isStopping || ((isHeld || isInstance) && canChange('cancel', task.status))) && (
         <ActButton why={whyNot.value} isBusy={isBusy} tone="danger" onPress={force}>
           Force cancel
         </ActButton>

@@ -9,6 +9,7 @@ import {
   type BulkChange,
 } from '../../../domain/tasks/decide-bulk.ts';
 import { holdsActorState, sparesActors } from '../../../domain/tasks/spared-actors.ts';
+import { isSparedInstance } from '../../../domain/tasks/spared-instances.ts';
 import { invalid, type Problem } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { Task, TaskStatus } from '../../../domain/base/state.ts';
@@ -71,7 +72,10 @@ type SelectedCounts = Pick<
   BulkAnswer,
   'count' | 'types' | 'actors' | 'withUnread' | 'hookRisks' | 'lastTries'
 >;
-type LeftOutCounts = Pick<BulkAnswer, 'skipped' | 'skippedActors' | 'skippedHooks' | 'expiredVotes'>;
+type LeftOutCounts = Pick<
+  BulkAnswer,
+  'skipped' | 'skippedActors' | 'skippedInstances' | 'skippedHooks' | 'expiredVotes'
+>;
 
 interface TypeCounts {
   readonly type: string;
@@ -199,13 +203,37 @@ function sparedActorTest(catalog: Catalog): (stored: StoredTask) => boolean {
 
 function countLeftOut(catalog: Catalog, selection: Selection, change: BulkChange): LeftOutCounts {
   if (change === 'retry') return selection.now === true ? {} : countUnretried(catalog, selection);
-  const skippedActors = sparesActors(selection) ? countActors(catalog, selection, change) : 0;
-  const skipped = skippedActors + (change === 'delete' ? countUndeleted(catalog, selection) : 0);
-  return { ...(skipped > 0 && { skipped }), ...(skippedActors > 0 && { skippedActors }) };
+  const skippedActors = sparesActors(selection)
+    ? countSpared(catalog, selection, change, sparedActorTest(catalog))
+    : 0;
+  const skippedInstances = sparesInstances(selection, change)
+    ? countSpared(catalog, selection, change, needsCancelEvent)
+    : 0;
+  const skipped =
+    skippedActors + skippedInstances + (change === 'delete' ? countUndeleted(catalog, selection) : 0);
+  return {
+    ...(skipped > 0 && { skipped }),
+    ...(skippedActors > 0 && { skippedActors }),
+    ...(skippedInstances > 0 && { skippedInstances }),
+  };
 }
 
-function countActors(catalog: Catalog, selection: Selection, change: BulkChange): number {
-  const isSpared = sparedActorTest(catalog);
+function sparesInstances({ force }: Selection, change: BulkChange): boolean {
+  return change === 'cancel' && force !== true;
+}
+
+function needsCancelEvent(stored: StoredTask): boolean {
+  return stored instanceof CompressedTask
+    ? factsOfCompressed(stored).isSparedInstance
+    : isSparedInstance(stored);
+}
+
+function countSpared(
+  catalog: Catalog,
+  selection: Selection,
+  change: BulkChange,
+  isSpared: (stored: StoredTask) => boolean,
+): number {
   let count = 0;
   const take = (id: TaskId): true => {
     if (isSpared(catalog.state.tasks.head(id) as StoredTask)) count += 1;
@@ -287,7 +315,10 @@ function* selected(
     return;
   }
   const { before = Infinity } = selection;
-  const isSpared = change !== 'retry' && sparesActors(selection) ? sparedActorTest(catalog) : () => false;
+  const isSparedActor =
+    change !== 'retry' && sparesActors(selection) ? sparedActorTest(catalog) : () => false;
+  const isSpared = (stored: StoredTask): boolean =>
+    isSparedActor(stored) || (sparesInstances(selection, change) && needsCancelEvent(stored));
   const isSparedHook = change === 'retry' ? sparedHookTest(catalog, selection) : () => false;
   const passesCompressed = (id: TaskId): boolean =>
     isContinued(catalog, id) ||
