@@ -106,10 +106,7 @@ test('a cancelled rental returns its server', async () => {
       done: { type: 'final' },
     },
   });
-  const rental = defineMachine('rental', rentalMachine, {
-    cleanupMs: 60_000,
-    cancelEvent: { type: 'cancel' },
-  });
+  const rental = defineMachine('rental', rentalMachine, { cancelEvent: { type: 'cancel' } });
   const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
   await joinFleet({ id: 'ada', tasks: [rental.handle()] });
   const fleet = await connectFleet();

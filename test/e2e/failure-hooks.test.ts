@@ -29,7 +29,7 @@ describe.skipIf(hasNoBrowser)('a failed run with a hook', () => {
     const { stdout } = await conclave(['task', id, ...servers]);
     for (const line of [/^failure hook +failed/m, /^carried +tenantId=acme/m, /^charge +call +done/m])
       expect(stdout).toMatch(line);
-    const { stderr } = await conclave(['retry', '--all', '--dry-run', ...servers]);
+    const { stderr } = await conclave(['retry', '--all', '--dry-run', '--despite-hook', ...servers]);
     expect(stderr).toMatch(/do not run again: charge\n.*leaves out/);
 
     const port = await freePort();
@@ -41,11 +41,11 @@ describe.skipIf(hasNoBrowser)('a failed run with a hook', () => {
     await page.locator('.run-facts').getByRole('link', { name: 'failed' }).waitFor();
     await page.getByRole('button', { name: 'Retry', exact: true }).click();
     await page.getByText('do not run again: charge.').waitFor();
+    await page.getByText('--despite-hook').waitFor();
     await page.getByRole('button', { name: 'Leave it' }).click();
     await page.goto(`http://127.0.0.1:${port}/#/tasks?status=failed`);
     await page.getByRole('checkbox').first().click();
     await page.getByRole('button', { name: 'Retry', exact: true }).click();
-    await page.getByText('do not run again: charge.').waitFor();
-    await page.getByText('This leaves out').waitFor();
+    await page.getByText('This leaves out 1 task whose work a failure hook may undo').waitFor();
   });
 });

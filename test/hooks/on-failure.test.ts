@@ -288,7 +288,7 @@ describe('a retry', () => {
     const site = await shop({ run, waits: true, ids: ['ada', 'bob'] });
     await site.worker([order.handle(run)], { id: 'other' });
     const task = await site.failed();
-    await site.fleet.retry(task.id);
+    await site.fleet.retry(task.id, { despiteHook: true });
     await site.fleet.elect();
     expect(await (await site.fleet.submit(order, 'behind it')).result()).toBe('behind it');
     expect(await site.explained(task)).toBe(
@@ -300,7 +300,7 @@ describe('a retry', () => {
 
   test('that fails again has another hook, with other step keys', async () => {
     const site = await shop();
-    await site.fleet.retry((await site.failed()).id);
+    await site.fleet.retry((await site.failed()).id, { despiteHook: true });
     await site.hooksEnded(2);
     expect(site.runs.map(({ error }) => error.message)).toEqual(['failure 1', 'failure 2']);
     expect(site.runs[0].key).not.toBe(site.runs[1].key);
@@ -319,7 +319,7 @@ describe('a retry', () => {
     await site.fleet.actor(cart, 'c').call('ping');
     const task = await site.fleet.actor(cart, 'c').send('hang');
     await site.until(() => site.statusOf(task) === 'failed');
-    await site.fleet.retry(task.id);
+    await site.fleet.retry(task.id, { despiteHook: true });
     await site.pass(3 * SECOND);
     expect([site.statusOf(task), site.runs]).toEqual(['pending', []]);
     await site.fleet.resume('type:cart:failed');
@@ -356,7 +356,7 @@ describe('retention', () => {
 
     const [retried, kept] = state.dueHooks.keys();
     await expect(fleet.delete(kept)).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
-    await fleet.retry(retried);
+    await fleet.retry(retried, { despiteHook: true });
     await site.until(() => state.dueHooks.get(retried).errors.length === 2);
     expect(state.dueHooks.get(retried).errors).toMatchObject([{ code: 'EXPIRED' }, null]);
     expect(violations(state)).toEqual([]);

@@ -19,6 +19,7 @@ async function shop(down, options) {
   return { ...site, ...code, fail, effectsSoon };
 }
 
+const failFirst = ({ attempt }) => attempt > 1 || Promise.reject(new DoNotRetry('no stock'));
 const keepsCharge = [expect.stringMatching(/failure hook.*do not run again: charge$/)];
 
 test.each(['order', 'basket'])('a retry of a refunded %s warns, and names the kept steps', async (type) => {
@@ -26,12 +27,59 @@ test.each(['order', 'basket'])('a retry of a refunded %s warns, and names the ke
   const id = await fail(type);
   expect((await fleet.planRetry(id)).warnings).toEqual(keepsCharge);
   expect((await fleet.planRetry(id, { fresh: true })).warnings.join()).not.toContain('charge');
-  expect((await fleet.retryMany({ type }, { dryRun: true })).warnings).toEqual(keepsCharge);
-  expect((await fleet.retryMany({ type })).warnings).toEqual(keepsCharge);
+  expect((await fleet.retryMany({ type }, { dryRun: true, despiteHook: true })).warnings).toEqual(
+    keepsCharge,
+  );
+  expect((await fleet.retryMany({ type }, { despiteHook: true })).warnings).toEqual(keepsCharge);
   await hooksEnded(2);
   const warnings = [];
-  await fleet.retry(id, { onWarning: (text) => warnings.push(text) });
+  await fleet.retry(id, { despiteHook: true, onWarning: (text) => warnings.push(text) });
   expect(warnings).toEqual(keepsCharge);
+});
+
+const needsFlag = { code: 'CONFLICT', message: expect.stringContaining('`despiteHook`') };
+
+test.each(['order', 'basket'])('a refunded %s is retried only with despiteHook', async (type) => {
+  const { fleet, fail, down, effectsSoon } = await shop(['ship']);
+  const id = await fail(type);
+  down.clear();
+  await expect(fleet.retry(id)).rejects.toMatchObject(needsFlag);
+  expect((await fleet.planRetry(id)).hooked).toBe(true);
+  for (const dryRun of [true, false])
+    expect(await fleet.retryMany({ type }, { dryRun })).toMatchObject({
+      count: 0,
+      skipped: 1,
+      skippedAfterHook: 1,
+    });
+  expect(await effectsSoon()).toBe('charge,refund');
+  await fleet.retry(id, { despiteHook: true });
+  expect(await effectsSoon()).toBe('charge,refund,ship');
+});
+
+test('a hook without steps stands in the way only while it is open', async () => {
+  const { fleet, worker, hooksEnded } = await failureSite();
+  const order = defineTask('order');
+  await worker([order.handle(failFirst, { onFailure: (_, { sleep }) => sleep('think', MINUTE) })]);
+  const task = await fleet.submit(order);
+  await task.outcome();
+  await expect(fleet.retry(task.id)).rejects.toMatchObject(needsFlag);
+  await hooksEnded(1);
+  await fleet.retry(task.id);
+  expect(await task.result()).toBe(true);
+});
+
+test('a hook retries its own task without despiteHook', async () => {
+  const { fleet, worker, hooksEnded, pass } = await failureSite();
+  const order = defineTask('order');
+  const onFailure = async ({ id }, { step, sleep }) => {
+    await sleep('cool down', MINUTE);
+    await step('again', () => fleet.retry(id), { retries: 0 });
+  };
+  await worker([order.handle(failFirst, { onFailure })]);
+  const task = await fleet.submit(order);
+  await hooksEnded(1);
+  await pass(SECOND);
+  expect(await task.status()).toBe('completed');
 });
 
 test('the steps of a cold task are read, and its retry does not depend on that', async () => {
@@ -40,14 +88,18 @@ test('the steps of a cold task are read, and its retry does not depend on that',
   });
   const ids = [await fail('order', 'x'.repeat(5_000)), await fail('order', 'y'.repeat(5_000))];
   await until(() => ids.every((id) => state.tasks.get(id).cold !== undefined));
-  expect((await fleet.retryMany({ all: true }, { dryRun: true })).warnings).toEqual(keepsCharge);
+  expect((await fleet.retryMany({ all: true }, { dryRun: true, despiteHook: true })).warnings).toEqual(
+    keepsCharge,
+  );
   expect((await fleet.planRetry(ids[0])).warnings).toEqual(keepsCharge);
   await join('bob');
   hostOf('ada').crash();
   shelf.reads.fail();
-  expect(await fleet.retryMany({ ids: [ids[1]] }, { dryRun: true })).toMatchObject({ count: 1 });
+  expect(await fleet.retryMany({ ids: [ids[1]] }, { dryRun: true, despiteHook: true })).toMatchObject({
+    count: 1,
+  });
   const warnings = [];
-  await fleet.retry(ids[1], { onWarning: (text) => warnings.push(text) });
+  await fleet.retry(ids[1], { despiteHook: true, onWarning: (text) => warnings.push(text) });
   expect(warnings).toEqual([expect.stringMatching(/may have undone its work$/)]);
 });
 
@@ -77,17 +129,20 @@ test.each([
     skippedHooks,
     warnings: [...keepsCharge, expect.stringContaining('leaves out')],
   };
-  expect(await fleet.retryMany({ all: true }, { dryRun: true })).toMatchObject(result);
-  expect(await fleet.retryMany({ all: true })).toMatchObject(result);
+  expect(await fleet.retryMany({ all: true }, { dryRun: true, despiteHook: true })).toMatchObject(result);
+  expect(await fleet.retryMany({ all: true }, { despiteHook: true })).toMatchObject(result);
   expect(await effectsSoon()).toBe('charge,ship');
-  expect(await fleet.retryMany({ all: true })).toMatchObject({ count: 0, skippedHooks });
+  expect(await fleet.retryMany({ all: true }, { despiteHook: true })).toMatchObject({
+    count: 0,
+    skippedHooks,
+  });
 });
 
 test('a bulk retry takes only the hook of the latest failure, unless it names another', async () => {
   const { fleet, fail, hooks, hooksEnded } = await shop(['ship', 'refund']);
-  await fleet.retry(await fail());
+  await fleet.retry(await fail(), { despiteHook: true });
   await hooksEnded(2);
-  const dryRun = (selection) => fleet.retryMany(selection, { dryRun: true });
+  const dryRun = (selection) => fleet.retryMany(selection, { dryRun: true, despiteHook: true });
   const warnings = [expect.stringContaining('may undo work that has succeeded')];
   expect(await dryRun({ error: 'refund' })).toMatchObject({ count: 1, skippedHooks: 1 });
   expect(await dryRun({ type: 'order:failed' })).toMatchObject({ count: 2, warnings });
@@ -111,7 +166,7 @@ test.each([
   ]);
   const { id } = await fleet.submit({ type: 'order' });
   await hooksEnded(1);
-  if (isRetried) await fleet.retry(id);
+  if (isRetried) await fleet.retry(id, { despiteHook: true });
   await fleet.submitMany(Array(5).fill({ type: 'other' }));
   await until(() => !state.tasks.has(id));
   const { skippedHooks = 0, ...result } = await fleet.retryMany({ error: 'no refund' });

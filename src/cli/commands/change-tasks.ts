@@ -28,6 +28,7 @@ interface Options extends Omit<TaskSelection, 'ids'> {
   readonly skip?: true;
   readonly call?: number;
   readonly askAgain?: true;
+  readonly despiteHook?: true;
   readonly now?: true;
 }
 
@@ -93,15 +94,23 @@ export function addRetry(program: Command): void {
     program,
     'retry',
     "retry one failed or diverged task, or all that match a filter; or drop an actor's call",
-    async ({ fleet, print, shared }, id, { fresh, from, only, skip, call, askAgain, now, dryRun }) => {
-      const request = { fresh, from, only, skip, call, askAgain, now };
+    async (
+      { fleet, print, shared },
+      id,
+      { fresh, from, only, skip, call, askAgain, now, dryRun, despiteHook },
+    ) => {
+      const request = { despiteHook, fresh, from, only, skip, call, askAgain, now };
       const actor = (skip === true ? await actorLabelOf(fleet, id) : null) ?? `actor ${id}`;
       const { retryWarnings } = await import('../output/retry-warnings.ts');
       const warnings = call !== undefined ? [] : await retryWarnings(fleet, id, request, dryRun === true);
       if (dryRun === true) {
         const plan = await fleet.planRetry(id, request);
         printWarnings(shared.isJson, [...plan.warnings, ...warnings]);
-        print({ id, ...plan }, () => planText(id, actor, plan));
+        print(
+          { id, ...plan },
+          () =>
+            `${planText(id, actor, plan)}${plan.hooked === true && despiteHook === undefined ? '; it needs --despite-hook' : ''}`,
+        );
         return;
       }
       const onWarning = (warning: string): void => printWarnings(shared.isJson, [warning]);
@@ -117,6 +126,7 @@ export function addRetry(program: Command): void {
   )
     .option('--ask-again', 'open a new vote for each task whose vote expired without a rejecting ballot')
     .option('--now', 'end the pause between two tries; with a filter, no failed task is retried')
+    .option('--despite-hook', 'retry although onFailure is open or has begun a step, which may undo the work')
     .option('--fresh', 'with an id: discard its saved steps and cancel its open children')
     .option(
       '--from <step>',
@@ -212,13 +222,13 @@ async function changeMany(
   options: Options,
   ids?: readonly [string],
 ): Promise<void> {
-  const { yes, dryRun, askAgain, now, force, cleanup, before: since, ...rest } = options;
+  const { yes, dryRun, askAgain, now, force, cleanup, despiteHook, before: since, ...rest } = options;
   const selection: TaskSelection = given({
     ids,
     ...Object.fromEntries(filters.map((filter) => [filter, rest[filter]])),
   });
   const act = (how: BulkOptions): Promise<BulkResult> =>
-    fleet[`${change}Many`](selection, { ...how, ...given({ askAgain, now, force, cleanup }) });
+    fleet[`${change}Many`](selection, { ...how, ...given({ askAgain, now, force, cleanup, despiteHook }) });
   const found = await act({ dryRun: true, ...given({ before: since }) });
   if (
     found.count === 0 &&

@@ -29,7 +29,11 @@ export function keptStepsText(steps: readonly string[]): string {
   return `; these steps are kept, and do not run again: ${namesAndRest(steps, steps.length, STEPS_NAMED)}`;
 }
 
-export function bulkHookWarnings({ hooked, keptSteps, outdated }: HookRisks, skipped = 0): string[] {
+export function bulkHookWarnings(
+  { hooked, keptSteps, outdated }: HookRisks,
+  skipped = 0,
+  afterHook = 0,
+): string[] {
   const warnings: string[] = [];
   const hooks = (count: number): string =>
     `${counted(count, 'task')} of failure hooks whose failed task is retried too, or was retried since`;
@@ -41,5 +45,9 @@ export function bulkHookWarnings({ hooked, keptSteps, outdated }: HookRisks, ski
     warnings.push(`this includes ${hooks(outdated)}; such a hook may undo work that has succeeded`);
   if (skipped > 0)
     warnings.push(`this leaves out ${hooks(skipped)}; to retry such a hook, give its id or type`);
+  if (afterHook > 0)
+    warnings.push(
+      `this leaves out ${counted(afterHook, 'task')} whose work a failure hook may undo or have undone; to retry such tasks, give despiteHook (--despite-hook)`,
+    );
   return warnings;
 }

@@ -19,6 +19,7 @@ import { messagesToPassOn } from '../workflows/workflow-state.ts';
 import { remindersKeyOf } from './reminders.ts';
 import { owesCleanup } from './cleanup-terms.ts';
 import { refusalOfChoice, type CleanupChoice } from './held-cancellations.ts';
+import { isSkippedAfterHook, type DespiteHook } from './hook-retries.ts';
 import { tryEarly } from './early-tries.ts';
 
 /** Maximum number of tasks per step. Together with their proposals, they fit in one entry. */
@@ -55,7 +56,7 @@ export function losesMessages({ status, durable }: Task, change: BulkChange): bo
   }
 }
 
-type BulkMode = AskAgain & CleanupChoice;
+type BulkMode = AskAgain & CleanupChoice & DespiteHook;
 
 /** Whether the change applies to a task with a matching status. */
 export function canBeChanged(state: FleetState, task: Task, change: BulkChange, how: BulkMode = {}): boolean {
@@ -65,14 +66,14 @@ export function canBeChanged(state: FleetState, task: Task, change: BulkChange, 
       // A task that is cleaning up has been cancelled already.
       return task.status === 'failed' ? owesCleanup(state, task) : task.durable?.cleanup === undefined;
     case 'retry':
-      return isRetriedInBulk(state, task, how);
+      return isRetriedInBulk(state, task, how) && !isSkippedAfterHook(state, task, how);
     case 'delete':
       // A chain is deleted whole, so its latest task decides.
       return keptSuccessorOf(state, task.spec.id) === undefined;
   }
 }
 
-/** Its functions are not called for a retry. Together they give at most `BULK_STEP_MAX` tasks. */
+/** `find` has already left out the tasks that need `despiteHook`. Its functions are not called for a retry. Together they give at most `BULK_STEP_MAX` tasks. */
 interface BulkStep extends BulkMode {
   readonly change: BulkChange;
   /** A retry ends the pauses of the tasks. */
@@ -112,7 +113,7 @@ export function fittingNewVotes(
 
 /** Returns the tasks that it has retried. If no vote can be opened now, the step is refused with the first reason. */
 function retryAskingAgain(context: DecisionContext, ids: readonly TaskId[]): Verdict<readonly TaskId[]> {
-  const verdicts = ids.map((id) => decideRetry(context, id, { askAgain: true }));
+  const verdicts = ids.map((id) => decideRetry(context, id, { askAgain: true, despiteHook: true }));
   const retried = ids.filter((_, i) => verdicts[i]?.kind === 'accepted');
   const [first] = verdicts;
   return retried.length === 0 && first?.kind === 'refused' ? first : accepted(retried);
@@ -154,7 +155,9 @@ export function decideBulk(
   // A refused message stays failed while the mailbox of its recipient is full.
   else
     tasks = tasks.filter(
-      (id) => decideRetry(context, id).kind === 'accepted' || !keepsMessage(context.state, id),
+      (id) =>
+        decideRetry(context, id, { despiteHook: true }).kind === 'accepted' ||
+        !keepsMessage(context.state, id),
     );
   const changed = [...(deleteArchived?.() ?? []), ...tasks];
   if (changed.length === 0) return accepted(0);

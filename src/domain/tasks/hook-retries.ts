@@ -4,6 +4,9 @@
  */
 import { namesAndRest } from '../../lib/name-list.ts';
 import { ancestorsOf } from '../base/ancestors.ts';
+import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import { FORMAT_UNKNOWN, formatFor } from '../base/format-table.ts';
+import { mayBeUndoneByHook } from '../failure-hooks/undoing-hooks.ts';
 import type { Discards } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { FleetState, Task } from '../base/state.ts';
@@ -34,6 +37,53 @@ function keptStepsOf(task: Task, discards: Discards = {}): string[] {
 function hookedRelativesOf(state: FleetState, task: Task, retried: readonly Task[]): Task[] {
   const failed = ancestorsOf(state, task).filter(({ status }) => status === 'failed');
   return [...retried, ...failed].filter(hasHadHook);
+}
+
+export interface DespiteHook {
+  /** A task is retried although a failure hook may have undone its work. */
+  readonly despiteHook?: boolean | undefined;
+}
+
+/** The task, or a relative whose work its retry continues, that makes the retry need `despiteHook`. */
+export function undoneByHook(state: FleetState, task: Task, retried: readonly Task[]): Task | undefined {
+  if (task.status !== 'failed') return undefined;
+  return [task, ...hookedRelativesOf(state, task, retried)].find((each) => mayBeUndoneByHook(state, each));
+}
+
+/** Whether a bulk retry leaves the task out for that reason. */
+export function isSkippedAfterHook(
+  state: FleetState,
+  task: Task,
+  { askAgain, despiteHook }: AskAgain & DespiteHook,
+): boolean {
+  return (
+    despiteHook !== true &&
+    undoneByHook(state, task, descendantsOf(state, task, { askAgain }).retried) !== undefined
+  );
+}
+
+/** For the retry of one task without `despiteHook`. */
+export function refusalAfterHook(
+  context: DecisionContext,
+  task: Task,
+  retried: readonly Task[],
+): Refusal | null {
+  const undone = undoneByHook(context.state, task, retried);
+  if (undone === undefined || (undone === task && mayBeOwnRetry(context, task))) return null;
+  return refused(
+    'CONFLICT',
+    `the failure hook of task ${undone.spec.id} is open or has begun a step, and so may undo work that a retry continues, for example by a refund; to retry all the same, give \`despiteHook\` (\`--despite-hook\`)`,
+  );
+}
+
+/** This SDK gives `despiteHook` for a hook that retries its own task. Other agents do not, so any retry may be that of their running hook. */
+function mayBeOwnRetry({ state, announcedFormat }: DecisionContext, { spec }: Task): boolean {
+  const { hooks = [] } = state.openHooks.get(spec.id) ?? {};
+  return [...state.members.values()].some(
+    (member) =>
+      hooks.some((hook) => member.held.has(hook)) &&
+      (announcedFormat?.(member) ?? FORMAT_UNKNOWN) < formatFor.hookSteps,
+  );
 }
 
 interface FailedHook {

@@ -12,10 +12,11 @@ import { given } from '../base/fields.ts';
 import { needsRead } from '../base/stored-value.ts';
 import { mayTryEarly } from './early-tries.ts';
 import { blameOf, blamesChildren, obstacleOf, STEPS_LISTED, type AskAgain } from './retry-advice.ts';
+import type { DespiteHook } from './hook-retries.ts';
 import { kindOf } from '../base/task-kind.ts';
 import { callLabel, currentCallOf } from '../workflows/current-call.ts';
 
-export interface RetryRequest extends Omit<Discards, 'dropped'>, AskAgain {
+export interface RetryRequest extends Omit<Discards, 'dropped'>, AskAgain, DespiteHook {
   /** With `skip`: the number of the actor's call that is dropped. */
   readonly call?: number;
   /** Ends a pause between tries. It is an option so that a watchdog's plain retries cannot defeat the backoff. */

@@ -21,7 +21,15 @@ const idsAndStatuses: ReadonlySet<string> = new Set([
   // Of a message, a bulk change and an election.
   ...['number', 'is_started', 'is_cancelled', 'count', 'before', 'has_leader', 'leader_id', 'term'],
   // A bulk change must tell whose state and messages it discards or keeps.
-  ...['actors', 'skipped_actors', 'skipped_instances', 'skipped_hooks', 'with_unread', 'last_tries'],
+  ...[
+    'actors',
+    'skipped_actors',
+    'skipped_instances',
+    'skipped_hooks',
+    'skipped_after_hook',
+    'with_unread',
+    'last_tries',
+  ],
   // Whoever may send a request gets its answer.
   'answer',
 ]);

@@ -55,6 +55,7 @@ const changed = {
       minimum: 1,
       description: 'those of them that are failure hooks whose task is retried too, or was retried since',
     },
+    skipped_after_hook: { type: 'integer', minimum: 1, description: 'those of them that need despite_hook' },
     expired_votes: {
       type: 'integer',
       minimum: 1,
@@ -117,7 +118,7 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
         response: { 200: answers('the number of tasks', changed) },
       }),
       async (request, reply) => {
-        const { dryRun, before, askAgain, now, force, cleanup, ...selection } = input.inward(
+        const { dryRun, before, askAgain, now, force, cleanup, despiteHook, ...selection } = input.inward(
           request.body,
         ) as BulkCancelOptions & BulkRetryOptions & TaskSelection;
         checkMaySearch(request, selection);
@@ -126,6 +127,7 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
           skippedActors,
           skippedInstances,
           skippedHooks,
+          skippedAfterHook,
           expiredVotes,
           withUnread,
           lastTries,
@@ -136,7 +138,7 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
             writes.write({ request, reply }, operation, { ...body, key: freshKey() }, fieldOf),
           change,
           selection,
-          given({ dryRun, before, askAgain, now, force, cleanup }),
+          given({ dryRun, before, askAgain, now, force, cleanup, despiteHook }),
         );
         return reads.answer(reply, {
           ...result,
@@ -144,6 +146,7 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
             skipped_actors: skippedActors,
             skipped_instances: skippedInstances,
             skipped_hooks: skippedHooks,
+            skipped_after_hook: skippedAfterHook,
             expired_votes: expiredVotes,
             with_unread: withUnread,
             last_tries: lastTries,

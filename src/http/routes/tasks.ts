@@ -270,11 +270,28 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
   const { fresh, from, only, skip, call, askAgain, now, dryRun } = RetrySchema.properties;
   const body = {
     type: ['object', 'null'],
-    properties: { fresh, from, only, skip, call, ask_again: askAgain, now, dry_run: dryRun },
+    properties: {
+      fresh,
+      from,
+      only,
+      skip,
+      call,
+      ask_again: askAgain,
+      despite_hook: RetrySchema.properties.despiteHook,
+      now,
+      dry_run: dryRun,
+    },
     additionalProperties: false,
     examples: [{ fresh: true }],
   };
-  app.post<ById & { Body: (RetryRequest & { ask_again?: boolean; dry_run?: boolean }) | null | undefined }>(
+  app.post<
+    ById & {
+      Body:
+        | (RetryRequest & { ask_again?: boolean; despite_hook?: boolean; dry_run?: boolean })
+        | null
+        | undefined;
+    }
+  >(
     `${path}/:task_id/retry`,
     writing('operate', {
       operationId: 'retryTask',
@@ -297,6 +314,7 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
         skip: asked.skip,
         call: asked.call,
         askAgain: asked.ask_again,
+        despiteHook: asked.despite_hook,
         now: asked.now,
         dryRun: asked.dry_run,
       });

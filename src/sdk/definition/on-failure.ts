@@ -1,4 +1,5 @@
 /** The option `onFailure` of `handle`, and the handler of the workflow `TYPE:failed` that runs it. */
+import { hookedTask } from '../hooks/hooked-task.ts';
 import type { HookedFailure } from '../../domain/base/failure-hook.ts';
 import type { Carried } from '../../domain/base/carried.ts';
 import type { TaskError } from '../../domain/base/task-error.ts';
@@ -76,7 +77,9 @@ function handlerOf(run: FailureHandler, definition: Definition): Handler {
     const payload = payloadOf(packedPayloadOf(task.payload, accessOf(context)), inputMarks, definition);
     followRules(context, definition);
     try {
-      const returned = await run(
+      const returned = await hookedTask.run(
+        failure.id,
+        run,
         withSubmitter<FailedTask>({ ...failed, payload, carried: task.carried }, task.submitter),
         context,
       );

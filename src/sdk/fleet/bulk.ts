@@ -37,6 +37,8 @@ export interface BulkCancelOptions extends BulkOptions {
 }
 
 export interface BulkRetryOptions extends Omit<BulkOptions, 'force'> {
+  /** Also takes the tasks whose `onFailure` is open or has begun a step, and so may undo their work. Default false. */
+  readonly despiteHook?: boolean | undefined;
   /** Also takes the tasks whose vote expired without a rejecting ballot, and opens a new vote for each. Default false. */
   readonly askAgain?: boolean | undefined;
   /** Instead of retrying failed tasks, ends the pauses between tries of the matching tasks and of those that they wait for. Default false. */
@@ -56,6 +58,8 @@ export interface BulkResult {
   readonly skippedInstances?: number;
   /** Number of failure hooks, with their descendants, that a retry leaves out because their task is retried too, or was retried since. Absent if there are none. */
   readonly skippedHooks?: number;
+  /** Number of tasks that a retry leaves out because they need `despiteHook`. Absent if there are none. */
+  readonly skippedAfterHook?: number;
   /** Only from a retry: how many matching tasks need `askAgain`, because their vote or that of a descendant expired. Absent if there are none. */
   readonly expiredVotes?: number;
   /** Only from a retry: what failure hooks may have undone, and which were left out. Absent if there are none. */
@@ -127,7 +131,7 @@ export async function inSteps(
       withUnread,
       types,
     } = answer;
-    const warnings = bulkHookWarnings(risks, skippedHooks);
+    const warnings = bulkHookWarnings(risks, skippedHooks, answer.skippedAfterHook);
     return {
       count,
       before,
@@ -141,6 +145,7 @@ export async function inSteps(
         withUnread,
         types,
       }),
+      ...given({ skippedAfterHook: answer.skippedAfterHook }),
       ...(lastTries > 0 && { lastTries }),
       ...(warnings.length > 0 && { warnings }),
     };

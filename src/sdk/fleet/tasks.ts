@@ -1,4 +1,5 @@
 /** Calls on tasks that have been submitted. */
+import { hookedTask } from '../hooks/hooked-task.ts';
 import { counted } from '../../lib/counted.ts';
 import { ConclaveError, invalidField, type ErrorCode } from '../../domain/base/errors.ts';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
@@ -156,7 +157,14 @@ export async function deleteTask(
 }
 
 export async function retryTask(session: FleetSession, id: string, options: RetryOptions): Promise<void> {
-  const { warnings = [] } = await askForRetry(session, { id, key: session.random.id() }, options);
+  const ask = (how: RetryOptions): ReturnType<typeof askForRetry> =>
+    askForRetry(session, { id, key: session.random.id() }, how);
+  const isOwnHook = hookedTask.getStore() === id;
+  // A leader of the previous release does not know `despiteHook`, so a hook gives it only after a refusal.
+  const { warnings = [] } = await ask(options).catch((error: unknown) => {
+    if (!isOwnHook || !(error instanceof ConclaveError) || error.code !== 'CONFLICT') throw error;
+    return ask({ ...options, despiteHook: true });
+  });
   const { onWarning = (warning: string) => session.log.warn({ task: id }, warning) } = options;
   for (const warning of warnings) onWarning(warning);
 }
@@ -184,11 +192,22 @@ function askForRetry(
     skip: flag,
     call: true,
     askAgain: flag,
+    despiteHook: flag,
     now: flag,
     onWarning: callback,
   });
   const { fresh, from, only, skip, call, askAgain, now } = options;
-  return caller.call('retry', { ...request, fresh, from, only, skip, call, askAgain, now });
+  return caller.call('retry', {
+    ...request,
+    despiteHook: options.despiteHook || undefined,
+    fresh,
+    from,
+    only,
+    skip,
+    call,
+    askAgain,
+    now,
+  });
 }
 
 export async function sendToTask(

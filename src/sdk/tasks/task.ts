@@ -173,6 +173,8 @@ export interface RetryOptions {
   readonly skip?: boolean | undefined;
   /** With `skip`: drops the call of this number from an actor, also while it runs or waits. The actor keeps its state and its other calls. Default none. */
   readonly call?: number | undefined;
+  /** Retries the task although its `onFailure` is open or has begun a step, and so may undo its work. A hook's retry of its own task does not need it. Default false. */
+  readonly despiteHook?: boolean | undefined;
   /** Opens a new vote for the task, or for a child that is retried with it, if its vote expired without a rejecting ballot. Default false. */
   readonly askAgain?: boolean | undefined;
   /** Ends a pause between tries, of the task or of one that it waits for, with an extra try. It has no effect on a failed task. Default false. */

@@ -68,8 +68,14 @@ export type BulkMessage = Static<typeof BulkSchema>;
 const askAgain = Type.Optional(
   Type.Boolean({ description: 'open a new vote for a task whose vote expired without a rejecting ballot' }),
 );
+const despiteHook = Type.Optional(
+  Type.Boolean({
+    description: 'retry a task although its onFailure is open or has begun a step, which may undo its work',
+  }),
+);
 export const BulkRetrySchema = Closed({
   ...bulkFields,
+  despiteHook,
   askAgain,
   now: Type.Optional(
     Type.Boolean({ description: 'instead of retrying failed tasks, end the pauses between tries' }),
@@ -93,6 +99,7 @@ export const CancelSchema = Closed({
 });
 export const RetrySchema = Closed({
   id: Id,
+  despiteHook,
   fresh: Type.Optional(
     Type.Boolean({ description: 'discard its saved values and cancel its open children' }),
   ),
@@ -134,6 +141,11 @@ export const RetryPlanSchema = Type.Object(
     descendants: Type.Integer({ description: 'how many failed descendants would be retried in place' }),
     votes: Type.Optional(Type.Integer({ description: 'how many new votes would be opened, if any' })),
     warnings: Type.Array(Type.String(), { description: 'why the retry may not help' }),
+    hooked: Type.Optional(
+      Type.Literal(true, {
+        description: 'a failure hook may undo its work, so the retry must say that it is despite the hook',
+      }),
+    ),
     drops: Type.Optional(
       Type.Object(
         {

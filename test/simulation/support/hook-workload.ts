@@ -51,7 +51,7 @@ export function keepFailing(client: Fleet, options: WorkloadOptions): Workload {
   const failOne = async (expires: boolean, isRetried: boolean): Promise<void> => {
     const task = await client.submit(doomed, PAYLOAD, expires ? { agent: 'nobody', expiresMs: 3_000 } : {});
     await task.outcome();
-    if (isRetried) await client.retry(task.id);
+    if (isRetried) await client.retry(task.id, { despiteHook: true });
   };
   const next = (): void => {
     if (world.now >= untilMs) return;

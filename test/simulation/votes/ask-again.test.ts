@@ -227,7 +227,7 @@ test('a failure hook learns that the vote expired, the retry warns of it, and th
   const site = await siteOf({ definition: ({ onFailure }) => ({ approval, onFailure }) });
   await site.failed();
   await site.hooksEnded(1);
-  const { warnings } = await site.fleet.retryMany({ type: 'wipe' }, { askAgain });
+  const { warnings } = await site.fleet.retryMany({ type: 'wipe' }, { askAgain, despiteHook: true });
   expect(warnings).toEqual([expect.stringContaining('failure hook')]);
   await site.decide('reject');
   await site.hooksEnded(2);

@@ -23,8 +23,9 @@ export function RetryButton({ filter, detail, children }: Props) {
     const plan = await dryRun('retry', selectionOf(filter));
     const { found } = plan;
     const { count } = found;
-    const skipped = (found.skipped ?? 0) - (found.skipped_hooks ?? 0);
-    if (count === 0 && found.skipped_hooks !== undefined) throw new Error(warningsIn(found).join(' '));
+    const skipped = (found.skipped ?? 0) - (found.skipped_hooks ?? 0) - (found.skipped_after_hook ?? 0);
+    if (count === 0 && (found.skipped_hooks ?? found.skipped_after_hook) !== undefined)
+      throw new Error(warningsIn(found).join(' '));
     if (count === 0)
       throw new Error(skipped === 0 ? 'These tasks were retried already.' : skippedText(skipped));
     const impact = { total: count, running: 0, lostMs: null };

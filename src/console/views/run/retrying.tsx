@@ -68,13 +68,14 @@ export async function retryTask(
   { request, name, detail, yes = 'Retry' }: Retry,
 ): Promise<void> {
   const id = task.task_id;
-  const act = (send: Writer) => send('POST', `tasks/${id}/retry`, request);
-  const points = await consequencesOf(task, request);
-  if (points.length === 0 && detail === undefined) {
+  const { points, isHooked } = await consequencesOf(task, request);
+  const confirmed = { ...request, ...(isHooked && { despite_hook: true }) };
+  const act = (send: Writer) => send('POST', `tasks/${id}/retry`, confirmed);
+  if (points.length === 0 && detail === undefined && !isHooked) {
     await act(change);
     return;
   }
-  const flags = Object.entries(request).map(([flag, value]) =>
+  const flags = Object.entries(confirmed).map(([flag, value]) =>
     value === true ? ` --${flag.replace('_', '-')}` : ` --${flag} ${shellQuoted(String(value))}`,
   );
   ask({
@@ -90,7 +91,10 @@ export async function retryTask(
 }
 
 /** What cannot be found out is said so. That is a reason to ask, and none to prevent a repair. */
-async function consequencesOf(task: Task, request: Retry['request']): Promise<Point[]> {
+async function consequencesOf(
+  task: Task,
+  request: Retry['request'],
+): Promise<{ points: Point[]; isHooked: boolean }> {
   const [plan, since] = await Promise.all([
     planOf(task, request).catch(() => null),
     ranSince(task).catch(() => null),
@@ -124,13 +128,13 @@ async function consequencesOf(task: Task, request: Retry['request']): Promise<Po
       tone: 'warn',
       text: 'What this repeats, or what has run since, could not be read.',
     });
-  return points;
+  return { points, isHooked: plan?.hooked === true };
 }
 
 async function planOf(
   task: Task,
   request: Retry['request'],
-): Promise<{ repeats: string } & Pick<RetryPlan, 'warnings' | 'drops'>> {
+): Promise<{ repeats: string } & Pick<RetryPlan, 'warnings' | 'drops' | 'hooked'>> {
   const { plan } = await preview<{ readonly plan: RetryPlan }>(`tasks/${task.task_id}/retry`, request);
   return { ...plan, repeats: repeatedSteps(task, plan) };
 }

@@ -63,7 +63,8 @@ export function BulkBar({ rows, total, ticks, onTick }: Props) {
       throw new Error(sparedText(found.skipped_actors));
     if (found.count === 0 && found.skipped_instances !== undefined)
       throw new Error(sparedInstancesText(found.skipped_instances));
-    if (found.count === 0 && found.skipped_hooks !== undefined) throw new Error(warningsIn(found).join(' '));
+    if (found.count === 0 && (found.skipped_hooks ?? found.skipped_after_hook) !== undefined)
+      throw new Error(warningsIn(found).join(' '));
     if (found.count === 0) throw new Error(`None of the selected tasks can be ${past[how]}.`);
     const impact =
       ticks.isAll && plan.tasks === null

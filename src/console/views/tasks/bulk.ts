@@ -36,6 +36,7 @@ export interface Found {
   readonly skipped_actors?: number;
   readonly skipped_instances?: number;
   readonly skipped_hooks?: number;
+  readonly skipped_after_hook?: number;
   readonly expired_votes?: number;
   readonly warnings?: readonly string[];
   readonly actors?: number;

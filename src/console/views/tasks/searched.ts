@@ -36,6 +36,7 @@ const counts = [
   'skipped_actors',
   'skipped_instances',
   'skipped_hooks',
+  'skipped_after_hook',
   'expired_votes',
   'actors',
   'with_unread',

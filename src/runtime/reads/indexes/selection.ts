@@ -50,6 +50,7 @@ export function wrongSelection(message: AnyBulkMessage, change: BulkChange): Pro
     key: _key,
     force: _force,
     cleanup: _cleanup,
+    despiteHook: _despiteHook,
     ...choice
   } = message;
   const { all, ids, askAgain, now, ...filter } = choice;
@@ -74,7 +75,7 @@ type SelectedCounts = Pick<
 >;
 type LeftOutCounts = Pick<
   BulkAnswer,
-  'skipped' | 'skippedActors' | 'skippedInstances' | 'skippedHooks' | 'expiredVotes'
+  'skipped' | 'skippedActors' | 'skippedInstances' | 'skippedHooks' | 'skippedAfterHook' | 'expiredVotes'
 >;
 
 interface TypeCounts {
@@ -260,21 +261,23 @@ function countUndeleted(catalog: Catalog, selection: Selection): number {
 function countUnretried(catalog: Catalog, selection: Selection): LeftOutCounts {
   const { before = Infinity } = selection;
   const isSparedHook = sparedHookTest(catalog, selection);
-  let [skipped, skippedHooks, expiredVotes] = [0, 0, 0];
+  let [skipped, skippedHooks, skippedAfterHook, expiredVotes] = [0, 0, 0, 0];
   for (const task of candidates(catalog, selection, 'retry')) {
     if (changedAt(task) > before) continue;
     if (
       votesToAskAgain(catalog.state, task).length > 0 &&
-      canBeChanged(catalog.state, task, 'retry', { askAgain: true })
+      canBeChanged(catalog.state, task, 'retry', { ...selection, askAgain: true })
     )
       expiredVotes += 1;
-    if (!canBeChanged(catalog.state, task, 'retry', selection)) skipped += 1;
+    if (!canBeChanged(catalog.state, task, 'retry', { ...selection, despiteHook: true })) skipped += 1;
+    else if (!canBeChanged(catalog.state, task, 'retry', selection)) skippedAfterHook += 1;
     else if (isSparedHook(task)) skippedHooks += 1;
   }
-  skipped += skippedHooks;
+  skipped += skippedHooks + skippedAfterHook;
   return {
     ...(skipped > 0 && { skipped }),
     ...(skippedHooks > 0 && { skippedHooks }),
+    ...(skippedAfterHook > 0 && { skippedAfterHook }),
     ...(expiredVotes > 0 && { expiredVotes }),
   };
 }
@@ -368,6 +371,7 @@ function* candidates(
     all: _all,
     force = false,
     cleanup: _cleanup,
+    despiteHook: _despiteHook,
     before: _before,
     askAgain: _askAgain,
     now = false,
