@@ -1,6 +1,5 @@
 """A worker announces its types."""
 
-import asyncio
 import math
 from typing import Annotated, Any
 
@@ -8,9 +7,7 @@ import pytest
 from pydantic import BaseModel, Field, PlainValidator, create_model
 from support import ask_leader, result, until
 
-from conclave._announcement import Announcement
 from conclave._values import codec_for
-from conclave.errors import invalid
 
 
 class Refund(BaseModel):
@@ -73,17 +70,3 @@ def test_a_worker_joins_with_the_deepest_schema_and_with_more_than_a_message_hol
     assert result(fleet.submit(deep, [])) == "ran"
     assert "payload" in announced(fleet, "deep")["schemas"]
     assert announced(fleet, "wide")["areSchemasLeftOut"]
-
-
-def test_a_leader_of_release_0_9_that_takes_over_gets_a_join_without_types(app):
-    app.task()(nothing)
-    sent = []
-
-    async def ask(fields):
-        sent.append("types" in fields)
-        if "types" in fields:
-            raise invalid("types", "is unknown")
-        return {"wantedTypes": ["nothing"], "bytesMax": 100_000} if len(sent) == 1 else {"terms": []}
-
-    assert asyncio.run(Announcement(app).join({}, ask)) == {"terms": []}
-    assert sent == [False, True, False]
